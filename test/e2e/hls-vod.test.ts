@@ -82,7 +82,7 @@ for (const { title, folder } of versionsOf("hls.js"))
         const files = Object.keys(stage.media).filter((name) => pattern.test(name));
         await loadThrough(first, playlist, { seconds: SECONDS });
         const before = await stats(second);
-        const shown = await playThrough(second, playlist, { rate: 4 });
+        const shown = await playThrough(second, playlist, { rate: 2 });
         assertShown(stage, shown);
         const now = await stats(second);
         const peerBytes = now.peerBytes - before.peerBytes;

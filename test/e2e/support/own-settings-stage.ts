@@ -33,7 +33,8 @@ const PLAYERS = {
       ${prepare}
       rivuletShaka(player, Rivulet.current);
       ${setup}
-      await player.load(film);`,
+      // The picture begins at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments at once.
+      await player.load(film, 0.1);`,
   },
   dash: {
     script: "dashjs/dist/modern/umd/dash.all.min.js",
@@ -115,14 +116,15 @@ const film = "/assets/${film}";
 const errors = [];
 const heard = [];
 const pause = () => new Promise((resolve) => setTimeout(resolve, 50));
+const isLoaded = () => video.buffered.length > 0 && video.buffered.end(video.buffered.length - 1) > video.duration - 1;
 window.watched = (async () => {
   await Rivulet.current.ready;
   while (${afterPeers} && Rivulet.current.stats.peers.length === 0) await pause();
-  video.addEventListener("loadeddata", () => {
-    video.playbackRate = 4;
-    video.play();
-  });
   ${make(own)}
+  // At four times the speed a segment is due too soon to wait for a peer, so the film is loaded first.
+  while (!isLoaded() && errors.length === 0) await pause();
+  video.playbackRate = 4;
+  video.play();
   while (!video.ended && errors.length === 0) await pause();
   return { ended: video.ended, errors, heard };
 })();
