@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { on } from "node:events";
 import { after, before, describe, it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { versionsOf } from "../support/older/versions.ts";
 import type { Viewer } from "../support/pages/stage.ts";
 import { stats, waitForStats } from "../support/pages/visit.ts";
@@ -16,6 +18,11 @@ import {
 
 /** How many segments are counted. */
 const COUNTED = 6;
+/**
+ * Between two players' requests for the playlist, which they repeat every one or two seconds. Viewers who learn of a segment
+ * in the same instant may both have it from the origin before they hear of each other.
+ */
+const APART_MS = 500;
 
 for (const { title, folder } of versionsOf("hls.js"))
   describe(`a live channel that ${title} plays through Rivulet`, { concurrency: true }, () => {
@@ -35,8 +42,13 @@ for (const { title, folder } of versionsOf("hls.js"))
       return started;
     }
 
-    async function tuneIn({ manifest, playlist }: HlsChannel): Promise<Viewer> {
+    async function tuneIn({ manifest, playlist }: HlsChannel, { isSecond = false } = {}): Promise<Viewer> {
       const viewer = await openViewer(stage, { manifest });
+      if (isSecond) {
+        const requests = on(stage.origin.server, "request", { signal: AbortSignal.timeout(30_000) });
+        for await (const [{ url }] of requests) if (url === playlist) break;
+        await sleep(APART_MS);
+      }
       await show(viewer, playlist);
       await waitForReport(viewer, ({ position }) => position > 0);
       return viewer;
@@ -46,7 +58,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       const started = await startChannel("/prompt");
       const { channel } = started;
       const first = await tuneIn(started);
-      const second = await tuneIn(started);
+      const second = await tuneIn(started, { isSecond: true });
       await waitForStats(second, ({ peers }) => peers.length > 0);
       // Earlier segments may have been requested before the two were connected.
       const from = channel.published.length;
