@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { on } from "node:events";
 import { after, before, describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { versionsOf } from "../support/older/versions.ts";
 import type { Viewer } from "../support/pages/stage.ts";
 import { stats, waitForStats } from "../support/pages/visit.ts";
+import { waitFor } from "../support/wait-for.ts";
 import { type HlsChannel, startHlsChannel } from "./support/hls-live-channel.ts";
 import {
   assertRightBytes,
@@ -45,8 +45,8 @@ for (const { title, folder } of versionsOf("hls.js"))
     async function tuneIn({ manifest, playlist }: HlsChannel, { isSecond = false } = {}): Promise<Viewer> {
       const viewer = await openViewer(stage, { manifest });
       if (isSecond) {
-        const requests = on(stage.origin.server, "request", { signal: AbortSignal.timeout(30_000) });
-        for await (const [{ url }] of requests) if (url === playlist) break;
+        const asked = stage.origin.log.requests(playlist).length;
+        await waitFor(() => stage.origin.log.requests(playlist).length > asked);
         await sleep(APART_MS);
       }
       await show(viewer, playlist);
