@@ -1,6 +1,6 @@
 // npm run build [-- --quiet] [-- --record]: packages/*/dist and the demo's scripts. `--quiet` prints nothing but errors.
 // Sizes are printed beside those in sizes.json. `--record` writes that file anew, so that a commit shows larger scripts.
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
@@ -12,6 +12,7 @@ import {
   buildSdkCli,
   buildSignaling,
   TYPE_ENTRIES,
+  writeBundledLicences,
 } from "./packages.mjs";
 import { buildTypes } from "./types.mjs";
 
@@ -22,6 +23,7 @@ export async function buildSdkPackage(outDir) {
     buildScripts(outDir),
     buildModules(outDir),
     buildSdkCli(outDir),
+    writeBundledLicences(outDir),
     buildTypes({ sourceDir: "packages/sdk/src", entries: TYPE_ENTRIES.sdk, outDir: join(outDir, "types") }),
   ]);
 }
@@ -90,7 +92,15 @@ async function recordSizes(sizes) {
   await writeFile(SIZES, `${JSON.stringify(gzip, undefined, 2)}\n`);
 }
 
+/** npm packs nothing from outside a package's folder. */
+async function copyCommonFiles() {
+  for (const name of ["sdk", "signaling"])
+    for (const file of ["LICENSE", "CHANGELOG.md"])
+      await copyFile(join(root, file), join(root, "packages", name, file));
+}
+
 async function main({ quiet, record }) {
+  await copyCommonFiles();
   const sdkDir = join(root, "packages/sdk/dist");
   const demo = buildDemoPages(join(root, "demo/public/build"));
   const sdk = await buildSdkPackage(sdkDir);

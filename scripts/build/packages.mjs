@@ -2,7 +2,7 @@
 // to use, so that their sizes can be printed.
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { basename, join, relative, resolve } from "node:path";
 import { build } from "esbuild";
@@ -84,9 +84,20 @@ export async function buildSdkCli(outDir) {
   return buildForNode({ cli: `${SDK}/cli/main.ts` }, outDir);
 }
 
-/** `@rivulet/sdk` stays a dependency: an error that the server throws is then of the class that its user imports. */
+/** What the server needs of the SDK is bundled, so that its package installs alone. */
 export async function buildSignaling(outDir) {
   return buildForNode({ index: `${SIGNALING}/index.ts`, cli: `${SIGNALING}/cli.ts` }, outDir);
+}
+
+/** The packages that are bundled for browsers, and their licence files, which have to go with every copy. */
+const BUNDLED = { "idb-keyval": "LICENCE", "simple-peer": "LICENSE" };
+
+export async function writeBundledLicences(outDir) {
+  const texts = Object.entries(BUNDLED).map(
+    ([name, file]) => `${name}\n\n${readFileSync(join(root, "node_modules", name, file), "utf8")}`,
+  );
+  await mkdir(outDir, { recursive: true });
+  await writeFile(join(outDir, "THIRD-PARTY-LICENSES.txt"), texts.join("\n---\n\n"));
 }
 
 /** One script for each page, straight from the SDK's source. */
@@ -121,6 +132,10 @@ async function buildForNode(entries, outDir) {
     target: "node20",
     conditions: ["rivulet-source"],
     packages: "external",
+    alias: {
+      "@rivulet/sdk/protocol": `./${SDK_MODULES.protocol}`,
+      "@rivulet/sdk/content": `./${SDK_MODULES.content}`,
+    },
     // Apart from the browser's, which need no packages.
     chunkNames: "node-chunks/[name]-[hash]",
     entryPoints: present(entries),
@@ -132,7 +147,8 @@ async function buildForNode(entries, outDir) {
 }
 
 async function bundle(options) {
-  const { metafile } = await build({ ...options, sourcemap: true, metafile: true });
+  // What is not minified reads like its source, and names each source file.
+  const { metafile } = await build({ ...options, sourcemap: options.minify === true, metafile: true });
   return Object.entries(metafile.outputs)
     .filter(([, output]) => output.entryPoint)
     .map(([file]) => ({ file, parts: withImports(metafile, file).map((part) => resolve(root, part)) }));

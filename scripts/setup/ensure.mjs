@@ -73,7 +73,7 @@ function isBuilt() {
       ...datesBelow(join(folder, "src")),
       dateOf(join(folder, "package.json")),
     ]),
-    dateOf(join(root, "package-lock.json")),
+    ...["package-lock.json", "LICENSE", "CHANGELOG.md"].map((file) => dateOf(join(root, file))),
   ];
   const newestSource = Math.max(...sources);
   return outputs.every((folder) => Math.max(0, ...datesBelow(folder)) > newestSource);

@@ -16,6 +16,7 @@ const packageCommand = (path) => [process.execPath, join(root, "node_modules", p
  * `takes`: the test files that are its own; a stage without them checks the whole tree, and counts as one.
  * `command(tests, folder)`: what to run; `folder` has the compiled tests.
  * `isParallel`: it runs at the same time as the stage before it.
+ * `isFull`: it runs with `--full`, or when it or one of its tests is named.
  */
 export const STAGES = [
   { name: "build", command: () => [process.execPath, "scripts/build/build.mjs", "--quiet"] },
@@ -26,7 +27,7 @@ export const STAGES = [
   { name: "typecheck", isParallel: true, command: () => [process.execPath, "scripts/typecheck.mjs"] },
   {
     name: "unit",
-    takes: (file) => !isBrowserTest(file) && !isPageTest(file),
+    takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
     // A folder in one process; those that drive a program mostly wait for it, and are done beside others.
     command: (tests, folder) =>
       nodeTest(writeRuns(tests, folder, ({ file, needs }) => (needs.size > 0 ? file : dirname(file)))),
@@ -47,6 +48,13 @@ export const STAGES = [
     // Files that share a process share its browser, too.
     command: (tests, folder) => nodeTest(writeQueue(tests, folder, PROCESSES)),
   },
+  {
+    // Projects outside the repository, which get their other packages from the registry.
+    name: "install",
+    isFull: true,
+    takes: isInstallTest,
+    command: (tests, folder) => nodeTest(writeQueue(tests, folder, availableParallelism())),
+  },
 ];
 
 export function isBrowserTest(file) {
@@ -55,6 +63,10 @@ export function isBrowserTest(file) {
 
 function isPageTest(file) {
   return file.startsWith("test/e2e/");
+}
+
+function isInstallTest(file) {
+  return file.startsWith("test/install/");
 }
 
 function nodeTest(runs) {

@@ -13,8 +13,8 @@ const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
 
 Without a PATH everything is checked; with one the tests of that file or folder, or whose path contains it.
 
-  --full        the long repetitions too: many seeds, large simulated worlds, large files, every format of a player, and
-                the older versions of players and clients that are still on sites
+  --full        the long repetitions too: many seeds, large simulated worlds, large files, every format of a player,
+                the older versions of players and clients that are still on sites, and the stage install
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
   --verbose     each test with its time, and what it prints and measures, as it comes
 
@@ -51,9 +51,11 @@ try {
 }
 
 async function runAll() {
-  const stages = STAGES.filter(({ name }) => request.only.length === 0 || request.only.includes(name));
-  const files = findTests(request.paths).filter((file) => stages.some(({ takes }) => takes?.(file)));
   const isWhole = request.paths.length === 0;
+  const stages = STAGES.filter(({ name, isFull }) =>
+    request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
+  );
+  const files = findTests(request.paths).filter((file) => stages.some(({ takes }) => takes?.(file)));
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
   // Whole pages and command lines are tested as they are shipped.

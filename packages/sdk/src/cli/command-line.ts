@@ -1,8 +1,8 @@
 import type { Writable } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import packageJson from "../../package.json" with { type: "json" };
 import { RivuletError } from "../base/errors.ts";
 import { meantName } from "../base/names.ts";
+import { VERSION } from "../base/version.ts";
 import type { Command, Terminal } from "./command.ts";
 import { getCommand } from "./get.ts";
 import { manifestCommand } from "./manifest.ts";
@@ -65,7 +65,7 @@ function readCall(args: readonly string[]): Call {
 
 async function run({ request, name, rest }: Call, terminal: Terminal): Promise<number> {
   const command = COMMANDS.get(name ?? "");
-  if (request === "version") terminal.stdout.write(`${packageJson.version}\n`);
+  if (request === "version") terminal.stdout.write(`${VERSION}\n`);
   else if (request === "help" && (command || name === undefined))
     terminal.stdout.write(command?.usage ?? help());
   else if (command) return (await command.run(rest, terminal)) ?? 0;

@@ -1,0 +1,63 @@
+import { execFile } from "node:child_process";
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { promisify } from "node:util";
+import { VERSION } from "#sdk/base/version.ts";
+import { root } from "../../scripts/root.mjs";
+import { plant } from "./cli/run-cli.ts";
+
+/** The environment of a user's shell: without what `npm test` and `node --test` tell their children. */
+export const USER_ENV: NodeJS.ProcessEnv = {
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => !/^(npm_(package|lifecycle|config_local_prefix)|NODE_TEST_|INIT_CWD)/.test(name),
+    ),
+  ),
+  PATH: process.env.PATH?.replace(/[^:]*node_modules\/\.bin:/g, ""),
+  NEXT_TELEMETRY_DISABLED: "1",
+  YARN_ENABLE_TELEMETRY: "0",
+};
+
+/** Runs a line as a user types it in that folder. Returns all that it prints; fails with that unless it ends with 0. */
+export async function typeIn(folder: string, line: string): Promise<string> {
+  const running = promisify(execFile)("sh", ["-ec", `exec 2>&1\n${line}`], { cwd: folder, env: USER_ENV });
+  const { stdout } = await running.catch((error) => {
+    throw new Error(`\`${line}\` ended with ${error.code}:\n${error.stdout}`);
+  });
+  return stdout;
+}
+
+export interface Release {
+  readonly folder: string;
+  /** Paths of the tarballs. */
+  readonly sdk: string;
+  readonly signaling: string;
+  readonly printed: string;
+}
+
+let made: Promise<Release> | undefined;
+
+/** What `npm run release` makes, once for a process. */
+export function release(): Promise<Release> {
+  made ??= (async () => {
+    const folder = mkdtempSync(join(tmpdir(), "rivulet-release-"));
+    const printed = await typeIn(root, `npm run --silent release -- ${folder}`);
+    const tarball = (name: string) => join(folder, `rivulet-${name}-${VERSION}.tgz`);
+    return { folder, printed, sdk: tarball("sdk"), signaling: tarball("signaling") };
+  })();
+  return made;
+}
+
+/** A user's project outside the repository, with these files and packages. It is deleted after the test. */
+export async function projectWith(
+  context: TestContext,
+  packages: readonly string[],
+  files: Readonly<Record<string, string | Uint8Array>> = {},
+): Promise<string> {
+  const folder = plant(context, { "package.json": '{ "private": true, "type": "module" }', ...files });
+  if (packages.length > 0)
+    await typeIn(folder, `npm install --prefer-offline --no-audit --no-fund ${packages.join(" ")}`);
+  return folder;
+}
