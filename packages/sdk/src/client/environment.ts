@@ -8,7 +8,7 @@ import { openStore } from "../platform/store/open.ts";
 import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
-import { SimplePeerTransport } from "../platform/webrtc/transport.ts";
+import { SimplePeerTransport, webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { CheckedOptions } from "./options.ts";
 import { storedUnreached, type Unreached } from "./unreached.ts";
 import { pageUrl } from "./urls.ts";
@@ -17,6 +17,8 @@ import { pageUrl } from "./urls.ts";
 export interface Environment {
   /** What relative URLs are relative to now; it may change. */
   readonly pageUrl: string;
+  /** There is neither a page nor WebRTC: a server renders the page. */
+  readonly isServer?: boolean;
   readonly fetch: (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
   readonly now: () => number;
   readonly random: Random;
@@ -44,6 +46,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     get pageUrl() {
       return pageUrl();
     },
+    isServer: pageUrl() === "" && !webRtcSupported(),
     fetch,
     now: () => performance.now(),
     random,

@@ -1,4 +1,5 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
+import { VERSION } from "../base/version.ts";
 import { warnInConsole } from "./console.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
@@ -19,6 +20,8 @@ import { abortable, within } from "./waiting.ts";
  * wrong. Everything else, and everything when Rivulet cannot run, is fetched as without it.
  */
 export class Rivulet {
+  /** The release that this code is of, such as `1.2.3`. */
+  static readonly version: string = VERSION;
   /** Settles when the engine runs. Rejects with a RivuletError that says what to do; the origin then serves all. */
   readonly ready: Promise<void>;
   readonly #emitter = pageEmitter();
@@ -40,7 +43,8 @@ export class Rivulet {
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     // The page may have another address by the time the origin is asked.
-    const absolute = input instanceof Request ? input : new URL(input, this.#environment.pageUrl).href;
+    const absolute =
+      input instanceof Request ? input : new URL(input, this.#environment.pageUrl || undefined).href;
     return (await this.fetchListed(absolute, init)) ?? this.#environment.fetch(absolute, init);
   }
 
@@ -163,8 +167,18 @@ export class Rivulet {
   async #start(given: RivuletOptions): Promise<void> {
     // The page can add listeners first, and so gets the events of what fails at once.
     await Promise.resolve();
+    const environment = this.#environment;
     try {
-      const environment = this.#environment;
+      // React's strict mode destroys its first instance at once.
+      if (this.state === "destroyed") throw destroyedEarly();
+      if (environment.isServer) {
+        // The browser checks the same options against the real page.
+        checkOptions(given, "http://localhost/");
+        throw new RivuletError(
+          "unsupported-browser",
+          "Rivulet runs in browsers. Here, its `fetch` is the usual one.",
+        );
+      }
       const session = await startSession({
         options: checkOptions(given, environment.pageUrl),
         environment,
@@ -173,7 +187,7 @@ export class Rivulet {
       });
       if (this.#state.state === "destroyed") {
         await session.close();
-        throw new RivuletError("destroyed", "Rivulet was destroyed while it started.");
+        throw destroyedEarly();
       }
       this.#state = { state: "running", session };
       this.#stopStats = emitStats(this.#emitter, () => this.stats);
@@ -181,7 +195,8 @@ export class Rivulet {
       const error = asRivuletError(cause, "unsupported-browser", "Rivulet cannot run here.");
       if (this.#state.state !== "destroyed") {
         this.#state = { state: "origin-only", error };
-        this.#problem(error);
+        if (environment.isServer) this.#emitter.emit("problem", error);
+        else this.#problem(error);
       }
       throw error;
     }
@@ -191,6 +206,10 @@ export class Rivulet {
     warnInConsole(error);
     this.#emitter.emit("problem", error);
   }
+}
+
+function destroyedEarly(): RivuletError {
+  return new RivuletError("destroyed", "Rivulet was destroyed while it started.");
 }
 
 /** `starting` until the manifest is loaded; `origin-only` when something is wrong and nothing comes from peers. */

@@ -22,10 +22,10 @@ export function versionless(url: string): string {
   return VERSION.test(search) ? key.slice(0, -search.length) : key;
 }
 
-/** Undefined when the text is no URL. */
+/** Undefined when the text is no URL. `base` is empty where there is no page. */
 export function parseUrl(text: string, base: string): URL | undefined {
   try {
-    return new URL(text, base);
+    return new URL(text, base || undefined);
   } catch {
     return undefined;
   }
