@@ -34,7 +34,9 @@ export async function bundleSmall({ name, entry, format, define = {} }) {
     entryPoints: [entry],
     outfile: name,
     format,
-    minify: true,
+    // Not the white space, with which the hints for sites' bundlers would go.
+    minifySyntax: true,
+    minifyIdentifiers: true,
     sourcemap: "external",
     write: false,
   });
@@ -48,10 +50,16 @@ export async function bundleSmall({ name, entry, format, define = {} }) {
     jsc: {
       target: "es2022",
       // Sequences save bytes, but fewer than they cost gzip.
-      minify: { compress: { passes: 3, toplevel: true, sequences: false }, mangle: { toplevel: true } },
+      minify: {
+        compress: { passes: 3, toplevel: true, sequences: false },
+        mangle: { toplevel: true },
+        format: { comments: { regex: "webpackIgnore|@vite-ignore" } },
+      },
     },
   });
-  return { code: `${code}\n//# sourceMappingURL=${name}.map\n`, map };
+  // A site may join the script with its own, which must not become strict. Equally long, so that the map stays right.
+  const joinable = code.replace(/^"use strict";\(\(\)=>\{/, ';(_=>{"use strict";');
+  return { code: `${joinable}\n//# sourceMappingURL=${name}.map\n`, map };
 }
 
 /**

@@ -22,9 +22,6 @@ const SDK_MODULES = {
   share: `${SDK}/share/browser/index.ts`,
 };
 
-/** Loaded beside `rivulet.js`. Its entry says which globals it makes. */
-const SDK_SCRIPTS = { "rivulet-hls": `${SDK}/players/hls-script.ts` };
-
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
 const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` };
 
@@ -35,6 +32,7 @@ const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 export async function buildScripts(outDir) {
   await mkdir(outDir, { recursive: true });
   const small = await Promise.all([
+    writeSmall(outDir, { name: "rivulet-hls.js", entry: `${SDK}/players/hls-script.ts`, format: "iife" }),
     writeSmall(outDir, { name: "rivulet-engine.js", entry: `${SDK}/site/engine-script.ts`, format: "esm" }),
     // A classic script, so that a site's own worker can import it.
     writeSmall(outDir, {
@@ -46,21 +44,20 @@ export async function buildScripts(outDir) {
   const browser = { ...browserOptions(), outdir: outDir, minify: true };
   const late = await bundle({ ...browser, entryPoints: present(SDK_LATE_MODULES), format: "esm" });
   const workers = await bundle({ ...browser, entryPoints: present(SDK_WORKERS), format: "esm" });
-  const versioned = async (name) => {
-    const hash = createHash("sha256").update(await readFile(join(outDir, name)));
-    return JSON.stringify(`${name}?${hash.digest("hex").slice(0, 12)}`);
+  const described = async (name) => {
+    const hash = createHash("sha256")
+      .update(await readFile(join(outDir, name)))
+      .digest();
+    return { file: `${name}?${hash.toString("hex", 0, 6)}`, integrity: `sha256-${hash.toString("base64")}` };
   };
+  const others = { engine: await described("rivulet-engine.js"), panel: await described("rivulet-panel.js") };
   const script = await writeSmall(outDir, {
     name: "rivulet.js",
     entry: `${SDK}/site/script.ts`,
     format: "iife",
-    define: {
-      ENGINE_FILE: await versioned("rivulet-engine.js"),
-      PANEL_FILE: await versioned("rivulet-panel.js"),
-    },
+    define: { BUILT_SCRIPTS: JSON.stringify(others) },
   });
-  const scripts = await bundle({ ...browser, entryPoints: present(SDK_SCRIPTS), format: "iife" });
-  return [script, ...scripts, ...small, ...late, ...workers];
+  return [script, ...small, ...late, ...workers];
 }
 
 async function writeSmall(outDir, options) {
@@ -76,8 +73,16 @@ async function writeSmall(outDir, options) {
  * the entries.
  */
 export async function buildModules(outDir) {
-  const entries = present(SDK_MODULES);
-  return bundle({ ...browserOptions(), ...SHARED_CHUNKS, entryPoints: entries, outdir: outDir });
+  const browser = browserOptions();
+  const worker = await build({
+    ...browser,
+    entryPoints: SDK_WORKERS,
+    format: "esm",
+    minify: true,
+    write: false,
+  });
+  const define = { ...browser.define, SHARE_WORKER_CODE: JSON.stringify(worker.outputFiles[0].text) };
+  return bundle({ ...browser, ...SHARED_CHUNKS, define, entryPoints: present(SDK_MODULES), outdir: outDir });
 }
 
 export async function buildSdkCli(outDir) {

@@ -82,6 +82,15 @@ describe("ShareWorker", () => {
     await failure("worker-unavailable", worker.ask("list", {}));
   });
 
+  for (const url of ["/nowhere/rivulet-share-worker.js", "https://elsewhere.example/rivulet-share-worker.js"])
+    it(`runs the code that it was given instead of ${url}, and loses no question`, async () => {
+      const code = "onmessage = ({ data: { id, ask } }) => postMessage({ id, answer: ask })";
+      const worker = new ShareWorker(url, code);
+      const answers = await Promise.all([worker.ask("list", {}), worker.ask("forget", { maxAgeMs: 1 })]);
+      equal(answers.join(), "list,forget");
+      worker.close();
+    });
+
   it("rejects its pending questions when it is closed", async () => {
     const worker = newWorker();
     const asked = worker.ask("list", {});

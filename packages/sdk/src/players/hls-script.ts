@@ -1,6 +1,6 @@
 import type Hls from "hls.js";
 import { RivuletError } from "../base/errors.ts";
-import { warnInConsole } from "../client/console.ts";
+import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
 import { installRivuletHls } from "./hls.ts";
 import type { SegmentSource } from "./segment-source.ts";
@@ -12,12 +12,15 @@ import type { SegmentSource } from "./segment-source.ts";
 
 declare const window: {
   readonly Hls?: typeof Hls;
-  readonly Rivulet?: { readonly current?: SegmentSource };
+  readonly Rivulet?: { readonly version?: string; readonly current?: SegmentSource };
 };
 
 const source: SegmentSource = {
-  fetch: (url: string, init?: RivuletRequestInit) =>
-    window.Rivulet?.current ? window.Rivulet.current.fetch(url, init) : fetch(url, init),
+  fetch(url: string, init?: RivuletRequestInit) {
+    if (!window.Rivulet?.current) return fetch(url, init);
+    warnOfOtherVersion("rivulet.js", window.Rivulet.version);
+    return window.Rivulet.current.fetch(url, init);
+  },
   get line() {
     return window.Rivulet?.current?.line;
   },

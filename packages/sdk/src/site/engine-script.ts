@@ -4,7 +4,14 @@
  * After a deployment a browser may still have the `rivulet.js` of an earlier release in its cache. These exports, what they
  * take and the members that `rivulet.js` uses must therefore keep their names.
  */
+import { warnOfOtherVersion } from "../client/console.ts";
+
+export { VERSION as version } from "../base/version.ts";
 export { browserEnvironment } from "../client/environment.ts";
 export { Rivulet } from "../client/rivulet.ts";
 export { adoptFromHttpCache } from "./http-cache.ts";
 export { LeaderTab } from "./tabs/leader-tab.ts";
+
+// `rivulet.js` compares the versions, except that of 0.1.0.
+const loader = (globalThis as { readonly Rivulet?: { readonly version?: string } }).Rivulet;
+if (loader && !loader.version) warnOfOtherVersion("rivulet.js");

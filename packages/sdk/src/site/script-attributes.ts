@@ -11,7 +11,9 @@ export function ownTag(): HTMLScriptElement | undefined {
   const { currentScript } = document;
   if (currentScript instanceof HTMLScriptElement) return currentScript;
   const find = (selector: string) => document.querySelector<HTMLScriptElement>(`script[src]${selector}`);
-  return find(":is([data-signal],[data-manifest])") ?? find('[src*="rivulet"]') ?? undefined;
+  return (
+    find(":is([data-signal],[data-manifest],[data-engine*=rivulet])") ?? find('[src*="rivulet"]') ?? undefined
+  );
 }
 
 /** How each attribute becomes an option, by its name in `dataset`. Wrong values are found when the options are checked. */

@@ -1,21 +1,23 @@
 import { RivuletError } from "../base/errors.ts";
-import { warnInConsole } from "../client/console.ts";
+import { VERSION } from "../base/version.ts";
+import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
 import type { RivuletOptions } from "../client/options.ts";
 import { Consent, forget } from "./consent.ts";
 import { type AssetSource, serveElements } from "./elements/elements.ts";
 import { ownTag, readScriptTag, readSiteTag } from "./script-attributes.ts";
+import { type BuiltScripts, ScriptLoader } from "./script-loader.ts";
 import { Site } from "./site.ts";
 import { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /*
  * `rivulet.js`, which pages load with a script tag. It stays small by leaving the engine to `rivulet-engine.js`, which only
- * the leading tab loads. The build fills in the names of the scripts, which change with their contents.
+ * the leading tab loads. The build fills in the names and hashes of the other scripts.
  */
-declare const ENGINE_FILE: string;
-declare const PANEL_FILE: string;
+declare const BUILT_SCRIPTS: BuiltScripts;
 
 /** What the script leaves on the page as `window.Rivulet`. */
 interface RivuletGlobal {
+  readonly version: string;
   readonly Rivulet: typeof Rivulet;
   readonly RivuletError: typeof RivuletError;
   /** The instance that serves the page; undefined when an attribute was wrong. */
@@ -31,21 +33,20 @@ interface RivuletGlobal {
 }
 
 const tag = ownTag();
-const scriptUrl = tag?.src ?? document.baseURI;
-const scripts = {
-  engine: new URL(ENGINE_FILE, scriptUrl).href,
-  panel: new URL(PANEL_FILE, scriptUrl).href,
-};
+const scripts = new ScriptLoader(BUILT_SCRIPTS, tag);
 const consent = new Consent();
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 class Rivulet extends SharedRivulet {
+  static readonly version: string = VERSION;
+
   constructor(options: RivuletOptions) {
     super(options, new Site(scripts, options, {}).environment(Promise.resolve()));
   }
 }
 
 const rivuletGlobal: RivuletGlobal = {
+  version: VERSION,
   Rivulet,
   RivuletError,
   current: undefined,
@@ -64,8 +65,9 @@ const BROWSER: AssetSource = {
 };
 
 // A page that only wants the class uses a tag without attributes.
-const hasAttributes = tag !== undefined && Object.keys(tag.dataset).length > 0;
+const hasAttributes = tag !== undefined && Object.keys(tag.dataset).some((name) => name !== "engine");
 const existing = (window as { readonly Rivulet?: Partial<RivuletGlobal> }).Rivulet;
+if (existing?.RivuletError) warnOfOtherVersion("rivulet.js", existing.version);
 if (!existing?.current) {
   Object.assign(window, { Rivulet: rivuletGlobal });
   if (hasAttributes) start(tag);
@@ -79,7 +81,7 @@ function start(tag: HTMLScriptElement): void {
     const options = readScriptTag(tag.dataset);
     const siteOptions = readSiteTag(tag.dataset);
     if (siteOptions.consent !== "required") consent.give();
-    const site = new Site(scripts, options, siteOptions, tag.nonce);
+    const site = new Site(scripts, options, siteOptions);
     const current = new SharedRivulet(options, site.environment(consent.given));
     rivuletGlobal.current = current;
     const served = consent.given.then(() => site.start(current));

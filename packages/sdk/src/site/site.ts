@@ -1,4 +1,3 @@
-import { asRivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { warnInConsole } from "../client/console.ts";
 import type { RivuletOptions } from "../client/options.ts";
@@ -9,29 +8,18 @@ import { dialEarly } from "../platform/tracker/early-dial.ts";
 import { type Beacon, startBeacon } from "./beacon.ts";
 import { watchCompany } from "./company-watch.ts";
 import { startedMedia } from "./http-cache.ts";
-import { ifAllowed, loadUnderPolicy } from "./page-policy.ts";
+import { ifAllowed } from "./page-policy.ts";
 import type { SiteOptions } from "./script-attributes.ts";
+import type { Modules, ScriptLoader } from "./script-loader.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 import { startTimeoutOf, type TabEnvironment } from "./tabs/tab-role.ts";
 import { WorkerClient } from "./tabs/worker-client.ts";
 
-/** What `rivulet-engine.js` exports. */
-type EngineModule = typeof import("./engine-script.ts");
-/** What `rivulet-panel.js` exports. */
-type PanelModule = typeof import("./panel/index.ts");
-
-/** URLs of the scripts that are loaded when they are needed. */
-interface Scripts {
-  readonly engine: string;
-  readonly panel: string;
-}
-
 /** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */
 export class Site {
-  readonly #scripts: Scripts;
+  readonly #scripts: ScriptLoader;
   readonly #options: RivuletOptions;
   readonly #siteOptions: SiteOptions;
-  readonly #nonce: string;
   /** The options' URLs are relative to the address that the page had when it was loaded. */
   readonly #base = pageUrl();
   /** False: nothing may be written on disk. */
@@ -41,12 +29,10 @@ export class Site {
   readonly #needed = deferred();
   #worker: WorkerClient | undefined;
   #beacon: Beacon | undefined;
-  #panel: ReturnType<PanelModule["openPanel"]> | undefined;
+  #panel: ReturnType<Modules["panel"]["openPanel"]> | undefined;
 
-  /** `nonce`: the script tag's, which the page's Content-Security-Policy may ask for. */
-  constructor(scripts: Scripts, options: RivuletOptions, siteOptions: SiteOptions, nonce = "") {
+  constructor(scripts: ScriptLoader, options: RivuletOptions, siteOptions: SiteOptions) {
     this.#scripts = scripts;
-    this.#nonce = nonce;
     this.#options = options;
     this.#siteOptions = siteOptions;
     this.#mayStore = options.store !== "memory";
@@ -54,11 +40,11 @@ export class Site {
   }
 
   environment(consent: Promise<void>): TabEnvironment {
-    const { engine } = this.#scripts;
-    let module: EngineModule;
+    const scripts = this.#scripts;
+    let module: Modules["engine"];
     const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
     // Electing the leading tab takes a while. In the other tabs the script is in the browser's cache already.
-    void Promise.all([consent, mayLoad]).then(() => this.#preload({ rel: "modulepreload", href: engine }));
+    void Promise.all([consent, mayLoad]).then(() => scripts.preloadEngine());
     return {
       get pageUrl() {
         return pageUrl();
@@ -69,10 +55,10 @@ export class Site {
       loadEngine: async () => {
         await mayLoad;
         // The engine needs the manifest and the signaling server. Starting both now saves one or more round trips.
-        this.#preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
+        scripts.preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
         const socket = dialEarly(this.#options);
         const dialledAt = performance.now();
-        module = await loadUnderPolicy(engine, () => import(engine));
+        module = await scripts.load("engine");
         const { LeaderTab, Rivulet, browserEnvironment } = module;
         const environment = browserEnvironment(socket, socket && dialledAt);
         return (options, parts) => new LeaderTab({ ...parts, engine: new Rivulet(options, environment) });
@@ -134,23 +120,17 @@ export class Site {
 
   async togglePanel(current: SharedRivulet, focus = true): Promise<void> {
     if (this.#panel) return this.#panel.toggle();
-    const { panel } = this.#scripts;
     try {
-      const { openPanel }: PanelModule = await loadUnderPolicy(panel, () => import(panel));
+      const { openPanel } = await this.#scripts.load("panel");
       this.#panel ??= openPanel(current, { focus });
-    } catch (cause) {
-      const message = "The panel's script cannot be loaded: serve rivulet-panel.js beside rivulet.js.";
-      warnInConsole(asRivuletError(cause, "unsupported-browser", message));
+    } catch (error) {
+      warnInConsole(error);
     }
   }
 
   /** The manifest's URL; empty where the option is no URL, which the engine reports. */
   get #manifest(): string {
     return parseUrl(this.#options.manifest, this.#base)?.href ?? "";
-  }
-
-  #preload(link: Partial<HTMLLinkElement>): void {
-    document.head.append(Object.assign(document.createElement("link"), { nonce: this.#nonce, ...link }));
   }
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { VERSION } from "#sdk/base/version.ts";
 import { OriginRequests } from "#sdk/site/tabs/tab-role.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { FILM, FILM_BYTES } from "../../../support/site/browser.ts";
@@ -171,7 +172,7 @@ test("a leading page's elements wait until the worker says that it answers", asy
   });
   await settled();
   assert.equal(isServing, false);
-  post({ type: "serving" });
+  post({ type: "serving", version: VERSION });
   assert.equal(await serving, true);
 });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
+import { VERSION } from "#sdk/base/version.ts";
 import type { WorkerMessage } from "#sdk/site/worker/messages.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { answered, PATIENT_MS } from "../../../support/site/relay.ts";
@@ -18,7 +19,7 @@ test("the page that leads is told that it is heard, and asked", async (t) => {
   const leader = leaders.get(MANIFEST);
   assert.equal(leader?.pageId, "a");
   assert.equal((await answered(leader?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail())).status, 200);
-  assert.deepEqual(page.received[0], { type: "serving" });
+  assert.deepEqual(page.received[0], { type: "serving", version: VERSION });
   assert.deepEqual(page.asked, [[FILM, null]]);
   assert.equal(leaders.get("https://site.example/other.json"), undefined);
 });
@@ -112,7 +113,10 @@ test("what the worker read before anybody led is told to who does", async (t) =>
   leaders.used(MANIFEST, used);
   const page = lead("a", silent);
   await waitFor(() => page.received.length >= 2);
-  assert.deepEqual(page.received, [{ type: "serving" }, { type: "used", ...used }]);
+  assert.deepEqual(page.received, [
+    { type: "serving", version: VERSION },
+    { type: "used", ...used },
+  ]);
 });
 
 test("the answers of a page that is gone break off while they are under way", async (t) => {

@@ -127,8 +127,25 @@ function checkOptions(options: ShareOptions, others: readonly string[]): ShareSe
   return settings;
 }
 
+/** The code of `rivulet-share-worker.js`, which the package's build fills in. */
+declare const SHARE_WORKER_CODE: string | undefined;
+
+/** Some bundlers leave the worker's file behind. It is tried first all the same: a content policy may forbid `blob:`. */
 function openWorker({ workerUrl }: ShareOptions): ShareWorker {
-  return new ShareWorker(workerUrl ?? new URL("./rivulet-share-worker.js", import.meta.url));
+  if (workerUrl) return new ShareWorker(workerUrl);
+  return new ShareWorker(
+    defaultWorkerUrl(),
+    typeof SHARE_WORKER_CODE === "string" ? SHARE_WORKER_CODE : undefined,
+  );
+}
+
+function defaultWorkerUrl(): URL | string {
+  try {
+    return new URL("./rivulet-share-worker.js", import.meta.url);
+  } catch {
+    // A bundle that is no module has no URL of its own.
+    return "/rivulet-share-worker.js";
+  }
 }
 
 /** @throws RivuletError `insecure-context` where there is no Web Crypto. */

@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import { warnOfOtherVersion } from "../../client/console.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import {
   type Answers,
@@ -26,9 +27,14 @@ export class ShareWorker {
   #worker: Worker | undefined;
   #isReady = false;
   #failure: RivuletError | undefined;
+  #blobUrl: string | undefined;
+  /** The worker's code, and what it is to be sent, as long as the script at the URL may still turn out to be missing. */
+  #fallback: { readonly code: string; readonly messages: ToShareWorker[] } | undefined;
 
-  constructor(url: string | URL) {
+  /** `code` runs if there is no worker at `url`. */
+  constructor(url: string | URL, code?: string) {
     this.#url = url;
+    this.#fallback = code === undefined ? undefined : { code, messages: [] };
   }
 
   /**
@@ -89,10 +95,10 @@ export class ShareWorker {
   ): { readonly id: number; readonly answer: Promise<Answers[Name]> } {
     const id = ++this.#lastId;
     const answer = new Promise<unknown>((resolve, reject) => {
+      if (!this.#worker && !this.#failure) this.#start(this.#url);
       if (this.#failure) throw this.#failure;
-      const worker = this.#start();
       const bytes = "bytes" in question ? question.bytes : "parts" in question ? question.parts : undefined;
-      worker.postMessage({ id, ask: name, question }, buffersOf(bytes));
+      this.#post({ id, ask: name, question } as ToShareWorker, buffersOf(bytes));
       this.#pending.set(id, { onPart, resolve, reject });
     });
     return { id, answer: answer as Promise<Answers[Name]> };
@@ -101,33 +107,43 @@ export class ShareWorker {
   #cancel(id: number): void {
     const pending = this.#pending.get(id);
     this.#pending.delete(id);
-    this.#worker?.postMessage({ id, ask: "cancel" } satisfies ToShareWorker);
+    this.#post({ id, ask: "cancel" });
     pending?.reject(new RivuletError("aborted", "It was stopped."));
   }
 
-  #start(): Worker {
-    if (this.#worker) return this.#worker;
-    let worker: Worker;
+  #post(message: ToShareWorker, transfer: Transferable[] = []): void {
+    this.#worker?.postMessage(message, this.#fallback ? [] : transfer);
+    this.#fallback?.messages.push(message);
+  }
+
+  #start(url: string | URL): void {
     try {
-      worker = new Worker(trustedUrl(this.#url), { type: "module", name: "rivulet-share" });
+      this.#worker = new Worker(trustedUrl(url), { type: "module", name: "rivulet-share" });
     } catch (cause) {
-      this.#fail(this.#unavailable("the browser refuses it", cause));
-      throw this.#failure;
+      return this.#fallBack("the browser refuses it", cause);
     }
-    worker.addEventListener("message", ({ data }) => this.#receive(data as FromShareWorker));
-    worker.addEventListener("error", (event) => {
+    this.#worker.addEventListener("message", ({ data }) => this.#receive(data as FromShareWorker));
+    this.#worker.addEventListener("error", (event) => {
       event.preventDefault();
-      const why = this.#isReady ? `it failed: ${event.message}` : "it could not be loaded";
-      this.#fail(this.#unavailable(why, event.error));
+      this.#fallBack(this.#isReady ? `it failed: ${event.message}` : "it could not be loaded", event.error);
     });
-    this.#worker = worker;
-    return worker;
+  }
+
+  #fallBack(why: string, cause: unknown): void {
+    if (!this.#fallback || this.#failure) return this.#fail(this.#unavailable(why, cause));
+    const { code, messages } = this.#fallback;
+    this.#fallback = undefined;
+    this.#worker?.terminate();
+    this.#blobUrl = URL.createObjectURL(new Blob([code], { type: "text/javascript" }));
+    this.#start(this.#blobUrl);
+    for (const message of messages) this.#post(message);
   }
 
   #receive(message: FromShareWorker): void {
     if ("ready" in message) {
       this.#isReady = true;
-      return;
+      this.#fallback = undefined;
+      return warnOfOtherVersion("rivulet-share-worker.js", message.version);
     }
     const pending = this.#pending.get(message.id);
     if ("part" in message) return pending?.onPart(message.part);
@@ -140,6 +156,7 @@ export class ShareWorker {
     this.#failure ??= error;
     this.#worker?.terminate();
     this.#worker = undefined;
+    if (this.#blobUrl) URL.revokeObjectURL(this.#blobUrl);
     for (const { reject } of this.#pending.values()) reject(this.#failure);
     this.#pending.clear();
   }
@@ -147,7 +164,7 @@ export class ShareWorker {
   #unavailable(why: string, cause?: unknown): RivuletError {
     return new RivuletError(
       "worker-unavailable",
-      `The worker script ${this.#url} does not run: ${why}. Serve rivulet-share-worker.js from the page's own origin as text/javascript, say where with \`workerUrl\`, and let a Content-Security-Policy allow it in worker-src, and \`rivulet\` in trusted-types.`,
+      `The worker script ${this.#url} does not run: ${why}. Serve @rivulet/sdk/dist/rivulet-share-worker.js from the page's own origin as text/javascript, write \`workerUrl: "/rivulet-share-worker.js"\`, and let a Content-Security-Policy allow it in worker-src, and \`rivulet\` in trusted-types.`,
       { cause },
     );
   }

@@ -19,7 +19,7 @@ export type ToShareWorker =
 
 export type FromShareWorker =
   /** Sent once, when the worker has started. */
-  | { readonly ready: true }
+  | { readonly ready: true; readonly version?: string }
   /** A part that comes before the answer. */
   | { readonly id: number; readonly part: unknown }
   | { readonly id: number; readonly answer: unknown }

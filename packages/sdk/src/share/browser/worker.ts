@@ -1,3 +1,4 @@
+import { VERSION } from "../../base/version.ts";
 import { ShareWorkerHost } from "./worker-host.ts";
 import type { ToShareWorker } from "./worker-messages.ts";
 
@@ -15,4 +16,4 @@ const scope = self as unknown as WorkerScope;
 const host = new ShareWorkerHost((message, transfer = []) => scope.postMessage(message, transfer));
 
 scope.addEventListener("message", ({ data }) => void host.receive(data));
-scope.postMessage({ ready: true }, []);
+scope.postMessage({ ready: true, version: VERSION }, []);

@@ -5,6 +5,7 @@ import { createHost, html, putOnPage, setText } from "./frame.ts";
 import { createScene, type Listen, type PanelSource, shortPeer } from "./scene.ts";
 import { chooseWords, type Words } from "./words.ts";
 
+export { VERSION as version } from "../../base/version.ts";
 export type { PanelSource } from "./scene.ts";
 export type { Words } from "./words.ts";
 

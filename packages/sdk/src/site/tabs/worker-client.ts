@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { warnOfOtherVersion } from "../../client/console.ts";
 import { deferred, sleep, within } from "../../client/waiting.ts";
 import { writeCatalogue } from "../../platform/store/listed-files.ts";
 import type { PageMessage, ToPage, ToWorker, WorkerMessage } from "../worker/messages.ts";
@@ -145,6 +146,7 @@ export class WorkerClient {
     port.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
       switch (data.type) {
         case "serving":
+          warnOfOtherVersion("rivulet-sw.js", data.version);
           return this.#serving.resolve();
         case "adopt":
           void engine.adopt(data.url, data.bytes, data.offset);

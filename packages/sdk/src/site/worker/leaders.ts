@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { VERSION } from "../../base/version.ts";
 import { deferred } from "../../client/waiting.ts";
 import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
 import type { PageMessage, ToPage, WorkerMessage } from "./messages.ts";
@@ -84,7 +85,7 @@ export class Leaders {
     };
     this.#leaders.set(manifest, leader);
     setCompany(company ?? undefined);
-    const serving: WorkerMessage = { type: "serving" };
+    const serving: WorkerMessage = { type: "serving", version: VERSION };
     port.postMessage(serving);
     this.#queuedBytes = 0;
     for (const queued of this.#queue.splice(0)) this.#send(...queued);

@@ -63,7 +63,7 @@ export interface ToPage {
 /** From the worker, over the leader's port. */
 export type WorkerMessage =
   | RemoteFetchRequest
-  | { readonly type: "serving" }
+  | { readonly type: "serving"; readonly version?: string }
   /** These bytes, from byte `offset` on, were given to a page as the network brought them. */
   | {
       readonly type: "adopt";

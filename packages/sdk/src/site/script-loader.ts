@@ -1,0 +1,102 @@
+import { RivuletError } from "../base/errors.ts";
+import { second } from "../base/time.ts";
+import { VERSION } from "../base/version.ts";
+import { warnOfOtherVersion } from "../client/console.ts";
+import { parseUrl } from "../client/urls.ts";
+import { sleep } from "../client/waiting.ts";
+import { trustedUrl } from "../platform/trusted-url.ts";
+import { loadUnderPolicy } from "./page-policy.ts";
+
+/** The scripts that `rivulet.js` loads when they are needed, and what they export. */
+export interface Modules {
+  readonly engine: typeof import("./engine-script.ts");
+  readonly panel: typeof import("./panel/index.ts");
+}
+
+/** `file`: the name, with a query that changes with the contents. `integrity`: as the attribute takes it. */
+export type BuiltScripts = Record<keyof Modules, { readonly file: string; readonly integrity: string }>;
+
+/** unpkg and jsDelivr serve `rivulet.js` at the package's name, with a version or without. */
+const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
+
+/** The page waits at most this long to learn why a script did not load. */
+const DIAGNOSIS_MS = second;
+
+/** Finds and loads the other scripts, with the nonce of the script tag, and checked if the tag itself is. */
+export class ScriptLoader {
+  readonly #built: BuiltScripts;
+  readonly #urls: Record<keyof Modules, string>;
+  readonly #nonce: string;
+  /** Without `integrity` on the tag, a host may minify the scripts again, and a cache may mix two releases. */
+  readonly #isChecked: boolean;
+
+  constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
+    const own = (tag?.src || document.baseURI).replace(SHORT_ADDRESS, `/@rivulet/sdk@${VERSION}/dist/`);
+    const beside = (file: string, base: string) => parseUrl(file, base)?.href ?? file;
+    const given = tag?.dataset.engine;
+    const engine = given
+      ? beside(
+          /[?#]/.test(given) ? given : built.engine.file.replace(/^[^?]*/, () => given),
+          document.baseURI,
+        )
+      : beside(built.engine.file, own);
+    this.#built = built;
+    this.#urls = { engine, panel: beside(built.panel.file, engine) };
+    this.#nonce = tag?.nonce ?? "";
+    this.#isChecked = Boolean(tag?.integrity);
+  }
+
+  /** Has the browser fetch something that is needed soon. */
+  preload(link: Partial<HTMLLinkElement>): void {
+    document.head.append(Object.assign(document.createElement("link"), { nonce: this.#nonce, ...link }));
+  }
+
+  preloadEngine(): void {
+    // What is preloaded is not checked again when it runs.
+    const integrity = this.#isChecked ? this.#built.engine.integrity : "";
+    this.preload({ rel: "modulepreload", href: this.#urls.engine, integrity });
+  }
+
+  /** @throws RivuletError `unsupported-browser`, which names the cause. */
+  async load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
+    const url = this.#urls[name];
+    try {
+      const module: Modules[Name] = await loadUnderPolicy(url, async () => {
+        if (this.#isChecked) await this.#runChecked(name);
+        // For sites that pass this script through a bundler.
+        return import(/* webpackIgnore: true */ /* @vite-ignore */ url);
+      });
+      warnOfOtherVersion(`rivulet-${name}.js`, module.version);
+      return module;
+    } catch (cause) {
+      if (cause instanceof RivuletError) throw cause;
+      const message = `The ${name}'s script cannot be loaded from ${url}: ${await this.#advice(name)}.`;
+      throw new RivuletError("unsupported-browser", message, { cause });
+    }
+  }
+
+  /** `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked. */
+  #runChecked(name: keyof Modules): Promise<unknown> {
+    return new Promise((onload, onerror) => {
+      const { integrity } = this.#built[name];
+      const src = trustedUrl(this.#urls[name]);
+      const script = { type: "module", crossOrigin: "", nonce: this.#nonce, integrity, src, onload, onerror };
+      document.head.append(Object.assign(document.createElement("script"), script));
+    });
+  }
+
+  async #advice(name: keyof Modules): Promise<string> {
+    if (await Promise.race([lacksCors(this.#urls[name]), sleep(DIAGNOSIS_MS)]))
+      return "its host must send the header Access-Control-Allow-Origin (CORS)";
+    const exactly = this.#isChecked ? ` of ${VERSION}, unchanged as the tag's integrity demands,` : "";
+    const where = name === "engine" ? "rivulet.js, or say where it is with data-engine" : "the engine";
+    return `serve rivulet-${name}.js${exactly} beside ${where}`;
+  }
+}
+
+/** Browsers do not tell a page why a module failed. Such a host answers only where the page may not read the answer. */
+async function lacksCors(url: string): Promise<boolean> {
+  if (url.startsWith(`${origin}/`)) return false;
+  const answers = (mode: RequestMode) => fetch(url, { method: "HEAD", mode }).then(Boolean, () => false);
+  return !(await answers("cors")) && answers("no-cors");
+}
