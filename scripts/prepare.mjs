@@ -1,5 +1,9 @@
-// Run by npm before it packs a package, so that no tarball is empty or older than its sources.
+// Run by npm before it packs a package, also for an install from a git URL: no tarball is to be empty or out of date.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./root.mjs";
 import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
 
-ensureInstalled();
-ensureBuilt();
+// `prepare` also ends each `npm install` here, which may have left the build's tools out on purpose.
+if (process.env.npm_lifecycle_event !== "prepare") ensureInstalled();
+if (existsSync(join(root, "node_modules/esbuild"))) ensureBuilt();

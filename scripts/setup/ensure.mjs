@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { root } from "../root.mjs";
 import { download, SetupError } from "./download.mjs";
 
-const QUIETLY = ["--no-audit", "--no-fund", "--loglevel=error"];
+/** No scripts: ours builds, and P2P Media Loader's refuses every package manager but its own. Native parts come as packages. */
+const NPM_FLAGS = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
 
 /** Installs the packages of package-lock.json unless they are there already. */
 export function ensureInstalled() {
@@ -16,8 +17,8 @@ export function ensureInstalled() {
   const advice = "The packages could not be installed; what npm said is above.";
   // A lock file written where the registry has no builds for other platforms lacks those optional packages, and `npm ci`
   // refuses it; `npm install` takes the versions it does list. --no-save leaves the lock file alone.
-  if (isFresh && download("npm", ["ci", ...QUIETLY], { advice, refusal: /\bEUSAGE\b/ })) return;
-  download("npm", ["install", "--no-save", ...QUIETLY], { advice });
+  if (isFresh && download("npm", ["ci", ...NPM_FLAGS], { advice, refusal: /\bEUSAGE\b/ })) return;
+  download("npm", ["install", "--no-save", ...NPM_FLAGS], { advice });
 }
 
 /** Contents are compared when the dates differ: a checkout renews the date of a lock file that says the same. */
@@ -47,8 +48,7 @@ export function ensureTestPackages(name) {
   const wanted = join(folder, "package-lock.json");
   if (existsSync(present) && statSync(present).mtimeMs >= statSync(wanted).mtimeMs) return;
   console.error(`Installing ${TEST_PACKAGES[name]} (npm) …`);
-  // No scripts: P2P Media Loader's refuses every package manager but its own. WebRTC for Node is an optional package.
-  const args = ["ci", "--prefix", folder, "--ignore-scripts", ...QUIETLY];
+  const args = ["ci", "--prefix", folder, ...NPM_FLAGS];
   download("npm", args, { advice: `\`npm ci\` in test/support/${name} failed; what it said is above.` });
 }
 
