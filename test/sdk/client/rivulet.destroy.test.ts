@@ -65,3 +65,13 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   assert.deepEqual(failing.events, []);
   assert.equal(failing.rivulet.state, "destroyed");
 });
+
+test("an instance that is destroyed at once, as in React's double mount, asks for nothing", async (t) => {
+  const { origin, visit } = await openSite(t);
+  let requests = 0;
+  origin.server.on("request", () => requests++);
+  const { rivulet } = visit();
+  await rivulet.destroy();
+  await assert.rejects(rivulet.ready, { code: "destroyed" });
+  assert.equal(requests, 0);
+});

@@ -32,7 +32,7 @@ export function plainGet(
   // Any other header may change what the origin would answer.
   if ([...headers.keys()].length > 0) return undefined;
   return {
-    url: new URL(request?.url ?? String(input), pageUrl).href,
+    url: new URL(request?.url ?? String(input), pageUrl || undefined).href,
     range,
     signal: init?.signal ?? request?.signal,
     playback: init?.playback,

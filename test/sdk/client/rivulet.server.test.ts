@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Rivulet } from "#sdk/client/rivulet.ts";
+import { startTestOrigin } from "#test/support/test-origin.ts";
+
+test("on a server it asks for nothing and prints nothing, and its fetch is the usual one", async (t) => {
+  const origin = await startTestOrigin({ files: new Map([["/a.txt", Buffer.from("text")]]) });
+  t.after(() => origin.close());
+  const printed = t.mock.method(console, "error");
+  for (const manifest of ["/rivulet.json", `${origin.url}/rivulet.json`]) {
+    const rivulet = new Rivulet({ signal: origin.url.replace("http", "ws"), manifest });
+    assert.equal(await (await rivulet.fetch(`${origin.url}/a.txt`)).text(), "text");
+    await assert.rejects(rivulet.ready, { code: "unsupported-browser", message: /runs in browsers/ });
+    assert.equal(rivulet.state, "origin-only");
+  }
+  assert.equal(origin.log.requests("/rivulet.json").length, 0);
+  assert.equal(printed.mock.callCount(), 0);
+});
