@@ -5,8 +5,9 @@ name: rivulet
 
 x-signal: &signal
   build:
-    context: ../../..
-    dockerfile: packages/signaling/deploy/Dockerfile
+    # The package that this folder is in. A clone sets both variables, to build from its sources.
+    context: ${RIVULET_BUILD_CONTEXT:-..}
+    dockerfile: ${RIVULET_DOCKERFILE:-deploy/Dockerfile}
   image: rivulet-signal
   restart: unless-stopped
   environment:

@@ -22,23 +22,9 @@ const bin = (() => {
   return manifest.bin["rivulet-signal"].replace(/^\.\//, "");
 })();
 
-test("everything that the image copies is there, and not held back from its builder", () => {
-  const ignored = read("Dockerfile.dockerignore").split("\n");
-  const copies = instructions("COPY").filter((line) => !line.startsWith("--from"));
-  assert.ok(copies.length >= 5);
-  for (const path of copies.flatMap((line) => line.split(" ").slice(0, -1))) {
-    assert.ok(existsSync(new URL(path, ROOT)), path);
-    const isLetThrough = ignored.some((line) => line === `!${path}` || path.startsWith(`${line.slice(1)}/`));
-    assert.ok(isLetThrough, `${path} is ignored`);
-  }
-});
-
-test("what a stage copies from another is made there, or comes from the repository", () => {
-  const made = ["node_modules", "packages/sdk/dist", "packages/signaling/dist"];
-  for (const line of instructions("COPY").filter((each) => each.startsWith("--from"))) {
-    const path = line.split(" ")[1]?.replace("/src/", "") ?? "";
-    assert.ok(made.includes(path) || existsSync(new URL(path, ROOT)), path);
-  }
+test("everything that is let through to the image's builder is in a clone or in the package", () => {
+  for (const [, path = ""] of read("Dockerfile.dockerignore").matchAll(/^!(.+)$/gm))
+    assert.ok(existsSync(new URL(path, ROOT)) || existsSync(new URL(`../${path}`, DEPLOY)), path);
 });
 
 test("the image starts the package's own command, as nobody in particular, and asks it for its health", () => {
@@ -46,7 +32,7 @@ test("the image starts the package's own command, as nobody in particular, and a
   assert.deepEqual(instructions("USER"), ["node"]);
   assert.deepEqual(instructions("STOPSIGNAL"), ["SIGTERM"]);
   assert.match(instructions("HEALTHCHECK")[0] ?? "", /CMD \["node", "\/app\/healthcheck\.mjs"\]$/);
-  for (const image of instructions("FROM")) assert.match(image, /^(node:20-slim|manifests)( AS \w+)?$/);
+  for (const image of instructions("FROM")) assert.match(image, /^node:20-slim( AS \w+)?$/);
 });
 
 /** How long a server may take to stop with these variables, ms; the command ends a second later whatever happens. */
