@@ -11,6 +11,7 @@ export type ProgramName =
   | "haproxy"
   | "promtool"
   | "systemd-analyze"
+  | "docker-compose"
   | "openssl";
 
 export const CHROMIUM_ARGS: readonly string[];

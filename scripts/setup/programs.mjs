@@ -91,6 +91,14 @@ const PROGRAMS = {
     debianPackage: "systemd",
     versionFlag: "--version",
   },
+  "docker-compose": {
+    env: "DOCKER_COMPOSE_PATH",
+    names: ["docker-compose"],
+    // The plugin behind `docker compose` also runs by itself.
+    elsewhere: ["/usr/libexec/docker/cli-plugins/docker-compose"],
+    debianPackage: "docker-compose",
+    versionFlag: "version",
+  },
   openssl: {
     env: "OPENSSL_PATH",
     names: ["openssl"],

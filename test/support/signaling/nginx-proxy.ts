@@ -1,8 +1,9 @@
+import { spawnSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { program } from "../../../scripts/setup/programs.mjs";
 import { makeCertificate } from "../certificate.ts";
-import { ProxyProcess } from "./proxy-process.ts";
+import { type ProxyCommand, ProxyProcess } from "./proxy-process.ts";
 import { replaced } from "./replaced.ts";
 
 const EXAMPLE = new URL("../../../packages/signaling/deploy/nginx.conf", import.meta.url);
@@ -31,12 +32,20 @@ export function startNginx(upstreamPorts: readonly number[], balancer?: string):
       ["/var/log/nginx/rivulet-access.log", join(folder, "access.log")],
       ["/var/log/nginx/rivulet-error.log", join(folder, "error.log")],
     ]);
-    await writeFile(join(folder, "rivulet.conf"), example);
-    const path = join(folder, "nginx.conf");
-    await writeFile(path, mainConfiguration(folder));
-    return { path: program("nginx"), args: ["-p", folder, "-c", path, "-e", "stderr"] };
+    return nginxCommand(folder, example);
   };
   return ProxyProcess.start({ protocol: "https", configure });
+}
+
+/** The command that runs nginx in this folder with this site, once `nginx -t` has found nothing to warn of. */
+export async function nginxCommand(folder: string, site: string): Promise<ProxyCommand> {
+  await writeFile(join(folder, "rivulet.conf"), site);
+  const main = join(folder, "nginx.conf");
+  await writeFile(main, mainConfiguration(folder));
+  const [path, args] = [program("nginx"), ["-p", folder, "-c", main, "-e", "stderr"]];
+  const { status, stderr } = spawnSync(path, [...args, "-t", "-q"], { encoding: "utf8" });
+  if (status !== 0 || stderr !== "") throw new Error(`nginx -t: ${stderr}`);
+  return { path, args };
 }
 
 /** The example is only a part of the http block. */

@@ -7,13 +7,13 @@ import { join } from "node:path";
 import { freePort } from "../free-port.ts";
 import { waitFor } from "../wait-for.ts";
 
-interface ProxySetup {
+export interface ProxySetup {
   readonly protocol: "http" | "https";
   /** Writes the configuration for this port into the folder, and returns the command that runs the proxy with it. */
   readonly configure: (folder: string, port: number) => Promise<ProxyCommand>;
 }
 
-interface ProxyCommand {
+export interface ProxyCommand {
   readonly path: string;
   readonly args: readonly string[];
   /** Variables in addition to those of this process. */
