@@ -25,7 +25,7 @@ services:
     environment:
       RIVULET_SIGNAL_HOST: 127.0.0.1
       RIVULET_SIGNAL_TRUST_PROXY: loopback
-      RIVULET_SIGNAL_ALLOW_ORIGINS: ${SITE:-http://localhost:5173}
+      RIVULET_SIGNAL_ALLOW_ORIGINS: ${SITE:-http://localhost:8080}
       RIVULET_SIGNAL_TOKEN_SECRET: ${TOKEN_SECRET:-}
       RIVULET_SIGNAL_STUN_URLS: stun:${DOMAIN:-localhost}:3478
       RIVULET_SIGNAL_TURN_URLS: turn:${DOMAIN:-localhost}:3478

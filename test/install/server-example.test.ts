@@ -101,7 +101,7 @@ test("the server example introduces clients over wss, and coturn takes the crede
   const { url, ca, turnPort, turnConfiguration } = await up(context);
   const content = contentNo(1);
   const visit = async (n: number) => {
-    const client = await TestClient.connect(url, { ca, family: 4, origin: "http://localhost:5173" });
+    const client = await TestClient.connect(url, { ca, family: 4, origin: "http://localhost:8080" });
     client.send({ type: "hello", version: 1, ...identity(n) });
     const { ice } = await client.next("welcome");
     await client.announce(content);
