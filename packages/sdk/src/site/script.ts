@@ -4,6 +4,7 @@ import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
 import type { RivuletOptions } from "../client/options.ts";
 import { Consent, forget } from "./consent.ts";
 import { type AssetSource, serveElements } from "./elements/elements.ts";
+import type { RivuletGlobal } from "./global.ts";
 import { ownTag, readScriptTag, readSiteTag } from "./script-attributes.ts";
 import { type BuiltScripts, ScriptLoader } from "./script-loader.ts";
 import { Site } from "./site.ts";
@@ -14,23 +15,6 @@ import { SharedRivulet } from "./tabs/shared-rivulet.ts";
  * the leading tab loads. The build fills in the names and hashes of the other scripts.
  */
 declare const BUILT_SCRIPTS: BuiltScripts;
-
-/** What the script leaves on the page as `window.Rivulet`. */
-interface RivuletGlobal {
-  readonly version: string;
-  readonly Rivulet: typeof Rivulet;
-  readonly RivuletError: typeof RivuletError;
-  /** The instance that serves the page; undefined when an attribute was wrong. */
-  current: SharedRivulet | undefined;
-  /** True once the Service Worker answers this page's requests; false when there is none, or it will not. */
-  controlled: Promise<boolean>;
-  /** The visitor agreed. With `data-consent="required"` nothing happens before. */
-  allow(): void;
-  /** Ends the instance, and removes what is stored and the Service Worker. */
-  forget(): Promise<void>;
-  /** Shows or hides the debug panel. */
-  panel(): Promise<void>;
-}
 
 const tag = ownTag();
 const scripts = new ScriptLoader(BUILT_SCRIPTS, tag);
