@@ -20,7 +20,7 @@ export interface HlsPlaylist {
   /** True when no more segments will be added. */
   readonly isEnded: boolean;
   /** Defined by EXT-X-DEFINE, and replaced in the URIs above. Media playlists may import them. */
-  readonly variables: Variables;
+  readonly variables?: Variables;
 }
 
 export type Variables = ReadonlyMap<string, string>;
@@ -37,7 +37,10 @@ interface PlaylistContext {
 const MAX_SUBSTITUTED = 4 * MIB;
 
 /** Reads an HLS playlist; undefined when the text is not one, or has not been written yet. */
-export function readHlsPlaylist(text: string, context: PlaylistContext = {}): HlsPlaylist | undefined {
+export function readHlsPlaylist(
+  text: string,
+  context: PlaylistContext = {},
+): Required<HlsPlaylist> | undefined {
   const lines = text
     .replace(/^\uFEFF/, "")
     .split(/\r\n?|\n/)

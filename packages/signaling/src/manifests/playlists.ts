@@ -11,7 +11,7 @@ export interface MediaPlaylist {
   readonly url: URL;
   /** The URL after redirects, which the playlist's URIs are relative to. */
   readonly foundAt: URL;
-  readonly playlist: HlsPlaylist;
+  readonly playlist: Required<HlsPlaylist>;
 }
 
 /** The media playlists of a stream. */
