@@ -4,4 +4,4 @@ export interface BuildResult {
 }
 
 export function buildSdkPackage(outDir: string): Promise<BuildResult>;
-export function buildSignalingPackage(outDir: string, sdkDir: string): Promise<BuildResult>;
+export function buildSignalingPackage(outDir: string): Promise<BuildResult>;

@@ -24,22 +24,14 @@ export async function buildSdkPackage(outDir) {
     buildModules(outDir),
     buildSdkCli(outDir),
     writeBundledLicences(outDir),
-    buildTypes({ sourceDir: "packages/sdk/src", entries: TYPE_ENTRIES.sdk, outDir: join(outDir, "types") }),
+    buildTypes(TYPE_ENTRIES.sdk, join(outDir, "types")),
   ]);
 }
 
-/** Builds the server's dist. Its types are written against the SDK's, which must be there. */
-export async function buildSignalingPackage(outDir, sdkDir) {
+/** Builds the server's dist. */
+export async function buildSignalingPackage(outDir) {
   await rm(outDir, { recursive: true, force: true });
-  return settle(outDir, [
-    buildSignaling(outDir),
-    buildTypes({
-      sourceDir: "packages/signaling/src",
-      entries: TYPE_ENTRIES.signaling,
-      outDir: join(outDir, "types"),
-      paths: { "@rivulet/sdk/*": [join(sdkDir, "types/*/index.d.ts")] },
-    }),
-  ]);
+  return settle(outDir, [buildSignaling(outDir), buildTypes(TYPE_ENTRIES.signaling, join(outDir, "types"))]);
 }
 
 async function buildDemoPages(outDir) {
@@ -104,7 +96,7 @@ async function main({ quiet, record }) {
   const sdkDir = join(root, "packages/sdk/dist");
   const demo = buildDemoPages(join(root, "demo/public/build"));
   const sdk = await buildSdkPackage(sdkDir);
-  const signaling = await buildSignalingPackage(join(root, "packages/signaling/dist"), sdkDir);
+  const signaling = await buildSignalingPackage(join(root, "packages/signaling/dist"));
   const results = [sdk, signaling, await demo];
   const sizes = await measure(results.flatMap(({ built }) => built));
   if (record) await recordSizes(sizes);

@@ -122,8 +122,16 @@ export async function buildDemo(outDir) {
 
 /** The sources of the package's type declarations. */
 export const TYPE_ENTRIES = {
-  sdk: Object.values(SDK_MODULES),
-  signaling: [`${SIGNALING}/index.ts`],
+  sdk: {
+    ...SDK_MODULES,
+    ...SDK_WORKERS,
+    ...SDK_LATE_MODULES,
+    rivulet: `${SDK}/site/script-declarations.ts`,
+    "rivulet-engine": `${SDK}/site/engine-script.ts`,
+    "rivulet-sw": `${SDK}/site/worker/service-worker.ts`,
+    "rivulet-hls": `${SDK}/players/hls-script.ts`,
+  },
+  signaling: { index: `${SIGNALING}/index.ts` },
 };
 
 const SHARED_CHUNKS = { format: "esm", splitting: true, chunkNames: "chunks/[name]-[hash]" };

@@ -1,19 +1,30 @@
-// Type declarations, by the TypeScript compiler. Whether the types hold is for `npm run typecheck`, which sees the whole
-// tree; here they are only written out.
+// Type declarations: the compiler writes one file for each source, and Rollup keeps of them what the entries reach.
+// Whether the types hold is for `npm run typecheck`, which sees the whole tree.
 import { execFile } from "node:child_process";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { promisify } from "node:util";
+import { rollup } from "rollup";
+import { dts } from "rollup-plugin-dts";
 import { root } from "../root.mjs";
 
 /**
- * @param {{ sourceDir: string, entries: string[], outDir: string, paths?: Record<string, string[]> }} options
- * `sourceDir` and `entries` from the repository's root; `paths` as in a tsconfig, absolute.
+ * Writes NAME.d.ts for each entry. What several entries reach goes into chunks, so that a class stays one type.
+ * @param {Record<string, string>} entries sources by name, from the repository's root
+ * @param {string} outDir
  */
-export async function buildTypes({ sourceDir, entries, outDir, paths = {} }) {
+export async function buildTypes(entries, outDir) {
   const folder = await mkdtemp(join(tmpdir(), "rivulet-types-"));
-  const project = join(folder, "tsconfig.json");
+  try {
+    await compile(entries, folder);
+    await rollUp(entries, folder, outDir);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+async function compile(entries, folder) {
   const config = {
     extends: join(root, "tsconfig.base.json"),
     compilerOptions: {
@@ -21,41 +32,70 @@ export async function buildTypes({ sourceDir, entries, outDir, paths = {} }) {
       noCheck: true,
       declaration: true,
       emitDeclarationOnly: true,
-      // Not the source of the other package: what is compiled here ends up in here.
-      customConditions: [],
       lib: ["ES2022", "DOM", "DOM.Iterable"],
       types: ["node"],
       typeRoots: [join(root, "node_modules/@types")],
-      rootDir: join(root, sourceDir),
-      outDir,
-      paths,
+      rootDir: root,
+      outDir: folder,
+      paths: sdkPaths(root),
     },
-    files: entries.map((entry) => join(root, entry)),
+    files: Object.values(entries).map((entry) => join(root, entry)),
   };
-  try {
-    await writeFile(project, JSON.stringify(config));
-    await compile(project);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-  await pointToJavaScript(outDir);
-}
-
-async function compile(project) {
+  await writeFile(join(folder, "tsconfig.json"), JSON.stringify(config));
   const compiler = join(root, "node_modules/typescript/bin/tsc");
   try {
-    await promisify(execFile)(process.execPath, [compiler, "-p", project], { cwd: root });
+    await promisify(execFile)(process.execPath, [compiler, "-p", folder], { cwd: root });
   } catch (error) {
     throw new Error(`Writing the type declarations failed:\n${error.stdout}${error.stderr}`);
   }
 }
 
-/** Imports name the sources' `.ts` files, which are not shipped; every resolution knows that x.js has its types in x.d.ts. */
-async function pointToJavaScript(folder) {
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    const file = join(entry.path, entry.name);
-    const text = await readFile(file, "utf8");
-    await writeFile(file, text.replace(/((?:from|import) |import\()"(\.{1,2}\/[^"]+)\.ts"/g, '$1"$2.js"'));
+async function rollUp(entries, folder, outDir) {
+  const bundle = await rollup({
+    input: Object.fromEntries(
+      Object.entries(entries).map(([name, entry]) => [name, join(folder, entry.replace(/\.ts$/, ".d.ts"))]),
+    ),
+    external: (id, importer) => importer !== undefined && /^(?!@rivulet\/)[@a-z]/.test(id),
+    plugins: [
+      dts({ compilerOptions: { paths: sdkPaths(folder) } }),
+      { name: "export-in-place", generateBundle: exportInPlace },
+    ],
+    onwarn({ code, message }) {
+      // Some scripts export nothing, and not every type in a chunk is exported by name (TS2742).
+      if (code !== "EMPTY_BUNDLE" && !message.includes("TS2742")) throw new Error(message);
+    },
+  });
+  await bundle.write({
+    dir: outDir,
+    chunkFileNames: ({ name }) => `chunks/${basename(name, ".d")}.d.ts`,
+    minifyInternalExports: false,
+    hoistTransitiveImports: false,
+  });
+}
+
+/**
+ * Turns a chunk's `interface A {} export { A }` into `export interface A {}`. Otherwise TypeScript 4.9 and 5.0 do not see
+ * that an entry exports A too, and cannot write the declarations of a user's `export const { stats } = rivulet`.
+ */
+function exportInPlace(_options, files) {
+  for (const chunk of Object.values(files).filter(({ isEntry }) => !isEntry)) {
+    const moved = new Set();
+    chunk.code = chunk.code
+      .replace(/^(?:declare \w+|interface|type) ([\w$]+)/gm, (start, name) => {
+        if (!chunk.exports.includes(name)) return start;
+        moved.add(name);
+        return `export ${start}`;
+      })
+      .replace(/(?<=^export (?:type )?\{ ).*(?= \};$)/gm, (list) =>
+        list
+          .split(", ")
+          .filter((name) => !moved.has(name))
+          .join(", "),
+      );
   }
+}
+
+/** The server's package installs alone, so it gets a copy of the SDK's types that it uses. */
+function sdkPaths(tree) {
+  return { "@rivulet/sdk/*": [join(tree, "packages/sdk/src/*/index")] };
 }

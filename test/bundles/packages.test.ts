@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
+import ts from "@typescript/typescript6";
 import { casesOf } from "#test/support/full.ts";
 import { root } from "../../scripts/root.mjs";
 
@@ -48,6 +49,7 @@ const CONSUMER = `
   export const code: RivuletError["code"] = "bad-option";
   export const things = [Rivulet, rivuletHls];
   export const port: Promise<number> = startSignalingServer({ port: 0 }).then((server) => server.port);
+  startSignalingServer({}, { peerOfSecret: parsePeerId });
   // The declarations say what they mean, rather than \`any\`.
   // @ts-expect-error
   export const wrongPeer: PeerId = 7;
@@ -73,14 +75,18 @@ for (const [moduleResolution, module] of casesOf(RESOLUTIONS)) {
   });
 }
 
-test("the declarations name no TypeScript source", async () => {
+test("the declarations import only each other, and hls.js where a user imports it too", async () => {
+  const foreign: string[] = [];
   for (const name of ["sdk", "signaling"]) {
     const folder = join(packageFolder(name), "dist/types");
     for (const file of await readdir(folder, { recursive: true })) {
       if (!file.endsWith(".d.ts")) continue;
-      assert.doesNotMatch(await readFile(join(folder, file), "utf8"), /(from|import\() ?"[^"]+\.ts"/, file);
+      const found = ts.preProcessFile(await readFile(join(folder, file), "utf8"));
+      for (const { fileName } of [...found.importedFiles, ...found.typeReferenceDirectives])
+        if (!/^\..*\.js$/.test(fileName)) foreign.push(`${name}/${file}: ${fileName}`);
     }
   }
+  assert.deepEqual(foreign, ["sdk/hls.d.ts: hls.js"]);
 });
 
 test("the modules share one error class, and the server starts", async () => {

@@ -1,7 +1,7 @@
 import { RivuletError } from "./errors.ts";
 
-declare const brand: unique symbol;
-type Branded<Name extends string> = string & { readonly [brand]: Name };
+// Not a unique symbol: the server's package has a copy of these types, and ids pass between the two.
+type Branded<Name extends string> = string & { readonly "@rivulet/brand": Name };
 
 /** Names a peer for one visit: the first 16 bytes of the SHA-256 of its secret, as 32 lower-case hex digits. */
 export type PeerId = Branded<"PeerId">;

@@ -101,7 +101,7 @@ export class SharedRivulet {
   }
 
   /** Whether this tab has the engine, or asks the tab that has it; undefined before it joins the others. */
-  get role(): Tab["role"] | undefined {
+  get role(): "leader" | "follower" | undefined {
     return this.#role.tab?.role;
   }
 
