@@ -17,7 +17,7 @@ import {
 import { buildTypes } from "./types.mjs";
 
 /** Builds the SDK's dist; returns what it built, or everything that went wrong. */
-export async function buildSdkPackage(outDir) {
+async function buildSdkPackage(outDir) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [
     buildScripts(outDir),
@@ -29,7 +29,7 @@ export async function buildSdkPackage(outDir) {
 }
 
 /** Builds the server's dist. */
-export async function buildSignalingPackage(outDir) {
+async function buildSignalingPackage(outDir) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [buildSignaling(outDir), buildTypes(TYPE_ENTRIES.signaling, join(outDir, "types"))]);
 }
@@ -107,8 +107,7 @@ async function main({ quiet, record }) {
   return errors.length === 0 ? 0 : 1;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url))
-  process.exitCode = await main({
-    quiet: process.argv.includes("--quiet"),
-    record: process.argv.includes("--record"),
-  });
+process.exitCode = await main({
+  quiet: process.argv.includes("--quiet"),
+  record: process.argv.includes("--record"),
+});
