@@ -5,5 +5,6 @@ import { root } from "./root.mjs";
 import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
 
 // `prepare` also ends each `npm install` here, which may have left the build's tools out on purpose.
-if (process.env.npm_lifecycle_event !== "prepare") ensureInstalled();
-if (existsSync(join(root, "node_modules/esbuild"))) ensureBuilt();
+const endsInstall = process.env.npm_lifecycle_event === "prepare";
+if (!endsInstall) ensureInstalled();
+if (!endsInstall || existsSync(join(root, "node_modules/esbuild"))) ensureBuilt();

@@ -5,8 +5,16 @@ import { join } from "node:path";
 import { root } from "../root.mjs";
 import { download, SetupError } from "./download.mjs";
 
-/** No scripts: ours builds, and P2P Media Loader's refuses every package manager but its own. Native parts come as packages. */
-const NPM_FLAGS = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+const NPM_FLAGS = [
+  // Ours builds, and P2P Media Loader's refuses every package manager but its own. Native parts come as packages.
+  "--ignore-scripts",
+  // Whatever the npm that started this one was told, and whatever NODE_ENV says.
+  "--include=dev",
+  "--dry-run=false",
+  "--no-audit",
+  "--no-fund",
+  "--loglevel=error",
+];
 
 /** Installs the packages of package-lock.json unless they are there already. */
 export function ensureInstalled() {
@@ -25,7 +33,8 @@ export function ensureInstalled() {
 function isInstalled() {
   const wanted = join(root, "package-lock.json");
   const present = join(root, "node_modules/.package-lock.json");
-  if (!existsSync(present)) return false;
+  // `npm install --omit=dev` leaves the build's tools out.
+  if (!existsSync(present) || !existsSync(join(root, "node_modules/esbuild"))) return false;
   if (statSync(present).mtimeMs >= statSync(wanted).mtimeMs) return true;
   const have = JSON.parse(readFileSync(present, "utf8")).packages;
   const want = JSON.parse(readFileSync(wanted, "utf8")).packages;

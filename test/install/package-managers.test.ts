@@ -71,3 +71,13 @@ test("a git URL of the last commit gives the modules, the scripts and both comma
   const folder = await projectWith(t, packages, filesFor("rivulet", "rivulet/signaling"));
   assert.match(await typeIn(folder, "npm run use"), USED);
 });
+
+test("npm pack in a fresh clone builds first, also in a dry run and in production", async (t) => {
+  const clone = plant(t);
+  await typeIn(clone, `git clone --quiet ${root} .`);
+  const listed = await typeIn(
+    clone,
+    "NODE_ENV=production npm pack --dry-run --loglevel=notice -w packages/sdk",
+  );
+  for (const file of [/ dist\/rivulet\.js$/m, / LICENSE$/m]) assert.match(listed, file);
+});
