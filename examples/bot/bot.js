@@ -9,7 +9,7 @@ const [manifest = "http://localhost:8080/rivulet.json", signal = "ws://localhost
 // What a browser has, and Node lacks.
 Object.assign(globalThis, webRtc, { WebSocket });
 
-const rivulet = new Rivulet({ signal, manifest, store: "memory" });
+const rivulet = new Rivulet({ signal, manifest, store: "memory", maxConnections: 64 });
 rivulet.on("peer-connected", () => console.log("A viewer came."));
 rivulet.on("peer-disconnected", () =>
   console.log(`A viewer left. ${rivulet.stats.uploadedBytes} bytes are sent.`),
