@@ -19,6 +19,7 @@ const built = (name: string) => readFileSync(join(DIST, name), "utf8");
 const hashOf = (text: string) => `sha384-${createHash("sha384").update(text).digest("base64")}`;
 const HASH = hashOf(built("rivulet.js"));
 const CHECKED = `integrity="${HASH}" crossorigin`;
+const NO_MODULEPRELOAD = "<script>DOMTokenList.prototype.supports = () => false</script>";
 
 let stage: Stage;
 let cdn: TestOrigin;
@@ -63,7 +64,11 @@ describe("rivulet.js", () => {
     await firefox?.close();
   });
   beforeEach(async () => {
-    cdn = await startTestOrigin({ root: DIST, mounts: { [`/npm/@rivulet/sdk@${VERSION}/dist/`]: DIST } });
+    cdn = await startTestOrigin({
+      root: DIST,
+      cacheControl: "no-store",
+      mounts: { [`/npm/@rivulet/sdk@${VERSION}/dist/`]: DIST },
+    });
   });
   afterEach(async () => {
     await viewer.close();
@@ -72,12 +77,13 @@ describe("rivulet.js", () => {
 
   const tamperWith = (name: string) => serve(cdn, `/${name}`, `window.tampered = true;${built(name)}`);
 
-  for (const [name, browser] of [
-    ["Chromium", () => undefined],
-    ["Firefox", () => firefox.browser],
+  for (const [name, browser, start] of [
+    ["Chromium", () => undefined, ""],
+    ["Firefox", () => firefox.browser, ""],
+    ["a browser without modulepreload", () => undefined, NO_MODULEPRELOAD],
   ] as const) {
     it(`with integrity loads the engine and the panel by one request each, in ${name}`, async () => {
-      await assertWorks(tag(CHECKED), browser());
+      await assertWorks(start + tag(CHECKED), browser());
       for (const path of ["/rivulet-engine.js", "/rivulet-panel.js"])
         assert.equal(cdn.log.requests(path).length, 1, path);
     });
@@ -85,7 +91,7 @@ describe("rivulet.js", () => {
     it(`with integrity runs no changed engine or panel, and the origin serves the page, in ${name}`, async () => {
       tamperWith("rivulet-engine.js");
       tamperWith("rivulet-panel.js");
-      assert.match(await open(tag(CHECKED), browser()), /rivulet-engine\.js of .* integrity/);
+      assert.match(await open(start + tag(CHECKED), browser()), /rivulet-engine\.js of .* integrity/);
       assert.equal(await opensPanel(), false);
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
       assert.equal(await viewer.page.evaluate("window.tampered"), undefined);
@@ -131,11 +137,12 @@ describe("rivulet.js", () => {
       assert.equal(await viewer.page.evaluate("undeclared"), 1);
     });
 
-  it("works inside the page itself", async () => {
-    await assertWorks(
-      `<script ${options()} data-engine="/sdk/rivulet-engine.js">${built("rivulet.js")}</script>`,
-    );
-  });
+  for (const type of ["text/javascript", "module"])
+    it(`works inside the page itself, as ${type}`, async () => {
+      await assertWorks(
+        `<script type="${type}" ${options()} data-engine="/sdk/rivulet-engine.js">${built("rivulet.js")}</script>`,
+      );
+    });
 
   it("says where it looked for the engine, and names data-engine", async () => {
     serve(cdn, "/js/all.js", built("rivulet.js"));
@@ -156,7 +163,7 @@ describe("rivulet.js", () => {
     ["script-src 'nonce-abc' 'strict-dynamic'", `nonce="abc" ${CHECKED}`],
     [`script-src '${HASH}' 'strict-dynamic'`, CHECKED],
     ["require-trusted-types-for 'script'; trusted-types rivulet", CHECKED],
-    ["require-trusted-types-for 'script'; trusted-types 'none'", "crossorigin"],
+    ["require-trusted-types-for 'script'; trusted-types 'none'", CHECKED],
   ] as const)
     it(`with ${attributes} does not violate ${text}`.replaceAll(HASH, "sha384-…"), () =>
       assertWorks(policy(text) + tag(attributes)),
@@ -164,7 +171,7 @@ describe("rivulet.js", () => {
 
   it("runs no engine that Trusted Types keep it from checking, and names the directive", async () => {
     const html = policy("require-trusted-types-for 'script'; trusted-types 'none'") + tag(CHECKED);
-    assert.match(await open(html), /let trusted-types allow rivulet\.$/);
+    assert.match(await open(NO_MODULEPRELOAD + html), /let trusted-types allow rivulet\.$/);
   });
 
   it("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {
@@ -200,9 +207,17 @@ describe("rivulet.js", () => {
     ]);
   });
 
-  it("takes an engine that names no version for the first release", async () => {
-    serve(cdn, "/rivulet-engine.js", built("rivulet-engine.js").replace(" as version", " as other"));
+  it("is named by the engine when it has no version, as that of 0.1.0", async () => {
+    serve(cdn, "/rivulet.js", `${built("rivulet.js")}delete Rivulet.version`);
     assert.equal(await open(tag()), "running");
+    assert.match(complaints().join(), /with rivulet\.js of 0\.1\.0/);
+  });
+
+  it("names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin", async () => {
+    const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
+    serve(cdn, "/rivulet-engine.js", exported);
+    assert.match(await open(tag()), /of the same release\.$/);
+    assertRight(stage, await fetchAll(viewer, ["a.bin"]));
     assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
   });
 });

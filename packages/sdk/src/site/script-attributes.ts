@@ -10,7 +10,7 @@ import type { RivuletOptions } from "../client/options.ts";
 export function ownTag(): HTMLScriptElement | undefined {
   const { currentScript } = document;
   if (currentScript instanceof HTMLScriptElement) return currentScript;
-  const find = (selector: string) => document.querySelector<HTMLScriptElement>(`script[src]${selector}`);
+  const find = (selector: string) => document.querySelector<HTMLScriptElement>(`script${selector}`);
   return (
     find(":is([data-signal],[data-manifest],[data-engine*=rivulet])") ?? find('[src*="rivulet"]') ?? undefined
   );

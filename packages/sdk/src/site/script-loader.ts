@@ -62,7 +62,7 @@ export class ScriptLoader {
     const url = this.#urls[name];
     try {
       const module: Modules[Name] = await loadUnderPolicy(url, async () => {
-        if (this.#isChecked) await this.#runChecked(name);
+        if (this.#isChecked) await this.#check(name);
         // For sites that pass this script through a bundler.
         return import(/* webpackIgnore: true */ /* @vite-ignore */ url);
       });
@@ -76,11 +76,13 @@ export class ScriptLoader {
   }
 
   /** `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked. */
-  #runChecked(name: keyof Modules): Promise<unknown> {
+  #check(name: keyof Modules): Promise<unknown> {
     return new Promise((onload, onerror) => {
-      const { integrity } = this.#built[name];
-      const src = trustedUrl(this.#urls[name]);
-      const script = { type: "module", crossOrigin: "", nonce: this.#nonce, integrity, src, onload, onerror };
+      const url = this.#urls[name];
+      const common = { integrity: this.#built[name].integrity, onload, onerror };
+      // Unlike a script, a link needs no policy under Trusted Types.
+      if (keepsPreloadedModules()) return this.preload({ ...common, rel: "modulepreload", href: url });
+      const script = { ...common, type: "module", nonce: this.#nonce, src: trustedUrl(url) };
       document.head.append(Object.assign(document.createElement("script"), script));
     });
   }
@@ -92,6 +94,13 @@ export class ScriptLoader {
     const where = name === "engine" ? "rivulet.js, or say where it is with data-engine" : "the engine";
     return `serve rivulet-${name}.js${exactly} beside ${where}`;
   }
+}
+
+/** True of Chromium and Firefox, and not known of Safari. A module that was fetched a second time would run unchecked. */
+function keepsPreloadedModules(): boolean {
+  return (
+    document.createElement("link").relList.supports("modulepreload") && !navigator.vendor.startsWith("Apple")
+  );
 }
 
 /** Browsers do not tell a page why a module failed. Such a host answers only where the page may not read the answer. */

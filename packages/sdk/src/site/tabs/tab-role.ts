@@ -173,7 +173,8 @@ export class TabRole {
     } catch (cause) {
       if (generation !== this.#generation) return;
       void this.leave();
-      const message = "The engine's script cannot be loaded: serve rivulet-engine.js beside rivulet.js.";
+      const message =
+        "The engine does not start: serve rivulet-engine.js and rivulet.js of the same release.";
       onFail(asRivuletError(cause, "unsupported-browser", message));
     }
   }
