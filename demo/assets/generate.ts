@@ -1,4 +1,5 @@
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { seededRandom } from "../../packages/sdk/src/base/random.ts";
 import { makeNoise } from "./noise.ts";
@@ -12,7 +13,7 @@ import { sea } from "./scenes/sea.ts";
 import { terrainStl } from "./terrain.ts";
 
 /** Change it whenever a scene changes: an older set is then made again. */
-const EDITION = "4";
+export const EDITION = "4";
 const SEED = 2024;
 const SIZE = { width: 1600, height: 1000 };
 /** Levels of 255. Enough to hide banding, and what gives each PNG its weight of about 2 MB. */
@@ -41,12 +42,23 @@ export async function ensureGenerated(
   dir: string,
   onProgress?: (progress: GenerateProgress) => void,
 ): Promise<void> {
-  const stamp = join(dir, "edition");
-  const made = await readFile(stamp, "utf8").catch(() => "");
-  if (made === EDITION) return;
+  const isMade = async () => (await readFile(join(dir, "edition"), "utf8").catch(() => "")) === EDITION;
+  if (await isMade()) return;
+  await rm(dir, { recursive: true, force: true });
+  // Another demo may start at the same time: the files of the first to finish stay, since it serves them already.
+  const draft = `${dir}-${randomUUID()}`;
+  try {
+    await generate(draft, onProgress);
+    await rename(draft, dir);
+  } catch (error) {
+    await rm(draft, { recursive: true, force: true });
+    if (!(await isMade())) throw error;
+  }
+}
+
+async function generate(dir: string, onProgress?: (progress: GenerateProgress) => void): Promise<void> {
   const gallery = join(dir, "gallery");
   const covers = join(dir, "covers");
-  await rm(dir, { recursive: true, force: true });
   await mkdir(gallery, { recursive: true });
   await mkdir(covers);
   const of = SCENES.length + 2;
@@ -60,8 +72,7 @@ export async function ensureGenerated(
   for (const [index, scene] of COVERS.entries()) {
     await writeFile(join(covers, `${scene.name}.png`), drawScene(scene, COVER_SIZE, SEED + index));
   }
-  // Last: a run that was interrupted starts over.
-  await writeFile(stamp, EDITION);
+  await writeFile(join(dir, "edition"), EDITION);
 }
 
 function drawScene(scene: Scene, size: Size, seed: number): Buffer {
