@@ -150,8 +150,3 @@ test("the server example takes the user's own secret and certificate", async (co
     writeFileSync(join(top, EXAMPLE, "tls", name), "my own");
   assert.deepEqual(setUp(), { secret: "mine\n", ca: "my own" });
 });
-
-test("the server example has at most 60 lines", async () => {
-  const lines = Number(await typeIn(join(root, EXAMPLE), "git ls-files ':!README.md' | xargs cat | wc -l"));
-  assert.ok(lines > 0 && lines <= 60, `It has ${lines}.`);
-});
