@@ -10,7 +10,8 @@ import type { RivuletOptions } from "../client/options.ts";
 export function ownTag(): HTMLScriptElement | undefined {
   const { currentScript } = document;
   if (currentScript instanceof HTMLScriptElement) return currentScript;
-  const find = (selector: string) => document.querySelector<HTMLScriptElement>(`script${selector}`);
+  const find = (selector: string) =>
+    document.querySelector<HTMLScriptElement>(`script:is([src],[type=module])${selector}`);
   return (
     find(":is([data-signal],[data-manifest],[data-engine*=rivulet])") ?? find('[src*="rivulet"]') ?? undefined
   );
