@@ -1,5 +1,6 @@
 import { concatBytes } from "../base/bytes.ts";
 import type { Playback, RivuletRequestInit } from "./playback.ts";
+import { resolveUrl } from "./urls.ts";
 
 /** A request that peers could answer as well as the origin. */
 export interface PlainGet {
@@ -32,7 +33,7 @@ export function plainGet(
   // Any other header may change what the origin would answer.
   if ([...headers.keys()].length > 0) return undefined;
   return {
-    url: new URL(request?.url ?? String(input), pageUrl || undefined).href,
+    url: resolveUrl(request?.url ?? String(input), pageUrl).href,
     range,
     signal: init?.signal ?? request?.signal,
     playback: init?.playback,

@@ -13,6 +13,7 @@ import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
 import { startSession } from "./start.ts";
 import { NO_STATS, type RivuletStats } from "./statistics.ts";
+import { resolveUrl } from "./urls.ts";
 import { abortable, within } from "./waiting.ts";
 
 /**
@@ -43,8 +44,7 @@ export class Rivulet {
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     // The page may have another address by the time the origin is asked.
-    const absolute =
-      input instanceof Request ? input : new URL(input, this.#environment.pageUrl || undefined).href;
+    const absolute = input instanceof Request ? input : resolveUrl(input, this.#environment.pageUrl).href;
     return (await this.fetchListed(absolute, init)) ?? this.#environment.fetch(absolute, init);
   }
 
@@ -195,15 +195,14 @@ export class Rivulet {
       const error = asRivuletError(cause, "unsupported-browser", "Rivulet cannot run here.");
       if (this.#state.state !== "destroyed") {
         this.#state = { state: "origin-only", error };
-        if (environment.isServer) this.#emitter.emit("problem", error);
-        else this.#problem(error);
+        this.#problem(error);
       }
       throw error;
     }
   }
 
   #problem(error: RivuletError): void {
-    warnInConsole(error);
+    if (!this.#environment.isServer) warnInConsole(error);
     this.#emitter.emit("problem", error);
   }
 }

@@ -22,10 +22,15 @@ export function versionless(url: string): string {
   return VERSION.test(search) ? key.slice(0, -search.length) : key;
 }
 
-/** Undefined when the text is no URL. `base` is empty where there is no page. */
+/** As `new URL`, but `base` may be empty, as it is where there is no page. */
+export function resolveUrl(url: string | URL, base: string): URL {
+  return new URL(url, base || undefined);
+}
+
+/** Undefined when the text is no URL. */
 export function parseUrl(text: string, base: string): URL | undefined {
   try {
-    return new URL(text, base || undefined);
+    return resolveUrl(text, base);
   } catch {
     return undefined;
   }

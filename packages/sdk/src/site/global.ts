@@ -4,7 +4,6 @@ import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 declare class PageRivulet extends SharedRivulet {
-  static readonly version: string;
   constructor(options: RivuletOptions);
 }
 

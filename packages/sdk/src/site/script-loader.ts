@@ -31,15 +31,7 @@ export class ScriptLoader {
   readonly #isChecked: boolean;
 
   constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
-    const own = (tag?.src || document.baseURI).replace(SHORT_ADDRESS, `/@rivulet/sdk@${VERSION}/dist/`);
-    const beside = (file: string, base: string) => parseUrl(file, base)?.href ?? file;
-    const given = tag?.dataset.engine;
-    const engine = given
-      ? beside(
-          /[?#]/.test(given) ? given : built.engine.file.replace(/^[^?]*/, () => given),
-          document.baseURI,
-        )
-      : beside(built.engine.file, own);
+    const engine = engineUrl(built.engine.file, tag);
     this.#built = built;
     this.#urls = { engine, panel: beside(built.panel.file, engine) };
     this.#nonce = tag?.nonce ?? "";
@@ -94,6 +86,21 @@ export class ScriptLoader {
     const where = name === "engine" ? "rivulet.js, or say where it is with data-engine" : "the engine";
     return `serve rivulet-${name}.js${exactly} beside ${where}`;
   }
+}
+
+function engineUrl(file: string, tag: HTMLScriptElement | undefined): string {
+  const given = tag?.dataset.engine;
+  if (given) {
+    // Our query keeps a cache from answering with an older engine.
+    const query = /[?#]/.test(given) ? "" : file.slice(file.indexOf("?"));
+    return beside(given + query, document.baseURI);
+  }
+  const own = tag?.src || document.baseURI;
+  return beside(file, own.replace(SHORT_ADDRESS, `/@rivulet/sdk@${VERSION}/dist/`));
+}
+
+function beside(file: string, base: string): string {
+  return parseUrl(file, base)?.href ?? file;
 }
 
 /** True of Chromium and Firefox, and not known of Safari. A module that was fetched a second time would run unchecked. */

@@ -22,8 +22,6 @@ const consent = new Consent();
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 class Rivulet extends SharedRivulet {
-  static readonly version: string = VERSION;
-
   constructor(options: RivuletOptions) {
     super(options, new Site(scripts, options, {}).environment(Promise.resolve()));
   }

@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import { VERSION } from "../../base/version.ts";
 import { warnInConsole } from "../../client/console.ts";
 import { pageEmitter, type RivuletEvents } from "../../client/events.ts";
 import { plainGet } from "../../client/http.ts";
@@ -16,6 +17,7 @@ import { type TabEnvironment, TabRole } from "./tab-role.ts";
  * that tab. When the leader closes, another tab leads, and answers that were under way continue.
  */
 export class SharedRivulet {
+  static readonly version: string = VERSION;
   /** As that of `Rivulet`, whichever tab has the engine. Waits for the visitor's consent. */
   readonly ready: Promise<void>;
   readonly #environment: TabEnvironment;
