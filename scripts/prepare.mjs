@@ -1,10 +1,7 @@
 // Run by npm before it packs a package, also for an install from a git URL: no tarball is to be empty or out of date.
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { root } from "./root.mjs";
-import { ensureBuilt, ensureInstalled } from "./setup/ensure.mjs";
+import { ensureBuilt, ensureInstalled, hasBuildTools } from "./setup/ensure.mjs";
 
 // `prepare` also ends each `npm install` here, which may have left the build's tools out on purpose.
 const endsInstall = process.env.npm_lifecycle_event === "prepare";
 if (!endsInstall) ensureInstalled();
-if (!endsInstall || existsSync(join(root, "node_modules/esbuild"))) ensureBuilt();
+if (!endsInstall || hasBuildTools()) ensureBuilt();

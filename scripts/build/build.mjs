@@ -93,11 +93,11 @@ async function copyCommonFiles() {
 
 async function main({ quiet, record }) {
   await copyCommonFiles();
-  const sdkDir = join(root, "packages/sdk/dist");
-  const demo = buildDemoPages(join(root, "demo/public/build"));
-  const sdk = await buildSdkPackage(sdkDir);
-  const signaling = await buildSignalingPackage(join(root, "packages/signaling/dist"));
-  const results = [sdk, signaling, await demo];
+  const results = await Promise.all([
+    buildSdkPackage(join(root, "packages/sdk/dist")),
+    buildSignalingPackage(join(root, "packages/signaling/dist")),
+    buildDemoPages(join(root, "demo/public/build")),
+  ]);
   const sizes = await measure(results.flatMap(({ built }) => built));
   if (record) await recordSizes(sizes);
   if (!quiet) await printSizes(sizes);

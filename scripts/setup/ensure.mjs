@@ -29,12 +29,16 @@ export function ensureInstalled() {
   download("npm", ["install", "--no-save", ...NPM_FLAGS], { advice });
 }
 
+/** `npm install --omit=dev` leaves them out. */
+export function hasBuildTools() {
+  return existsSync(join(root, "node_modules/esbuild"));
+}
+
 /** Contents are compared when the dates differ: a checkout renews the date of a lock file that says the same. */
 function isInstalled() {
   const wanted = join(root, "package-lock.json");
   const present = join(root, "node_modules/.package-lock.json");
-  // `npm install --omit=dev` leaves the build's tools out.
-  if (!existsSync(present) || !existsSync(join(root, "node_modules/esbuild"))) return false;
+  if (!existsSync(present) || !hasBuildTools()) return false;
   if (statSync(present).mtimeMs >= statSync(wanted).mtimeMs) return true;
   const have = JSON.parse(readFileSync(present, "utf8")).packages;
   const want = JSON.parse(readFileSync(wanted, "utf8")).packages;

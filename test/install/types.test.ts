@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { projectWith, release, typeIn } from "#test/support/project.ts";
+import { INSTALL, projectWith, release, typeIn } from "#test/support/project.ts";
 
 /*
  * Each program is compiled by itself, with only the packages that it needs installed. The expected errors show that a
@@ -64,7 +64,7 @@ const PROGRAMS = {
     import { rivuletHls } from "@rivulet/sdk/hls";
     import type { HlsConfig } from "hls.js";
 
-    // What a site declared before the script had types.
+    // A site's own declaration.
     declare global { interface Window { Rivulet: { allow(): void } } }
     export const config: Partial<HlsConfig> = rivuletHls(window.Rivulet.current!);
     // @ts-expect-error
@@ -91,8 +91,6 @@ const PROGRAMS = {
     // @ts-expect-error
     startSignalingServer({}, { peerOfSecret: parseContentId });`,
 };
-
-const INSTALL = "npm install --prefer-offline --no-audit --no-fund";
 
 for (const { version, resolutions, hls } of COMPILERS) {
   const title = `TypeScript ${version} (${resolutions.join(", ")})`;

@@ -50,6 +50,8 @@ export function release(): Promise<Release> {
   return made;
 }
 
+export const INSTALL = "npm install --prefer-offline --no-audit --no-fund";
+
 /** A user's project outside the repository, with these files and packages. It is deleted after the test. */
 export async function projectWith(
   context: TestContext,
@@ -57,7 +59,6 @@ export async function projectWith(
   files: Readonly<Record<string, string | Uint8Array>> = {},
 ): Promise<string> {
   const folder = plant(context, { "package.json": '{ "private": true, "type": "module" }', ...files });
-  if (packages.length > 0)
-    await typeIn(folder, `npm install --prefer-offline --no-audit --no-fund ${packages.join(" ")}`);
+  if (packages.length > 0) await typeIn(folder, `${INSTALL} ${packages.join(" ")}`);
   return folder;
 }
