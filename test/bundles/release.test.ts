@@ -8,7 +8,7 @@ import { filesIn, plant } from "#test/support/cli/run-cli.ts";
 import { release, typeIn } from "#test/support/project.ts";
 import { root } from "../../scripts/root.mjs";
 
-const [top, sdk, signaling] = [".", "packages/sdk", "packages/signaling"].map((folder) =>
+const [top, sdk, signaling, demo] = [".", "packages/sdk", "packages/signaling", "demo"].map((folder) =>
   JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8")),
 );
 
@@ -37,12 +37,17 @@ for (const [name, code, others] of [
 
 test("the packages, the changelog and the docs name the version that the code does", async () => {
   assert.deepEqual([top.version, sdk.version, signaling.version], [VERSION, VERSION, VERSION]);
+  assert.deepEqual([demo.version, demo.dependencies["@rivulet/sdk"]], [VERSION, VERSION]);
   assert.equal(/^## (\d.*)/m.exec(readFileSync(join(root, "CHANGELOG.md"), "utf8"))?.[1], VERSION);
   const named = await typeIn(root, "git grep -oE 'rivulet-[a-z]+-[0-9.]+tgz'");
   assert.deepEqual(
     named.split("\n").filter((line) => line && !line.endsWith(`-${VERSION}.tgz`)),
     [],
   );
+});
+
+test("a CDN's short address leads to the script of the script tag", () => {
+  assert.deepEqual([sdk.unpkg, sdk.jsdelivr], ["./dist/rivulet.js", "./dist/rivulet.js"]);
 });
 
 test("the top package, which a git URL installs, offers and needs what the two packages do", () => {

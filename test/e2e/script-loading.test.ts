@@ -16,6 +16,7 @@ import { root } from "../../scripts/root.mjs";
 
 const DIST = join(root, "packages/sdk/dist");
 const built = (name: string) => readFileSync(join(DIST, name), "utf8");
+const other = (name: string) => built(name).replaceAll(`"${VERSION}"`, '"9.9.9"');
 const hashOf = (text: string) => `sha384-${createHash("sha384").update(text).digest("base64")}`;
 const HASH = hashOf(built("rivulet.js"));
 const CHECKED = `integrity="${HASH}" crossorigin`;
@@ -144,6 +145,12 @@ describe("rivulet.js", () => {
       );
     });
 
+  it("as a module takes no block of data for its tag", async () => {
+    await assertWorks(
+      `<script type="application/json" data-manifest="app">{}</script>${tag('type="module"')}`,
+    );
+  });
+
   it("says where it looked for the engine, and names data-engine", async () => {
     serve(cdn, "/js/all.js", built("rivulet.js"));
     assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine\.$/);
@@ -189,7 +196,6 @@ describe("rivulet.js", () => {
   });
 
   it("says its version, and names each script of another one once", async () => {
-    const other = (name: string) => built(name).replaceAll(`"${VERSION}"`, '"9.9.9"');
     for (const name of ["rivulet-engine.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
     for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
     assert.equal(
@@ -198,6 +204,7 @@ describe("rivulet.js", () => {
     );
     await opensPanel();
     assert.equal(await viewer.page.evaluate("Rivulet.version"), VERSION);
+    assert.equal(await viewer.page.evaluate("Rivulet.Rivulet.version"), VERSION);
     const lines = await waitFor(complaints, { until: ({ length }) => length >= 4 });
     assert.deepEqual(lines.map((line) => /mixes Rivulet (.*)\. Serve/.exec(line)?.[1]).sort(), [
       `${VERSION} with rivulet-engine.js of 9.9.9`,
@@ -205,6 +212,22 @@ describe("rivulet.js", () => {
       `${VERSION} with rivulet-sw.js of 9.9.9`,
       `9.9.9 with rivulet.js of ${VERSION}`,
     ]);
+  });
+
+  it("is named by a rivulet-hls.js of another version", async () => {
+    serve(cdn, "/hls.js", readFileSync(join(root, "node_modules/hls.js/dist/hls.min.js"), "utf8"));
+    serve(cdn, "/rivulet-hls.js", other("rivulet-hls.js"));
+    serve(cdn, "/film.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
+    await open(`${tag()}<script src="${cdn.url}/hls.js"></script><script src="${cdn.url}/rivulet-hls.js"></script>
+      <script>new Hls({ startFragPrefetch: true }).loadSource("${cdn.url}/film.m3u8")</script>`);
+    await waitFor(() => complaints().join().includes(`9.9.9 with rivulet.js of ${VERSION}`));
+  });
+
+  it("leaves it to share() to name a worker of another version", async () => {
+    serve(stage.origin, "/worker.js", other("rivulet-share-worker.js"));
+    await open(`${tag()}<script type="module">import { share } from "/sdk/share.js";
+      share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" })</script>`);
+    await waitFor(() => complaints().join().includes(`${VERSION} with rivulet-share-worker.js of 9.9.9`));
   });
 
   it("is named by the engine when it has no version, as that of 0.1.0", async () => {

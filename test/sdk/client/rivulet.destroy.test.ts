@@ -5,6 +5,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { deferred, PIECE_BYTES, settled } from "../../support/client/sample.ts";
 import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
 test("destroy amid a body errors it, ends what runs, and leaves the page its own fetch", async (t) => {
   const { origin, network, visit } = await openSite(t);
@@ -58,9 +59,14 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   await closed.promise;
   assert.deepEqual(network.peers, []);
   assert.deepEqual(visitor.events, []);
+  const answered = deferred();
+  origin.faults.set("/rivulet.json", { until: answered.promise });
+  origin.log.reset();
   const failing = visit();
   origin.files.delete("/rivulet.json");
+  await waitFor(() => origin.log.requests("/rivulet.json").length > 0);
   await failing.rivulet.destroy();
+  answered.resolve();
   await assert.rejects(failing.rivulet.ready, RivuletError);
   assert.deepEqual(failing.events, []);
   assert.equal(failing.rivulet.state, "destroyed");

@@ -27,6 +27,15 @@ test("everything that is let through to the image's builder is in a clone or in 
     assert.ok(existsSync(new URL(path, ROOT)) || existsSync(new URL(`../${path}`, DEPLOY)), path);
 });
 
+test("what a stage copies from another is made there, or is in the package", () => {
+  const copies = instructions("COPY").filter((line) => line.startsWith("--from"));
+  assert.ok(copies.length > 0);
+  for (const line of copies) {
+    const path = line.split(" ")[1]?.replace("/package/", "") ?? "";
+    assert.ok(path === "node_modules" || existsSync(new URL(`../${path}`, DEPLOY)), path);
+  }
+});
+
 test("the image starts the package's own command, as nobody in particular, and asks it for its health", () => {
   assert.deepEqual(instructions("ENTRYPOINT"), [`["node", "/app/packages/signaling/${bin}"]`]);
   assert.deepEqual(instructions("USER"), ["node"]);
