@@ -14,7 +14,7 @@ const SDK_FLOORS: Floors = [
   ["engine"],
   ["platform"],
   ["client"],
-  ["players", "site", "share"],
+  ["players", "site", "share", "room"],
   ["cli"],
   ["index.ts"],
 ];

@@ -43,7 +43,20 @@ export type ErrorCode =
   | "password-wrong"
   | "peer-untrusted"
   | "share-open-elsewhere"
-  | "share-malformed";
+  | "share-malformed"
+  // rooms
+  | "room-full"
+  | "member-left"
+  | "messages-lost"
+  | "send-queue-full"
+  | "request-failed"
+  | "request-timeout"
+  | "library-full"
+  // calls
+  | "device-refused"
+  | "device-missing"
+  | "device-busy"
+  | "call-crowded";
 
 /** The one error class of Rivulet. `cause` is the foreign error that it was made from, if there was one. */
 export class RivuletError extends Error {

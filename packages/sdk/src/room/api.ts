@@ -1,0 +1,183 @@
+import type { RivuletError } from "../base/errors.ts";
+
+/** Names a member for one visit: 32 hex digits that follow from its keys, so that nobody else can use them. */
+export type MemberId = string;
+
+/** What a member says about itself: a JSON object of at most 4,096 bytes. */
+export type MemberState = Readonly<Record<string, unknown>>;
+
+/** A room that everybody can enter who guesses its name, and so can the signaling server. */
+export interface PublicRoom {
+  readonly name: string;
+}
+
+export interface RoomOptions<State extends object = MemberState> {
+  /** The signaling server, a `ws:` or `wss:` URL. */
+  readonly signal: string;
+  /** The access token for the signaling server; a function is called for each connection. */
+  readonly token?: string | (() => string | Promise<string>) | undefined;
+  /** STUN and TURN servers, in addition to those that the signaling server names. */
+  readonly iceServers?: readonly RTCIceServer[] | undefined;
+  /** `relay`: connects through TURN servers only, so that members do not learn this user's address. */
+  readonly iceTransportPolicy?: "all" | "relay" | undefined;
+  /** The first state of this member. Default `{}`. */
+  readonly state?: State | undefined;
+  /** Newcomers are refused once there are this many members, 2 to 256. Default 256. */
+  readonly maxMembers?: number | undefined;
+  /** From `newMemberKey`, to be recognised on a later visit. By default each visit has a new one. */
+  readonly key?: CryptoKeyPair | undefined;
+}
+
+/** Somebody in the room. The object stays the same, and its fields are kept up to date. */
+export interface Member<State extends object = MemberState> {
+  readonly id: MemberId;
+  /** 32 hex digits of its public key's SHA-256; the same in all visits with one `key`. */
+  readonly key: string;
+  /** Always an object; its fields are whatever that member sent. */
+  readonly state: State;
+  /** False while its messages go through other members. */
+  readonly direct: boolean;
+  /** When it joined, by this device's `Date.now()`. */
+  readonly since: number;
+}
+
+export interface RoomEvents<State extends object = MemberState> {
+  /** Comes before the member's messages. A listener that is added later also hears of those who are here. */
+  readonly join: Member<State>;
+  readonly leave: Member<State>;
+  /** Another member's `state` or `direct` has changed. */
+  readonly state: Member<State>;
+  readonly status: RoomStatus;
+  /** What `library.find` gives may have changed. */
+  readonly library: undefined;
+  /** Something that the user should know about. Without a listener it goes to the console. */
+  readonly problem: { readonly error: RivuletError };
+}
+
+/** `no-server`: members go on talking, and newcomers have to wait. `left` is the last event of a room. */
+export type RoomStatus = "joining" | "joined" | "no-server" | "left";
+
+export interface Room<State extends object = MemberState> {
+  /** What to give to those who are invited. Of a public room, the address of this page. */
+  readonly link: string;
+  /**
+   * Resolves when this member has met the others, or is alone. It waits while the signaling server cannot be reached.
+   * Rejects with `room-full`, `signaling-refused`, or `destroyed` after `leave`.
+   */
+  readonly ready: Promise<void>;
+  readonly status: RoomStatus;
+  /** This member. Its `id` and `key` are empty at first, and are set before `ready` and any `join`. */
+  readonly self: Member<State>;
+  /** The others. */
+  readonly members: ReadonlyMap<MemberId, Member<State>>;
+  readonly library: Library;
+  /** For connections of your own between members: with the ICE servers that the signaling server named last. */
+  readonly rtcConfiguration: RTCConfiguration;
+  /** Adds a listener; the function it returns removes it. */
+  on<Name extends keyof RoomEvents>(
+    name: Name,
+    listener: (event: RoomEvents<State>[Name]) => void,
+  ): () => void;
+  /**
+   * Changes these fields of the state; `undefined` removes one. Others get at most 20 states a second, and the last.
+   * @throws RivuletError `message-too-large`, `bad-option`.
+   */
+  setState(fields: Partial<State>): void;
+  /** A name has 1 to 64 bytes; those that begin with `rivulet:` are taken. The type of the values is not checked. */
+  topic<Value = unknown>(name: string): Topic<Value>;
+  /** Answers the requests of this name, in place of an earlier handler. The function it returns ends that. */
+  answer<Value = unknown>(
+    name: string,
+    handler: (value: Value, about: { readonly from: MemberId }) => unknown,
+  ): () => void;
+  /** Rejects as `Topic.send` does, with `request-timeout`, and with `request-failed` when there is no handler or it threw. */
+  ask<Answer = unknown>(to: MemberId, name: string, value?: unknown, options?: AskOptions): Promise<Answer>;
+  /** Gives messages that are on their way up to two seconds, says goodbye, and closes all connections. */
+  leave(): Promise<void>;
+}
+
+/** One member's messages to all arrive once and in order within a topic, and so do its messages to one. */
+export interface Topic<Value = unknown> {
+  /**
+   * Sends JSON or bytes, at most 16 MiB; bytes arrive as a `Uint8Array`. To all, it resolves when the message is on its
+   * way to each neighbour; to one, when it has arrived. Rejects with `message-too-large`, `bad-option`, `member-left`,
+   * `send-queue-full`, `aborted`, `destroyed`.
+   */
+  send(value: Value, options?: MessageOptions): Promise<void>;
+  /** `private`: it was sent to this member alone. */
+  on(
+    name: "message",
+    listener: (value: Value, about: { readonly from: MemberId; readonly private: boolean }) => void,
+  ): () => void;
+  /** A part of a message has arrived. */
+  on(
+    name: "progress",
+    listener: (progress: MessageProgress, about: { readonly from: MemberId }) => void,
+  ): () => void;
+}
+
+export interface MessageOptions {
+  /** One member, and nobody else can read it. Default: all others. */
+  readonly to?: MemberId | undefined;
+  readonly onProgress?: ((progress: MessageProgress) => void) | undefined;
+  /** Nobody gets a message that is aborted before its last part is on its way. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface MessageProgress {
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+}
+
+export interface AskOptions {
+  /** Default 30,000. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The shares that members have published. Every member holds the whole list. */
+export interface Library {
+  /**
+   * Lists what `share()` gave, until it stops or the returned function is called.
+   * @throws RivuletError `library-full` beyond 64 shares of this member, `bad-option`.
+   */
+  publish(
+    share: LibraryShare & { readonly link: string },
+    options?: { readonly title?: string | undefined },
+  ): () => void;
+  /** The entries with all these words in title or paths, whatever their case and accents; without words, all. */
+  find(words?: string): LibraryEntry[];
+  /**
+   * Opens an entry with `receive` of `@rivulet/sdk/share` and the room's servers. Once all is here, this member is one
+   * of its holders.
+   */
+  fetch<Share extends LibraryShare & { readonly done: Promise<void> }>(
+    entry: LibraryEntry,
+    receive: (link: string, servers: RoomServers) => Promise<Share>,
+  ): Promise<Share>;
+}
+
+/** What the library needs of a share. */
+export interface LibraryShare {
+  readonly files: readonly { readonly path: string; readonly sizeBytes: number }[];
+  on(name: "progress", listener: (progress: { readonly state: string }) => void): () => void;
+}
+
+export interface RoomServers {
+  readonly signal: string;
+  readonly token: string | (() => string | Promise<string>);
+  readonly iceServers: readonly RTCIceServer[];
+  readonly iceTransportPolicy: "all" | "relay";
+}
+
+export interface LibraryEntry {
+  /** The share's link without a page, as `receive` takes it. */
+  readonly link: string;
+  readonly title: string;
+  /** Of its first files, as many as fit into 4 KiB. */
+  readonly paths: readonly string[];
+  readonly fileCount: number;
+  readonly sizeBytes: number;
+  /** The members that have all of it, this one included. An entry whose holders have left stays for ten minutes. */
+  readonly holders: readonly MemberId[];
+}
