@@ -1,0 +1,80 @@
+import type { RivuletError } from "../../base/errors.ts";
+import type { MemberId } from "../api.ts";
+
+export type MediaKind = "audio" | "video";
+
+/** This member's part in the call of a room. Media goes only to members who have joined the call too. */
+export interface Call {
+  /**
+   * Sends the first audio and the first video track of `stream`. The tracks stay yours: stop them to free the devices.
+   * @throws RivuletError `bad-option`, also for a label that is in use and beyond 4 streams; `destroyed`.
+   */
+  send(stream: MediaStream, options?: StreamOptions): SentStream;
+  /** Adds a listener; the function it returns removes it. */
+  on<Name extends keyof CallEvents>(name: Name, listener: (event: CallEvents[Name]) => void): () => void;
+  /**
+   * Plays a stream in the element, in place of an earlier one, until it ends or the returned function is called. It
+   * calls `watch` as the element's size and visibility change. A `SentStream` plays without sound.
+   */
+  play(stream: ReceivedStream | SentStream, element: HTMLMediaElement): () => void;
+  /**
+   * Says how many pixels high this page shows a stream, until that ends. At 0 only its sound is sent. Without `watch`
+   * and `play` it comes in full size.
+   */
+  watch(from: MemberId, label: string, shown: { readonly height: number }): void;
+  /** Ends all streams in both directions. Leaving the room does so too. */
+  leave(): void;
+}
+
+export interface StreamOptions {
+  /** Tells this member's streams apart: 1 to 64 characters. Default `camera`. */
+  readonly label?: string | undefined;
+  /** One member. Default: all in the call, and those who join it later. */
+  readonly to?: MemberId | undefined;
+}
+
+/** Neither `replace` nor `mute` needs a new negotiation. */
+export interface SentStream {
+  readonly label: string;
+  /** The present tracks; not the object that was given to `send`. */
+  readonly stream: MediaStream;
+  /** Sends another camera, screen or microphone, or the first of its kind. What is muted stays so. */
+  replace(track: MediaStreamTrack): Promise<void>;
+  /** While a kind is muted nothing of it is sent. `muted` is true by default. */
+  mute(kind: MediaKind, muted?: boolean): void;
+  stop(): void;
+}
+
+/** The object and its `stream` stay the same until `stream-end`, also when the network changes. */
+export interface ReceivedStream {
+  readonly from: MemberId;
+  readonly label: string;
+  readonly stream: MediaStream;
+  /** Also true when the sender has no such track, or it has ended. */
+  readonly muted: Readonly<Record<MediaKind, boolean>>;
+}
+
+export interface CallEvents {
+  /** A listener that is added later also hears of the present streams. */
+  readonly stream: ReceivedStream;
+  /** It was stopped, or one of the two left the call. */
+  readonly "stream-end": ReceivedStream;
+  /** Its `muted` has changed. */
+  readonly mute: ReceivedStream;
+  /** The browser wants a click before `play` may make sound: call `resume` in one. Pictures move meanwhile. */
+  readonly "playback-blocked": { readonly resume: () => void };
+  /**
+   * `connection-failed` or `protocol-violation` with the `member` concerned, or `call-crowded`. The call goes on.
+   * Without a listener it goes to the console.
+   */
+  readonly problem: { readonly error: RivuletError; readonly member?: MemberId };
+}
+
+/** What `capture` asks the user for. A stream has one picture, so `camera` and `screen` exclude each other. */
+export interface CaptureOptions {
+  readonly microphone?: boolean | MediaTrackConstraints | undefined;
+  /** `true` is the front camera, at 1280 × 720 if it can. */
+  readonly camera?: boolean | MediaTrackConstraints | undefined;
+  /** Without the system's sound. Browsers allow it only in a click. */
+  readonly screen?: boolean | MediaTrackConstraints | undefined;
+}
