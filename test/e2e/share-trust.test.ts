@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { certificateFingerprint } from "#sdk/platform/secure/handshake.ts";
 import { isShareMessage } from "#sdk/share/format/messages.ts";
-import { certificateFingerprint } from "#sdk/share/transfer/handshake.ts";
 import { endSoon } from "../support/end-soon.ts";
 import { launchFirefox } from "../support/firefox.ts";
 import { openShareStage, type ShareStage } from "../support/pages/share-stage.ts";

@@ -1,13 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { type End, makeProof, type Transcript } from "#sdk/platform/secure/handshake.ts";
+import { HANDSHAKE_VERSION } from "#sdk/protocol/handshake.ts";
 import { readShareLink, readShareToken, writeShareToken } from "#sdk/share/format/link.ts";
-import {
-  readShareMessage,
-  SHARE_VERSION,
-  type ShareMessage,
-  writeShareMessage,
-} from "#sdk/share/format/messages.ts";
-import { type End, makeProof, type Transcript } from "#sdk/share/transfer/handshake.ts";
+import { readShareMessage, type ShareMessage, writeShareMessage } from "#sdk/share/format/messages.ts";
 import { deriveShareKeys } from "#sdk/share/transfer/keys.ts";
 import { fixture } from "./fixture.ts";
 
@@ -36,5 +32,5 @@ test("the messages of a share are read and written as released", () => {
 });
 
 test("a share greets with the version that released peers accept", () => {
-  assert.equal(SHARE_VERSION, 1);
+  assert.equal(HANDSHAKE_VERSION, 1);
 });

@@ -3,9 +3,9 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
+import { createSigner, printOfKey } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
-import { createShareSigner, printOfKey } from "#sdk/share/transfer/keys.ts";
 import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 import { bytesFor, type Given, piecesOf, streamOf } from "../../../contracts/share-bytes.ts";
 import { write, writeBytes } from "../../../contracts/share-sink.ts";
@@ -26,7 +26,7 @@ const PHOTOS: readonly Given[] = [
 /** Opens a sink and stores the manifest, as a receiver does. */
 async function visit(folder: string, id: string, given: readonly Given[]): Promise<FileSink> {
   const stream = streamOf(given, PIECE_BYTES);
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const description = new ShareManifest(parseContentId(id), await printOfKey(signer.publicKey));
   await description.signListing(new FileStream(stream.files), signer);
   const sink = await FileSink.open(folder, id);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
+import { createSigner, printOfKey } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
-import { createShareSigner, printOfKey } from "#sdk/share/transfer/keys.ts";
 import { ManifestExchange } from "#sdk/share/transfer/manifest-exchange.ts";
-import type { ManifestMessage } from "#sdk/share/transfer/secure-connection.ts";
+import type { ManifestMessage } from "#sdk/share/transfer/share-connection.ts";
 import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 import { testPeer } from "../../../support/share/test-peer.ts";
 
@@ -12,7 +12,7 @@ const CONTENT = parseContentId("ab".repeat(32));
 const STREAM = new FileStream([{ path: "film.bin", sizeBytes: 6 * 65_536 }], 65_536);
 
 test("a peer that asks while the stored manifest is being read gets its hashes before the files are opened", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const keyPrint = await printOfKey(signer.publicKey);
   const before = new ShareManifest(CONTENT, keyPrint);
   await before.signListing(STREAM, signer);
@@ -37,7 +37,7 @@ test("a peer that asks while the stored manifest is being read gets its hashes b
 
 /** A manifest without hashes, and exchanges for it or for another one. */
 async function known() {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const keyPrint = await printOfKey(signer.publicKey);
   const manifest = new ShareManifest(CONTENT, keyPrint);
   await manifest.signListing(STREAM, signer);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ContentId, parseContentId } from "#sdk/base/ids.ts";
+import { createSigner, printOfKey, type Signer } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import type { SignedHashes } from "#sdk/share/format/messages.ts";
-import { createShareSigner, printOfKey, type ShareSigner } from "#sdk/share/transfer/keys.ts";
 import { ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 
 const CONTENT = parseContentId("ab".repeat(32));
@@ -15,7 +15,7 @@ const FORGED = { code: "peer-untrusted" };
 const hashesOf = (pieces: number, fill = 1) => new Uint8Array(32 * pieces).fill(fill);
 
 async function sent(
-  signer: ShareSigner,
+  signer: Signer,
   { content = CONTENT, stream = STREAM }: { content?: ContentId; stream?: FileStream } = {},
 ) {
   const keyPrint = await printOfKey(signer.publicKey);
@@ -25,7 +25,7 @@ async function sent(
 }
 
 async function signed(
-  signer: ShareSigner,
+  signer: Signer,
   groups: readonly Uint8Array[],
   options: Parameters<typeof sent>[1] = {},
 ): Promise<SignedHashes[]> {
@@ -40,16 +40,16 @@ function flipped(bytes: Uint8Array): Uint8Array {
 }
 
 test("a listing is accepted from any peer, if the sender signed it for this share", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const manifest = new ShareManifest(CONTENT, keyPrint);
   assert.equal((await manifest.acceptListing(listing)).totalBytes, STREAM.totalBytes);
   assert.equal(manifest.stream?.pieceCount, PIECES);
 
-  const stranger = await sent(await createShareSigner());
+  const stranger = await sent(await createSigner());
   const elsewhere = await sent(signer, { content: OTHER_CONTENT });
   const longer = new FileStream([{ path: "another.bin", sizeBytes: 5 }]);
-  const another = await sent(await createShareSigner(), { stream: longer });
+  const another = await sent(await createSigner(), { stream: longer });
   // The sender's key in front of a list that somebody else signed.
   const mixed = Uint8Array.of(...listing.subarray(0, 65), ...another.listing.subarray(65));
   const forgeries = {
@@ -66,7 +66,7 @@ test("a listing is accepted from any peer, if the sender signed it for this shar
 });
 
 test("a listing is not replaced by another one of the same sender", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const second = await sent(signer, { stream: new FileStream([{ path: "b", sizeBytes: 5 }]) });
   const manifest = new ShareManifest(CONTENT, keyPrint);
@@ -76,7 +76,7 @@ test("a listing is not replaced by another one of the same sender", async () => 
 });
 
 test("hashes are accepted in order, if the sender signed them for this share and these pieces", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const [first, second] = (await signed(signer, [hashesOf(2, 1), hashesOf(2, 2)])) as [
     SignedHashes,
@@ -89,7 +89,7 @@ test("hashes are accepted in order, if the sender signed them for this share and
   assert.equal(await manifest.acceptHashes(second), false);
 
   const [elsewhere] = (await signed(signer, [hashesOf(2, 3)], { content: OTHER_CONTENT })) as [SignedHashes];
-  const [stranger] = (await signed(await createShareSigner(), [hashesOf(2, 3)])) as [SignedHashes];
+  const [stranger] = (await signed(await createSigner(), [hashesOf(2, 3)])) as [SignedHashes];
   const forgeries = {
     elsewhere,
     stranger,
@@ -111,7 +111,7 @@ test("hashes are accepted in order, if the sender signed them for this share and
 });
 
 test("hashes that two peers send at the same time are accepted once", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const [first] = (await signed(signer, [hashesOf(2)])) as [SignedHashes];
   const manifest = new ShareManifest(CONTENT, keyPrint);
@@ -122,7 +122,7 @@ test("hashes that two peers send at the same time are accepted once", async () =
 });
 
 test("more hashes than the list has pieces are refused, even if the sender signed them", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const longer = new FileStream([{ path: "film.bin", sizeBytes: (PIECES + 1) * 65_536 }], 65_536);
   const [many] = (await signed(signer, [hashesOf(PIECES + 1)], { stream: longer })) as [SignedHashes];
@@ -133,7 +133,7 @@ test("more hashes than the list has pieces are refused, even if the sender signe
 });
 
 test("`whenHashed` settles as soon as the first pieces have their hashes", async () => {
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
   const manifest = new ShareManifest(CONTENT, keyPrint);
   await manifest.acceptListing(listing);

@@ -2,15 +2,12 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { checkRules } from "../../client/option-checks.ts";
 import { watchPageEnd } from "../../client/page-end.ts";
+import { browserWorld } from "../../client/peer-world.ts";
 import { pageUrl } from "../../client/urls.ts";
-import { mathRandom, webCryptoSha256 } from "../../platform/crypto.ts";
-import { TrackerClient } from "../../platform/tracker/client.ts";
-import { assignedIceServers } from "../../platform/tracker/ice-servers.ts";
-import { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
 import { readShareLink } from "../format/link.ts";
 import { receiveShare } from "../transfer/receive.ts";
 import { sendShare } from "../transfer/send.ts";
-import { checkShareSettings, type ShareSettings, type ShareWorld } from "../transfer/share.ts";
+import { checkShareSettings, type ShareSettings } from "../transfer/share.ts";
 import type {
   ReceivedShare,
   ReceiveOptions,
@@ -146,19 +143,4 @@ function defaultWorkerUrl(): URL | string {
     // A bundle that is no module has no URL of its own.
     return "/rivulet-share-worker.js";
   }
-}
-
-/** @throws RivuletError `insecure-context` where there is no Web Crypto. */
-function browserWorld(): ShareWorld {
-  const random = mathRandom;
-  const ice = assignedIceServers();
-  return {
-    now: () => performance.now(),
-    random,
-    randomBytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
-    hasher: webCryptoSha256(),
-    transport: ({ iceServers, iceTransportPolicy }) =>
-      new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy }),
-    tracker: (options) => new TrackerClient({ ...options, random, onIceServers: ice.onIceServers }),
-  };
 }

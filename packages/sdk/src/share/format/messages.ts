@@ -1,23 +1,24 @@
 import { concatBytes, KIB, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
+import {
+  type HandshakeMessage,
+  readHandshakeMessage,
+  writeHandshakeMessage,
+} from "../../protocol/handshake.ts";
 
 /*
  * Messages between the two ends of a share's connection. They use the same data channel as the engine's frames; the highest
  * bit of the first byte tells them apart. Numbers are big-endian.
  *
- *   80 greeting   version (1) | nonce (32)
- *   81 proof      knows (32) | bound (32)
- *   82 refusal    reason (1): 1 another version, 2 does not know the link or the password, 3 somebody sits in between
+ *   80 to 82      the handshake: protocol/handshake.ts
  *   83 ask        listing (4): from this byte on, 2³²−1 for not at all | hashes (4): from this piece on
  *   84 listing    length of the whole (4) | offset (4) | up to 49,152 bytes; of length 0: not known yet
  *   85 hashes     first piece (4) | signature (64) | 1 to 1,024 hashes of 32 bytes; one of zeros: the sender cannot read it.
  *                 With 2³¹ as its first piece: lost files (see `LOST_FILES`)
  */
 export type ShareMessage =
-  | { readonly type: "greeting"; readonly version: number; readonly nonce: Uint8Array }
-  | { readonly type: "proof"; readonly knows: Uint8Array; readonly bound: Uint8Array }
-  | { readonly type: "refusal"; readonly reason: RefusalReason }
+  | HandshakeMessage
   | {
       readonly type: "ask";
       /** Undefined when the listing is known. */
@@ -32,8 +33,6 @@ export type ShareMessage =
     }
   | { readonly type: "hashes"; readonly signed: SignedHashes };
 
-export type RefusalReason = "version" | "unknown" | "intercepted";
-
 /** The hashes of consecutive pieces, as the sender signed them together. */
 export interface SignedHashes {
   readonly first: number;
@@ -42,10 +41,6 @@ export interface SignedHashes {
   readonly hashes: Uint8Array;
 }
 
-export const SHARE_VERSION = 1;
-export const NONCE_BYTES = 32;
-/** HMAC-SHA-256. */
-const MAC_BYTES = 32;
 /** ECDSA with P-256: r and s, 32 bytes each (IEEE P1363). */
 export const SIGNATURE_BYTES = 64;
 /** An uncompressed point of P-256. */
@@ -58,14 +53,10 @@ export const MAX_LISTING_BYTES = 32 * MIB;
 /** How many hashes are signed together and sent in one message. */
 export const MAX_HASHES_PER_MESSAGE = 1024;
 
-const GREETING = 0x80;
-const PROOF = 0x81;
-const REFUSAL = 0x82;
 const ASK = 0x83;
 const LISTING = 0x84;
 const HASHES = 0x85;
 
-const REFUSAL_REASONS: readonly RefusalReason[] = ["version", "unknown", "intercepted"];
 const NOT_AT_ALL = 2 ** 32 - 1;
 
 /** False for a frame of the engine. */
@@ -75,12 +66,6 @@ export function isShareMessage(bytes: Uint8Array): boolean {
 
 export function writeShareMessage(message: ShareMessage): Uint8Array {
   switch (message.type) {
-    case "greeting":
-      return concatBytes([Uint8Array.of(GREETING, message.version), message.nonce]);
-    case "proof":
-      return concatBytes([Uint8Array.of(PROOF), message.knows, message.bound]);
-    case "refusal":
-      return Uint8Array.of(REFUSAL, REFUSAL_REASONS.indexOf(message.reason) + 1);
     case "ask":
       return concatBytes([
         Uint8Array.of(ASK),
@@ -99,7 +84,7 @@ export function writeShareMessage(message: ShareMessage): Uint8Array {
       return concatBytes([Uint8Array.of(HASHES), uint32(first), signature, hashes]);
     }
     default:
-      return message satisfies never;
+      return writeHandshakeMessage(message);
   }
 }
 
@@ -108,21 +93,11 @@ export function writeShareMessage(message: ShareMessage): Uint8Array {
  * @throws RivuletError `message-malformed`, `message-unknown-type`.
  */
 export function readShareMessage(bytes: Uint8Array): ShareMessage {
+  const handshake = readHandshakeMessage(bytes);
+  if (handshake) return handshake;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const body = bytes.subarray(1);
   switch (bytes[0]) {
-    case GREETING:
-      // Later versions may have another layout behind the version.
-      if (body[0] !== undefined && body[0] !== SHARE_VERSION)
-        return { type: "greeting", version: body[0], nonce: body.subarray(0, 0) };
-      checkLength(body, 1 + NONCE_BYTES);
-      return { type: "greeting", version: SHARE_VERSION, nonce: body.subarray(1) };
-    case PROOF:
-      checkLength(body, 2 * MAC_BYTES);
-      return { type: "proof", knows: body.subarray(0, MAC_BYTES), bound: body.subarray(MAC_BYTES) };
-    case REFUSAL:
-      checkLength(body, 1);
-      return { type: "refusal", reason: REFUSAL_REASONS[(body[0] as number) - 1] ?? "unknown" };
     case ASK: {
       checkLength(body, 8);
       const from = view.getUint32(1);

@@ -5,7 +5,7 @@ import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import { MAX_LISTING_PART_BYTES } from "../format/messages.ts";
-import type { ManifestMessage } from "./secure-connection.ts";
+import type { ManifestMessage } from "./share-connection.ts";
 import { restoreManifest, type ShareManifest } from "./share-manifest.ts";
 
 /** A trusted connection, as far as the exchange uses it. */

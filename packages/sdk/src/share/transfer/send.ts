@@ -3,10 +3,11 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { within } from "../../client/waiting.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
+import { createSigner, printOfKey } from "../../platform/secure/keys.ts";
 import { checkFiles } from "../format/file-list.ts";
 import { FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
 import { LINK_SECRET_BYTES, type ShareToken, writeShareToken } from "../format/link.ts";
-import { createShareSigner, deriveShareKeys, printOfKey } from "./keys.ts";
+import { deriveShareKeys } from "./keys.ts";
 import { ManifestExchange } from "./manifest-exchange.ts";
 import { SenderPieces } from "./pieces.ts";
 import type { ShareSource } from "./ports.ts";
@@ -38,7 +39,7 @@ export async function sendShare({
   if (source.files.length === 0)
     throw new RivuletError("bad-option", "There is nothing to share: give at least one file.");
   const stream = new FileStream(source.files, undefined, source.folders);
-  const signer = await createShareSigner();
+  const signer = await createSigner();
   const token: ShareToken = {
     secret: world.randomBytes(LINK_SECRET_BYTES),
     keyPrint: await printOfKey(signer.publicKey),

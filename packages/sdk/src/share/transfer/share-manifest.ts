@@ -2,6 +2,7 @@ import { concatBytes, fromHex } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
+import type { CheckSignature, Signer } from "../../platform/secure/keys.ts";
 import { readListing, writeListing } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import {
@@ -18,7 +19,7 @@ import {
   writeLostFiles,
   writeShareMessage,
 } from "../format/messages.ts";
-import { type CheckSignature, importShareKey, type ShareSigner } from "./keys.ts";
+import { importShareKey } from "./keys.ts";
 
 /** What a listing has before the list itself. */
 const LISTING_HEAD_BYTES = PUBLIC_KEY_BYTES + SIGNATURE_BYTES;
@@ -93,7 +94,7 @@ export class ShareManifest {
   }
 
   /** For the sender: makes and signs the listing. */
-  async signListing(stream: FileStream, signer: ShareSigner): Promise<void> {
+  async signListing(stream: FileStream, signer: Signer): Promise<void> {
     const list = writeListing(stream);
     if (list.byteLength + LISTING_HEAD_BYTES > MAX_LISTING_BYTES)
       throw new RivuletError("share-malformed", "The list of shared files is too long; send fewer.");
@@ -102,14 +103,14 @@ export class ShareManifest {
   }
 
   /** For the sender: signs the hashes of the next pieces. */
-  async addHashes(hashes: Uint8Array, signer: ShareSigner): Promise<void> {
+  async addHashes(hashes: Uint8Array, signer: Signer): Promise<void> {
     const groupBytes = MAX_HASHES_PER_MESSAGE * HASH_BYTES;
     for (let at = 0; at < hashes.byteLength; at += groupBytes)
       this.#keepHashes(await this.#sign(this.#hashedPieces, hashes.slice(at, at + groupBytes), signer));
   }
 
   /** For the sender: signs that it has lost these files. */
-  async addLostFiles(files: readonly number[], reason: LossReason, signer: ShareSigner): Promise<void> {
+  async addLostFiles(files: readonly number[], reason: LossReason, signer: Signer): Promise<void> {
     for (let at = 0; at < files.length; at += MAX_HASHES_PER_MESSAGE) {
       const entries = writeLostFiles(files.slice(at, at + MAX_HASHES_PER_MESSAGE), reason);
       this.#keepLosses(await this.#sign(LOST_FILES, entries, signer));
@@ -177,7 +178,7 @@ export class ShareManifest {
     );
   }
 
-  async #sign(first: number, hashes: Uint8Array, signer: ShareSigner): Promise<SignedHashes> {
+  async #sign(first: number, hashes: Uint8Array, signer: Signer): Promise<SignedHashes> {
     const signature = await signer.sign(this.#signedBytes("hashes", uint32(first), hashes));
     return { first, hashes, signature };
   }

@@ -1,5 +1,4 @@
 import type { RivuletError } from "../../base/errors.ts";
-import type { Random } from "../../base/random.ts";
 import {
   CONNECTION_RULES,
   checkNames,
@@ -7,8 +6,7 @@ import {
   checkSignal,
   type OptionRule,
 } from "../../client/option-checks.ts";
-import type { Hasher, Tracker, Transport } from "../../engine/ports.ts";
-import type { TrackerClientOptions } from "../../platform/tracker/client.ts";
+import type { PeerWorld } from "../../client/peer-world.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */
@@ -98,16 +96,7 @@ export interface SharePeer {
 }
 
 /** What a share needs from its platform, apart from the disk. */
-export interface ShareWorld {
-  /** A monotonic clock, ms. */
-  readonly now: () => number;
-  readonly random: Random;
-  readonly randomBytes: (length: number) => Uint8Array;
-  readonly hasher: Hasher;
-  /** Its connections also use the ICE servers that the signaling server names. */
-  transport(options: Pick<ShareSettings, "iceServers" | "iceTransportPolicy">): Transport;
-  tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
-}
+export type ShareWorld = PeerWorld;
 
 /** The checked options of a sender or receiver. */
 export interface ShareSettings {

@@ -6,15 +6,16 @@ import { HASH_BYTES } from "../../content/limits.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { EngineOptions } from "../../engine/options.ts";
 import { createIdentity } from "../../platform/crypto.ts";
+import { unreachable, untrusted } from "../../platform/secure/connection.ts";
 import { openTracker } from "../../platform/tracker/pausable.ts";
+import { NONCE_BYTES } from "../../protocol/handshake.ts";
 import type { FileStream } from "../format/file-stream.ts";
-import { NONCE_BYTES } from "../format/messages.ts";
 import type { ShareKeys } from "./keys.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";
 import { RUN_PIECES } from "./pieces.ts";
 import type { ShareStatus } from "./progress.ts";
-import { SecureConnection, unreachable, untrusted } from "./secure-connection.ts";
 import type { ShareSettings, ShareWorld } from "./share.ts";
+import { ShareConnection } from "./share-connection.ts";
 
 /** Users wait for whole files, so it does not matter which part comes first. */
 const WINDOW_BYTES = 256 * MIB;
@@ -65,7 +66,7 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
     randomBytes,
     transport: {
       connect: ({ peer, initiator, events }) =>
-        new SecureConnection({
+        new ShareConnection({
           transport,
           self: self.peer,
           peer,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { parseContentId, parsePeerId } from "#sdk/base/ids.ts";
-import { checkProof, type End, makeProof, type Transcript } from "#sdk/share/transfer/handshake.ts";
+import { checkProof, type End, makeProof, type Transcript } from "#sdk/platform/secure/handshake.ts";
 
 const bytes = (fill: number, length = 32) => new Uint8Array(length).fill(fill);
 const knows = (key: string) => async (message: Uint8Array) =>

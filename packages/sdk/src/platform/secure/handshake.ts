@@ -1,7 +1,8 @@
 import { concatBytes, equalBytes, fromHex } from "../../base/bytes.ts";
 import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import { type RefusalReason, SHARE_VERSION, type ShareMessage } from "../format/messages.ts";
+import { HANDSHAKE_VERSION, type HandshakeMessage, type RefusalReason } from "../../protocol/handshake.ts";
+import { type StartTimer, startTimer } from "../tracker/connection.ts";
 
 /** The two ends of a connection. */
 export type End = "dialler" | "answerer";
@@ -22,7 +23,8 @@ export interface HandshakeOptions {
   /** Makes a MAC with the key that the link gives. */
   readonly prove: (message: Uint8Array) => Promise<Uint8Array>;
   readonly fingerprints: Certificates["fingerprints"];
-  readonly sendMessage: (message: ShareMessage) => void;
+  readonly sendMessage: (message: HandshakeMessage) => void;
+  readonly startTimer?: StartTimer;
   /** Called once. */
   readonly onVerdict: (verdict: "good" | Distrust) => void;
 }
@@ -39,7 +41,7 @@ type HandshakeState =
       readonly proofSent: Promise<void>;
     };
 
-type Message<Type extends ShareMessage["type"]> = Extract<ShareMessage, { readonly type: Type }>;
+type Message<Type extends HandshakeMessage["type"]> = Extract<HandshakeMessage, { readonly type: Type }>;
 
 /**
  * Both ends of a connection prove to each other that they know the link, and that nobody sits between them. The messages and
@@ -48,7 +50,7 @@ type Message<Type extends ShareMessage["type"]> = Extract<ShareMessage, { readon
 export class Handshake {
   readonly #options: HandshakeOptions;
   #state: HandshakeState = { name: "new" };
-  #timeout: ReturnType<typeof setTimeout> | undefined;
+  #stopTimer: (() => void) | undefined;
 
   constructor(options: HandshakeOptions) {
     this.#options = options;
@@ -63,15 +65,18 @@ export class Handshake {
   start(): void {
     if (this.#state.name !== "new") return;
     this.#state = { name: "greeted" };
-    this.#timeout = setTimeout(() => this.#finish("silent"), HANDSHAKE_TIMEOUT_MS);
+    this.#stopTimer = (this.#options.startTimer ?? startTimer)(
+      () => this.#finish("silent"),
+      HANDSHAKE_TIMEOUT_MS,
+    );
     const { sendMessage, nonce } = this.#options;
-    sendMessage({ type: "greeting", version: SHARE_VERSION, nonce });
+    sendMessage({ type: "greeting", version: HANDSHAKE_VERSION, nonce });
   }
 
   receiveGreeting({ version, nonce }: Message<"greeting">): void {
     const { own, self, peer, content, prove, sendMessage } = this.#options;
     if (this.#state.name !== "greeted") return this.#finish("unruly");
-    if (version !== SHARE_VERSION) return this.#finish("version");
+    if (version !== HANDSHAKE_VERSION) return this.#finish("version");
     const { dialler, answerer } = this.#options.fingerprints;
     // Without a certificate of each end, the proof cannot be bound to this connection.
     if (!dialler || !answerer) return this.#finish("intercepted");
@@ -102,7 +107,7 @@ export class Handshake {
 
   /** Ends it without a verdict. */
   stop(): void {
-    clearTimeout(this.#timeout);
+    this.#stopTimer?.();
     this.#state = { name: "over" };
   }
 
@@ -129,7 +134,6 @@ interface Proof {
   readonly bound: Uint8Array;
 }
 
-const PROOF_CONTEXT = new TextEncoder().encode("rivulet share proof 1\n");
 const END_CODES: Readonly<Record<End, number>> = { dialler: 1, answerer: 2 };
 
 /** The proof names its maker, so that it cannot be sent back as the other end's. */
@@ -140,7 +144,6 @@ export async function makeProof(
 ): Promise<Proof> {
   const message = (kind: number, ...more: readonly Uint8Array[]) =>
     concatBytes([
-      PROOF_CONTEXT,
       Uint8Array.of(kind, END_CODES[by]),
       fromHex(content),
       fromHex(peers.dialler),

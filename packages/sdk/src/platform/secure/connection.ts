@@ -1,11 +1,10 @@
 import { RivuletError } from "../../base/errors.ts";
 import type { Connection, ConnectionEvents, Transport } from "../../engine/ports.ts";
 import {
-  isShareMessage,
-  readShareMessage,
-  type ShareMessage,
-  writeShareMessage,
-} from "../format/messages.ts";
+  type HandshakeMessage,
+  readHandshakeMessage,
+  writeHandshakeMessage,
+} from "../../protocol/handshake.ts";
 import {
   Certificates,
   type Distrust,
@@ -15,23 +14,15 @@ import {
   otherEnd,
 } from "./handshake.ts";
 
-/** Messages that are only allowed after the handshake. */
-export type ManifestMessage = Exclude<ShareMessage, { readonly type: "greeting" | "proof" | "refusal" }>;
-
-interface SecureConnectionOptions
-  extends Pick<HandshakeOptions, "self" | "peer" | "content" | "nonce" | "prove"> {
+export interface SecureConnectionOptions
+  extends Pick<HandshakeOptions, "self" | "peer" | "content" | "nonce" | "prove" | "startTimer"> {
   readonly transport: Transport;
   readonly initiator: boolean;
-  /** The engine's events. `onOpen` and the first frame come after the handshake. */
+  /** `onOpen` and the first frame come after the handshake. */
   readonly events: ConnectionEvents;
-  /** Gets the messages about the manifest, once the handshake has succeeded. */
-  readonly exchange: {
-    /** Called before any frame is passed on. */
-    join(connection: SecureConnection): void;
-    receive(connection: SecureConnection, message: ManifestMessage): void;
-    leave(connection: SecureConnection): void;
-  };
-  /** One end does not trust the other. Nothing of the share was sent. */
+  /** A connection that was trusted has ended, also by `close`. */
+  readonly onTrustedEnd?: () => void;
+  /** One end does not trust the other. Nothing was sent. */
   readonly onUntrusted: (reason: Distrust, by: "us" | "them") => void;
   /** Both ends have described themselves, but no channel opened. */
   readonly onUnreachable: () => void;
@@ -64,7 +55,7 @@ export class SecureConnection implements Connection {
       ...options,
       own: this.#own,
       fingerprints: this.#certificates.fingerprints,
-      sendMessage: (message) => this.sendMessage(message),
+      sendMessage: (message) => this.#inner.send(writeHandshakeMessage(message)),
       onVerdict: (verdict) => (verdict === "good" ? this.#trust() : this.#refuse(verdict)),
     });
     this.#inner = transport.connect({
@@ -92,19 +83,18 @@ export class SecureConnection implements Connection {
     return this.#inner.bufferedBytes;
   }
 
+  /** SHA-256 of the certificates, this end's first. Known once the connection is open. */
+  get fingerprints(): Uint8Array[] {
+    return [this.#own, otherEnd(this.#own)].flatMap((end) => this.#certificates.fingerprints[end] ?? []);
+  }
+
   signal(signal: object): void {
     this.#certificates.add(otherEnd(this.#own), signal);
     this.#inner.signal(signal);
   }
 
-  /** Sends a frame of the engine. */
   send(frame: Uint8Array): boolean {
     return this.#state === "trusted" && this.#inner.send(frame);
-  }
-
-  /** Sends a message ahead of the frames that the engine has queued. */
-  sendMessage(message: ShareMessage): void {
-    this.#inner.send(writeShareMessage(message));
   }
 
   close(): void {
@@ -123,15 +113,13 @@ export class SecureConnection implements Connection {
 
   #receive(bytes: Uint8Array): void {
     if (this.#state === "over") return;
-    if (!isShareMessage(bytes))
-      return this.#whenTrusted(bytes, () => this.#options.events.onFrame(this, bytes));
-    let message: ShareMessage;
+    let message: HandshakeMessage | undefined;
     try {
-      message = readShareMessage(bytes);
+      message = readHandshakeMessage(bytes);
     } catch (error) {
       return this.disconnect(error);
     }
-    switch (message.type) {
+    switch (message?.type) {
       case "greeting":
         return this.#handshake.receiveGreeting(message);
       case "proof":
@@ -140,19 +128,18 @@ export class SecureConnection implements Connection {
         this.#reportDistrust(message.reason, "them");
         return this.disconnect(undefined);
       default:
-        return this.#whenTrusted(bytes, () => this.#options.exchange.receive(this, message));
+        return this.#passOn(bytes);
     }
   }
 
   /** Handles bytes that only a trusted end may send; keeps them while its proof is being checked. */
-  #whenTrusted(bytes: Uint8Array, handle: () => void): void {
-    if (this.#state === "trusted") return handle();
+  #passOn(bytes: Uint8Array): void {
+    if (this.#state === "trusted") return this.#options.events.onFrame(this, bytes);
     if (!this.#handshake.isChecking || this.#early.push(bytes) > MAX_EARLY_FRAMES) this.#refuse("unruly");
   }
 
   #trust(): void {
     this.#state = "trusted";
-    this.#options.exchange.join(this);
     this.#options.events.onOpen(this);
     const early = this.#early;
     this.#early = [];
@@ -162,10 +149,12 @@ export class SecureConnection implements Connection {
   #refuse(reason: Distrust): void {
     if (this.#state === "over") return;
     if (this.#state === "handshake")
-      this.sendMessage({
-        type: "refusal",
-        reason: reason === "silent" || reason === "unruly" ? "unknown" : reason,
-      });
+      this.#inner.send(
+        writeHandshakeMessage({
+          type: "refusal",
+          reason: reason === "silent" || reason === "unruly" ? "unknown" : reason,
+        }),
+      );
     this.#reportDistrust(reason, "us");
     this.disconnect(undefined);
   }
@@ -194,7 +183,7 @@ export class SecureConnection implements Connection {
   }
 
   #reportEnd(before: ConnectionState): void {
-    if (before === "trusted") this.#options.exchange.leave(this);
+    if (before === "trusted") this.#options.onTrustedEnd?.();
     // Without its description, the other end may simply have left.
     if (before === "connecting" && this.#certificates.isComplete) this.#options.onUnreachable();
   }

@@ -1,0 +1,54 @@
+import { SecureConnection, type SecureConnectionOptions } from "../../platform/secure/connection.ts";
+import type { HandshakeMessage } from "../../protocol/handshake.ts";
+import {
+  isShareMessage,
+  readShareMessage,
+  type ShareMessage,
+  writeShareMessage,
+} from "../format/messages.ts";
+
+/** Messages that are only allowed after the handshake. */
+export type ManifestMessage = Exclude<ShareMessage, HandshakeMessage>;
+
+interface ShareConnectionOptions extends SecureConnectionOptions {
+  /** Gets the messages about the manifest, once the handshake has succeeded. */
+  readonly exchange: {
+    /** Called before any frame is passed on. */
+    join(connection: ShareConnection): void;
+    receive(connection: ShareConnection, message: ManifestMessage): void;
+    leave(connection: ShareConnection): void;
+  };
+}
+
+/** Carries the messages about a share's manifest beside the frames of the engine. */
+export class ShareConnection extends SecureConnection {
+  constructor({ exchange, events, ...options }: ShareConnectionOptions) {
+    super({
+      ...options,
+      onTrustedEnd: () => exchange.leave(this),
+      events: {
+        ...events,
+        onOpen: () => {
+          exchange.join(this);
+          events.onOpen(this);
+        },
+        onFrame: (_, bytes) => {
+          if (!isShareMessage(bytes)) return events.onFrame(this, bytes);
+          let message: ManifestMessage;
+          try {
+            // Those of the handshake do not come this far.
+            message = readShareMessage(bytes) as ManifestMessage;
+          } catch (error) {
+            return this.disconnect(error);
+          }
+          exchange.receive(this, message);
+        },
+      },
+    });
+  }
+
+  /** Sends a message ahead of the frames that the engine has queued. */
+  sendMessage(message: ShareMessage): void {
+    this.send(writeShareMessage(message));
+  }
+}
