@@ -1,0 +1,259 @@
+import { toHex } from "../../base/bytes.ts";
+import type { RivuletError } from "../../base/errors.ts";
+import { DIAL_ID_BYTES, type DialId, type PeerId, parseDialId } from "../../base/ids.ts";
+import { shuffle } from "../../base/random.ts";
+import { minute, second } from "../../base/time.ts";
+import type { PeerWorld } from "../../client/peer-world.ts";
+import type { Tracker, TrackerEvents, Transport } from "../../engine/ports.ts";
+import { SecureConnection, unreachable, untrusted } from "../../platform/secure/connection.ts";
+import type { StartTimer } from "../../platform/tracker/connection.ts";
+import { NONCE_BYTES } from "../../protocol/handshake.ts";
+import { MAX_PEERS_PER_REPLY } from "../../protocol/signaling/limits.ts";
+import type { RoomKeys } from "../keys.ts";
+import type { Channel } from "./channel.ts";
+import { MAX_NEIGHBOURS } from "./frames.ts";
+import type { Roster, Visitor } from "./roster.ts";
+
+/** What a member needs to meet others. */
+export interface Network extends Pick<PeerWorld, "now" | "random" | "randomBytes"> {
+  readonly keys: RoomKeys;
+  readonly peer: PeerId;
+  readonly transport: Transport;
+  readonly startTimer: StartTimer;
+  openTracker(events: TrackerEvents): Tracker;
+}
+
+interface DiallerParts extends Network {
+  readonly roster: Roster;
+  /** Carries an introduction through the room, without the server. */
+  relay(to: Visitor, introduction: Introduction): void;
+  /** Both ends have the link. The attempt lasts until `settled`. */
+  onOpen(connection: SecureConnection): Channel;
+  /** `server` or `isDialling` may have changed. */
+  onChange(): void;
+  onProblem(error: RivuletError): void;
+}
+
+export interface Introduction {
+  readonly dial: DialId;
+  readonly signal: { readonly type?: unknown };
+}
+
+/** A connection that is being made. */
+interface Attempt {
+  readonly connection: SecureConnection;
+  readonly dial: DialId;
+  readonly initiator: boolean;
+  readonly signals: object[];
+  /** The other end, where signals go through the room; undefined where they go through the server. */
+  inRoom: Visitor | undefined;
+  deadline: number;
+}
+
+/** Up to this many members all connect to each other. In larger rooms each looks for a few neighbours. */
+const FULL_MESH_MEMBERS = 12;
+const FEW_NEIGHBOURS = 5;
+
+const ANSWER_MS = 6 * second;
+const ATTEMPT_MS = 30 * second;
+/** A newcomer dials the others, so they need not. */
+const NEWCOMER_MS = 3 * second;
+const ANNOUNCE_MS = 30 * second;
+/** The longest pauses between two dials of one peer: when others pass its messages on, and when nobody does. */
+const RELAYED_PAUSE_MS = 10 * minute;
+const APART_PAUSE_MS = 15 * second;
+
+/** Finds neighbours, through the signaling server and through the room, and replaces those that are lost. */
+export class Dialler {
+  server: "connecting" | "up" | "down" = "connecting";
+  readonly #parts: DiallerParts;
+  readonly #tracker: Tracker;
+  readonly #attempts = new Map<PeerId, Attempt>();
+  /** The dials of each peer that gave no lasting connection, and when the last began or ended. */
+  readonly #tries = new Map<PeerId, { count: number; at: number }>();
+  #listed = new Set<PeerId>();
+  #announcedAt = 0;
+  #isClosed = false;
+
+  constructor(parts: DiallerParts) {
+    this.#parts = parts;
+    this.#tracker = parts.openTracker({
+      onReached: () => undefined,
+      // What failed on another network may work on this one.
+      onUp: () => this.#tries.clear(),
+      onDown: () => {
+        this.server = "down";
+        parts.onChange();
+      },
+      onPeers: (_, peers) => {
+        this.server = "up";
+        this.#listed = new Set(peers.map(({ peer }) => peer));
+        this.#dialMore();
+        parts.onChange();
+      },
+      onIntroduction: (introduction) => this.introduced(introduction.from, introduction),
+      onUnknownPeer: (peer, dial) => {
+        this.#listed.delete(peer);
+        if (this.#attempts.get(peer)?.dial === dial) this.#fail(peer);
+      },
+      onRefused: parts.onProblem,
+    });
+    this.#announce();
+  }
+
+  get isDialling(): boolean {
+    return [...this.#attempts].some(
+      ([peer, { initiator }]) => initiator && this.#tries.get(peer)?.count === 1,
+    );
+  }
+
+  introduced(peer: PeerId, { dial, signal }: Introduction, inRoom?: Visitor): void {
+    const { roster, now } = this.#parts;
+    const attempt = this.#attempts.get(peer);
+    if (attempt?.dial === dial) {
+      if (signal.type === "refuse") return this.#fail(peer);
+      if (signal.type === "answer") attempt.deadline = now() + ATTEMPT_MS;
+      return attempt.connection.signal(signal);
+    }
+    if (signal.type !== "offer" || this.#isClosed) return;
+    // Of two offers that cross, that of the lower id counts. It goes again the way that has just worked.
+    if (attempt?.initiator && this.#parts.peer < peer) {
+      attempt.inRoom = inRoom;
+      for (const signal of attempt.signals) this.#signal(peer, attempt, signal);
+      return;
+    }
+    this.#drop(peer);
+    const others = [...roster.neighbours.keys()].filter((one) => one.peer !== peer);
+    if (others.length + this.#attempts.size >= MAX_NEIGHBOURS)
+      this.#signal(peer, { dial, inRoom }, { type: "refuse" });
+    else this.#connect(peer, { dial, inRoom, initiator: false }).signal(signal);
+  }
+
+  /** A connection has given a neighbour, or has ended. False when its attempt was over already. */
+  settled(connection: SecureConnection): boolean {
+    const { peer } = connection;
+    return this.#attempts.get(peer)?.connection === connection && this.#attempts.delete(peer);
+  }
+
+  /** The server lists a peer for a moment after its goodbye. */
+  unlist(peer: PeerId): void {
+    this.#listed.delete(peer);
+  }
+
+  /** The network may have changed, or this device has slept. */
+  check(): void {
+    this.#tracker.check?.();
+    if (this.#parts.roster.neighbours.size === 0) this.#announce();
+  }
+
+  tick(): void {
+    const { roster, now } = this.#parts;
+    for (const [peer, { deadline }] of this.#attempts) if (now() > deadline) this.#fail(peer);
+    const connected = peersOf(roster.neighbours.keys());
+    for (const [peer, { at }] of this.#tries)
+      if (now() - at > (connected.has(peer) ? ATTEMPT_MS : 2 * RELAYED_PAUSE_MS)) this.#tries.delete(peer);
+    if (now() - this.#announcedAt > ANNOUNCE_MS) this.#announce();
+    this.#dialMore();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#tracker.close();
+    for (const peer of this.#attempts.keys()) this.#drop(peer);
+  }
+
+  #announce(): void {
+    this.#announcedAt = this.#parts.now();
+    this.#tracker.announce(this.#parts.keys.content, { want: MAX_PEERS_PER_REPLY, complete: false });
+  }
+
+  #dialMore(): void {
+    if (this.#isClosed) return;
+    const { roster, now, random, randomBytes } = this.#parts;
+    const connected = peersOf(roster.neighbours.keys());
+    const reached = peersOf(roster.routes.keys());
+    const known = [...roster.present].filter(({ joinedAt, bye }) => !bye && now() - joinedAt > NEWCOMER_MS);
+    const candidates = new Set([...this.#listed, ...peersOf(known).keys()]);
+    const others = new Set([...candidates, ...reached.keys()]).size;
+    const wanted = others < FULL_MESH_MEMBERS ? others : FEW_NEIGHBOURS;
+    for (const peer of shuffle([...candidates], random)) {
+      const member = reached.get(peer);
+      const busy = connected.size + this.#attempts.size;
+      // Somebody whom no path reaches may be in the other half of a room that has split.
+      const isApart = !member && this.#attempts.size === 0 && now() - this.#announcedAt > NEWCOMER_MS;
+      if (connected.has(peer) || this.#attempts.has(peer) || busy >= (isApart ? MAX_NEIGHBOURS : wanted))
+        continue;
+      const { count, at } = this.#tries.get(peer) ?? { count: 0, at: now() };
+      const pauseMs = Math.min((2 ** count - 1) * second, member ? RELAYED_PAUSE_MS : APART_PAUSE_MS);
+      // Either way may be broken without notice, so they take turns.
+      const inRoom = this.server !== "up" || count % 2 === 0 ? member : undefined;
+      if (now() < at + pauseMs || (!inRoom && this.server !== "up")) continue;
+      this.#tries.set(peer, { count: count + 1, at: now() });
+      this.#connect(peer, { dial: parseDialId(toHex(randomBytes(DIAL_ID_BYTES))), inRoom, initiator: true });
+    }
+  }
+
+  #connect(peer: PeerId, how: Pick<Attempt, "dial" | "inRoom" | "initiator">): SecureConnection {
+    const { keys, roster, transport, now, randomBytes, startTimer, onOpen, onProblem } = this.#parts;
+    const { initiator } = how;
+    const isCurrent = () => this.#attempts.get(peer) === attempt;
+    let channel: Channel | undefined;
+    const connection: SecureConnection = new SecureConnection({
+      transport,
+      self: this.#parts.peer,
+      peer,
+      initiator,
+      content: keys.content,
+      nonce: randomBytes(NONCE_BYTES),
+      prove: keys.prove,
+      startTimer,
+      onUntrusted: (reason, by) => onProblem(untrusted(reason, { by, hasPassword: false })),
+      onUnreachable: () => {
+        if (isCurrent() && !peersOf(roster.visitors.values()).has(peer)) onProblem(unreachable());
+      },
+      events: {
+        onSignal: (_, signal) => {
+          attempt.signals.push(signal);
+          this.#signal(peer, attempt, signal);
+        },
+        onOpen: () => {
+          channel = onOpen(connection);
+        },
+        onFrame: (_, bytes) => channel?.receive(bytes),
+        onWritable: () => channel?.resume(),
+        onClose: () => (channel ? channel.lost() : isCurrent() && this.#fail(peer)),
+      },
+    });
+    const attempt: Attempt = {
+      ...how,
+      connection,
+      signals: [],
+      deadline: now() + (initiator ? ANSWER_MS : ATTEMPT_MS),
+    };
+    this.#attempts.set(peer, attempt);
+    return connection;
+  }
+
+  #signal(to: PeerId, { dial, inRoom }: Pick<Attempt, "dial" | "inRoom">, signal: object): void {
+    if (inRoom) this.#parts.relay(inRoom, { dial, signal });
+    else this.#tracker.introduce({ to, content: this.#parts.keys.content, dial, signal });
+  }
+
+  #fail(peer: PeerId): void {
+    this.#drop(peer);
+    const tried = this.#tries.get(peer);
+    if (tried) tried.at = this.#parts.now();
+    this.#dialMore();
+    this.#parts.onChange();
+  }
+
+  #drop(peer: PeerId): void {
+    const attempt = this.#attempts.get(peer);
+    this.#attempts.delete(peer);
+    attempt?.connection.close();
+  }
+}
+
+function peersOf(visitors: Iterable<Visitor>): Map<PeerId, Visitor> {
+  return new Map(Array.from(visitors, (visitor) => [visitor.peer, visitor]));
+}

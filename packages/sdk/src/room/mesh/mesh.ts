@@ -1,0 +1,306 @@
+import { concatBytes } from "../../base/bytes.ts";
+import { RivuletError, violation } from "../../base/errors.ts";
+import { TokenBucket } from "../../base/rates.ts";
+import { second } from "../../base/time.ts";
+import type { SecureConnection } from "../../platform/secure/connection.ts";
+import { utf8 } from "../../platform/secure/keys.ts";
+import { isRecord } from "../../protocol/signaling/fields.ts";
+import { Broadcast } from "./broadcast.ts";
+import { Channel } from "./channel.ts";
+import { Dialler, type Introduction, type Network } from "./dialler.ts";
+import { type Frame, NOTHING, readInnerFrame, readJson, writeFrame } from "./frames.ts";
+import { Records } from "./records.ts";
+import { Roster, type Visitor } from "./roster.ts";
+import { Unicast } from "./unicast.ts";
+
+export interface MeshParts extends Network {
+  readonly joinedAt: number;
+  readonly maxMembers: number;
+  /** With the visitor's cards so far, its state among them. */
+  onJoin(visitor: Visitor, cards: ReadonlyMap<number, Frame<"card">>): void;
+  onLeave(visitor: Visitor): void;
+  onCard(author: Visitor, card: Frame<"card">): void;
+  onPart(author: Visitor, part: Frame<"part">, isPrivate: boolean): void;
+  /** Neighbours, routes or the server's state may have changed. Comes at least once a second. */
+  onChange(): void;
+  onProblem(error: RivuletError): void;
+}
+
+const TICK_MS = 1 * second;
+const TICKS_PER_PING = 2;
+/** A connection ends after this much silence. */
+const SILENCE_MS = 10 * second;
+/** A member to whom no path leads has this long to come back before it is seen to leave. */
+const GRACE_MS = 5 * second;
+/** Changes of this time are passed on together. */
+const GOSSIP_MS = 100;
+
+/** What a member sends at most. One that goes on at twice as much is banned. */
+export const PARTS_PER_SECOND = 1000;
+/** More than the feeds keep, all of which may come at once after a pause. */
+const FLOOD_BURST = 30_000;
+
+/** One member among the others: greets neighbours, hands their frames to its parts, and decides who is present. */
+export class Mesh {
+  readonly roster = new Roster((visitor) => this.broadcast.forget(visitor));
+  readonly broadcast: Broadcast;
+  readonly unicast: Unicast;
+  readonly dialler: Dialler;
+  readonly #records: Records;
+  readonly #parts: MeshParts;
+  readonly #allowances = new WeakMap<Visitor, TokenBucket>();
+  #stopTicks: () => void;
+  #stopGossip: (() => void) | undefined;
+  #ticks = 0;
+  #hasNewNeighbours = false;
+  #isClosed = false;
+
+  constructor(parts: MeshParts) {
+    const { roster } = this;
+    this.#parts = parts;
+    this.broadcast = new Broadcast({
+      ...parts,
+      roster,
+      onCard: (author, card) => {
+        if (!this.#allows(author)) return;
+        if (roster.present.has(author)) parts.onCard(author, card);
+        else this.#update();
+      },
+      onEntry: (author, body) => this.#deliver(author, body, false),
+      onGap: ({ id }) =>
+        parts.onProblem(
+          new RivuletError(
+            "messages-lost",
+            `Messages of ${id} are missing: the connection was gone or slow for too long. Ask for them again.`,
+          ),
+        ),
+    });
+    const onPacket = (from: Visitor, body: Uint8Array) => this.#deliver(from, body, true);
+    this.unicast = new Unicast({ self: parts.keys.self.id, now: parts.now, roster, onPacket });
+    this.#records = new Records({ ...parts, roster, broadcast: this.broadcast });
+    this.dialler = new Dialler({
+      ...parts,
+      roster,
+      onOpen: (connection) => this.#open(connection),
+      relay: (to, introduction) => {
+        const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(introduction)) });
+        // The dial has its own time limit.
+        this.unicast.send(to.id, frame).catch(() => undefined);
+      },
+    });
+    this.#stopTicks = parts.startTimer(() => this.#tick(), TICK_MS);
+  }
+
+  /** Ends all connections with a goodbye. Unless it is closed, the member comes back with the next tick. */
+  sayBye(): void {
+    const author = this.#parts.keys.self.id;
+    for (const channel of this.roster.neighbours.values()) {
+      channel.send({ type: "bye", author, version: this.#records.version, next: this.broadcast.own.next });
+      channel.close();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#stopTicks();
+    this.#stopGossip?.();
+    this.dialler.close();
+    this.sayBye();
+    this.roster.present.clear();
+    this.broadcast.feeds.evict(Number.POSITIVE_INFINITY);
+  }
+
+  #open(connection: SecureConnection): Channel {
+    const { keys, now, joinedAt } = this.#parts;
+    let neighbour: Visitor | undefined;
+    const channel: Channel = new Channel(
+      connection,
+      {
+        onFrame: async (frame) => {
+          if (neighbour) return this.#receive(neighbour, channel, frame);
+          const [visitor] = await Promise.all([this.#identify(connection, frame), greeted]);
+          if (!visitor || !this.#admits(visitor, channel) || !this.dialler.settled(connection))
+            return channel.close();
+          neighbour = visitor;
+          this.#connect(visitor, channel);
+        },
+        onDrain: () => this.broadcast.fill(channel),
+        onEnd: (fault) => {
+          this.dialler.settled(connection);
+          this.broadcast.disconnect(channel);
+          if (!neighbour || this.roster.neighbours.get(neighbour) !== channel) return;
+          if (fault) this.roster.ban(neighbour);
+          this.roster.disconnect(neighbour);
+          this.#neighboursChanged();
+        },
+      },
+      now,
+    );
+    const { publicKeys } = keys.self;
+    const greeted = Promise.all([
+      keys.sign(helloBytes(publicKeys, connection.fingerprints)),
+      this.#records.signed,
+    ]).then(([signature]) =>
+      channel.send({ type: "hello", signature, ageMs: now() - joinedAt, keys: publicKeys }),
+    );
+    return channel;
+  }
+
+  async #identify({ peer, fingerprints }: SecureConnection, hello: Frame): Promise<Visitor | undefined> {
+    if (hello.type !== "hello") throw violation("no hello");
+    const joinedAt = this.#parts.now() - hello.ageMs;
+    const keys = await this.#parts.keys.importMember(hello.keys);
+    if (!keys || !(await keys.verify(helloBytes(hello.keys, fingerprints.reverse()), hello.signature)))
+      throw violation("a wrong signature");
+    return keys.id === this.#parts.keys.self.id ? undefined : this.roster.add({ keys, peer, joinedAt });
+  }
+
+  #admits(visitor: Visitor, channel: Channel): boolean {
+    const { maxMembers, joinedAt } = this.#parts;
+    // Who was here before may come back.
+    const isNewcomer = !visitor.record && visitor.joinedAt >= joinedAt;
+    const isFull = isNewcomer && this.roster.routes.size + 1 >= maxMembers;
+    if (isFull) channel.send({ type: "full" });
+    return !isFull && !visitor.isBanned;
+  }
+
+  #connect(visitor: Visitor, channel: Channel): void {
+    const before = this.roster.neighbours.get(visitor);
+    this.roster.connect(visitor, channel);
+    before?.close();
+    this.#records.tell(visitor, channel);
+    this.broadcast.connect(channel, visitor);
+    this.#neighboursChanged();
+  }
+
+  async #receive(neighbour: Visitor, channel: Channel, frame: Frame): Promise<void> {
+    switch (frame.type) {
+      case "card":
+      case "entry":
+        return this.broadcast.receive(channel, frame);
+      case "follow":
+      case "unfollow":
+      case "having":
+        return this.broadcast.note(channel, frame);
+      case "sealed":
+        return this.unicast.receive(frame);
+      case "record": {
+        const author = await this.#records.receive(channel, frame);
+        return author && this.#allows(author) ? this.#gossipSoon() : undefined;
+      }
+      case "bye":
+        return this.#takeBye(neighbour, channel, frame);
+      case "full":
+        return this.#parts.onProblem(roomFull());
+      default:
+      // A ping has done its work by arriving.
+    }
+  }
+
+  #takeBye(neighbour: Visitor, channel: Channel, bye: Frame<"bye">): void {
+    const visitor = this.roster.visitors.get(bye.author);
+    const isOwn = visitor === neighbour;
+    if (!visitor || (!isOwn && (visitor.bye || bye.version < (visitor.record?.version ?? 0)))) return;
+    visitor.bye = { ...bye, isOwn };
+    this.dialler.unlist(visitor.peer);
+    if (isOwn) channel.close();
+    for (const other of this.roster.neighbours.values()) if (other !== channel) other.send(bye);
+    this.#gossipSoon();
+  }
+
+  #deliver(author: Visitor, body: Uint8Array, isPrivate: boolean): void {
+    const frame = this.#allows(author) ? readInnerFrame(body) : undefined;
+    if (frame?.type === "part") this.#parts.onPart(author, frame, isPrivate);
+    const introduction = frame?.type === "introduction" && isPrivate && readJson(frame.body);
+    if (isIntroduction(introduction)) this.dialler.introduced(author.peer, introduction, author);
+  }
+
+  /** Counts something that a visitor has said. False for one that floods the room, which is banned. */
+  #allows(author: Visitor): boolean {
+    const now = this.#parts.now();
+    const allowance =
+      this.#allowances.get(author) ?? new TokenBucket({ leastBurst: FLOOD_BURST, mostBurst: FLOOD_BURST });
+    this.#allowances.set(author, allowance);
+    allowance.limit(2 * PARTS_PER_SECOND, now);
+    allowance.take(1, now);
+    if (allowance.waitMs(1, now) > 0) {
+      this.roster.ban(author);
+      this.roster.neighbours.get(author)?.close();
+      this.#update();
+    }
+    return !author.isBanned;
+  }
+
+  #neighboursChanged(): void {
+    this.#hasNewNeighbours = true;
+    this.#gossipSoon();
+    this.#update();
+  }
+
+  #gossipSoon(): void {
+    if (this.#isClosed) return;
+    this.#stopGossip ??= this.#parts.startTimer(async () => {
+      this.#stopGossip = undefined;
+      if (this.#hasNewNeighbours) this.#records.sign();
+      this.#hasNewNeighbours = false;
+      await this.#records.signed;
+      for (const [neighbour, channel] of this.roster.neighbours) this.#records.tell(neighbour, channel);
+      this.#update();
+    }, GOSSIP_MS);
+  }
+
+  #tick(): void {
+    const { now, startTimer } = this.#parts;
+    this.#stopTicks = startTimer(() => this.#tick(), TICK_MS);
+    const isPingDue = ++this.#ticks % TICKS_PER_PING === 0;
+    const silent = [...this.roster.neighbours.values()].filter(({ heardAt }) => now() - heardAt > SILENCE_MS);
+    for (const channel of silent) channel.close();
+    if (silent.length > 0) this.dialler.check();
+    if (isPingDue) for (const channel of this.roster.neighbours.values()) channel.send({ type: "ping" });
+    this.broadcast.tick();
+    this.dialler.tick();
+    this.#update();
+  }
+
+  /** A visitor is present from when a path leads to it and its state is here, until there has been no path for a while. */
+  #update(): void {
+    if (this.#isClosed) return;
+    const { now, onJoin, onLeave, onChange } = this.#parts;
+    const { visitors, present, routes } = this.roster;
+    for (const visitor of visitors.values()) {
+      const feed = this.broadcast.feeds.byAuthor.get(visitor.id);
+      if (routes.has(visitor)) {
+        visitor.lostAt = undefined;
+        if (present.has(visitor) || !feed?.cards.has(0)) continue;
+        present.add(visitor);
+        onJoin(visitor, feed.cards);
+        this.unicast.joined();
+      } else if (present.has(visitor)) {
+        visitor.lostAt ??= now();
+        const hasSaidAll = visitor.bye && feed && feed.next >= visitor.bye.next;
+        if (!hasSaidAll && !visitor.isBanned && now() - visitor.lostAt < GRACE_MS) continue;
+        present.delete(visitor);
+        this.unicast.left(visitor);
+        onLeave(visitor);
+      }
+    }
+    this.broadcast.reroute();
+    this.unicast.resend();
+    onChange();
+  }
+}
+
+/** With the certificates of this connection, the signer's first: a hello cannot be shown on another. */
+function helloBytes(keys: Uint8Array, fingerprints: readonly Uint8Array[]): Uint8Array {
+  return concatBytes([writeFrame({ type: "hello", signature: NOTHING, ageMs: 0, keys }), ...fingerprints]);
+}
+
+function isIntroduction(value: unknown): value is Introduction {
+  return (
+    isRecord(value) && typeof value.dial === "string" && value.dial.length <= 16 && isRecord(value.signal)
+  );
+}
+
+export function roomFull(): RivuletError {
+  return new RivuletError("room-full", "The room is full. Try again when somebody has left.");
+}

@@ -1,0 +1,25 @@
+import { RivuletError } from "../base/errors.ts";
+import { browserWorld } from "../client/peer-world.ts";
+import { webCrypto } from "../platform/secure/keys.ts";
+import { webRtcSupported } from "../platform/webrtc/transport.ts";
+import type { RoomWorld } from "./room.ts";
+
+/** @throws RivuletError `insecure-context`, `unsupported-browser`. */
+export function pageWorld(): RoomWorld {
+  webCrypto();
+  if (!webRtcSupported())
+    throw new RivuletError(
+      "unsupported-browser",
+      "There is no WebRTC here. In a browser, turn it on; in Node, import @rivulet/sdk/room-node.",
+    );
+  const watching = new AbortController();
+  const { signal } = watching;
+  return {
+    ...browserWorld(),
+    watch({ onEnd, onWake }) {
+      globalThis.addEventListener?.("pagehide", onEnd, { signal });
+      globalThis.addEventListener?.("visibilitychange", () => document.hidden || onWake(), { signal });
+    },
+    close: () => watching.abort(),
+  };
+}

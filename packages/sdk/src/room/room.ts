@@ -1,0 +1,319 @@
+import { Emitter } from "../base/emitter.ts";
+import { asRivuletError, RivuletError } from "../base/errors.ts";
+import { TokenBucket } from "../base/rates.ts";
+import { second } from "../base/time.ts";
+import { warnInConsole } from "../client/console.ts";
+import type { PeerWorld } from "../client/peer-world.ts";
+import { deferred } from "../client/waiting.ts";
+import { createIdentity } from "../platform/crypto.ts";
+import { type StartTimer, startTimer } from "../platform/tracker/connection.ts";
+import { isRecord } from "../protocol/signaling/fields.ts";
+import type {
+  Member,
+  MemberId,
+  MemberState,
+  PublicRoom,
+  Room,
+  RoomEvents,
+  RoomOptions,
+  RoomStatus,
+} from "./api.ts";
+import { createRoomKeys } from "./keys.ts";
+import { RoomLibrary } from "./library.ts";
+import { type Frame, readJson, writeFrame } from "./mesh/frames.ts";
+import { Mesh, PARTS_PER_SECOND, roomFull } from "./mesh/mesh.ts";
+import type { Visitor } from "./mesh/roster.ts";
+import { Messages, reportListenerError, roomLeft } from "./messages.ts";
+import { checkRoomOptions, type RoomSettings, writeState } from "./options.ts";
+
+/** What a room needs from its platform. The simulator has timers and keys of its own. */
+export interface RoomWorld extends PeerWorld {
+  readonly startTimer?: StartTimer;
+  readonly createKeys?: typeof createRoomKeys;
+  /** Until `close`: `onEnd` when the program may end at once, `onWake` when it may have slept. */
+  watch?(events: { onEnd(): void; onWake(): void }): void;
+  close?(): void | Promise<void>;
+}
+
+/** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, and what `openWorld` throws at once. */
+export function openRoom<State extends object = MemberState>(
+  link: string | PublicRoom,
+  options: RoomOptions<State>,
+  openWorld: () => RoomWorld | Promise<RoomWorld>,
+): Room<State> {
+  return new OpenRoom(checkRoomOptions(link, options), openWorld()) as unknown as Room<State>;
+}
+
+type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+
+const STATE_INTERVAL_MS = second / 20;
+/** Once the first member is here, `ready` waits this long for those whom it knows. */
+const MEETING_MS = 3 * second;
+const LEAVING_MS = 2 * second;
+
+/** What the page holds: it turns the mesh's news into members and events. */
+class OpenRoom implements Room {
+  readonly link: string;
+  readonly ready: Promise<void>;
+  status: RoomStatus = "joining";
+  readonly self: Changing<Member>;
+  readonly members = new Map<MemberId, Changing<Member>>();
+  readonly library: RoomLibrary;
+  readonly #settings: RoomSettings;
+  readonly #events = new Emitter<RoomEvents>(reportListenerError);
+  readonly #messages: Messages;
+  readonly #visitors = new WeakMap<Visitor, Changing<Member>>();
+  readonly #pace = new TokenBucket({ leastBurst: PARTS_PER_SECOND, mostBurst: PARTS_PER_SECOND });
+  /** Settles when there is a mesh, or will be none. */
+  readonly #started: Promise<void>;
+  #world: RoomWorld | undefined;
+  #mesh: Mesh | undefined;
+  /** Until `ready` has settled. */
+  #joining: { resolve(): void; reject(error: RivuletError): void; metAt?: number } | undefined;
+  #leaving: Promise<void> | undefined;
+  /** While the last state is too young for another: the one that is to follow. */
+  #statePause: { next?: Uint8Array } | undefined;
+
+  constructor(settings: RoomSettings, world: RoomWorld | Promise<RoomWorld>) {
+    this.#settings = settings;
+    this.link = settings.link;
+    this.self = { id: "", key: "", state: readState(settings.state), direct: true, since: Date.now() };
+    this.ready = new Promise((resolve, reject) => {
+      this.#joining = { resolve, reject };
+    });
+    // A page need not wait for it, and gets its error as a `problem` too.
+    this.ready.catch(() => undefined);
+    this.#messages = new Messages(
+      {
+        pace: () => this.#waitForPace(),
+        send: async (part, to) => {
+          if (to !== undefined) return this.#mesh?.unicast.send(to, writeFrame(part));
+          // Before the others are met, it is not on its way to anybody.
+          await Promise.all([this.#mesh?.broadcast.send(writeFrame(part)), this.ready]);
+        },
+      },
+      this.#startTimer,
+    );
+    this.library = new RoomLibrary({
+      self: this.self,
+      servers: settings.servers,
+      setCard: (slot, body) => this.#setCard(slot, body),
+      onChange: () => this.#events.emit("library", undefined),
+    });
+    this.#started = this.#start(world).catch((cause) =>
+      this.#fail(asRivuletError(cause, "unsupported-browser", `The room cannot be joined here: ${cause}`)),
+    );
+    this.#setCard(0, settings.state);
+  }
+
+  get rtcConfiguration(): RTCConfiguration {
+    const { iceServers, iceTransportPolicy } = this.#settings.servers;
+    return {
+      iceServers: [...iceServers, ...(this.#world?.assignedIceServers?.() ?? [])],
+      iceTransportPolicy,
+    };
+  }
+
+  readonly on: Room["on"] = (name, listener) => {
+    const off = this.#events.on(name, listener);
+    let earlier = name === "join" ? [...this.members.values()] : [];
+    // Not during this call, after which the listener can first remove itself.
+    for (const member of earlier)
+      queueMicrotask(() => earlier.length > 0 && this.members.has(member.id) && listener(member as never));
+    return () => {
+      earlier = [];
+      off();
+    };
+  };
+
+  readonly setState: Room["setState"] = (fields) => {
+    const state = writeState(this.self.state, fields);
+    this.self.state = readState(state);
+    if (this.#statePause) this.#statePause.next = state;
+    else this.#sendState(state);
+  };
+
+  readonly topic: Room["topic"] = (name) => this.#messages.topic(name);
+
+  readonly answer: Room["answer"] = (name, handler) => this.#messages.answer(name, handler);
+
+  readonly ask: Room["ask"] = (to, name, value, options) =>
+    this.#messages.ask({ to, name, value }, options) as Promise<never>;
+
+  readonly leave = (): Promise<void> => {
+    this.#leaving ??= this.#leave();
+    return this.#leaving;
+  };
+
+  readonly #startTimer: StartTimer = (callback, delayMs) =>
+    (this.#world?.startTimer ?? startTimer)(callback, delayMs);
+
+  #now(): number {
+    return this.#world?.now() ?? 0;
+  }
+
+  async #start(opening: RoomWorld | Promise<RoomWorld>): Promise<void> {
+    const world = await opening;
+    this.#world = world;
+    const { now, random, randomBytes, createKeys = createRoomKeys } = world;
+    const { secret, key, servers, maxMembers } = this.#settings;
+    const joinedAt = now();
+    const [keys, identity] = await Promise.all([
+      createKeys(secret, key),
+      createIdentity(world.hasher, randomBytes),
+    ]);
+    Object.assign(this.self, { id: keys.self.id, key: keys.self.print });
+    const mesh = new Mesh({
+      now,
+      random,
+      randomBytes,
+      keys,
+      joinedAt,
+      maxMembers,
+      peer: identity.peer,
+      startTimer: this.#startTimer,
+      transport: world.transport(servers),
+      openTracker: (events) =>
+        world.tracker({ url: servers.signal, token: servers.token, ...identity, events }),
+      onJoin: (visitor, cards) => this.#join(visitor, cards),
+      onLeave: (visitor) => {
+        this.members.delete(visitor.id);
+        this.#messages.left(visitor.id);
+        this.#events.emit("leave", this.#memberOf(visitor));
+        this.library.left(visitor.id, now());
+      },
+      onCard: (author, card) => {
+        if (card.slot > 0) this.library.take(card);
+        else
+          this.#events.emit("state", Object.assign(this.#memberOf(author), { state: readState(card.body) }));
+      },
+      onPart: ({ id }, part, isPrivate) =>
+        this.#messages.receive(part, { from: id, private: isPrivate }, now()),
+      onChange: () => this.#update(mesh),
+      onProblem: (error) => this.#takeProblem(error),
+    });
+    this.#mesh = mesh;
+    this.#pace.limit(PARTS_PER_SECOND, now());
+    world.watch?.({ onEnd: () => mesh.sayBye(), onWake: () => mesh.dialler.check() });
+  }
+
+  #memberOf(visitor: Visitor): Changing<Member> {
+    const { id, keys, joinedAt } = visitor;
+    const member = this.#visitors.get(visitor) ?? {
+      id,
+      key: keys.print,
+      state: {},
+      direct: false,
+      since: Math.round(Date.now() - this.#now() + joinedAt),
+    };
+    this.#visitors.set(visitor, member);
+    return member;
+  }
+
+  #join(visitor: Visitor, cards: ReadonlyMap<number, Frame<"card">>): void {
+    const member = this.#memberOf(visitor);
+    member.state = readState((cards.get(0) as Frame<"card">).body);
+    member.direct = this.#mesh?.roster.neighbours.has(visitor) ?? false;
+    this.members.set(member.id, member);
+    this.#events.emit("join", member);
+    this.library.joined(member.id, cards.values());
+  }
+
+  #update({ roster, dialler }: Mesh): void {
+    if (this.status === "left") return;
+    const now = this.#now();
+    for (const visitor of roster.present) {
+      const member = this.#memberOf(visitor);
+      if (member.direct === roster.neighbours.has(visitor)) continue;
+      member.direct = !member.direct;
+      this.#events.emit("state", member);
+    }
+    this.library.expire(now);
+    this.#messages.inbox.expire(now);
+    const joining = this.#joining;
+    if (joining) {
+      if (roster.present.size > 0) joining.metAt ??= now;
+      const hasMet =
+        joining.metAt === undefined
+          ? dialler.server === "up" && !dialler.isDialling && roster.routes.size === 0
+          : roster.present.size >= roster.routes.size || now - joining.metAt > MEETING_MS;
+      if (hasMet) {
+        this.#joining = undefined;
+        joining.resolve();
+      }
+    }
+    this.#setStatus(dialler.server === "down" ? "no-server" : this.#joining ? "joining" : "joined");
+  }
+
+  #setStatus(status: RoomStatus): void {
+    if (status === this.status) return;
+    this.status = status;
+    this.#events.emit("status", status);
+    if (status !== "no-server" || !this.#joining) return;
+    const message = `The signaling server ${this.#settings.servers.signal} cannot be reached. Check its address, and that it allows this page; the room goes on trying.`;
+    this.#report(new RivuletError("connection-failed", message));
+  }
+
+  /** A refusal ends the room only for a member that is not in it yet. */
+  #takeProblem(problem: RivuletError): void {
+    const { cause } = problem;
+    const error = isRecord(cause) && cause.code === "room-full" ? roomFull() : problem;
+    // With an error as its cause, it may be the page's token function that failed for once.
+    const isRefusal =
+      error.code === "signaling-refused" && !(cause instanceof Error) && this.#mesh?.dialler.server !== "up";
+    if (this.#joining && (isRefusal || error.code === "room-full")) this.#fail(error);
+    else this.#report(error);
+  }
+
+  #report(error: RivuletError): void {
+    if (this.#leaving) return;
+    if (this.#events.has("problem")) this.#events.emit("problem", { error });
+    else warnInConsole(error);
+  }
+
+  #fail(error: RivuletError): void {
+    this.#joining?.reject(error);
+    this.#report(error);
+    this.#messages.close();
+    void this.leave();
+  }
+
+  #setCard(slot: number, body: Uint8Array): void {
+    void this.#started.then(() => this.#mesh?.broadcast.setCard(slot, body));
+  }
+
+  #sendState(state: Uint8Array | undefined): void {
+    this.#statePause = state && {};
+    if (!state) return;
+    this.#setCard(0, state);
+    this.#startTimer(() => this.#sendState(this.#statePause?.next), STATE_INTERVAL_MS);
+  }
+
+  async #waitForPace(): Promise<void> {
+    await this.#started;
+    const waitMs = this.#pace.waitMs(1, this.#now());
+    this.#pace.take(1, this.#now());
+    if (waitMs > 0) await new Promise<void>((resolve) => this.#startTimer(resolve, waitMs));
+  }
+
+  async #leave(): Promise<void> {
+    await this.#started;
+    const { promise, resolve } = deferred();
+    const stopTimer = this.#startTimer(resolve, LEAVING_MS);
+    await Promise.race([promise, this.#messages.sent()]);
+    stopTimer();
+    await this.#mesh?.unicast.sealed;
+    this.#joining?.reject(roomLeft());
+    this.#messages.close();
+    this.#mesh?.close();
+    this.members.clear();
+    this.#setStatus("left");
+    this.#events.clear();
+    await this.#world?.close?.();
+  }
+}
+
+function readState(bytes: Uint8Array): MemberState {
+  const state = readJson(bytes);
+  return isRecord(state) ? state : {};
+}
