@@ -20,6 +20,14 @@ const SDK_MODULES = {
   protocol: `${SDK}/protocol/index.ts`,
   content: `${SDK}/content/index.ts`,
   share: `${SDK}/share/browser/index.ts`,
+  room: `${SDK}/room/index.ts`,
+};
+
+const SDK_NODE_MODULES = { "room-node": `${SDK}/cli/room-node.ts` };
+
+/** Each sets a global, and needs no other file. */
+const ROOM_SCRIPTS = {
+  "rivulet-room": `${SDK}/room/script.ts`,
 };
 
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
@@ -40,6 +48,9 @@ export async function buildScripts(outDir) {
       entry: `${SDK}/site/worker/service-worker.ts`,
       format: "iife",
     }),
+    ...Object.entries(ROOM_SCRIPTS).map(([name, entry]) =>
+      writeSmall(outDir, { name: `${name}.js`, entry, format: "iife" }),
+    ),
   ]);
   const browser = { ...browserOptions(), outdir: outDir, minify: true };
   const late = await bundle({ ...browser, entryPoints: present(SDK_LATE_MODULES), format: "esm" });
@@ -86,7 +97,7 @@ export async function buildModules(outDir) {
 }
 
 export async function buildSdkCli(outDir) {
-  return buildForNode({ cli: `${SDK}/cli/main.ts` }, outDir);
+  return buildForNode({ cli: `${SDK}/cli/main.ts`, ...SDK_NODE_MODULES }, outDir);
 }
 
 /** What the server needs of the SDK is bundled, so that its package installs alone. */
@@ -124,6 +135,8 @@ export async function buildDemo(outDir) {
 export const TYPE_ENTRIES = {
   sdk: {
     ...SDK_MODULES,
+    ...SDK_NODE_MODULES,
+    ...ROOM_SCRIPTS,
     ...SDK_WORKERS,
     ...SDK_LATE_MODULES,
     rivulet: `${SDK}/site/script-declarations.ts`,

@@ -53,6 +53,7 @@ export async function openNodeWorld(): Promise<NodeWorld> {
     random,
     randomBytes: (length) => new Uint8Array(randomBytes(length)),
     hasher: sha256,
+    assignedIceServers: ice.after([]),
     transport: ({ iceServers, iceTransportPolicy }) => {
       const all = ice.after(iceServers);
       lacksRelay = () => iceTransportPolicy === "relay" && turnServersOf(all()).length === 0;
