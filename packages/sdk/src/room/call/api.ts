@@ -7,7 +7,7 @@ export type MediaKind = "audio" | "video";
 export interface Call {
   /**
    * Sends the first audio and the first video track of `stream`. The tracks stay yours: stop them to free the devices.
-   * @throws RivuletError `bad-option`, also for a label that is in use and beyond 4 streams; `destroyed`.
+   * @throws RivuletError `bad-option`, also for a label that is in use and beyond 4 streams; `member-left`, `destroyed`.
    */
   send(stream: MediaStream, options?: StreamOptions): SentStream;
   /** Adds a listener; the function it returns removes it. */
@@ -61,7 +61,10 @@ export interface CallEvents {
   readonly "stream-end": ReceivedStream;
   /** Its `muted` has changed. */
   readonly mute: ReceivedStream;
-  /** The browser wants a click before `play` may make sound: call `resume` in one. Pictures move meanwhile. */
+  /**
+   * The browser wants a click before `play` may make sound: call `resume` in one. Pictures move meanwhile. Without a
+   * listener the next click on the page does it.
+   */
   readonly "playback-blocked": { readonly resume: () => void };
   /**
    * `connection-failed` or `protocol-violation` with the `member` concerned, or `call-crowded`. The call goes on.

@@ -1,0 +1,304 @@
+import { Emitter } from "../../base/emitter.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
+import { warnInConsole } from "../../client/console.ts";
+import type { MemberId, Room, Topic } from "../api.ts";
+import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
+import { demand, demandOptions } from "./arguments.ts";
+import { Pace } from "./pace.ts";
+import { Pair } from "./pair.ts";
+import { Playback } from "./playback.ts";
+import {
+  FULL_HEIGHT,
+  isLabel,
+  LONGEST_LABEL,
+  MOST_STREAMS,
+  readSignal,
+  type Signal,
+  TOPIC,
+} from "./signals.ts";
+import { Incoming, Outgoing } from "./streams.ts";
+
+/** With more others than these a call is crowded: each costs an encoder and an upload. */
+const COMFORTABLE = { withVideo: 5, withMedia: 7 };
+
+const roomsInCall = new WeakSet<object>();
+
+/**
+ * Joins the call of a room, to receive streams and to send some.
+ * @throws RivuletError `bad-option`, also when this member is in the call already; `destroyed`, `unsupported-browser`.
+ */
+export function joinCall(room: Room<object>): Call {
+  demand(typeof room?.topic === "function", "`joinCall` takes the room that `joinRoom` returned.");
+  demand(!roomsInCall.has(room), "This member is in the call already. Use that call, or leave it first.");
+  if (room.status === "left") throw new RivuletError("destroyed", "This room was left. Join it again first.");
+  if (typeof RTCPeerConnection === "undefined" || typeof document === "undefined") {
+    throw new RivuletError("unsupported-browser", "Calls need a page in a browser with WebRTC turned on.");
+  }
+  return new RoomCall(room);
+}
+
+/** Kept while a member is in the room, so that it gains nothing by leaving the call and joining it again. */
+interface Contact {
+  readonly pace: Pace;
+  hasViolated: boolean;
+  hasMissedSignal: boolean;
+}
+
+/** Methods and signals only note what is wanted; `#update` makes pairs and elements follow. */
+class RoomCall implements Call {
+  readonly #room: Room<object>;
+  readonly #topic: Topic;
+  readonly #events = new Emitter<CallEvents>((error) => reportError(error));
+  readonly #contacts = new Map<MemberId, Contact>();
+  readonly #pairs = new Map<MemberId, Pair>();
+  readonly #playbacks = new Map<HTMLMediaElement, Playback>();
+  readonly #left = new AbortController();
+  /** By slot; one that has ended leaves its slot free. */
+  readonly #slots: Outgoing[] = [];
+  #nextUpdate: Promise<void> | undefined;
+  #hasWarnedOfCrowd = false;
+
+  constructor(room: Room<object>) {
+    this.#room = room;
+    this.#topic = room.topic(TOPIC);
+    roomsInCall.add(room);
+    // Also notices what has no event: a track that was stopped, or that changed its size.
+    const timer = setInterval(() => this.#tick(), second);
+    const undo = [
+      () => clearInterval(timer),
+      this.#topic.on("message", (value, about) => about.private && this.#receive(about.from, value)),
+      room.on("join", ({ id }) => this.#meet(id)),
+      room.on("leave", ({ id }) => {
+        this.#contacts.delete(id);
+        this.#part(id);
+      }),
+      room.on("status", (status) => status === "left" && this.leave()),
+    ];
+    const { signal } = this.#left;
+    for (const each of undo) signal.addEventListener("abort", each);
+    addEventListener("online", () => this.#wake(true), { signal });
+    document.addEventListener("visibilitychange", () => document.hidden || this.#wake(false), { signal });
+  }
+
+  send(stream: MediaStream, options: StreamOptions = {}): SentStream {
+    if (this.#left.signal.aborted)
+      throw new RivuletError("destroyed", "This call was left. Join it again first.");
+    demand(stream instanceof MediaStream, "`send` takes a MediaStream, such as that of `await capture()`.");
+    demandOptions(options, ["label", "to"]);
+    const { label = "camera", to } = options;
+    const sent = this.#outgoing();
+    demand(isLabel(label), `\`label\` must be a text of 1 to ${LONGEST_LABEL} characters.`);
+    demand(
+      to === undefined || (typeof to === "string" && /^[\da-f]{32}$/.test(to) && to !== this.#room.self.id),
+      "`to` must be the id of another member. Leave it out to send to all.",
+    );
+    demand(
+      !sent.some((each) => each.label === label),
+      `"${label}" is being sent. Stop it, or choose another \`label\`.`,
+    );
+    demand(sent.length < MOST_STREAMS, `A member sends at most ${MOST_STREAMS} streams. Stop one first.`);
+    if (to && !this.#room.members.has(to))
+      throw new RivuletError("member-left", "That member is not in the room. Choose one of `room.members`.");
+    const free = this.#slots.findIndex(({ hasEnded }) => hasEnded);
+    const slot = free < 0 ? this.#slots.length : free;
+    this.#slots[slot] = new Outgoing(stream, { label, to, slot, changed: () => this.#changed() });
+    void this.#changed();
+    return this.#slots[slot];
+  }
+
+  on<Name extends keyof CallEvents>(name: Name, listener: (event: CallEvents[Name]) => void): () => void {
+    const names = ["stream", "stream-end", "mute", "playback-blocked", "problem"];
+    demand(
+      names.includes(name) && typeof listener === "function",
+      `\`on\` takes one of ${names.join(", ")}, and a function.`,
+    );
+    let isListening = true;
+    const off = this.#events.on(name, listener);
+    for (const pair of name === "stream" ? this.#pairs.values() : []) {
+      for (const stream of pair.incoming.values()) {
+        queueMicrotask(
+          () => isListening && !stream.hasEnded && (listener as (stream: unknown) => void)(stream),
+        );
+      }
+    }
+    return () => {
+      isListening = false;
+      off();
+    };
+  }
+
+  play(stream: ReceivedStream | SentStream, element: HTMLMediaElement): () => void {
+    demand(
+      stream instanceof Incoming || stream instanceof Outgoing,
+      "`play` takes the object of a `stream` event, or the one that `send` returned.",
+    );
+    demand(element instanceof HTMLMediaElement, "`play` needs a <video> or <audio> element.");
+    if (stream.hasEnded) return () => {};
+    this.#stopPlayback(element);
+    const playback = new Playback(stream, element, {
+      resized: () => this.#watchAsPlayed(stream),
+      blocked: () => this.#askForClick(),
+    });
+    this.#playbacks.set(element, playback);
+    this.#watchAsPlayed(stream);
+    return () => {
+      if (this.#playbacks.get(element) === playback) this.#stopPlayback(element);
+    };
+  }
+
+  watch(from: MemberId, label: string, shown: { readonly height: number }): void {
+    demand(
+      typeof from === "string" && isLabel(label),
+      "`watch` takes the `from` and the `label` of a stream.",
+    );
+    demandOptions(shown, ["height"]);
+    demand(
+      typeof shown.height === "number" && shown.height >= 0,
+      "`height` must be a number of pixels, 0 or more.",
+    );
+    const stream = this.#pairs.get(from)?.incoming.get(label);
+    if (stream) stream.height = Math.min(FULL_HEIGHT, Math.ceil(shown.height));
+    void this.#changed();
+  }
+
+  leave(): void {
+    if (this.#left.signal.aborted) return;
+    this.#left.abort();
+    // To all who were greeted: the answers of some may still be on their way.
+    for (const id of this.#contacts.keys()) this.#signal(id, { type: "bye" });
+    roomsInCall.delete(this.#room);
+    for (const stream of this.#slots) stream.stop();
+    for (const element of this.#playbacks.keys()) this.#stopPlayback(element);
+    for (const id of this.#pairs.keys()) this.#part(id);
+  }
+
+  #meet(id: MemberId): Contact {
+    const known = this.#contacts.get(id);
+    if (known) return known;
+    const contact = { pace: new Pace(), hasViolated: false, hasMissedSignal: false };
+    this.#contacts.set(id, contact);
+    this.#signal(id, { type: "hello" });
+    return contact;
+  }
+
+  #signal(to: MemberId, signal: Signal): void {
+    const contact = this.#contacts.get(to);
+    this.#topic.send(signal, { to }).catch(() => {
+      if (contact) contact.hasMissedSignal = true;
+    });
+  }
+
+  #receive(from: MemberId, value: unknown): void {
+    const contact = this.#meet(from);
+    let signal: Signal | undefined;
+    try {
+      signal = readSignal(value);
+    } catch (error) {
+      if (!contact.hasViolated) this.#report({ error: error as RivuletError, member: from });
+      contact.hasViolated = true;
+    }
+    if (!signal) return;
+    if (signal.type === "bye") this.#part(from);
+    else (this.#pairs.get(from) ?? this.#pair(from, contact)).receive(signal);
+    void this.#changed();
+  }
+
+  #pair(member: MemberId, { pace }: Contact): Pair {
+    const pair = new Pair(member, {
+      isPolite: this.#room.self.id < member,
+      pace,
+      configuration: () => this.#room.rtcConfiguration,
+      signal: (signal) => this.#signal(member, signal),
+      outgoing: () => this.#outgoing().filter(({ to }) => to === undefined || to === member),
+      changed: () => void this.#changed(),
+      emit: (name, stream) => this.#events.emit(name, stream),
+      report: (error) => this.#report({ error, member }),
+    });
+    this.#pairs.set(member, pair);
+    return pair;
+  }
+
+  #part(member: MemberId): void {
+    const pair = this.#pairs.get(member);
+    this.#pairs.delete(member);
+    pair?.close();
+    void this.#changed();
+  }
+
+  #outgoing(): Outgoing[] {
+    return this.#slots.filter(({ hasEnded }) => !hasEnded);
+  }
+
+  #tick(): void {
+    for (const [id, contact] of this.#contacts) {
+      if (!contact.hasMissedSignal) continue;
+      contact.hasMissedSignal = false;
+      this.#pairs.get(id)?.startOver();
+      this.#signal(id, { type: "hello" });
+    }
+    void this.#changed();
+  }
+
+  #wake(surely: boolean): void {
+    for (const pair of this.#pairs.values()) pair.wake(surely);
+  }
+
+  #changed(): Promise<void> {
+    this.#nextUpdate ??= Promise.resolve().then(() => this.#update());
+    return this.#nextUpdate;
+  }
+
+  async #update(): Promise<void> {
+    this.#nextUpdate = undefined;
+    const pairs = [...this.#pairs.values()];
+    const pictures = pairs.reduce((sum, pair) => sum + pair.pictures, 0);
+    const updates = pairs.map((pair) => pair.update(pictures));
+    for (const [element, playback] of this.#playbacks) {
+      if (playback.source.hasEnded) this.#stopPlayback(element);
+      else playback.update();
+    }
+    if (!this.#hasWarnedOfCrowd) this.#warnOfCrowd(pairs);
+    await Promise.all(updates);
+  }
+
+  #warnOfCrowd(pairs: readonly Pair[]): void {
+    const withMedia = pairs.filter(({ entries }) => entries.length > 0);
+    const withVideo = withMedia.filter(({ entries }) => entries.some(({ video }) => video));
+    if (withMedia.length <= COMFORTABLE.withMedia && withVideo.length <= COMFORTABLE.withVideo) return;
+    this.#hasWarnedOfCrowd = true;
+    const message = `A call with ${withMedia.length} others may stutter, as each gets a copy of its own. Turn cameras off, or show fewer and smaller pictures.`;
+    this.#report({ error: new RivuletError("call-crowded", message) });
+  }
+
+  #stopPlayback(element: HTMLMediaElement): void {
+    const playback = this.#playbacks.get(element);
+    if (!playback) return;
+    this.#playbacks.delete(element);
+    playback.stop();
+    this.#watchAsPlayed(playback.source);
+  }
+
+  /** The largest of a stream's elements counts. */
+  #watchAsPlayed(stream: Incoming | Outgoing): void {
+    const heights = Array.from(this.#playbacks.values(), ({ source, height }) =>
+      source === stream ? height : 0,
+    );
+    if (stream instanceof Incoming) stream.height = Math.max(0, ...heights);
+    void this.#changed();
+  }
+
+  readonly #resume = (): void => {
+    for (const playback of this.#playbacks.values()) playback.resume();
+  };
+
+  #askForClick(): void {
+    if (this.#events.has("playback-blocked")) this.#events.emit("playback-blocked", { resume: this.#resume });
+    else addEventListener("click", this.#resume, { once: true, capture: true, signal: this.#left.signal });
+  }
+
+  #report(problem: CallEvents["problem"]): void {
+    if (this.#events.has("problem")) this.#events.emit("problem", problem);
+    else warnInConsole(problem.error);
+  }
+}

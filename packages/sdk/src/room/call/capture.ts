@@ -1,0 +1,96 @@
+import { RivuletError } from "../../base/errors.ts";
+import type { CaptureOptions } from "./api.ts";
+import { demand, demandOptions } from "./arguments.ts";
+
+const DEVICES = ["microphone", "camera", "screen"] as const;
+const FRONT_CAMERA: MediaTrackConstraints = { facingMode: "user", width: 1280, height: 720 };
+
+/**
+ * Asks the user for devices, by default for microphone and camera. Rejects with `device-refused`, `device-missing`,
+ * `device-busy`, `insecure-context`, `unsupported-browser` or `bad-option`, and leaves no device on then.
+ */
+export async function capture(
+  options: CaptureOptions = { microphone: true, camera: true },
+): Promise<MediaStream> {
+  demandOptions(options, DEVICES);
+  for (const name of DEVICES) {
+    demand(
+      ["boolean", "object"].includes(typeof (options[name] ?? false)),
+      `\`${name}\` must be true, false, or constraints such as { deviceId }.`,
+    );
+  }
+  const { microphone, camera, screen } = options;
+  const wanted = DEVICES.filter((name) => options[name]).join(" or ");
+  demand(wanted, "Say what to capture, such as { microphone: true, camera: true }.");
+  demand(!(camera && screen), "Capture `camera` and `screen` one by one, and send each with its own label.");
+  if (globalThis.isSecureContext === false) {
+    throw new RivuletError(
+      "insecure-context",
+      `To use a ${wanted}, serve this page over HTTPS or from localhost.`,
+    );
+  }
+  if (!globalThis.navigator?.mediaDevices?.[screen ? "getDisplayMedia" : "getUserMedia"]) {
+    throw new RivuletError(
+      "unsupported-browser",
+      `No ${screen ? "screen" : wanted} can be captured here. Use a current browser on a computer.`,
+    );
+  }
+  if (screen) return captureScreen(screen, microphone);
+  try {
+    return await navigator.mediaDevices.getUserMedia({
+      audio: microphone ?? false,
+      video: camera === true ? FRONT_CAMERA : (camera ?? false),
+    });
+  } catch (cause) {
+    throw deviceError(cause, wanted);
+  }
+}
+
+async function captureScreen(
+  video: true | MediaTrackConstraints,
+  microphone: CaptureOptions["microphone"],
+): Promise<MediaStream> {
+  // The screen comes first: the click that allows it would expire during a prompt for the microphone.
+  const stream = await navigator.mediaDevices
+    .getDisplayMedia({ video, audio: false })
+    .catch((cause: unknown) => {
+      throw deviceError(cause, "screen");
+    });
+  // On a slow line text stays sharp, and the frame rate drops.
+  for (const track of stream.getTracks()) track.contentHint = "detail";
+  try {
+    if (microphone) for (const track of (await capture({ microphone })).getTracks()) stream.addTrack(track);
+    return stream;
+  } catch (error) {
+    for (const track of stream.getTracks()) track.stop();
+    throw error;
+  }
+}
+
+function deviceError(cause: unknown, device: string): RivuletError {
+  switch ((cause as Error | undefined)?.name) {
+    case "NotFoundError":
+    case "OverconstrainedError":
+      return new RivuletError(
+        "device-missing",
+        `No suitable ${device} was found. Connect one, or choose another.`,
+        { cause },
+      );
+    case "NotReadableError":
+    case "AbortError":
+      return new RivuletError(
+        "device-busy",
+        `The ${device} could not be started. Close other programs and tabs that use it, and try again.`,
+        { cause },
+      );
+    case "TypeError":
+      return new RivuletError("bad-option", `Correct the constraints for the ${device}: ${cause}`, { cause });
+    default: {
+      const advice =
+        device === "screen"
+          ? "Start sharing with a click, and choose a screen or window"
+          : "Allow it for this site in the browser's settings, and try again";
+      return new RivuletError("device-refused", `Use of the ${device} was refused. ${advice}.`, { cause });
+    }
+  }
+}

@@ -1,0 +1,196 @@
+import { violation } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
+import type { MediaKind } from "./api.ts";
+import type { Encoding } from "./encoding.ts";
+import { KINDS, type Negotiation } from "./signals.ts";
+
+const RESTART_AFTER_MS = 3 * second;
+const GIVE_UP_AFTER_MS = 15 * second;
+const MOST_WAITING_STEPS = 256;
+/** After each description. The browser sends packets to every address that it is given. */
+const MOST_CANDIDATES = 100;
+
+export interface ConnectionOwner {
+  /** The polite side gives way when offers cross. */
+  readonly isPolite: boolean;
+  configuration(): RTCConfiguration;
+  signal(signal: Negotiation): void;
+  /** What a slot is to send now. */
+  source(slot: number, kind: MediaKind): Source;
+  /** Its state or its slots may have changed. */
+  changed(): void;
+  failed(cause?: unknown): void;
+}
+
+export interface Source {
+  readonly track: MediaStreamTrack | null;
+  readonly encoding: Encoding;
+}
+
+/**
+ * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but only the impolite one adds slots, which both
+ * then send in: so a rollback never has to take back a media section, and slots have the same numbers on both sides.
+ */
+export class Connection {
+  readonly id: number;
+  readonly #owner: ConnectionOwner;
+  readonly #rtc: RTCPeerConnection;
+  /** Browsers keep sound and picture in step if they name one stream. */
+  readonly #slotStreams: MediaStream[] = [];
+  readonly #encodings = new Map<RTCRtpSender, string>();
+  /** The first one is running. */
+  readonly #steps: { run(): Promise<void>; done(): void }[] = [];
+  #nextFeed: Promise<void> | undefined;
+  #candidates = 0;
+  #trouble: { readonly since: number; hasRestarted: boolean } | undefined;
+
+  constructor(id: number, owner: ConnectionOwner) {
+    this.id = id;
+    this.#owner = owner;
+    this.#rtc = new RTCPeerConnection({ ...owner.configuration(), bundlePolicy: "max-bundle" });
+    this.#rtc.onnegotiationneeded = () => this.#enqueue(() => this.#offer());
+    this.#rtc.onicecandidate = ({ candidate }) => {
+      if (candidate?.candidate)
+        owner.signal({ type: "candidate", connection: id, candidate: candidate.candidate });
+    };
+    this.#rtc.onconnectionstatechange = () => owner.changed();
+  }
+
+  get isConnected(): boolean {
+    return this.#rtc.connectionState === "connected";
+  }
+
+  receivedTrack(slot: number, kind: MediaKind): MediaStreamTrack | undefined {
+    return this.#rtc.getTransceivers()[2 * slot + KINDS.indexOf(kind)]?.receiver.track;
+  }
+
+  /** Slots stay when their streams end, for the next ones. */
+  growTo(slots: number): void {
+    for (let slot = this.#slotStreams.length; slot < slots; slot++) {
+      for (const kind of KINDS) this.#rtc.addTransceiver(kind, { streams: [this.#slotStream(slot)] });
+    }
+  }
+
+  receive(signal: Negotiation): void {
+    if (this.#steps.length < MOST_WAITING_STEPS) void this.#enqueue(() => this.#apply(signal));
+    else this.#owner.failed(violation("too many signals in the call"));
+  }
+
+  /** Makes each sender send what the owner's `source` says. Never rejects. */
+  feed(): Promise<void> {
+    this.#nextFeed ??= this.#enqueue(async () => {
+      this.#nextFeed = undefined;
+      for (const [at, { sender, currentDirection }] of this.#rtc.getTransceivers().entries()) {
+        if (currentDirection)
+          await this.#feedSender(sender, this.#owner.source(at >> 1, at % 2 ? "video" : "audio"));
+      }
+    });
+    return this.#nextFeed;
+  }
+
+  /** Restarts or gives up a connection that carries nothing, or whose offer gets no answer. */
+  check(now: number): void {
+    const { connectionState, signalingState } = this.#rtc;
+    if (this.isConnected && signalingState === "stable") {
+      this.#trouble = undefined;
+      return;
+    }
+    this.#trouble ??= { since: now, hasRestarted: false };
+    const troubleMs = now - this.#trouble.since;
+    const isCut = connectionState === "disconnected" || connectionState === "failed";
+    // Browsers may close the connections of a page that sleeps.
+    if (troubleMs >= GIVE_UP_AFTER_MS || signalingState === "closed") this.#owner.failed();
+    else if (troubleMs >= RESTART_AFTER_MS && isCut && !this.#trouble.hasRestarted) {
+      this.#trouble.hasRestarted = true;
+      this.restart();
+    }
+  }
+
+  restart(): void {
+    this.#renewServers();
+    this.#rtc.restartIce();
+  }
+
+  close(): void {
+    this.#rtc.close();
+    // What a closed connection had begun never settles.
+    for (const step of this.#steps.splice(0)) step.done();
+  }
+
+  /** Steps run one at a time, so none sees the connection halfway through another. */
+  #enqueue(run: () => Promise<void>): Promise<void> {
+    return new Promise((done) => {
+      if (this.#steps.push({ run, done }) === 1) queueMicrotask(() => this.#runSteps());
+    });
+  }
+
+  async #runSteps(): Promise<void> {
+    try {
+      for (let step = this.#steps[0]; step; step = this.#steps[0]) {
+        await step.run();
+        this.#steps.shift()?.done();
+      }
+    } catch (cause) {
+      if (this.#rtc.signalingState !== "closed") this.#owner.failed(cause);
+    }
+  }
+
+  async #offer(): Promise<void> {
+    // The browser asks again once it is stable.
+    if (this.#rtc.signalingState === "stable")
+      await this.#describe(this.#rtc.remoteDescription ? "offer" : "open");
+  }
+
+  async #describe(type: "open" | "offer" | "answer"): Promise<void> {
+    await this.#rtc.setLocalDescription();
+    this.#owner.signal({ type, connection: this.id, sdp: this.#rtc.localDescription?.sdp ?? "" });
+  }
+
+  async #apply(signal: Negotiation): Promise<void> {
+    const rtc = this.#rtc;
+    if (signal.type === "candidate") {
+      if (++this.#candidates > MOST_CANDIDATES) return;
+      // All sections are bundled on the first. Candidates of an ignored offer are refused, which does no harm.
+      return rtc.addIceCandidate({ candidate: signal.candidate, sdpMLineIndex: 0 }).catch(() => {});
+    }
+    const type = signal.type === "answer" ? "answer" : "offer";
+    if (type === "offer" && rtc.signalingState !== "stable" && !this.#owner.isPolite) return;
+    this.#candidates = 0;
+    if (signal.type === "offer") this.#renewServers();
+    await rtc.setRemoteDescription({ type, sdp: signal.sdp });
+    if (type === "offer") {
+      for (const [at, transceiver] of rtc.getTransceivers().entries()) {
+        if (transceiver.direction !== "recvonly") continue;
+        transceiver.direction = "sendrecv";
+        transceiver.sender.setStreams?.(this.#slotStream(at >> 1));
+      }
+      await this.#describe("answer");
+    }
+    this.#owner.changed();
+  }
+
+  async #feedSender(sender: RTCRtpSender, { track, encoding }: Source): Promise<void> {
+    if (sender.track !== track) await sender.replaceTrack(track);
+    const text = JSON.stringify(encoding);
+    if (this.#encodings.get(sender) === text) return;
+    const parameters = sender.getParameters();
+    for (const each of parameters.encodings) Object.assign(each, encoding);
+    await sender.setParameters(parameters);
+    this.#encodings.set(sender, text);
+  }
+
+  /** The credentials of TURN servers expire. */
+  #renewServers(): void {
+    const { iceServers = [] } = this.#owner.configuration();
+    try {
+      this.#rtc.setConfiguration({ ...this.#rtc.getConfiguration(), iceServers });
+    } catch {
+      // A browser that cannot change them gets them with the next connection.
+    }
+  }
+
+  #slotStream(slot: number): MediaStream {
+    this.#slotStreams[slot] ??= new MediaStream();
+    return this.#slotStreams[slot];
+  }
+}

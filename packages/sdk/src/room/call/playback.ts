@@ -1,0 +1,113 @@
+import { FULL_HEIGHT } from "./signals.ts";
+import { type Incoming, Outgoing } from "./streams.ts";
+
+/** Each new size costs a key frame, so a window that is being resized asks for few. */
+const HEIGHTS = [0, 90, 180, 270, 360, 540, 720, 1080, 1440];
+const ELEMENT_EVENTS = ["resize", "enterpictureinpicture", "leavepictureinpicture"];
+
+export interface PlaybackOwner {
+  /** `height` has changed. */
+  resized(): void;
+  blocked(): void;
+}
+
+/** One stream in one element. */
+export class Playback {
+  readonly source: Incoming | Outgoing;
+  /** How many lines of the picture the element needs; 0 while nobody can see it. */
+  height = 0;
+  /** The element was muted here, because the browser refused to play sound. */
+  #isBlocked = false;
+  readonly #element: HTMLMediaElement;
+  readonly #owner: PlaybackOwner;
+  readonly #observers: readonly (ResizeObserver | IntersectionObserver)[];
+  readonly #stopped = new AbortController();
+  #tracks: readonly MediaStreamTrack[] = [];
+  #isInView = false;
+
+  constructor(source: Incoming | Outgoing, element: HTMLMediaElement, owner: PlaybackOwner) {
+    this.source = source;
+    this.#element = element;
+    this.#owner = owner;
+    element.autoplay = true;
+    // An iPhone would open it on the whole screen.
+    element.setAttribute("playsinline", "");
+    const measure = (): void => this.#measure();
+    this.#observers = [
+      new ResizeObserver(measure),
+      new IntersectionObserver((entries) => {
+        this.#isInView = entries.at(-1)?.isIntersecting ?? false;
+        measure();
+      }),
+    ];
+    for (const observer of this.#observers) observer.observe(element);
+    const { signal } = this.#stopped;
+    element.ownerDocument.addEventListener("visibilitychange", measure, { signal });
+    for (const name of ELEMENT_EVENTS) element.addEventListener(name, measure, { signal });
+  }
+
+  /** Gives the element the stream's present tracks. */
+  update(): void {
+    const tracks = this.source.stream.getTracks().filter((track) => this.#plays(track));
+    if (tracks.length === this.#tracks.length && tracks.every((track) => this.#tracks.includes(track)))
+      return;
+    this.#tracks = tracks;
+    this.#element.srcObject = tracks.length > 0 ? new MediaStream(tracks) : null;
+    // With other tracks the browser may decide otherwise.
+    if (this.#isBlocked) this.resume();
+    else this.#start();
+  }
+
+  resume(): void {
+    if (!this.#isBlocked) return;
+    this.#isBlocked = false;
+    this.#element.muted = false;
+    this.#start();
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+    for (const observer of this.#observers) observer.disconnect();
+    this.#element.srcObject = null;
+    if (this.#isBlocked) this.#element.muted = false;
+  }
+
+  #plays(track: MediaStreamTrack): boolean {
+    if (this.source instanceof Outgoing) return track === this.source.track("video");
+    if (track.kind === "audio") return true;
+    // An element makes no sound while it waits for its first picture, and at height 0 none comes.
+    const hasPicture = this.#tracks.includes(track) && this.#element.readyState > 0;
+    return hasPicture || (this.height > 0 && this.source.height > 0);
+  }
+
+  #start(): void {
+    if (this.#tracks.length === 0) return;
+    this.#element.play().catch((error: Error) => {
+      if (error.name !== "NotAllowedError" || this.#stopped.signal.aborted || this.#element.muted) return;
+      this.#element.muted = true;
+      this.#start();
+      this.#isBlocked = true;
+      if (this.#tracks.some(({ kind }) => kind === "audio")) this.#owner.blocked();
+    });
+  }
+
+  #measure(): void {
+    const needed = this.#neededHeight();
+    const height = HEIGHTS.find((step) => step >= needed) ?? FULL_HEIGHT;
+    if (height === this.height) return;
+    this.height = height;
+    this.#owner.resized();
+  }
+
+  #neededHeight(): number {
+    const element = this.#element;
+    if (!(element instanceof HTMLVideoElement)) return 0;
+    const { ownerDocument, clientWidth, clientHeight, videoWidth, videoHeight } = element;
+    if (ownerDocument.pictureInPictureElement === element) return FULL_HEIGHT;
+    if (!this.#isInView || ownerDocument.hidden) return 0;
+    const isCropped = videoWidth > 0 && getComputedStyle(element).objectFit === "cover";
+    const lines = Math.max(clientHeight, isCropped ? (clientWidth * videoHeight) / videoWidth : 0);
+    // A few pixels more are not worth the next step.
+    return 0.95 * lines * devicePixelRatio;
+  }
+}
