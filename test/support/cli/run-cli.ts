@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { runCommandLine } from "#sdk/cli/command-line.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
+const CLI = "packages/sdk/dist/cli.js";
 
 export interface CliResult {
   readonly status: number | null;
@@ -32,7 +33,7 @@ export async function runCli(args: readonly string[]): Promise<CliResult> {
 
 /** Runs the built `rivulet ARGS` in a process of its own. `nodeOptions` are for Node.js. */
 export function runProgram(args: readonly string[], nodeOptions: readonly string[] = []): Promise<CliResult> {
-  return spawnCli(args, nodeOptions).ended;
+  return spawnNode([...nodeOptions, CLI, ...args]).endInput();
 }
 
 /** Starts `rivulet ARGS` for a command that does not end by itself. It is killed after the test. */
@@ -41,12 +42,24 @@ export function startCli(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ) {
-  const { child, ended, said } = spawnCli(args, [], env);
+  return startNode(context, [CLI, ...args], env);
+}
+
+/** The same for `node ARGS`, in the repository's root. */
+export function startNode(
+  context: TestContext,
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+) {
+  const { child, ended, said, endInput } = spawnNode(args, env);
   context.after(() => child.kill("SIGKILL"));
   return {
     ended,
     /** Waits for output that matches; fails when the command ends without it. */
     said,
+    type: (line: string): void => void child.stdin.write(`${line}\n`),
+    /** Writes the last of its input, and waits for its end. */
+    endInput,
     stop: (signal: NodeJS.Signals): Promise<CliResult> => {
       child.kill(signal);
       return ended;
@@ -54,16 +67,8 @@ export function startCli(
   };
 }
 
-function spawnCli(
-  args: readonly string[],
-  nodeOptions: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-) {
-  const child = spawn(process.execPath, [...nodeOptions, "packages/sdk/dist/cli.js", ...args], {
-    cwd: root,
-    stdio: ["ignore", "pipe", "pipe"],
-    env: { ...process.env, ...env },
-  });
+function spawnNode(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
+  const child = spawn(process.execPath, args, { cwd: root, env: { ...process.env, ...env } });
   let stdout = "";
   let stderr = "";
   const said = async (pattern: RegExp): Promise<RegExpExecArray> => {
@@ -85,7 +90,13 @@ function spawnCli(
     child.once("error", reject);
     child.once("close", (status) => resolve({ status, stdout, stderr }));
   });
-  return { child, ended, said };
+  // A program may end without reading its input.
+  child.stdin.on("error", () => {});
+  const endInput = (text = ""): Promise<CliResult> => {
+    child.stdin.end(text);
+    return ended;
+  };
+  return { child, ended, said, endInput };
 }
 
 /** Creates a folder with these files, which is deleted after the test. */

@@ -5,8 +5,10 @@ import { meantName } from "../base/names.ts";
 import { VERSION } from "../base/version.ts";
 import type { Command, Terminal } from "./command.ts";
 import { getCommand } from "./get.ts";
+import { commandFor, LINK_ADVICE } from "./links.ts";
 import { manifestCommand } from "./manifest.ts";
 import { printLines } from "./output.ts";
+import { roomCommand } from "./room/room.ts";
 import { seedCommand } from "./seed.ts";
 import { sendCommand } from "./send.ts";
 
@@ -14,6 +16,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map([
   ["manifest", manifestCommand],
   ["send", sendCommand],
   ["get", getCommand],
+  ["room", roomCommand],
   ["seed", seedCommand],
 ]);
 
@@ -82,6 +85,7 @@ function help(): string {
 function adviceFor(name: string | undefined, rest: readonly string[]): string {
   if (name === undefined) return "Say what to do, for example `rivulet manifest DIR`; see `rivulet --help`.";
   // Somebody who was sent a link may not know any command.
+  if (commandFor(name) === "room") return LINK_ADVICE.room;
   if (/^https?:.*#/i.test(name)) return "What a link leads to is received by `rivulet get LINK`.";
   const isOption = name.startsWith("-");
   const command = isOption ? rest.find((arg) => COMMANDS.has(arg)) : undefined;

@@ -7,6 +7,13 @@ import { type Output, problemEvent } from "./output.ts";
 /** A server that restarts, or a network that changes, is back within this time. */
 const PATIENCE_MS = 3 * second;
 
+export const SERVER_REACHED = "The signaling server is reached now.";
+
+export function serverUnreached(signal: string, world: Pick<NodeWorld, "signalingFailure">): string {
+  const reason = world.signalingFailure ?? "it does not answer";
+  return `The signaling server ${signal} cannot be reached: ${reason}. Trying again and again; Ctrl-C ends it.`;
+}
+
 /**
  * Reports why a share reaches nobody: the signaling server does not answer, or the only relays do not work.
  * @returns a function that ends this
@@ -36,16 +43,13 @@ export function warnOfBadConnection(
     clearTimeout(timer);
     timer = undefined;
     downSince = undefined;
-    if (isServerReported) output.print("The signaling server is reached now.");
+    if (isServerReported) output.print(SERVER_REACHED);
     isServerReported = false;
   };
   const reportServer = () => {
     if (isServerReported) return;
     isServerReported = true;
-    const reason = world.signalingFailure ?? "it does not answer";
-    warn(
-      `The signaling server ${signal} cannot be reached: ${reason}. Trying again and again; Ctrl-C ends it.`,
-    );
+    warn(serverUnreached(signal, world));
   };
 
   let reportedRelayFailure: string | undefined;

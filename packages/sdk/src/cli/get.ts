@@ -8,6 +8,7 @@ import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts"
 import type { RunningShare } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
+import { checkLinkIsFor } from "./links.ts";
 import { openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
@@ -61,6 +62,7 @@ async function get(
   if (text === undefined) throw new RivuletError("bad-option", "Give the link: rivulet get LINK.");
   if (surplus !== undefined)
     throw new RivuletError("bad-option", `One link at a time; "${surplus}" is one too many.`);
+  checkLinkIsFor("get", text);
   const link = readShareLink(text);
   const options = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page: link.page });
@@ -89,7 +91,7 @@ async function get(
 }
 
 /** By then peers know that this receiver is complete. A sender with --once waits for that. */
-const FAREWELL_MS = 400;
+export const FAREWELL_MS = 400;
 
 /** Waits until everything is received, and with `seed` until a signal ends the program. Resolves with the exit code. */
 async function receive(

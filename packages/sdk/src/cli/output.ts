@@ -136,10 +136,13 @@ const UNSAFE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u00ad\u200b\u2060-\u20
  * unchanged.
  */
 export function printLines(stream: Writable & { readonly isTTY?: boolean }, lines: readonly string[]): void {
-  const printable = (line: string) =>
-    line.replace(UNSAFE, (character) => `<U+${hexCode(character).toUpperCase()}>`);
   const shown = stream.isTTY === true ? lines.map(printable) : lines;
   stream.write(shown.map((line) => `${line}\n`).join(""));
+}
+
+/** With unsafe characters, line breaks among them, as `<U+202E>`. */
+export function printable(text: string): string {
+  return text.replace(UNSAFE, (character) => `<U+${hexCode(character).toUpperCase()}>`);
 }
 
 /** JSON on one line, with unsafe characters escaped. */

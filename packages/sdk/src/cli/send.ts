@@ -1,10 +1,11 @@
 import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
-import { openFileSource } from "../share/terminal/file-source.ts";
+import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
+import { parsePage } from "./links.ts";
 import { openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
@@ -73,10 +74,8 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
     output.result({ type: "link", link, signal }, [
       page === undefined ? `rivulet get ${share.token} --signal ${signal}` : link,
     ]);
-    if (source.hiddenCount + source.skippedLinks > 0)
-      output.print(
-        `Left out ${source.hiddenCount} name(s) that start with a dot and ${source.skippedLinks} link(s) that lead out of their folder.`,
-      );
+    const leftOut = leftOutSentence(source);
+    if (leftOut) output.print(leftOut);
     const endWarnings = warnOfBadConnection(share, { signal, world, output });
     try {
       const isAll = source.leftOut.length === 0;
@@ -91,14 +90,10 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
   }
 }
 
-/** @throws RivuletError `bad-option`. */
-function parsePage(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url && /^https?:$/.test(url.protocol)) return url.href;
-  throw new RivuletError(
-    "bad-option",
-    `--page must be an absolute URL such as https://share.example/, not "${text}".`,
-  );
+/** Undefined when nothing was left out. */
+export function leftOutSentence({ hiddenCount, skippedLinks }: FileSource): string | undefined {
+  if (hiddenCount + skippedLinks === 0) return undefined;
+  return `Left out ${hiddenCount} name(s) that start with a dot and ${skippedLinks} link(s) that lead out of their folder.`;
 }
 
 /** A receiver stays connected for several times as long after it has everything. */

@@ -1,0 +1,227 @@
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { basename, join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { formatBytes } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { someOf } from "../../base/names.ts";
+import type { LibraryEntry, Room } from "../../room/api.ts";
+import { FileSink } from "../../share/terminal/file-sink.ts";
+import { openFileSource } from "../../share/terminal/file-source.ts";
+import { receiveShare } from "../../share/transfer/receive.ts";
+import { sendShare } from "../../share/transfer/send.ts";
+import type { RunningShare, ShareSettings, ShareWorld } from "../../share/transfer/share.ts";
+import { FAREWELL_MS } from "../get.ts";
+import { leftOutSentence } from "../send.ts";
+import type { MemberNames } from "./member-names.ts";
+import type { Screen } from "./screen.ts";
+
+interface FilesParts {
+  readonly room: Room;
+  readonly screen: Pick<Screen, "print" | "notice" | "setStatus">;
+  readonly names: MemberNames;
+  readonly world: ShareWorld;
+  readonly settings: ShareSettings;
+  /** Where taken files go. */
+  readonly folder: string;
+}
+
+/** Of more new entries at once only the count is shown. */
+const MAX_ANNOUNCED = 5;
+
+/** The room's library in a terminal: offers files from the disk, and takes others to it. */
+export class RoomFiles {
+  readonly #parts: FilesParts;
+  /** By `keyOf`. A number is never given again, so that `/get 3` takes what the user saw as 3. */
+  #numbers = new Map<string, number>();
+  #lastNumber = 0;
+  readonly #shares = new Set<RunningShare>();
+  /** By link; undefined while it is being opened. */
+  readonly #taking = new Map<string, RunningShare | undefined>();
+  /** Links of own offers that nobody else has yet. */
+  readonly #untaken = new Set<string>();
+
+  constructor(parts: FilesParts) {
+    this.#parts = parts;
+    parts.room.on("library", () => this.#announce());
+  }
+
+  /** Resolves when it is offered. */
+  async send(typed: string): Promise<void> {
+    const { room, screen, settings, world } = this.#parts;
+    const path = pathOf(typed);
+    if (path === "") throw new RivuletError("bad-option", "Name a file or a folder: /send PATH.");
+    const source = await openFileSource([path]);
+    let share: Awaited<ReturnType<typeof sendShare>> | undefined;
+    try {
+      share = await sendShare({ source, settings, world });
+      this.#keep(share);
+      room.library.publish(Object.assign(share, { link: share.token }), { title: basename(resolve(path)) });
+    } catch (error) {
+      await (share ? this.#stop(share) : source.close());
+      throw error;
+    }
+    this.#untaken.add(share.token);
+    this.#announce();
+    const leftOut = leftOutSentence(source);
+    if (leftOut) screen.notice(leftOut);
+  }
+
+  list(words: string): void {
+    const { room, screen } = this.#parts;
+    this.#announce();
+    const entries = room.library.find(words);
+    if (entries.length === 0) screen.notice(nothingOffered(words).message);
+    for (const entry of entries)
+      screen.print(
+        `  ${this.#numbers.get(keyOf(entry))}  ${describe(entry)}, held by ${this.#holdersOf(entry)}`,
+      );
+  }
+
+  /** Resolves when it is on the disk. */
+  async get(which: string): Promise<void> {
+    const { room, screen, settings, world, folder } = this.#parts;
+    const entry = this.#choose(which);
+    const { link } = entry;
+    if (entry.holders.includes(room.self.id)) return screen.notice(`You have ${describe(entry)} already.`);
+    if (this.#taking.has(link)) return screen.notice(`${describe(entry)} is on its way.`);
+    this.#taking.set(link, undefined);
+    screen.notice(`Taking ${describe(entry)}.`);
+    try {
+      const share = await room.library.fetch(entry, (token) =>
+        receiveShare({ token, openSink: (id) => FileSink.open(folder, id), settings, world, seed: true }),
+      );
+      this.#taking.set(link, share);
+      this.#keep(share);
+      await this.#receive(share, entry);
+      screen.notice(`Saved ${someOf(share.sink.names().map((name) => JSON.stringify(join(folder, name))))}.`);
+    } catch (error) {
+      const share = this.#taking.get(link);
+      if (share) await this.#stop(share);
+      throw error;
+    } finally {
+      this.#taking.delete(link);
+      this.#showProgress();
+    }
+    // A pipe may end here, and the sender may be waiting for the news.
+    await sleep(FAREWELL_MS);
+  }
+
+  /** Resolves when each own offer has another holder, so that it stays in the room without this member. */
+  async handOver(): Promise<void> {
+    const { room, screen } = this.#parts;
+    if (this.#untaken.size === 0) return;
+    screen.notice("Staying until somebody has taken what you offer. Ctrl-C ends it.");
+    await new Promise<void>((resolve) => room.on("library", () => this.#untaken.size === 0 && resolve()));
+  }
+
+  /** What was taken in part stays on the disk, to go on with. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#shares].map((share) => this.#stop(share)));
+  }
+
+  #keep(share: RunningShare): void {
+    this.#shares.add(share);
+    share.on("problem", ({ error }) => {
+      // `get` rejects with the error that ends it.
+      const endsGet = share.progress.state === "failed" && [...this.#taking.values()].includes(share);
+      if (!endsGet) this.#parts.screen.notice(error.message);
+    });
+  }
+
+  async #stop(share: RunningShare): Promise<void> {
+    if (this.#shares.delete(share)) await share.stop();
+  }
+
+  /** Waits for all of it, as long as there is somebody to get it from. */
+  #receive(share: RunningShare, entry: LibraryEntry): Promise<void> {
+    const { room } = this.#parts;
+    const listeners: (() => void)[] = [];
+    return new Promise<void>((resolve, reject) => {
+      const check = () => {
+        this.#showProgress();
+        if (!["looking", "waiting"].includes(share.progress.state)) return;
+        if (room.library.find().some(({ link, holders }) => link === entry.link && holders.length > 0))
+          return;
+        const advice = "When a holder is back, /get goes on where it stopped.";
+        reject(new RivuletError("member-left", `Nobody here has ${describe(entry)} any more. ${advice}`));
+      };
+      listeners.push(share.on("progress", check), room.on("library", check));
+      share.done.then(resolve, reject);
+      check();
+    }).finally(() => {
+      for (const remove of listeners) remove();
+    });
+  }
+
+  #showProgress(): void {
+    const percentages = [...this.#taking.values()].map((share) => {
+      const { doneBytes = 0, totalBytes = 0 } = share?.progress ?? {};
+      return `${Math.floor((100 * doneBytes) / (totalBytes || 1))}%`;
+    });
+    this.#parts.screen.setStatus(percentages.join(" "));
+  }
+
+  #choose(which: string): LibraryEntry {
+    const { library } = this.#parts.room;
+    const [entry, another] = /^\d+$/.test(which)
+      ? library.find().filter((one) => this.#numbers.get(keyOf(one)) === Number(which))
+      : library.find(which);
+    if (!entry) throw nothingOffered(which);
+    if (!another) return entry;
+    this.list(which);
+    throw new RivuletError("bad-option", "Say which one: /get NUMBER.");
+  }
+
+  /** Numbers the new entries, and says what has changed. */
+  #announce(): void {
+    const { room, screen, names } = this.#parts;
+    const entries = room.library.find();
+    const added = entries.filter((entry) => !this.#numbers.has(keyOf(entry)));
+    this.#numbers = new Map(
+      entries.map(keyOf).map((key) => [key, this.#numbers.get(key) ?? ++this.#lastNumber]),
+    );
+    if (added.length > MAX_ANNOUNCED) screen.notice(`${added.length} offers are new; /files lists them.`);
+    else for (const entry of added) screen.notice(this.#offerOf(entry));
+    for (const entry of entries) {
+      const other = entry.holders.find((id) => id !== room.self.id);
+      if (other && this.#untaken.delete(entry.link))
+        screen.notice(`${names.ofId(other)} has taken ${describe(entry)}.`);
+    }
+  }
+
+  #offerOf(entry: LibraryEntry): string {
+    if (entry.holders.includes(this.#parts.room.self.id)) return `You offer ${describe(entry)}.`;
+    return `From ${this.#holdersOf(entry)}: ${describe(entry)}. /get ${this.#numbers.get(keyOf(entry))} takes it.`;
+  }
+
+  #holdersOf({ holders }: LibraryEntry): string {
+    const { room, names } = this.#parts;
+    return someOf(holders.map((id) => (id === room.self.id ? "you" : names.ofId(id)))) || "nobody here";
+  }
+}
+
+/** Two members may list one link under different titles. */
+function keyOf({ holders: _, ...listing }: LibraryEntry): string {
+  return JSON.stringify(listing);
+}
+
+function describe({ title, fileCount, sizeBytes }: LibraryEntry): string {
+  return `${JSON.stringify(title)} (${fileCount === 1 ? "" : `${fileCount} files, `}${formatBytes(sizeBytes)})`;
+}
+
+function nothingOffered(words: string): RivuletError {
+  return new RivuletError(
+    "bad-option",
+    words === ""
+      ? "Nothing is offered; /send PATH offers a file."
+      : `No offer fits "${words}"; /files lists all.`,
+  );
+}
+
+/** No shell reads the line, yet people type `~`, and a terminal quotes the path of a file that is dropped on it. */
+export function pathOf(typed: string): string {
+  if (existsSync(typed)) return typed;
+  const unquoted = /^(["'])(.*)\1$/.exec(typed)?.[2] ?? typed.replace(/\\([^\w.])/g, "$1");
+  return unquoted.replace(/^~(?=[/\\])/, homedir);
+}

@@ -1,0 +1,162 @@
+import { RivuletError } from "../../base/errors.ts";
+import type { Room } from "../../room/api.ts";
+import { newRoomLink, readRoomLink } from "../../room/link.ts";
+import { openRoom } from "../../room/room.ts";
+import { type Command, readArguments, type Terminal } from "../command.ts";
+import { SERVER_REACHED, serverUnreached } from "../connection-warnings.ts";
+import { checkLinkIsFor, parsePage } from "../links.ts";
+import { type NodeWorld, openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
+import { findSignal } from "../share-prompts.ts";
+import { untilSignal } from "../signals.ts";
+import { CHAT_HELP, Chat } from "./chat.ts";
+import { RoomFiles } from "./files.ts";
+import { MAX_NAME_LENGTH, MemberNames, nameOf } from "./member-names.ts";
+import { Screen } from "./screen.ts";
+
+const USAGE = `Usage: rivulet room [LINK] [--name TEXT] [--out DIR] [--page URL] [OPTIONS]
+
+Joins a room, to chat and to pass files around. Without a link it makes a room and prints its link. Type, or pipe in:
+
+${CHAT_HELP.join("\n")}
+
+  --name TEXT       what the others call you; also RIVULET_NAME. By default guest
+  --out DIR         where taken files go; by default the current folder. Nothing is written over
+  --page URL        the page to which a new room's link leads; without one the link is for \`rivulet room\`
+${SWARM_USAGE}  --help            print this
+
+LINK is the whole link, or what is behind its #. Without --signal its page is asked: a file share.json beside it.
+`;
+
+const ARGUMENTS = {
+  ...SWARM_ARGUMENTS,
+  name: { type: "string" },
+  out: { type: "string" },
+  page: { type: "string" },
+  help: { type: "boolean", short: "h" },
+} as const;
+
+export const roomCommand: Command = {
+  summary: "chat and pass files around: rivulet room [LINK]",
+  usage: USAGE,
+  run: visit,
+};
+
+async function visit(args: readonly string[], { stdout, stderr }: Terminal): Promise<number> {
+  const { values, positionals } = readArguments(args, ARGUMENTS);
+  const link = chooseLink(positionals, values.page);
+  const { page } = readRoomLink(link);
+  const name = parseName(values.name);
+  const { uploadBytesPerSecond, ...options } = swarmOptions(values);
+  const signal = await findSignal({ given: values.signal, page });
+  const world = await openNodeWorld();
+  const room: Room = openRoom(link, { ...options, signal, state: { name } }, () => world);
+
+  const screen = new Screen({ stdin: process.stdin, stdout, stderr });
+  if (positionals.length === 0) {
+    screen.notice("A new room. Invite others with:");
+    screen.printLink(page === undefined ? `rivulet room ${link} --signal ${signal}` : link);
+  }
+  const quit = new AbortController();
+  const onQuit = () => quit.abort();
+  // The reader of a pipe has enough, as in `rivulet room LINK | head -1`; or the terminal's window is closed.
+  stdout.once("error", onQuit);
+  process.once("SIGHUP", onQuit);
+  const names = new MemberNames(room);
+  const settings = { ...options, signal, uploadBytesPerSecond, password: undefined };
+  const files = new RoomFiles({ room, screen, names, world, settings, folder: values.out ?? "." });
+  const chat = new Chat({ room, screen, names, files, onQuit });
+  reportProblems(room, { signal, world, notice: (text) => quit.signal.aborted || screen.notice(text) });
+  try {
+    return await converse({ room, screen, chat, files, quit: quit.signal });
+  } finally {
+    quit.abort();
+    screen.close();
+    await Promise.all([files.close(), room.leave()]);
+  }
+}
+
+interface Conversation {
+  readonly room: Room;
+  readonly screen: Screen;
+  readonly chat: Chat;
+  readonly files: RoomFiles;
+  readonly quit: AbortSignal;
+}
+
+/** Enters lines until the input ends, the user quits, or the room refuses. Resolves with the exit code. */
+function converse({ room, screen, chat, files, quit }: Conversation): Promise<number> {
+  const isTyped = process.stdin.isTTY === true;
+  let exitCode = 0;
+  const enter = (line: string) =>
+    chat.enter(line).catch((error: unknown) => {
+      if (!(error instanceof RivuletError)) throw error;
+      if (quit.aborted) return;
+      screen.notice(error.message);
+      if (!isTyped) exitCode = 1;
+    });
+  const joined = room.ready.then(() => {
+    const company = room.members.size === 0 ? ", alone so far" : "";
+    screen.notice(`You are in the room as ${nameOf(room.self)}${company}. /help lists the commands.`);
+  });
+  // A person goes on typing while a file comes, and can quit while no server answers.
+  const readTyped = async () => {
+    for await (const line of screen.lines) void enter(line);
+  };
+  // Each line of a script relies on those before it.
+  const readPiped = async () => {
+    await joined;
+    for await (const line of screen.lines) {
+      await enter(line);
+      if (quit.aborted) return;
+    }
+    if (!quit.aborted) await files.handOver();
+  };
+  return new Promise((resolve, reject) => {
+    joined.catch(reject);
+    Promise.race([untilSignal(quit), isTyped ? readTyped() : readPiped()]).then(
+      (signal) => resolve(signal ? 0 : exitCode),
+      reject,
+    );
+  });
+}
+
+function chooseLink([link, surplus]: readonly string[], page: string | undefined): string {
+  if (link === undefined) return newRoomLink(page === undefined ? undefined : parsePage(page));
+  if (surplus !== undefined)
+    throw new RivuletError("bad-option", `One room at a time; "${surplus}" is one too many.`);
+  if (page !== undefined)
+    throw new RivuletError("bad-option", "--page is for a new room: give either a link or --page.");
+  checkLinkIsFor("room", link);
+  return link;
+}
+
+/** The name of the user's account is not the default, since strangers may be in the room. */
+function parseName(given: string | undefined): string {
+  const name = given ?? (process.env.RIVULET_NAME || "guest");
+  if (name.length <= MAX_NAME_LENGTH) return name;
+  throw new RivuletError("bad-option", `Give a --name of at most ${MAX_NAME_LENGTH} characters.`);
+}
+
+/** Says what goes wrong, with the reasons that Node.js knows and a page does not. */
+function reportProblems(
+  room: Room,
+  {
+    signal,
+    world,
+    notice,
+  }: { readonly signal: string; readonly world: NodeWorld; notice(text: string): void },
+): void {
+  // An error that ends the room is printed at the exit, and by then `notice` is silent.
+  const noticeSoon = (text: string) => setImmediate(notice, text);
+  let isServerDown = false;
+  room.on("status", (status) => {
+    if (status === "no-server") noticeSoon(serverUnreached(signal, world));
+    else if (isServerDown) noticeSoon(SERVER_REACHED);
+    isServerDown = status === "no-server";
+    if (status === "joined" && world.relayFailure) noticeSoon(world.relayFailure);
+  });
+  room.on("problem", ({ error }) => {
+    if (error.code !== "connection-failed") noticeSoon(error.message);
+    else if (!isServerDown) noticeSoon(world.relayFailure ?? error.message);
+  });
+}
