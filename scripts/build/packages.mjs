@@ -21,6 +21,7 @@ const SDK_MODULES = {
   content: `${SDK}/content/index.ts`,
   share: `${SDK}/share/browser/index.ts`,
   room: `${SDK}/room/index.ts`,
+  call: `${SDK}/room/call/index.ts`,
 };
 
 const SDK_NODE_MODULES = { "room-node": `${SDK}/cli/room-node.ts` };
@@ -28,6 +29,7 @@ const SDK_NODE_MODULES = { "room-node": `${SDK}/cli/room-node.ts` };
 /** Each sets a global, and needs no other file. */
 const ROOM_SCRIPTS = {
   "rivulet-room": `${SDK}/room/script.ts`,
+  "rivulet-call": `${SDK}/room/call/script.ts`,
 };
 
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
