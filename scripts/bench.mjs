@@ -35,7 +35,7 @@ function bench() {
       ensureProgram("redis-server");
       ensureTestPackages("third-party");
     }
-    if (name === "share" && mayRunCrowd()) ensureTestPackages("third-party");
+    if (name === "room" || (name === "share" && mayRunCrowd())) ensureTestPackages("third-party");
     if (name === "whole-page") ensureProgram("ffmpeg");
     if (VIDEO_BENCHES.includes(name)) {
       ensureProgram("ffmpeg");

@@ -40,10 +40,10 @@ export function printTable(head: readonly string[], rows: readonly (readonly (st
 }
 
 /** "1.05 (1.02–1.11)" */
-export function medianAndRange(values: readonly number[]): string {
+export function medianAndRange(values: readonly number[], digits = 2): string {
   if (values.length === 0) return "–";
   const [least, most] = range(values);
-  return `${median(values).toFixed(2)} (${least.toFixed(2)}–${most.toFixed(2)})`;
+  return `${median(values).toFixed(digits)} (${least.toFixed(digits)}–${most.toFixed(digits)})`;
 }
 
 /** Rivulet's figures have the bare name; the others' begin with the engine's. */

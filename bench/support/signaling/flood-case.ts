@@ -62,7 +62,7 @@ export async function floodCase({ runs, servers, sizes }: SignalingBenchOptions)
       const middle = (count: (flood: FloodResult) => number) =>
         rounded(median(floods.map(({ flood }) => count(flood))));
       const counts = [middle(({ sent }) => sent), middle(errorCount), middle(({ reopened }) => reopened)];
-      const times = [quiet, elsewhere, flooded, each, added].map(medianAndRange);
+      const times = [quiet, elsewhere, flooded, each, added].map((values) => medianAndRange(values));
       rows.push([`${subject.name}, ${name}`, ...times, ...counts]);
     }
     doubts.push(...rounds.flatMap((round) => doubtsOf(`flood, ${subject.name}`, round)));
