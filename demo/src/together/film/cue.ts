@@ -1,0 +1,48 @@
+import { fieldsOf, isBetween } from "../fields.ts";
+
+/** The last play, pause or seek. Where the film is at any later time follows from it. */
+export interface Cue {
+  /** One more than that of the cue which its author followed. */
+  readonly turn: number;
+  /** The author's member id. */
+  readonly by: string;
+  readonly playing: boolean;
+  readonly seconds: number;
+  /** When the film moves on from `seconds`, by the clock of whoever holds the cue. */
+  readonly atMs: number;
+}
+
+/** Turns wrap around, so that nobody can freeze the film by taking the last one. */
+const TURNS = 2 ** 32;
+const LONGEST_FILM_SECONDS = 24 * 3600;
+const ID_LENGTH = 32;
+
+export function isTime(value: unknown): value is number {
+  return isBetween(value, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+}
+
+export function readCue(value: unknown): Cue | undefined {
+  const { turn, by, playing, seconds, atMs } = fieldsOf(value);
+  if (!isBetween(turn, 0, TURNS - 1) || !Number.isInteger(turn)) return undefined;
+  if (typeof by !== "string" || by.length > ID_LENGTH || typeof playing !== "boolean") return undefined;
+  if (!isBetween(seconds, 0, LONGEST_FILM_SECONDS) || !isTime(atMs)) return undefined;
+  return { turn, by, playing, seconds, atMs };
+}
+
+export function nextTurn(cue: Cue | undefined): number {
+  return cue ? (cue.turn + 1) % TURNS : 0;
+}
+
+/** Of two commands at once the author's id decides, alike for everybody. No clock has a say. */
+export function replaces(cue: Cue, other: Cue | undefined): boolean {
+  if (!other) return true;
+  if (cue.turn === other.turn) return cue.by > other.by;
+  return (cue.turn - other.turn + TURNS) % TURNS < TURNS / 2;
+}
+
+/** Where the film should be. It repeats. */
+export function secondsAt(cue: Cue | undefined, nowMs: number, durationSeconds: number): number {
+  if (!cue) return 0;
+  const seconds = cue.seconds + (cue.playing ? Math.max(0, nowMs - cue.atMs) / 1000 : 0);
+  return durationSeconds > 0 ? seconds % durationSeconds : seconds;
+}
