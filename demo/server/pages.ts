@@ -9,7 +9,7 @@ export interface PageFacts {
   readonly clock: ChannelClock;
 }
 
-const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html"];
+const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html", "together.html"];
 
 /** The pages' text, by URL path, from their templates in `directory`. */
 export async function renderPages(directory: string, facts: PageFacts): Promise<Map<string, Uint8Array>> {
@@ -22,7 +22,7 @@ export async function renderPages(directory: string, facts: PageFacts): Promise<
   return new Map([...rendered, ["/share.json", shareSettings(facts)] as const]);
 }
 
-/** What the sharing page asks for: its script is the same on every site. */
+/** What the sharing page asks for, whose script is the same on every site, and so do `rivulet get` and `rivulet room`. */
 function shareSettings({ signalUrl }: PageFacts): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ signal: signalUrl }));
 }

@@ -10,7 +10,7 @@ import { RequestLog } from "../support/test-origin-log.ts";
 
 const publicDir = fileURLToPath(new URL("../../demo/public/", import.meta.url));
 const mediaDir = join(publicDir, "media");
-const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html"];
+const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html", "together.html"];
 const MIB = 1024 * 1024;
 
 function send(log: RequestLog, path: string, sizeBytes: number, bytes: number): void {
@@ -52,7 +52,7 @@ test("every page leads to every other, and has nothing inline that its content p
   for (const [path, bytes] of await renderPages(publicDir, facts)) {
     if (!path.endsWith(".html")) continue;
     const text = new TextDecoder().decode(bytes);
-    for (const page of ["/gallery.html", "/video.html", "/live.html", "/share.html", "/"])
+    for (const page of ["/gallery.html", "/video.html", "/live.html", "/share.html", "/together.html", "/"])
       assert.ok(text.includes(`href="${page}"`), `${path} has no link to ${page}`);
     assert.doesNotMatch(text, /<script(?![^>]* src=)|<style|\sstyle=|\son[a-z]+=/, path);
     assert.doesNotMatch(text, /\{\{/, `${path} has a placeholder left`);

@@ -1,3 +1,4 @@
+import { keepFragment } from "../keep-fragment.ts";
 import { Announcer } from "./parts/announcer.ts";
 import { Receiver } from "./receiver/receiver.ts";
 import { Sender } from "./sender/sender.ts";
@@ -12,12 +13,4 @@ export function startSharePage(root: HTMLElement, sharing: Sharing): void {
   keepFragment();
   // Another link was typed over this one: a new beginning.
   addEventListener("hashchange", () => location.reload());
-}
-
-/** "Skip to the content" would put its own name where the link's secret is. */
-function keepFragment(): void {
-  document.querySelector(".skip")?.addEventListener("click", (event) => {
-    event.preventDefault();
-    document.querySelector<HTMLElement>("main")?.focus();
-  });
 }

@@ -29,3 +29,12 @@ export function iconButton(name: string, shown: IconName, onPress: () => void): 
   element.addEventListener("click", onPress);
   return element;
 }
+
+/** Gives a button of either kind another name and icon, unless it has that name. */
+export function relabel(element: HTMLButtonElement, name: string, shown: IconName): void {
+  const text = element.querySelector("span");
+  if ((text?.textContent ?? element.title) === name) return;
+  element.querySelector(".icon")?.replaceWith(icon(shown));
+  if (text) text.textContent = name;
+  else for (const attribute of ["aria-label", "title"]) element.setAttribute(attribute, name);
+}

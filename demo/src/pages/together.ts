@@ -1,0 +1,121 @@
+import { joinCall } from "@rivulet/sdk/call";
+import { joinRoom, newRoomLink, type Room } from "@rivulet/sdk/room";
+import { markDemo } from "../demo-state.ts";
+import { keepFragment } from "../keep-fragment.ts";
+import { pageElement } from "../page-element.ts";
+import { html, setText } from "../panel/element.ts";
+import { Palette } from "../panel/palette.ts";
+import { Announcer } from "../share/parts/announcer.ts";
+import { TroubleList, troubleCard } from "../share/parts/trouble-list.ts";
+import { SERVER_DOWN } from "../share/parts/trouble-words.ts";
+import { Chat } from "../together/chat.ts";
+import { Devices } from "../together/devices.ts";
+import { Face, showFaces } from "../together/faces.ts";
+import { lineOf } from "../together/fields.ts";
+import { FilmView } from "../together/film/film-view.ts";
+import { loadFilm } from "../together/film/load-film.ts";
+import { SharedCue } from "../together/film/shared-cue.ts";
+import { startInviting } from "../together/invite.ts";
+import { firstName, NAME_LENGTH, nameOf, rememberName } from "../together/names.ts";
+import { startReactions } from "../together/reactions.ts";
+import { commandWords, FILM_FAILED, MOST_MEMBERS, roomTrouble, statusWords } from "../together/words.ts";
+
+const video = pageElement<HTMLVideoElement>("#film");
+const announcer = new Announcer();
+const troubles = new TroubleList();
+const palette = new Palette();
+
+/** Who comes without a link starts a room. */
+async function enter(): Promise<void> {
+  const room: Room = joinRoom(location.hash.length > 1 ? location.href : newRoomLink(), {
+    signal: video.dataset.signal ?? "",
+    state: { name: firstName() },
+    maxMembers: MOST_MEMBERS,
+  });
+  history.replaceState(null, "", room.link);
+  room.on("problem", ({ error }) => {
+    // The status says that, for as long as it is true.
+    if (error.code === "connection-failed" && room.status === "no-server") return;
+    troubles.show(roomTrouble(error));
+  });
+  showStatus(room);
+  startPeople(room);
+  startFilm(room, new Chat(room, palette));
+  startReactions(room, announcer);
+  startInviting(room.link, announcer);
+  await room.ready;
+}
+
+function showStatus(room: Room): void {
+  const line = pageElement<HTMLElement>("#status");
+  const alone = pageElement<HTMLElement>("#alone");
+  const show = (): void => {
+    line.dataset.status = room.status;
+    setText(line, statusWords(room.status, room.members.size));
+    alone.hidden = room.status !== "joined" || room.members.size > 0;
+  };
+  for (const name of ["status", "join", "leave"] as const) room.on(name, show);
+  room.on("status", (status) => {
+    if (status === "no-server") troubles.show(SERVER_DOWN);
+    else troubles.hide(SERVER_DOWN);
+  });
+}
+
+function startPeople(room: Room): void {
+  const call = joinCall(room);
+  call.on("problem", ({ error }) => troubles.show(roomTrouble(error)));
+  showFaces(room, call, palette);
+  const face = new Face("own");
+  pageElement("#faces").prepend(face.element);
+  editName(room, face);
+  const devices = new Devices(call, face);
+  room.on("status", (status) => {
+    if (status === "left") devices.stop();
+  });
+}
+
+function editName(room: Room, face: Face): void {
+  const field = pageElement<HTMLInputElement>("#name");
+  const show = (): void => {
+    field.value = nameOf(room.self);
+    face.showName(room.self);
+  };
+  field.maxLength = NAME_LENGTH;
+  field.addEventListener("change", () => {
+    const name = lineOf(field.value, NAME_LENGTH) || nameOf(room.self);
+    room.setState({ name });
+    rememberName(name);
+    show();
+  });
+  show();
+}
+
+function startFilm(room: Room, chat: Chat): void {
+  const shared = new SharedCue(room, Date.now, (cue, before) => {
+    const author = cue.by === room.self.id ? room.self : room.members.get(cue.by);
+    if (author) chat.noteCommand(author, commandWords(cue, before));
+  });
+  const view = new FilmView(shared);
+  const unload = loadFilm(video, () => troubles.show(FILM_FAILED));
+  room.on("status", (status) => {
+    if (status !== "left") return;
+    view.stop();
+    unload();
+  });
+}
+
+function showEnd(error: unknown): void {
+  const anew = html("a", { class: "button", href: location.pathname }, "Start a new room");
+  const card = troubleCard(roomTrouble(error), { reload: () => location.reload() }, anew);
+  pageElement("main").replaceChildren(card);
+  card.querySelector("h1")?.focus();
+  markDemo("failed");
+}
+
+markDemo("loading");
+document.body.append(announcer.element);
+pageElement(".room").before(troubles.element);
+keepFragment();
+// Another link was typed over this one.
+addEventListener("hashchange", () => location.reload());
+enter().catch(showEnd);

@@ -1,0 +1,81 @@
+import type { Call, MediaKind, ReceivedStream } from "@rivulet/sdk/call";
+import type { Member, MemberId, Room } from "@rivulet/sdk/room";
+import { pageElement } from "../page-element.ts";
+import { html, setText } from "../panel/element.ts";
+import type { Palette } from "../panel/palette.ts";
+import { button } from "../share/parts/button.ts";
+import { icon } from "../share/parts/icon.ts";
+import { initialsOf, nameOf } from "./names.ts";
+
+/** One member: its camera's picture, or else its initials. */
+export class Face {
+  readonly element: HTMLElement;
+  readonly video = html("video", { hidden: "", playsinline: "" });
+  readonly #initials = html("span", { class: "initials", "aria-hidden": "true" });
+  readonly #name = html("bdi");
+  readonly #heard = html("span", { class: "heard", role: "img", "aria-label": "Microphone on", hidden: "" });
+
+  constructor(colour: string) {
+    const caption = html("p", {}, this.#name);
+    if (colour === "own") caption.append(html("span", {}, "(you)"));
+    this.#heard.append(icon("microphone"));
+    this.element = html("li", { class: `face ${colour}` }, this.#initials, this.video, caption, this.#heard);
+  }
+
+  showName(member: Member): void {
+    const name = nameOf(member);
+    setText(this.#name, name);
+    setText(this.#initials, initialsOf(name));
+    this.#name.title = name;
+    this.video.setAttribute("aria-label", `Camera of ${name}`);
+  }
+
+  showMuted({ audio, video }: Readonly<Record<MediaKind, boolean>>): void {
+    this.video.hidden = video;
+    this.#heard.hidden = audio;
+  }
+}
+
+/** Keeps a face for each of the others. */
+export function showFaces(room: Room, call: Call, palette: Palette): void {
+  const list = pageElement("#faces");
+  const faces = new Map<MemberId, Face>();
+  room.on("join", (member) => {
+    const face = new Face(palette.classOf(member.id));
+    face.showName(member);
+    faces.set(member.id, face);
+    list.append(face.element);
+  });
+  room.on("state", (member) => faces.get(member.id)?.showName(member));
+  room.on("leave", ({ id }) => {
+    faces.get(id)?.element.remove();
+    faces.delete(id);
+  });
+
+  const faceOf = ({ from, label }: ReceivedStream): Face | undefined =>
+    label === "camera" ? faces.get(from) : undefined;
+  call.on("stream", (stream) => {
+    const face = faceOf(stream);
+    if (!face) return call.watch(stream.from, stream.label, { height: 0 });
+    face.showMuted(stream.muted);
+    call.play(stream, face.video);
+  });
+  call.on("mute", (stream) => faceOf(stream)?.showMuted(stream.muted));
+  call.on("stream-end", (stream) => faceOf(stream)?.showMuted({ audio: true, video: true }));
+  offerSound(call, list);
+}
+
+/** Any press lets the voices be heard, so that the one for the film's sound does for both. */
+function offerSound(call: Call, list: Element): void {
+  const offer = button("Hear the others", { icon: "sound" }, () =>
+    list.closest("main")?.focus({ preventScroll: true }),
+  );
+  call.on("playback-blocked", ({ resume }) => {
+    const accept = (): void => {
+      resume();
+      offer.remove();
+    };
+    list.after(offer);
+    addEventListener("click", accept, { once: true });
+  });
+}
