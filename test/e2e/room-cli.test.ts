@@ -103,12 +103,18 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     await ann.said(/You are in the room as guest/);
   });
 
+  it("says that --relay reaches nobody without a TURN server", async (context) => {
+    await enter(context, "ann", "--relay").said(/--relay needs a TURN server/);
+  });
+
   it("is answered by the ten lines of the documentation's bot, which ends by itself", async (context) => {
     const page = readFileSync(join(root, "docs/rooms.md"), "utf8");
     const [, code] = /^## A bot$.*?^```js\n(.*?)\n```/ms.exec(page) ?? [];
     assert.ok(code && code.split("\n").length <= 10, code);
     const { ann, link } = await makeRoom(context);
-    const bot = startNode(context, ["--input-type=module", "--eval", code, "bot.mjs", link, server.url]);
+    // As in a bot that has been idle for a while, V8 collects no garbage by itself.
+    const flags = ["--no-memory-reducer", "--input-type=module"];
+    const bot = startNode(context, [...flags, "--eval", code, "bot.mjs", link, server.url]);
     await ann.said(/^<dice#1 to you> Say roll or bye/m);
     ann.type("roll");
     await ann.said(/^<dice#1> [1-6]$/m);
