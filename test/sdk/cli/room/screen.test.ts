@@ -29,8 +29,8 @@ test("a message appears above two rows that are being typed, and the typing goes
   screen.print("<bob#1> hi");
   // Up one row and erase; the message; the input again, without going up.
   assert.equal(display.read().replaceAll("\u001b[", "^"), `^1A^1G^0J<bob#1> hi\n^1G^0J> ${typed}^8G`);
-  stdin.end("!\r");
+  stdin.end(`${"\u001b[D".repeat(3)}single \r`);
   const lines: string[] = [];
   for await (const line of screen.lines) lines.push(line);
-  assert.deepEqual(lines, [`${typed}!`]);
+  assert.deepEqual(lines, ["more than fits into a single row"]);
 });
