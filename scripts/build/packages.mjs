@@ -145,6 +145,7 @@ export const TYPE_ENTRIES = {
     "rivulet-engine": `${SDK}/site/engine-script.ts`,
     "rivulet-sw": `${SDK}/site/worker/service-worker.ts`,
     "rivulet-hls": `${SDK}/players/hls-script.ts`,
+    "rivulet-call": `${SDK}/room/call/script-declarations.ts`,
   },
   signaling: { index: `${SIGNALING}/index.ts` },
 };

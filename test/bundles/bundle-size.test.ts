@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { build } from "esbuild";
 import { root } from "../../scripts/root.mjs";
 
 /*
@@ -22,6 +23,8 @@ const SCRIPTS = [
   "rivulet-hls.js",
   "rivulet-panel.js",
   "rivulet-share-worker.js",
+  "rivulet-room.js",
+  "rivulet-call.js",
 ];
 
 for (const name of SCRIPTS)
@@ -31,6 +34,31 @@ for (const name of SCRIPTS)
     const { length } = gzipSync(await readFile(join(folder, name)), { level: 9 });
     t.diagnostic(`${length} bytes compressed; recorded: ${last}`);
     assert.ok(length <= last * 1.1, `It has ${length} bytes; ${last} were recorded.`);
+  });
+
+const ROOM_LIMIT_BYTES = 24_000;
+
+async function bundledRoom(): Promise<Uint8Array> {
+  const stdin = { contents: 'export * from "@rivulet/sdk/room";', resolveDir: root };
+  const { outputFiles } = await build({
+    stdin,
+    bundle: true,
+    minify: true,
+    format: "esm",
+    write: false,
+    logLevel: "error",
+  });
+  return Buffer.concat(outputFiles.map(({ contents }) => contents));
+}
+
+for (const [name, read] of [
+  ["rivulet-room.js", () => readFile(join(folder, "rivulet-room.js"))],
+  ["all of @rivulet/sdk/room in a user's minified bundle", bundledRoom],
+] as const)
+  test(`${name} has at most 24,000 bytes compressed, whatever is recorded`, async (t) => {
+    const { length } = gzipSync(await read(), { level: 9 });
+    t.diagnostic(`${length} bytes compressed`);
+    assert.ok(length <= ROOM_LIMIT_BYTES, `It has ${length} bytes.`);
   });
 
 test("the script names the engine and the panel by their contents, so that no cache mixes two releases", async () => {

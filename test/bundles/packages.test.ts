@@ -19,7 +19,7 @@ let home: string;
 
 /** What the two packages and the consumer need of others. */
 const SERVER_PARTS = ["ws", "jose", "jsonc-parser", "pino", "prom-client", "redis"];
-const USED = [...SERVER_PARTS, "hls.js", "cli-progress", "@types/node"];
+const USED = [...SERVER_PARTS, "hls.js", "cli-progress", "simple-peer", "@types/node"];
 
 before(async () => {
   home = await mkdtemp(join(tmpdir(), "rivulet-consumer-"));
@@ -104,10 +104,39 @@ test("the modules share one error class, and the server starts", async () => {
   assert.equal(stdout, "true bad-option\ntrue\nclosed\n");
 });
 
+test("importing rooms and calls on a server prints nothing, starts nothing and leaves no global", async () => {
+  const program = `
+    import assert from "node:assert/strict";
+    import { createHook } from "node:async_hooks";
+    const globals = Reflect.ownKeys(globalThis);
+    const started = [];
+    createHook({ init: (_, type) => /^(PROMISE|FS|FILE)/.test(type) || started.push(type) }).enable();
+    const room = await import("@rivulet/sdk/room");
+    await import("@rivulet/sdk/call");
+    assert.deepEqual(started, []);
+    assert.deepEqual(Reflect.ownKeys(globalThis), globals);
+    const join = () => room.joinRoom(room.newRoomLink(), { signal: "ws://127.0.0.1:0" });
+    assert.throws(join, { code: "unsupported-browser" });`;
+  const output = await run(process.execPath, ["--input-type=module", "--eval", program], { cwd: home });
+  assert.deepEqual(output, { stdout: "", stderr: "" });
+});
+
+test("room-node has the exports of room, and says what to install when WebRTC is missing", async () => {
+  const program = `
+    import assert from "node:assert/strict";
+    import * as page from "@rivulet/sdk/room";
+    import * as node from "@rivulet/sdk/room-node";
+    assert.deepEqual(Object.keys(node), Object.keys(page));
+    const room = node.joinRoom(node.newRoomLink(), { signal: "ws://127.0.0.1:0" });
+    await room.ready.catch((error) => console.log(error instanceof page.RivuletError, error.message));`;
+  const { stdout } = await run(process.execPath, ["--input-type=module", "--eval", program], { cwd: home });
+  assert.match(stdout, /^true .*npm install node-datachannel/);
+});
+
 test("the SDK's modules and its script need nothing that is not in them", async () => {
   const dist = join(packageFolder("sdk"), "dist");
   for (const file of await readdir(dist, { recursive: true })) {
-    if (!file.endsWith(".js") || file === "cli.js" || file.startsWith("node-chunks")) continue;
+    if (!file.endsWith(".js") || /^(cli\.js|room-node\.js|node-chunks)/.test(file)) continue;
     assert.doesNotMatch(await readFile(join(dist, file), "utf8"), /^import .*from "[^.]/m, file);
   }
 });

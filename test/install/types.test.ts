@@ -59,6 +59,43 @@ const PROGRAMS = {
     // @ts-expect-error
     window.Rivulet.alow();`,
 
+  "rooms.ts": `
+    import { joinCall } from "@rivulet/sdk/call";
+    import { joinRoom, newMemberKey, newRoomLink, type Room } from "@rivulet/sdk/room";
+    import * as node from "@rivulet/sdk/room-node";
+    import { receive, share } from "@rivulet/sdk/share";
+
+    export const room = joinRoom(newRoomLink(), { signal: "/signal", state: { name: "ann" } });
+    export const { self, members, library } = room;
+    export const name: string = self.state.name;
+    export const chat = room.topic<{ text: string }>("chat");
+    export const call = joinCall(room);
+    export const key = newMemberKey();
+    export const bot: Room = node.joinRoom({ name: "lobby" }, { signal: "wss://signal.example" });
+    export const file = library.fetch(library.find("alps")[0], receive).then((taken) => taken.file(0));
+    share([], { signal: "/signal" }).then((sent) => library.publish(sent));
+    // @ts-expect-error
+    chat.send({ text: 7 });
+    // @ts-expect-error
+    node.joinRoom("link", {});
+    // @ts-expect-error
+    joinCall("link");
+
+    // The modules leave the global names to the site.
+    declare global { var RivuletRoom: number; var RivuletCall: number }`,
+
+  "room-scripts.ts": `
+    /// <reference types="@rivulet/sdk/rivulet-room.js" />
+    /// <reference types="@rivulet/sdk/rivulet-call.js" />
+    import type { Room } from "@rivulet/sdk/room";
+
+    export const room: Room = RivuletRoom.joinRoom(RivuletRoom.newRoomLink(), { signal: "/signal" });
+    window.RivuletCall.joinCall(room);
+    // @ts-expect-error
+    window.RivuletRoom.joinRoom(7, { signal: "/signal" });
+    // @ts-expect-error
+    RivuletCall.joinCall("link");`,
+
   "player.ts": `
     /// <reference types="@rivulet/sdk/rivulet.js" />
     import { rivuletHls } from "@rivulet/sdk/hls";
@@ -111,8 +148,8 @@ for (const { version, resolutions, hls } of COMPILERS) {
     const folder = await projectWith(context, [sdk, `typescript@${version}`], PROGRAMS);
     for (const name of ["@types/node", "hls.js", "dashjs", "shaka-player"])
       assert.ok(!existsSync(join(folder, "node_modules", name)), `${name} was installed.`);
-    await compile(folder, "--lib es2020,dom modules.ts");
-    await compile(folder, "--lib es2020,dom scripts.ts");
+    await compile(folder, "--lib es2020,dom modules.ts rooms.ts");
+    await compile(folder, "--lib es2020,dom scripts.ts room-scripts.ts");
     await typeIn(folder, `${INSTALL} hls.js@${hls}`);
     await compile(folder, "--lib es2020,dom player.ts");
   });
