@@ -7,6 +7,7 @@ import { freeRiders } from "./free-riders.ts";
 import { kraken } from "./kraken.ts";
 import { noServer } from "./no-server.ts";
 import { poison } from "./poison.ts";
+import { room } from "./room.ts";
 
 /** Every scenario, in the order of the list. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -17,5 +18,6 @@ export const SCENARIOS: readonly Scenario[] = [
   freeRiders,
   poison,
   noServer,
+  room,
   cost,
 ];

@@ -15,13 +15,13 @@ if ("problem" in order) {
     `npm run sim -- SCENARIO [--seed N] [--peers N] [--out DIR], where SCENARIO is one of:\n${list}`,
   );
   process.exitCode = 2;
-} else simulate(order);
+} else await simulate(order);
 
-function simulate({ scenario, seed, peers, folder }: Order): void {
+async function simulate({ scenario, seed, peers, folder }: Order): Promise<void> {
   console.log(`${scenario.name}: ${scenario.about}; ${peers} peers, seed ${seed}`);
   const shown = shownProgress(process.stderr);
   const startedAt = performance.now();
-  const result = scenario.run({ seed, peers, progress: shown.progress });
+  const result = await scenario.run({ seed, peers, progress: shown.progress });
   shown.stop();
   const finished = {
     scenario,

@@ -45,5 +45,5 @@ export interface Scenario {
   readonly about: string;
   /** How many peers it is meant for. */
   readonly peers: number;
-  run(run: ScenarioRun): ScenarioResult;
+  run(run: ScenarioRun): ScenarioResult | Promise<ScenarioResult>;
 }
