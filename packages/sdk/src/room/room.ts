@@ -97,7 +97,11 @@ class OpenRoom implements Room {
     this.library = new RoomLibrary({
       self: this.self,
       servers: settings.servers,
-      setCard: (slot, body) => this.#setCard(slot, body),
+      setCard: (slot, body) => {
+        this.#setCard(slot, body);
+        // With the state as its last card, a member's whole shelf is there when it joins.
+        this.setState({});
+      },
       onChange: () => this.#events.emit("library", undefined),
     });
     this.#started = this.#start(world).catch((cause) =>
@@ -183,9 +187,10 @@ class OpenRoom implements Room {
         this.library.left(visitor.id, now());
       },
       onCard: (author, card) => {
-        if (card.slot > 0) this.library.take(card);
-        else
-          this.#events.emit("state", Object.assign(this.#memberOf(author), { state: readState(card.body) }));
+        if (card.slot > 0) return this.library.take(card);
+        const [member, state] = [this.#memberOf(author), readState(card.body)];
+        if (JSON.stringify(state) !== JSON.stringify(member.state))
+          this.#events.emit("state", Object.assign(member, { state }));
       },
       onPart: ({ id }, part, isPrivate) =>
         this.#messages.receive(part, { from: id, private: isPrivate }, now()),
@@ -215,8 +220,8 @@ class OpenRoom implements Room {
     member.state = readState((cards.get(0) as Frame<"card">).body);
     member.direct = this.#mesh?.roster.neighbours.has(visitor) ?? false;
     this.members.set(member.id, member);
-    this.#events.emit("join", member);
     this.library.joined(member.id, cards.values());
+    this.#events.emit("join", member);
   }
 
   #update({ roster, dialler }: Mesh): void {

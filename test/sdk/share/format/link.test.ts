@@ -96,12 +96,13 @@ test("the keys are derived as docs/protocol/share.md says", async () => {
   const hkdf = (from: Uint8Array, purpose: string) =>
     Buffer.from(hkdfSync("sha256", from, "rivulet share 1", purpose, 32));
   const message = Buffer.from("message");
+  const proved = "rivulet share proof 1\nmessage";
   const plain = await deriveShareKeys({ secret, keyPrint, needsPassword: false });
   assert.equal(plain.content, hkdf(link, "lookup").toString("hex"));
-  const proof = createHmac("sha256", hkdf(link, "proof")).update(message).digest("hex");
+  const proof = createHmac("sha256", hkdf(link, "proof")).update(proved).digest("hex");
   assert.equal(toHex(await plain.prove(message)), proof);
   const stretched = pbkdf2Sync("pass", hkdf(link, "password salt"), 600_000, 32, "sha256");
   const both = hkdf(Buffer.concat([link, stretched]), "proof");
   const guarded = await deriveShareKeys({ secret, keyPrint, needsPassword: true }, "pass");
-  assert.equal(toHex(await guarded.prove(message)), createHmac("sha256", both).update(message).digest("hex"));
+  assert.equal(toHex(await guarded.prove(message)), createHmac("sha256", both).update(proved).digest("hex"));
 });

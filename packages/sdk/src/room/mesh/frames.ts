@@ -1,6 +1,7 @@
-import { concatBytes, fromHex, KIB, toHex } from "../../base/bytes.ts";
+import { KIB, toHex } from "../../base/bytes.ts";
 import { violation } from "../../base/errors.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
+import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 
 /*
  * What members send each other after the handshake; docs/protocol/room.md says what it means. One message of a channel
@@ -23,7 +24,7 @@ const LAYOUTS = {
     peer: "id",
     start: "number",
     ageMs: "number",
-    neighbours: "rest",
+    neighbours: "ids",
   },
   card: { signature: "signature", author: "id", version: "number", slot: "byte", body: "rest" },
   entry: { signature: "signature", author: "id", number: "number", body: "rest" },
@@ -47,7 +48,7 @@ const LAYOUTS = {
   introduction: { body: "rest" },
 } as const;
 
-/** Numbers are big-endian. A `text` is its length (1) and UTF-8; `rest` is all that is left. */
+/** Numbers are big-endian. A `text` is its length (1) and UTF-8; `ids` and `rest` are all that is left. */
 const FIELD_BYTES = { byte: 1, number: 6, id: 16, signature: 64, keys: 130 };
 const FIRST_TYPE = 0x90;
 
@@ -57,8 +58,12 @@ export const LAST_SLOT = 64;
 export const MAX_NEIGHBOURS = 16;
 
 type Layouts = typeof LAYOUTS;
-type Field = keyof typeof FIELD_BYTES | "text" | "rest";
-type Value<Kind> = Kind extends "byte" | "number" ? number : Kind extends "id" | "text" ? string : Uint8Array;
+type Field = keyof typeof FIELD_BYTES | "text" | "ids" | "rest";
+type Value<Kind> = Kind extends "byte" | "number"
+  ? number
+  : Kind extends "id" | "ids" | "text"
+    ? string
+    : Uint8Array;
 
 export type Frame<Type extends keyof Layouts = keyof Layouts> = {
   [One in Type]: { readonly type: One } & {
@@ -69,19 +74,36 @@ export type Frame<Type extends keyof Layouts = keyof Layouts> = {
 export type SignedFrame = Frame<"record" | "card" | "entry">;
 
 const TYPES = Object.keys(LAYOUTS) as (keyof Layouts)[];
+const FIELDS = Object.values(LAYOUTS).map((layout) => Object.entries<Field>(layout));
 export const NOTHING: Uint8Array = new Uint8Array(0);
 
+/** Frames are written here and then copied, which is faster than joining their fields. */
+const SCRATCH = new Uint8Array(MAX_FRAME_BYTES);
+/** Nearly every frame has an id, and a large room has thousands a second. */
+const HEX = Array.from({ length: 256 }, (_, byte) => toHex(Uint8Array.of(byte)));
+
 export function writeFrame(frame: Frame): Uint8Array {
-  const fields = Object.entries<Field>(LAYOUTS[frame.type]).map(([name, field]) => {
+  const type = TYPES.indexOf(frame.type);
+  let at = 3;
+  const writeNumber = (value: number, length: number) => {
+    for (let left = length; left-- > 0; value = Math.floor(value / 256)) SCRATCH[at + left] = value;
+    at += length;
+  };
+  for (const [name, field] of FIELDS[type] ?? []) {
     const value: unknown = frame[name as keyof Frame];
-    if (field === "byte" || field === "number") return writeNumber(value as number, FIELD_BYTES[field]);
-    if (field === "id") return fromHex(value as string);
-    if (field !== "text") return value as Uint8Array;
-    const text = utf8(value as string);
-    return Uint8Array.of(text.length, ...text);
-  });
-  const length = fields.reduce((sum, field) => sum + field.length, 0);
-  return concatBytes([Uint8Array.of(FIRST_TYPE + TYPES.indexOf(frame.type), length >> 8, length), ...fields]);
+    if (field === "byte" || field === "number") writeNumber(value as number, FIELD_BYTES[field]);
+    else if (field === "id" || field === "ids")
+      for (let digit = 0; digit < (value as string).length; digit += 8)
+        writeNumber(Number.parseInt((value as string).slice(digit, digit + 8), 16), 4);
+    else {
+      const bytes = field === "text" ? utf8(value as string) : (value as Uint8Array);
+      if (field === "text") writeNumber(bytes.length, 1);
+      SCRATCH.set(bytes, at);
+      at += bytes.length;
+    }
+  }
+  SCRATCH.set([FIRST_TYPE + type, (at - 3) >> 8, at - 3]);
+  return SCRATCH.slice(0, at);
 }
 
 /**
@@ -91,30 +113,34 @@ export function writeFrame(frame: Frame): Uint8Array {
 export function readFrames(bytes: Uint8Array): Frame[] {
   const frames: Frame[] = [];
   let at = 0;
+  let end = 0;
+  /** Returns where the next bytes start. */
+  const skip = (length: number) => {
+    at += length;
+    if (at > end || end > bytes.length) throw violation("a frame is too short");
+    return at - length;
+  };
+  const readNumber = (length: number) => {
+    let value = 0;
+    for (let next = skip(length); next < at; next++) value = value * 256 + (bytes[next] as number);
+    return value;
+  };
+  const read = (field: Field) => {
+    if (field === "byte" || field === "number") return readNumber(FIELD_BYTES[field]);
+    const length =
+      field === "rest" || field === "ids" ? end - at : field === "text" ? readNumber(1) : FIELD_BYTES[field];
+    const value = bytes.subarray(skip(length), at);
+    if (field === "id" || field === "ids") return value.reduce((id, byte) => id + HEX[byte], "");
+    return field === "text" ? new TextDecoder().decode(value) : value;
+  };
   while (at < bytes.length) {
-    const type = TYPES[(bytes[at] as number) - FIRST_TYPE];
-    const end = at + 3 + readNumber(bytes.subarray(at + 1, at + 3));
-    const take = (length: number) => {
-      at += length;
-      if (at > end || end > bytes.length) throw violation("a frame is too short");
-      return bytes.subarray(at - length, at);
-    };
-    const read = (field: Field) => {
-      if (field === "rest") return take(end - at);
-      if (field === "text") return new TextDecoder().decode(take(readNumber(take(1))));
-      const value = take(FIELD_BYTES[field]);
-      return field === "id"
-        ? toHex(value)
-        : field === "byte" || field === "number"
-          ? readNumber(value)
-          : value;
-    };
-    take(3);
-    if (type) {
-      const fields = Object.entries<Field>(LAYOUTS[type]).map(([name, field]) => [name, read(field)]);
-      frames.push({ type, ...Object.fromEntries(fields) });
-    }
-    at = end;
+    end = at + 3;
+    const type = readNumber(1) - FIRST_TYPE;
+    end += readNumber(2);
+    const frame: Record<string, unknown> = { type: TYPES[type] };
+    for (const [name, field] of FIELDS[type] ?? []) frame[name] = read(field);
+    if (frame.type) frames.push(frame as Frame);
+    skip(end - at);
   }
   return frames;
 }
@@ -140,12 +166,4 @@ export function readJson(bytes: Uint8Array): unknown {
   } catch {
     return undefined;
   }
-}
-
-function writeNumber(value: number, length: number): Uint8Array {
-  return new Uint8Array(length).map((_, at) => value / 256 ** (length - 1 - at));
-}
-
-function readNumber(bytes: Uint8Array): number {
-  return bytes.reduce((value, byte) => value * 256 + byte, 0);
 }

@@ -1,6 +1,6 @@
-import { equalBytes, fromHex } from "../../base/bytes.ts";
+import { equalBytes } from "../../base/bytes.ts";
 import { violation } from "../../base/errors.ts";
-import { PEER_ID_BYTES, parsePeerId } from "../../base/ids.ts";
+import { parsePeerId } from "../../base/ids.ts";
 import type { Broadcast } from "./broadcast.ts";
 import type { Channel } from "./channel.ts";
 import type { Network } from "./dialler.ts";
@@ -43,7 +43,7 @@ export class Records {
       peer,
       start: 0,
       ageMs: 0,
-      neighbours: fromHex(ids.join("")),
+      neighbours: ids.join(""),
     };
     this.signed = this.signed.then(async () => {
       this.#self.record = { ...record, signature: await keys.sign(signedBytes(record)) };
@@ -80,7 +80,7 @@ export class Records {
         visitor && equalBytes(visitor.keys.publicKeys, record.keys)
           ? visitor.keys
           : await this.#parts.keys.importMember(record.keys);
-      if (neighbours.length > MAX_NEIGHBOURS * PEER_ID_BYTES) throw violation("a record is too large");
+      if (neighbours.length > MAX_NEIGHBOURS * author.length) throw violation("a record is too large");
       if (keys?.id !== author || !(await keys.verify(signedBytes(record), record.signature)))
         throw violation("a wrong signature");
       visitor = roster.add({ keys, peer: parsePeerId(record.peer), joinedAt });

@@ -1,4 +1,3 @@
-import { toHex } from "../../base/bytes.ts";
 import type { PeerId } from "../../base/ids.ts";
 import type { MemberId } from "../api.ts";
 import type { MemberKeys } from "../keys.ts";
@@ -66,7 +65,7 @@ export class Roster {
 
   setRecord(visitor: Visitor, record: Frame<"record">): void {
     visitor.record = record;
-    visitor.neighbours = new Set(toHex(record.neighbours).match(/.{32}/g));
+    visitor.neighbours = new Set(record.neighbours.match(/.{32}/g));
     if (record.version > (visitor.bye?.version ?? 0)) visitor.bye = undefined;
     this.#routes = undefined;
   }
