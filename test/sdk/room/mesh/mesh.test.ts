@@ -1,0 +1,214 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { shuffle } from "#sdk/base/random.ts";
+import { minute, second } from "#sdk/base/time.ts";
+import { type SimMember, SimRoom } from "#test/simulator/room/world.ts";
+import { isFull } from "#test/support/full.ts";
+
+const isDirect = (one: SimMember, other: SimMember) => one.room.members.get(other.id)?.direct;
+const endOf = (one: SimMember, other: SimMember) => [...one.ends].find((end) => end.other?.device === other);
+const upTo = (count: number) => [...Array(count).keys()];
+const heardOf = (member: SimMember, author: SimMember) =>
+  member.heard.filter(({ from }) => from === author.id).map(({ value }) => value);
+
+test("twelve members all connect to each other, once; the thirteenth to five of them", async () => {
+  const world = new SimRoom();
+  const members = await world.gather(12, 300);
+  assert.deepEqual(
+    members.map(({ ends, connectionsMade }) => [ends.size, connectionsMade]),
+    Array(12).fill([11, 11]),
+  );
+  assert.equal((await world.gather(1)).at(-1)?.ends.size, 5);
+});
+
+for (const seed of upTo(isFull ? 30 : 2)) {
+  test(`ten members with a fifth of the pairs cut hear each other exactly once while connections break, seed ${seed}`, async () => {
+    const world = new SimRoom({ seed });
+    world.cut(
+      shuffle(
+        upTo(10).flatMap((one) => upTo(one).map((other) => [one, other] as const)),
+        world.random,
+      ).slice(0, 9),
+    );
+    const members = await world.gather(10);
+    assert.equal(
+      members.flatMap((one) => members.filter((other) => isDirect(one, other) === false)).length,
+      18,
+    );
+    for (const round of upTo(10)) {
+      for (const one of members) {
+        void one.say(round);
+        for (const other of members) if (other !== one) void one.say(`${round}`, other);
+      }
+      await world.run(world.random.below(300));
+      for (const end of shuffle(
+        members.flatMap(({ ends }) => [...ends]),
+        world.random,
+      ).slice(0, 3))
+        end.fail();
+    }
+    await world.run(15 * second);
+    for (const one of members) {
+      assert.deepEqual([one.leaves, one.problems], [[], []]);
+      for (const other of members.filter((other) => other !== one)) {
+        const heard = heardOf(one, other);
+        assert.deepEqual(
+          heard.filter((value) => typeof value === "number"),
+          upTo(10),
+        );
+        assert.deepEqual(
+          heard.filter((value) => typeof value === "string"),
+          upTo(10).map(String),
+        );
+      }
+    }
+  });
+
+  test(`twenty who come at once all hear the greeting of each who saw them join, seed ${seed}`, async () => {
+    const world = new SimRoom({ seed });
+    const members = upTo(20).map(() => world.join());
+    for (const { room } of members)
+      room.on("join", ({ id }) => {
+        void room.topic("chat").send(id);
+        void room.topic("chat").send("private", { to: id });
+      });
+    await world.run(15 * second);
+    for (const { id, values, problems } of members)
+      assert.deepEqual(
+        [id, "private"]
+          .map((wanted) => values.filter((value) => value === wanted).length)
+          .concat(problems.length),
+        [19, 19, 0],
+      );
+  });
+}
+
+test("a large message goes on where it was when its relay vanishes", async () => {
+  const world = new SimRoom();
+  world.cut([[0, 1]]);
+  const [one, other, ...relays] = await world.gather(4);
+  const bytes = world.randomBytes(2_000_000);
+  const sent = Promise.all([one.say(bytes), one.say(bytes, other)]);
+  await world.run(2 * second);
+  assert.deepEqual(other.values, []);
+  relays.sort((a, b) => b.sentBytes - a.sentBytes)[0].sleep();
+  await world.settle(sent);
+  await world.run(10 * second);
+  assert.deepEqual(other.values, [bytes, bytes]);
+});
+
+test("a member that vanishes is seen to leave within 20 s, and one that says goodbye at once, also behind a relay", async () => {
+  const world = new SimRoom();
+  world.cut([
+    [0, 1],
+    [0, 2],
+  ]);
+  const [far, polite, vanishing, near] = await world.gather(4);
+  void polite.room.leave();
+  await world.until(() => [far, near].every(({ leaves }) => leaves[0]?.id === polite.id), 1 * second);
+  vanishing.sleep();
+  await world.until(() => [far, near].every(({ leaves }) => leaves[1]?.id === vanishing.id), 20 * second);
+});
+
+test("after a short loss of the network nobody has left, and nothing is missing", async () => {
+  const world = new SimRoom();
+  const [one, other, third] = await world.gather(3);
+  one.isOnline = false;
+  const sent = Promise.all([one.say("to all"), one.say("to one", other), other.say("back", one)]);
+  await world.run(4 * second);
+  one.isOnline = true;
+  await world.settle(sent);
+  await world.run(20 * second);
+  assert.deepEqual(
+    [one.values, other.values.sort(), third.values],
+    [["back"], ["to all", "to one"], ["to all"]],
+  );
+  assert.deepEqual(
+    world.members.flatMap(({ leaves }) => leaves),
+    [],
+  );
+});
+
+test("after a minute of sleep a member is back as itself, and hears what was said to all", async () => {
+  const world = new SimRoom();
+  const [sleeper, other] = await world.gather(2);
+  sleeper.sleep();
+  await assert.rejects(world.settle(other.say("unheard", sleeper)), { code: "member-left" });
+  void other.say("meanwhile");
+  await world.run(1 * minute);
+  sleeper.wake();
+  await world.until(() => other.joins.length === 2 && sleeper.heard.length > 0, 5 * second);
+  await world.settle(other.say("awake?", sleeper));
+  assert.deepEqual(
+    [other.joins, sleeper.values],
+    [
+      [sleeper.id, sleeper.id],
+      ["meanwhile", "awake?"],
+    ],
+  );
+});
+
+test("after a long sleep a member is told that it has missed messages, and hears the next", async () => {
+  const world = new SimRoom();
+  const [sleeper, other] = await world.gather(3);
+  sleeper.sleep();
+  void other.say("too old");
+  await world.run(5 * minute);
+  sleeper.wake();
+  await world.run(10 * second);
+  void other.say("new");
+  await world.run(30 * second);
+  void other.say("newer");
+  await world.run(1 * second);
+  assert.deepEqual([sleeper.values, sleeper.problems], [["new", "newer"], ["messages-lost"]]);
+});
+
+test("without the server a neighbour introduces a pair again, and a newcomer waits for the server", async () => {
+  const world = new SimRoom();
+  const [one, other] = await world.gather(3);
+  world.isServerUp = false;
+  const newcomer = world.join();
+  await world.run(2 * second);
+  endOf(one, other)?.fail();
+  await world.until(() => isDirect(one, other) === false);
+  await world.until(() => isDirect(one, other) === true, 10 * second);
+  assert.deepEqual(
+    [one.room.status, one.problems, newcomer.problems],
+    ["no-server", [], ["connection-failed"]],
+  );
+  world.isServerUp = true;
+  await world.until(() => newcomer.room.members.size === 3 && one.room.status === "joined", 10 * second);
+});
+
+test("two halves that could not reach each other become one room", async () => {
+  const world = new SimRoom();
+  world.cut(upTo(8).flatMap((one) => upTo(8).map((other) => [one, other + 8] as const)));
+  const members = upTo(16).map(() => world.join());
+  await world.run(1 * minute);
+  assert.deepEqual(
+    members.map(({ room }) => room.members.size),
+    Array(16).fill(7),
+  );
+  world.cut([]);
+  await world.until(() => members.every(({ room }) => room.members.size === 15));
+});
+
+test("a pair that cannot connect tries less and less often", async () => {
+  const world = new SimRoom();
+  world.cut([[0, 1]]);
+  const [one] = await world.gather(3);
+  await world.run(30 * minute);
+  assert.ok(one.connectionsMade <= 30, `${one.connectionsMade} connections`);
+});
+
+test("two who are alone and cannot connect are told that a TURN server helps", async () => {
+  const world = new SimRoom();
+  world.cut([[0, 1]]);
+  const members = [world.join(), world.join()];
+  await world.settle(Promise.all(members.map(({ room }) => room.ready)));
+  await world.run(1 * second);
+  assert.deepEqual(
+    members.map(({ problems }) => problems),
+    [["connection-failed"], ["connection-failed"]],
+  );
+});
