@@ -78,6 +78,11 @@ describe("the demo's page for watching together", () => {
     await ben.sees(".note", "jumped to 0:00");
     await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
 
+    if (isFull) {
+      await ben.until("film.currentTime > 30");
+      await inStep(t, "while the film ends and repeats", [ben, cleo]);
+    }
+
     await ben.press("Pause");
     await cleo.until("film.paused");
     const seconds = (watcher: Watcher) => watcher.read<number>("film.currentTime");

@@ -132,6 +132,8 @@ export class FilmView {
 
   #tick(): void {
     if (this.#blocked !== "film") this.#steering.steer(this.#shared.cue, Date.now());
+    const isHeld = this.#blocked !== "film" && (this.#video.paused || this.#video.seeking);
+    this.#frame.classList.toggle("behind", this.#isPlaying && isHeld);
     this.#showButtons();
     this.#showPosition();
   }

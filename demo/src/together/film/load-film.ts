@@ -23,7 +23,12 @@ export function loadFilm(video: HTMLVideoElement, onFailure: () => void): () => 
   rivulet.on("stats", ({ peerBytes, originBytes }) => {
     setText(delivery, `${formatBytes(peerBytes)} from peers · ${formatBytes(originBytes)} from the origin`);
   });
-  const hls = new Hls({ ...rivuletHls(rivulet), maxBufferLength: BUFFER_SECONDS });
+  const hls = new Hls({
+    ...rivuletHls(rivulet),
+    maxBufferLength: BUFFER_SECONDS,
+    // hls.js would drop the beginning to load it in a better rendition, and fall behind when the film repeats.
+    loopBackBufferFlush: false,
+  });
   hls.on(Hls.Events.BUFFERED_TO_END, () => markDemo("complete"));
   hls.on(Hls.Events.ERROR, (_, { fatal }) => {
     if (fatal) onFailure();
