@@ -206,9 +206,22 @@ test("two who are alone and cannot connect are told that a TURN server helps", a
   world.cut([[0, 1]]);
   const members = [world.join(), world.join()];
   await world.settle(Promise.all(members.map(({ room }) => room.ready)));
-  await world.run(1 * second);
+  await world.run(2 * second);
   assert.deepEqual(
     members.map(({ problems }) => problems),
     [["connection-failed"], ["connection-failed"]],
   );
+});
+
+test("one who leaves at any moment of connecting is no problem for the other", async () => {
+  const world = new SimRoom();
+  const [host] = await world.gather(1);
+  for (let stayMs = 0; stayMs < 2.5 * second; stayMs += 50) {
+    const { room } = Object.assign(world.join(), { latencyMs: 40 });
+    await world.run(stayMs);
+    await world.settle(room.leave());
+  }
+  await world.run(1 * minute);
+  assert.ok(host.joins.length > 0);
+  assert.deepEqual([host.problems, host.room.members.size], [[], 0]);
 });

@@ -71,6 +71,8 @@ export class Dialler {
   readonly #attempts = new Map<PeerId, Attempt>();
   /** The dials of each peer that gave no lasting connection, and when the last began or ended. */
   readonly #tries = new Map<PeerId, { count: number; at: number }>();
+  /** Failures that are no problem if the peer has just left, or is reached in another way. The server's next list tells. */
+  readonly #doubts = new Map<PeerId, RivuletError>();
   #listed = new Set<PeerId>();
   #announcedAt = 0;
   #isClosed = false;
@@ -88,6 +90,9 @@ export class Dialler {
       onPeers: (_, peers) => {
         this.server = "up";
         this.#listed = new Set(peers.map(({ peer }) => peer));
+        const reached = peersOf(parts.roster.routes.keys());
+        for (const [peer, error] of this.#doubts) if (this.#listed.has(peer) && !reached.has(peer)) parts.onProblem(error);
+        this.#doubts.clear();
         this.#dialMore();
         parts.onChange();
       },
@@ -152,7 +157,7 @@ export class Dialler {
     const connected = peersOf(roster.neighbours.keys());
     for (const [peer, { at }] of this.#tries)
       if (now() - at > (connected.has(peer) ? ATTEMPT_MS : 2 * RELAYED_PAUSE_MS)) this.#tries.delete(peer);
-    if (now() - this.#announcedAt > ANNOUNCE_MS) this.#announce();
+    if (this.#doubts.size > 0 || now() - this.#announcedAt > ANNOUNCE_MS) this.#announce();
     this.#dialMore();
   }
 
@@ -194,7 +199,7 @@ export class Dialler {
   }
 
   #connect(peer: PeerId, how: Pick<Attempt, "dial" | "inRoom" | "initiator">): SecureConnection {
-    const { keys, roster, transport, now, randomBytes, startTimer, onOpen, onProblem } = this.#parts;
+    const { keys, transport, now, randomBytes, startTimer, onOpen, onProblem } = this.#parts;
     const { initiator } = how;
     const isCurrent = () => this.#attempts.get(peer) === attempt;
     let channel: Channel | undefined;
@@ -207,10 +212,12 @@ export class Dialler {
       nonce: randomBytes(NONCE_BYTES),
       prove: keys.prove,
       startTimer,
-      onUntrusted: (reason, by) => onProblem(untrusted(reason, { by, hasPassword: false })),
-      onUnreachable: () => {
-        if (isCurrent() && !peersOf(roster.visitors.values()).has(peer)) onProblem(unreachable());
+      onUntrusted: (reason, by) => {
+        const error = untrusted(reason, { by, hasPassword: false });
+        if (reason === "silent") this.#doubts.set(peer, error);
+        else onProblem(error);
       },
+      onUnreachable: () => isCurrent() && this.#doubts.set(peer, unreachable()),
       events: {
         onSignal: (_, signal) => {
           attempt.signals.push(signal);
