@@ -1,8 +1,9 @@
 import { second } from "./time.ts";
 
+const BUCKET_MS = second / 4;
+
 /** Measures bytes per second over the last four seconds, in constant memory: a ring of quarter-second buckets. */
 export class RateMeter {
-  static readonly bucketMs = second / 4;
   readonly #buckets = new Float64Array(16);
   /** Quarter seconds since the clock's start; -1 before anything was measured. */
   #bucket = -1;
@@ -24,13 +25,13 @@ export class RateMeter {
     this.#advance(now);
     let sum = 0;
     for (const bytes of this.#buckets) sum += bytes;
-    const windowMs = this.#buckets.length * RateMeter.bucketMs;
-    const elapsed = Math.min(windowMs, Math.max(RateMeter.bucketMs, now - this.#startedAt));
+    const windowMs = this.#buckets.length * BUCKET_MS;
+    const elapsed = Math.min(windowMs, Math.max(BUCKET_MS, now - this.#startedAt));
     return (sum * second) / elapsed;
   }
 
   #advance(now: number): void {
-    const bucket = Math.floor(now / RateMeter.bucketMs);
+    const bucket = Math.floor(now / BUCKET_MS);
     if (bucket <= this.#bucket) return;
     const steps = Math.min(this.#buckets.length, bucket - this.#bucket);
     for (let i = 0; i < steps; i++) this.#buckets[(bucket - i) % this.#buckets.length] = 0;

@@ -12,17 +12,15 @@ export function checkOptions(given: RivuletOptions, pageUrl: string): CheckedOpt
   if (typeof given !== "object" || given === null) {
     throw badOption("Rivulet takes an object of options, with at least `signal` and `manifest`.");
   }
-  checkNames(given, NAMES);
+  checkNames(given, ["signal", "manifest", ...Object.keys(DEFAULTS)]);
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const options: CheckedOptions = { ...DEFAULTS, signal: given.signal, manifest: given.manifest, ...defined };
   const signal = checkSignal(options.signal, pageUrl);
   const wanted = ["manifest", /^https?:/, "the URL of what `rivulet manifest` wrote"] as const;
   const manifest = checkUrl(options.manifest, pageUrl, wanted);
-  checkRules(options, RULES);
+  checkRules(options, clientRules());
   return { ...options, signal, manifest };
 }
-
-const NAMES = ["signal", "manifest", ...Object.keys(DEFAULTS)];
 
 /** What the option of a name must be. */
 export type OptionRule<Name extends string = string> = readonly [
@@ -51,8 +49,8 @@ export const LEAST_MEMORY_BYTES = 48 * MIB;
 
 type Rule = OptionRule<keyof RivuletOptions>;
 
-/** All options but the two URLs. */
-const RULES: readonly Rule[] = [
+/** All options but the two URLs. In a function, so that bundles without `checkOptions` leave them out. */
+const clientRules = (): readonly Rule[] => [
   [
     "manifestKey",
     (given) => given === undefined || (typeof given === "string" && /^[\w-]{43}$/.test(given)),

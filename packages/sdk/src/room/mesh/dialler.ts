@@ -91,7 +91,8 @@ export class Dialler {
         this.server = "up";
         this.#listed = new Set(peers.map(({ peer }) => peer));
         const reached = peersOf(parts.roster.routes.keys());
-        for (const [peer, error] of this.#doubts) if (this.#listed.has(peer) && !reached.has(peer)) parts.onProblem(error);
+        for (const [peer, error] of this.#doubts)
+          if (this.#listed.has(peer) && !reached.has(peer)) parts.onProblem(error);
         this.#doubts.clear();
         this.#dialMore();
         parts.onChange();
