@@ -11,8 +11,8 @@
  * - `engine/`: every decision, as a function from inputs to effects that knows no browser, no clock and no network
  * - `platform/`: WebRTC, the signaling server, the origin and the store, each behind a port of the engine
  * - `client/`: `Rivulet`, which runs the engine in a page and performs its effects
- * - `players/` (hls.js, Shaka Player, dash.js), `site/` (the script tag), `share/` (sending files): they never import
- *   each other
+ * - `players/` (hls.js, Shaka Player, dash.js), `site/` (the script tag), `share/` (sending files), `room/` (rooms and
+ *   calls): they never import each other
  * - `cli/`: the `rivulet` command
  *
  * To see how they work together, follow one `fetch` of a listed file:

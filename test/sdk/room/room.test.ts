@@ -92,6 +92,7 @@ test("what cannot be sent gets one error, and the room goes on", async () => {
   // Neither may go to all instead.
   for (const options of [{ to: null }, { too: other.id }, other.id])
     await assert.rejects(one.room.topic("chat").send(1, options as never), { code: "bad-option" });
+  assert.throws(() => one.room.on("joined" as never, () => {}), { message: /one of join, leave/ });
   assert.throws(() => one.room.topic("ä".repeat(33)), { code: "bad-option" });
   assert.throws(() => one.room.setState({ text: "x".repeat(4096) }), { code: "message-too-large" });
   await world.settle(one.say("fine", other));
@@ -136,8 +137,10 @@ test("a listener that throws stops neither the others nor the room", async (cont
   const [one, other] = await world.gather(2);
   other.room.topic("chat").on("message", () => assert.fail("the page's own"));
   await world.settle(Promise.all([one.say(1), one.say(2)]));
+  other.room.on("join", () => assert.fail("a late listener's"));
+  void one.room.topic("another").send(3, { onProgress: () => assert.fail("a progress bar's") });
   await world.run(1 * second);
-  assert.deepEqual([other.values, other.leaves, reported.mock.callCount()], [[1, 2], [], 2]);
+  assert.deepEqual([other.values, other.leaves, reported.mock.callCount()], [[1, 2], [], 4]);
 });
 
 test("a room that was left has no timer running, also when it was left at once", async () => {
@@ -150,4 +153,61 @@ test("a room that was left has no timer running, also when it was left at once",
   const { happened } = world.queue;
   await world.run(600 * second);
   assert.equal(world.queue.happened, happened);
+});
+
+test("all hear one who joins, speaks and leaves, also those to whom it never connected", async () => {
+  const world = new SimRoom();
+  const members = await world.gather(5);
+  for (let visit = 0; visit < 8; visit++) {
+    const guest = world.join();
+    await world.settle(guest.room.ready.then(() => guest.say(visit)).then(guest.room.leave));
+    await world.run(10 * second);
+  }
+  assert.deepEqual(
+    members.map(({ values }) => values.join("")),
+    Array(5).fill("01234567"),
+  );
+});
+
+test("listeners and handlers that are added after `ready` get what came before it", async () => {
+  const world = new SimRoom();
+  const members = await world.gather(4);
+  const { room } = world.join();
+  const seen: unknown[] = [];
+  for (const member of members)
+    member.room.on("join", async ({ id }) => {
+      if (id !== room.self.id) return;
+      void member.room.topic("greeting").send("hello", { to: id });
+      seen.push(await member.room.ask(id, "name").catch(({ code }) => code));
+    });
+  void room.ready.then(() => {
+    room.topic("greeting").on("message", (value) => seen.push(value));
+    room.answer("name", () => "Ada");
+  });
+  await world.run(10 * second);
+  assert.deepEqual(seen.sort(), [...Array(4).fill("Ada"), ...Array(4).fill("hello")]);
+});
+
+test("two newcomers that meet each other first are both refused by a full room", async () => {
+  const world = new SimRoom();
+  const pair = (latencyMs: number) =>
+    [1, 2].map(() => Object.assign(world.join({ maxMembers: 2 }), { latencyMs }));
+  pair(100);
+  await world.gather(0);
+  pair(10);
+  await world.run(10 * second);
+  assert.deepEqual(
+    world.members.map(({ room }) => room.status),
+    ["joined", "joined", "left", "left"],
+  );
+});
+
+test("a handler that leaves the room still answers", async () => {
+  const world = new SimRoom();
+  const [one, other] = await world.gather(2);
+  other.room.answer("quit", async () => {
+    void other.room.leave();
+    return "bye";
+  });
+  assert.equal(await world.settle(one.room.ask(other.id, "quit")), "bye");
 });

@@ -30,6 +30,8 @@ export class Device {
 
 /** The server drops a peer that has missed two heartbeats. */
 const SERVER_PATIENCE_MS = 50 * second;
+/** What has not arrived this long after `close` is lost. */
+const LINGER_MS = 1 * second;
 const CONNECT_TIMEOUT_MS = 15 * second;
 
 /** The signaling server of one room, and data channels that carry real bytes, in virtual time. */
@@ -178,6 +180,9 @@ export class End {
     const { other } = this;
     if (this.#state === "open" && other) this.#travel(other, () => other.fail());
     this.#state = "closed";
+    this.#network.queue.after(LINGER_MS, () => {
+      this.#isDead = true;
+    });
     this.device.ends.delete(this);
   }
 

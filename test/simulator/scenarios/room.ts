@@ -53,7 +53,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
     heard.filter(({ sentAt }) => sentAt >= leftAt - second === isAfter).map(({ at, sentAt }) => at - sentAt);
   const seenToLeave = staying.flatMap(({ leaves }) =>
     leaving.map(
-      ({ id }) => (leaves.findLast((leave) => leave.id === id)?.at ?? Number.POSITIVE_INFINITY) - leftAt,
+      ({ id }) => (leaves.filter((leave) => leave.id === id).at(-1)?.at ?? Number.POSITIVE_INFINITY) - leftAt,
     ),
   );
   const wrongLeaves = staying.flatMap(({ leaves }) =>

@@ -16,3 +16,8 @@ export function warnOfOtherVersion(script: string, version = "0.1.0"): void {
     `This page mixes Rivulet ${VERSION} with ${script} of ${version}. Serve all scripts from one release; if you do, this browser has kept an older one.`,
   );
 }
+
+/** What a listener throws is the page's own error, and must not stop Rivulet. */
+export function reportListenerError(error: unknown): void {
+  (globalThis.reportError ?? console.error)(error);
+}

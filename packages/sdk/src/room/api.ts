@@ -44,6 +44,7 @@ export interface Member<State extends object = MemberState> {
 export interface RoomEvents<State extends object = MemberState> {
   /** Comes before the member's messages. A listener that is added later also hears of those who are here. */
   readonly join: Member<State>;
+  /** It may `join` again with the same id. */
   readonly leave: Member<State>;
   /** Another member's `state` or `direct` has changed. */
   readonly state: Member<State>;
@@ -101,7 +102,7 @@ export interface Topic<Value = unknown> {
   /**
    * Sends JSON or bytes, at most 16 MiB; bytes arrive as a `Uint8Array`. To all, it resolves when the message is on its
    * way to each neighbour; to one, when it has arrived. Rejects with `message-too-large`, `bad-option`, `member-left`,
-   * `send-queue-full`, `aborted`, `destroyed`.
+   * `send-queue-full`, `aborted`, `destroyed`. After `member-left` it may have arrived all the same.
    */
   send(value: Value, options?: MessageOptions): Promise<void>;
   /** `private`: it was sent to this member alone. */
@@ -117,7 +118,7 @@ export interface Topic<Value = unknown> {
 }
 
 export interface MessageOptions {
-  /** One member, and nobody else can read it. Default: all others. */
+  /** One member, and nobody else can read it. Left out or `undefined`: all others. */
   readonly to?: MemberId | undefined;
   readonly onProgress?: ((progress: MessageProgress) => void) | undefined;
   /** Nobody gets a message that is aborted before its last part is on its way. */

@@ -1,6 +1,7 @@
 import { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import { reportListenerError } from "../client/console.ts";
 import { checkNames, checkRules, type OptionRule } from "../client/option-checks.ts";
 import { abortable } from "../client/waiting.ts";
 import { utf8 } from "../platform/secure/keys.ts";
@@ -52,6 +53,8 @@ export class Messages {
   readonly #handlers = new Map<string, Handler>();
   readonly #tasks = new Map<number, Task>();
   readonly #sending = new Set<Promise<void>>();
+  /** Until `release`: by name, what has come before its listener or handler. */
+  #held: Map<string, (() => void)[]> | undefined = new Map();
   #lastTask = 0;
   #isClosed = false;
 
@@ -68,8 +71,12 @@ export class Messages {
         if (options.to !== undefined) checkRules(options, [TO]);
         return this.#send({ kind: TOPIC, request: 0, name, ...encode(value) }, options);
       },
-      on: (event: string, listener: (value: never, about: never) => void) =>
-        this.#listeners.on(`${event} ${name}`, ([value, about]) => listener(value as never, about as never)),
+      on: (event: string, listener: (value: never, about: never) => void) => {
+        checkListener(event, listener, ["message", "progress"]);
+        return this.#listeners.on(`${event} ${name}`, ([value, about]) =>
+          listener(value as never, about as never),
+        );
+      },
     };
   }
 
@@ -110,6 +117,10 @@ export class Messages {
   ): void {
     const { kind, name, request, offset, total } = part;
     const { from } = about;
+    const isAwaited =
+      kind === TOPIC ? this.#listeners.has(`message ${name}`) : kind !== REQUEST || this.#handlers.has(name);
+    if (!isAwaited && !this.#held?.has(name)) this.#held?.set(name, []);
+    if (this.#held?.get(name)?.push(() => this.receive(part, about, now))) return;
     const body = this.inbox.add(`${from} ${about.private}`, part, now);
     if (body === "ignored") return;
     if (kind === TOPIC)
@@ -121,7 +132,7 @@ export class Messages {
     const value = part.isJson ? readJson(body) : body;
     if (value === undefined && total > 0) return;
     if (kind === TOPIC) return this.#listeners.emit(`message ${name}`, [value, about]);
-    if (kind === REQUEST) return void this.#answer(part, from, value);
+    if (kind === REQUEST) return void this.#track(this.#answer(part, from, value));
     const task = this.#tasks.get(request);
     if (task?.to !== from || !task.onAnswer) return;
     if (kind === ANSWER) task.onAnswer(value);
@@ -134,13 +145,20 @@ export class Messages {
       );
   }
 
+  /** Members greet a newcomer at once, while its page adds listeners only after `await room.ready`. */
+  release(): void {
+    const held = [...(this.#held?.values() ?? [])].flat();
+    this.#held = undefined;
+    for (const receive of held) receive();
+  }
+
   left(id: MemberId): void {
     // Other tasks learn it from their parts, which may all have arrived.
     for (const { to, onAnswer, controller } of this.#tasks.values())
       if (to === id && onAnswer) controller.abort(memberLeft());
   }
 
-  /** Settles with the messages that are being sent now. */
+  /** Settles with the messages and answers that are being sent now. */
   async sent(): Promise<void> {
     await Promise.allSettled(this.#sending);
   }
@@ -168,9 +186,12 @@ export class Messages {
   }
 
   #send(message: Message, options: MessageOptions): Promise<void> {
-    const sending = this.#run(options, ({ controller: { signal } }) =>
-      this.#outbox.send(message, { ...options, signal }),
+    return this.#track(
+      this.#run(options, ({ controller: { signal } }) => this.#outbox.send(message, { ...options, signal })),
     );
+  }
+
+  #track(sending: Promise<void>): Promise<void> {
     this.#sending.add(sending);
     return sending.finally(() => this.#sending.delete(sending));
   }
@@ -235,7 +256,10 @@ export function roomLeft(): RivuletError {
   return new RivuletError("destroyed", "This member has left the room. `joinRoom` joins it again.");
 }
 
-/** What a listener throws is the page's own error, and must not stop the room. */
-export function reportListenerError(error: unknown): void {
-  (globalThis.reportError ?? console.error)(error);
+/** @throws RivuletError `bad-option`: a mistyped event would just never come. */
+export function checkListener(event: string, listener: unknown, events: readonly string[]): void {
+  checkRules({ event, listener }, [
+    ["event", () => events.includes(event), `one of ${events.join(", ")}`],
+    ["listener", (given) => typeof given === "function", "a function"],
+  ]);
 }

@@ -1,5 +1,6 @@
 import { concatBytes, KIB, MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
+import { reportListenerError } from "../client/console.ts";
 import { abortable } from "../client/waiting.ts";
 import type { MemberId, MessageOptions } from "./api.ts";
 import { KEEP_MS } from "./mesh/feeds.ts";
@@ -105,10 +106,12 @@ export class Outbox {
       lane.bytes += body.length + OVERHEAD_BYTES;
       lane.onTheirWay.add(sent);
       parts.push(sent);
-      sent.then(
-        () => signal?.aborted || onProgress?.({ doneBytes: offset + body.length, totalBytes: total }),
-        () => undefined,
-      );
+      sent
+        .then(
+          () => signal?.aborted || onProgress?.({ doneBytes: offset + body.length, totalBytes: total }),
+          () => undefined,
+        )
+        .catch(reportListenerError);
     }
     return parts;
   }

@@ -2,7 +2,7 @@ import { Emitter } from "../base/emitter.ts";
 import { asRivuletError, RivuletError } from "../base/errors.ts";
 import { TokenBucket } from "../base/rates.ts";
 import { second } from "../base/time.ts";
-import { warnInConsole } from "../client/console.ts";
+import { reportListenerError, warnInConsole } from "../client/console.ts";
 import type { PeerWorld } from "../client/peer-world.ts";
 import { deferred } from "../client/waiting.ts";
 import { createIdentity } from "../platform/crypto.ts";
@@ -23,7 +23,7 @@ import { RoomLibrary } from "./library.ts";
 import { type Frame, readJson, writeFrame } from "./mesh/frames.ts";
 import { Mesh, PARTS_PER_SECOND, roomFull } from "./mesh/mesh.ts";
 import type { Visitor } from "./mesh/roster.ts";
-import { Messages, reportListenerError, roomLeft } from "./messages.ts";
+import { checkListener, Messages, roomLeft } from "./messages.ts";
 import { checkRoomOptions, type RoomSettings, writeState } from "./options.ts";
 
 /** What a room needs from its platform. The simulator has timers and keys of its own. */
@@ -49,6 +49,8 @@ type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 const STATE_INTERVAL_MS = second / 20;
 /** Once the first member is here, `ready` waits this long for those whom it knows. */
 const MEETING_MS = 3 * second;
+/** Two newcomers may meet each other, and be ready, before a full room has refused them. */
+const ADMISSION_MS = 15 * second;
 const LEAVING_MS = 2 * second;
 
 /** What the page holds: it turns the mesh's news into members and events. */
@@ -70,6 +72,7 @@ class OpenRoom implements Room {
   #mesh: Mesh | undefined;
   /** Until `ready` has settled. */
   #joining: { resolve(): void; reject(error: RivuletError): void; metAt?: number } | undefined;
+  #joinedAt = 0;
   #leaving: Promise<void> | undefined;
   /** While the last state is too young for another: the one that is to follow. */
   #statePause: { next?: Uint8Array } | undefined;
@@ -90,6 +93,9 @@ class OpenRoom implements Room {
           if (to !== undefined) return this.#mesh?.unicast.send(to, writeFrame(part));
           // Before the others are met, it is not on its way to anybody.
           await Promise.all([this.#mesh?.broadcast.send(writeFrame(part)), this.ready]);
+          // On a slow line the end of a large message stays in buffers for longer than `leave` would wait.
+          if (part.offset > 0 && part.offset + part.body.length === part.total)
+            await this.#mesh?.confirm({ direct: true });
         },
       },
       this.#startTimer,
@@ -119,11 +125,14 @@ class OpenRoom implements Room {
   }
 
   readonly on: Room["on"] = (name, listener) => {
+    checkListener(name, listener, ["join", "leave", "state", "status", "library", "problem"]);
     const off = this.#events.on(name, listener);
     let earlier = name === "join" ? [...this.members.values()] : [];
     // Not during this call, after which the listener can first remove itself.
     for (const member of earlier)
-      queueMicrotask(() => earlier.length > 0 && this.members.has(member.id) && listener(member as never));
+      Promise.resolve()
+        .then(() => earlier.length > 0 && this.members.has(member.id) && listener(member as never))
+        .catch(reportListenerError);
     return () => {
       earlier = [];
       off();
@@ -161,7 +170,7 @@ class OpenRoom implements Room {
     this.#world = world;
     const { now, random, randomBytes, createKeys = createRoomKeys } = world;
     const { secret, key, servers, maxMembers } = this.#settings;
-    const joinedAt = now();
+    this.#joinedAt = now();
     const [keys, identity] = await Promise.all([
       createKeys(secret, key),
       createIdentity(world.hasher, randomBytes),
@@ -172,7 +181,7 @@ class OpenRoom implements Room {
       random,
       randomBytes,
       keys,
-      joinedAt,
+      joinedAt: this.#joinedAt,
       maxMembers,
       peer: identity.peer,
       startTimer: this.#startTimer,
@@ -245,6 +254,7 @@ class OpenRoom implements Room {
       if (hasMet) {
         this.#joining = undefined;
         joining.resolve();
+        this.#startTimer(() => this.#messages.release(), 0);
       }
     }
     this.#setStatus(dialler.server === "down" ? "no-server" : this.#joining ? "joining" : "joined");
@@ -266,7 +276,8 @@ class OpenRoom implements Room {
     // With an error as its cause, it may be the page's token function that failed for once.
     const isRefusal =
       error.code === "signaling-refused" && !(cause instanceof Error) && this.#mesh?.dialler.server !== "up";
-    if (this.#joining && (isRefusal || error.code === "room-full")) this.#fail(error);
+    const isNew = this.#joining || this.#now() - this.#joinedAt < ADMISSION_MS;
+    if (error.code === "room-full" ? isNew : isRefusal && this.#joining) this.#fail(error);
     else this.#report(error);
   }
 
@@ -305,7 +316,7 @@ class OpenRoom implements Room {
     await this.#started;
     const { promise, resolve } = deferred();
     const stopTimer = this.#startTimer(resolve, LEAVING_MS);
-    await Promise.race([promise, this.#messages.sent()]);
+    await Promise.race([promise, this.#messages.sent().then(() => this.#mesh?.confirm({ direct: false }))]);
     stopTimer();
     await this.#mesh?.unicast.sealed;
     this.#joining?.reject(roomLeft());

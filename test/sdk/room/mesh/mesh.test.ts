@@ -155,7 +155,7 @@ test("after a long sleep a member is told that it has missed messages, and hears
   void other.say("too old");
   await world.run(5 * minute);
   sleeper.wake();
-  await world.run(10 * second);
+  await world.until(() => sleeper.problems.length > 0, 20 * second);
   void other.say("new");
   await world.run(30 * second);
   void other.say("newer");
@@ -224,4 +224,27 @@ test("one who leaves at any moment of connecting is no problem for the other", a
   await world.run(1 * minute);
   assert.ok(host.joins.length > 0);
   assert.deepEqual([host.problems, host.room.members.size], [[], 0]);
+});
+
+test("one who wakes up does not bring back another that vanished with it", async () => {
+  const world = new SimRoom();
+  const [one, sleeper, dead] = await world.gather(3);
+  for (const member of [sleeper, dead]) member.sleep();
+  await world.run(1 * minute);
+  sleeper.wake();
+  await world.run(30 * second);
+  assert.deepEqual(one.joins.slice(2), [sleeper.id]);
+});
+
+test("over 1 Mbit/s a large message is sent once to each, and before its sender leaves", async () => {
+  const world = new SimRoom();
+  const [slow, ...others] = await world.gather(5);
+  slow.upBytesPerSecond = 125_000;
+  await world.settle(slow.say(new Uint8Array(2_000_000)).then(slow.room.leave), 2 * minute);
+  await world.run(10 * second);
+  assert.deepEqual(
+    others.map(({ heard }) => heard.length),
+    [1, 1, 1, 1],
+  );
+  assert.ok(slow.sentBytes < 1.05 * 8_000_000, `${slow.sentBytes} bytes`);
 });

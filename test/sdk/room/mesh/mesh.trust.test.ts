@@ -144,13 +144,16 @@ test("nonsense that its author signed costs the relay nothing", async () => {
   assert.deepEqual([bob.values, bob.leaves, bob.room.members.get(ann.id)?.state], [[1], [], {}]);
 });
 
-test("what a relay holds back comes from another neighbour", async () => {
+test("what a relay holds back comes from another neighbour, though it passes states on", async () => {
   const { world, ann, bob, relay } = await relayed();
   await world.gather(1);
   let held = 0;
   relay.alter = (frame) => (frame.type === "entry" && ++held ? [] : [frame]);
   void ann.say("censored");
-  await world.run(15 * second);
+  for (let cursor = 0; cursor < 100 && bob.heard.length === 0; cursor++) {
+    ann.room.setState({ cursor });
+    await world.run(second / 2);
+  }
   assert.ok(held > 0);
   assert.deepEqual(bob.values, ["censored"]);
 });

@@ -190,10 +190,7 @@ export class SecureConnection implements Connection {
 }
 
 /** The message for the user when one end does not trust the other. */
-export function untrusted(
-  reason: Distrust,
-  { by, hasPassword }: { readonly by: "us" | "them"; readonly hasPassword: boolean },
-): RivuletError {
+export function untrusted(reason: Distrust): RivuletError {
   switch (reason) {
     case "version":
       return new RivuletError(
@@ -206,13 +203,6 @@ export function untrusted(
         "The connection was intercepted: the two ends do not see each other's certificates, so somebody sits in between, most likely the signaling server. Nothing was sent.",
       );
     case "unknown":
-      if (hasPassword)
-        return new RivuletError(
-          "password-wrong",
-          by === "them"
-            ? "The password is wrong. Nothing was sent."
-            : "The two ends have different passwords. Nothing was sent.",
-        );
       return new RivuletError(
         "peer-untrusted",
         "Somebody without the link tried to connect. Nothing was sent.",

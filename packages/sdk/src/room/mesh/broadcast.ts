@@ -19,9 +19,10 @@ interface BroadcastParts {
   readonly onGap: (author: Visitor) => void;
 }
 
-/** By author. */
 interface Neighbour {
-  /** What it follows here: from which entry, which is sent next, and the last card that it has. */
+  /** When it was last sent an entry of this member. */
+  movedAt: number;
+  /** For each author that it follows here: from which entry, which is sent next, and the last card that it has. */
   readonly cursors: Map<MemberId, { readonly from: number; next: number; version: number }>;
   readonly has: Map<MemberId, Frame<"having">>;
   /** Changes with each `having` that it was sent. */
@@ -33,14 +34,19 @@ interface Source {
   channel?: Channel | undefined;
   /** Until then `channel` stays, though it is not on the shortest path. */
   repairUntil: number;
-  /** Ticks in which a neighbour had more, and nothing came. */
+  /** What a neighbour has and this member lacks, and for how many ticks. */
+  lacking?: string | false;
   stalls: number;
+  /** The last entry that was reported as lost. */
+  lost?: number;
 }
 
-const STALLS_BEFORE_REPAIR = 2;
+const FEW_STALLS = 2;
+/** Long enough for a slow line to bring an entry, and for a neighbour with more to connect. */
+const MANY_STALLS = 12;
 /** Longer than it takes to notice a dead connection, and to find other paths. */
 const REPAIR_MS = 15 * second;
-/** A sender waits no longer for its slowest neighbour. */
+/** A sender waits no longer for a neighbour that takes nothing. */
 const PATIENCE_MS = 10 * second;
 
 /**
@@ -90,8 +96,12 @@ export class Broadcast {
   }
 
   connect(channel: Channel, visitor: Visitor): void {
-    this.#neighbours.set(channel, { cursors: new Map(), has: new Map(), told: new WeakMap() });
-    if (this.#sources.has(visitor)) return;
+    this.#neighbours.set(channel, { movedAt: 0, cursors: new Map(), has: new Map(), told: new WeakMap() });
+    const source = this.#sources.get(visitor);
+    if (source) {
+      source.repairUntil = 0;
+      return;
+    }
     // A newcomer would ask for just this, a round trip later.
     const author = this.#parts.keys.self.id;
     const from = this.feeds.firstSince(author, visitor.joinedAt);
@@ -120,7 +130,7 @@ export class Broadcast {
 
   /** @throws RivuletError `protocol-violation` for what its sender should not have passed on. */
   async receive(channel: Channel, frame: Frame<"card" | "entry">): Promise<void> {
-    const { roster, now, onCard, onEntry, onGap } = this.#parts;
+    const { roster, now, onCard, onEntry } = this.#parts;
     const author = roster.visitors.get(frame.author);
     const feed = this.feeds.byAuthor.get(frame.author);
     const source = author && this.#sources.get(author);
@@ -136,8 +146,7 @@ export class Broadcast {
     if (!(await author.keys.verify(signedBytes(frame), frame.signature)))
       throw violation("a wrong signature");
     if (!isNext()) return;
-    source.stalls = 0;
-    if (frame.type === "entry" && frame.number > feed.next) onGap(author);
+    if (frame.type === "entry" && frame.number > feed.next) this.#reportGap(author, source, feed.next);
     this.#add(feed, frame);
     if (frame.type === "card") onCard(author, frame);
     else onEntry(author, frame.body);
@@ -145,8 +154,9 @@ export class Broadcast {
 
   /** Sends a neighbour what it follows, of each author in turn, while its channel has room. */
   fill(channel: Channel): void {
-    const cursors = this.#neighbours.get(channel)?.cursors;
-    if (!cursors) return;
+    const neighbour = this.#neighbours.get(channel);
+    if (!neighbour) return;
+    const { cursors } = neighbour;
     for (const [author, cursor] of cursors) {
       if (!channel.hasRoom) break;
       const feed = this.feeds.byAuthor.get(author);
@@ -157,6 +167,7 @@ export class Broadcast {
       if (!frame) continue;
       if (frame.type === "card") cursor.version = frame.version;
       else cursor.next++;
+      if (frame.type === "entry" && feed === this.own) neighbour.movedAt = this.#parts.now();
       channel.send(frame);
       // To the end of the line, where this loop meets it again.
       cursors.delete(author);
@@ -169,8 +180,8 @@ export class Broadcast {
   reroute(): void {
     const { roster, now } = this.#parts;
     for (const [author, source] of this.#sources) {
-      const route = roster.routes.get(author);
-      const isWanted = route !== undefined || roster.present.has(author);
+      const isWanted = roster.isHeard(author);
+      const route = isWanted ? roster.routes.get(author) : undefined;
       // Without a route, the last entries of one who is leaving may still be on their way.
       const stays = isWanted && !source.channel?.isClosed && (!route || now() < source.repairUntil);
       if (!stays && route !== source.channel) this.#follow(author, route, 0);
@@ -195,20 +206,38 @@ export class Broadcast {
   /** A relay may be dead, hold entries back, or have come after them. Then the feed is taken from one who has more. */
   #repair(author: Visitor, source: Source): void {
     const { roster, random } = this.#parts;
-    if (!roster.present.has(author) && !roster.routes.has(author)) return;
     const { next, version } = this.feeds.byAuthor.get(author.id) as Feed;
     const offers: { readonly channel: Channel; readonly from: number }[] = [];
+    let lacksEntry = false;
     for (const [channel, { has }] of this.#neighbours) {
       const having = has.get(author.id);
-      const from = Math.max(next, having?.first ?? 0);
-      if (having && (having.next > from || having.version > version)) offers.push({ channel, from });
+      if (!having) continue;
+      const from = Math.max(next, having.first);
+      lacksEntry ||= having.next > next;
+      if (having.next > from || having.version > version) offers.push({ channel, from });
     }
-    source.stalls = offers.length > 0 ? source.stalls + 1 : 0;
-    if (source.stalls <= STALLS_BEFORE_REPAIR) return;
-    const [best] = shuffle(offers, random).sort((one, other) => one.from - other.from);
+    const lacking = lacksEntry ? `entry ${next}` : offers.length > 0 && `card ${version}`;
+    source.stalls = lacking && lacking === source.lacking ? source.stalls + 1 : 0;
+    source.lacking = lacking;
+    if (source.stalls < FEW_STALLS || author.isBanned) return;
+    const [best] = roster.isHeard(author)
+      ? shuffle(offers, random).sort((one, other) => one.from - other.from)
+      : [];
+    const isComplete = best?.from === next;
+    const isDirect = offers.some(
+      ({ channel, from }) => channel === roster.neighbours.get(author) && from === best?.from,
+    );
+    // An author that has the entry is only slow; one that has dropped it knows that it is gone.
+    if (isComplete === isDirect && source.stalls < MANY_STALLS) return;
+    if (!best) return lacksEntry ? this.#reportGap(author, source, next) : undefined;
     // It is not asked again before it has said anew what it has: it may be dead too.
-    if (best) this.#neighbours.get(best.channel)?.has.delete(author.id);
-    this.#follow(author, best?.channel, 1);
+    this.#neighbours.get(best.channel)?.has.delete(author.id);
+    this.#follow(author, best.channel, 1);
+  }
+
+  #reportGap(author: Visitor, source: Source, number: number): void {
+    if (source.lost !== number) this.#parts.onGap(author);
+    source.lost = number;
   }
 
   #follow(author: Visitor, channel: Channel | undefined, repair: 0 | 1): void {
@@ -237,15 +266,12 @@ export class Broadcast {
   }
 
   #settle(): void {
-    if (this.#unsent.size === 0) return;
     const { keys, now } = this.#parts;
-    const cursors = Array.from(
-      this.#neighbours.values(),
-      ({ cursors }) => cursors.get(keys.self.id)?.next ?? 0,
-    );
-    const sentBefore = Math.min(this.own.next, ...cursors);
     for (const [number, { at, resolve }] of this.#unsent) {
-      if (number >= sentBefore && now() - at < PATIENCE_MS) return;
+      if (number >= this.own.next) return;
+      for (const { cursors, movedAt } of this.#neighbours.values())
+        if (number >= (cursors.get(keys.self.id)?.next ?? 0) && now() - Math.max(at, movedAt) < PATIENCE_MS)
+          return;
       this.#unsent.delete(number);
       resolve();
     }

@@ -77,7 +77,7 @@ export class Channel {
         this.#count(bytes, -1);
         for (const frame of readFrames(bytes)) if (!this.#isClosed) await this.#events.onFrame(frame);
       })
-      .catch(() => this.close(true));
+      .catch((error) => this.close(error?.code === "protocol-violation"));
   }
 
   /** The connection has ended. What arrived before is still handled. */

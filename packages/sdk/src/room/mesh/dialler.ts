@@ -61,7 +61,9 @@ const NEWCOMER_MS = 3 * second;
 const ANNOUNCE_MS = 30 * second;
 /** The longest pauses between two dials of one peer: when others pass its messages on, and when nobody does. */
 const RELAYED_PAUSE_MS = 10 * minute;
-const APART_PAUSE_MS = 15 * second;
+const APART_PAUSE_MS = 2 * minute;
+/** A neighbour that has missed a ping may be gone, so the server is the safer way for an introduction. */
+const QUIET_MS = 3 * second;
 
 /** Finds neighbours, through the signaling server and through the room, and replaces those that are lost. */
 export class Dialler {
@@ -72,7 +74,7 @@ export class Dialler {
   /** The dials of each peer that gave no lasting connection, and when the last began or ended. */
   readonly #tries = new Map<PeerId, { count: number; at: number }>();
   /** Failures that are no problem if the peer has just left, or is reached in another way. The server's next list tells. */
-  readonly #doubts = new Map<PeerId, RivuletError>();
+  readonly #doubts = new Set<PeerId>();
   #listed = new Set<PeerId>();
   #announcedAt = 0;
   #isClosed = false;
@@ -91,8 +93,8 @@ export class Dialler {
         this.server = "up";
         this.#listed = new Set(peers.map(({ peer }) => peer));
         const reached = peersOf(parts.roster.routes.keys());
-        for (const [peer, error] of this.#doubts)
-          if (this.#listed.has(peer) && !reached.has(peer)) parts.onProblem(error);
+        if ([...this.#doubts].some((peer) => this.#listed.has(peer) && !reached.has(peer)))
+          parts.onProblem(unreachable());
         this.#doubts.clear();
         this.#dialMore();
         parts.onChange();
@@ -107,6 +109,7 @@ export class Dialler {
     this.#announce();
   }
 
+  /** Whether the first dial of some peer is under way. */
   get isDialling(): boolean {
     return [...this.#attempts].some(
       ([peer, { initiator }]) => initiator && this.#tries.get(peer)?.count === 1,
@@ -180,6 +183,7 @@ export class Dialler {
     const reached = peersOf(roster.routes.keys());
     const known = [...roster.present].filter(({ joinedAt, bye }) => !bye && now() - joinedAt > NEWCOMER_MS);
     const candidates = new Set([...this.#listed, ...peersOf(known).keys()]);
+    for (const { peer, isBanned } of roster.visitors.values()) if (isBanned) candidates.delete(peer);
     const others = new Set([...candidates, ...reached.keys()]).size;
     const wanted = others < FULL_MESH_MEMBERS ? others : FEW_NEIGHBOURS;
     for (const peer of shuffle([...candidates], random)) {
@@ -192,7 +196,11 @@ export class Dialler {
       const { count, at } = this.#tries.get(peer) ?? { count: 0, at: now() };
       const pauseMs = Math.min((2 ** count - 1) * second, member ? RELAYED_PAUSE_MS : APART_PAUSE_MS);
       // Either way may be broken without notice, so they take turns.
-      const inRoom = this.server !== "up" || count % 2 === 0 ? member : undefined;
+      const route = member && roster.present.has(member) && roster.routes.get(member);
+      const inRoom =
+        route && (this.server !== "up" || (count % 2 === 0 && now() - route.heardAt < QUIET_MS))
+          ? member
+          : undefined;
       if (now() < at + pauseMs || (!inRoom && this.server !== "up")) continue;
       this.#tries.set(peer, { count: count + 1, at: now() });
       this.#connect(peer, { dial: parseDialId(toHex(randomBytes(DIAL_ID_BYTES))), inRoom, initiator: true });
@@ -203,6 +211,7 @@ export class Dialler {
     const { keys, transport, now, randomBytes, startTimer, onOpen, onProblem } = this.#parts;
     const { initiator } = how;
     const isCurrent = () => this.#attempts.get(peer) === attempt;
+    const doubt = () => isCurrent() && (this.#tries.get(peer)?.count ?? 0) < 2 && this.#doubts.add(peer);
     let channel: Channel | undefined;
     const connection: SecureConnection = new SecureConnection({
       transport,
@@ -213,12 +222,9 @@ export class Dialler {
       nonce: randomBytes(NONCE_BYTES),
       prove: keys.prove,
       startTimer,
-      onUntrusted: (reason, by) => {
-        const error = untrusted(reason, { by, hasPassword: false });
-        if (reason === "silent") this.#doubts.set(peer, error);
-        else onProblem(error);
-      },
-      onUnreachable: () => isCurrent() && this.#doubts.set(peer, unreachable()),
+      // An honest peer falls silent too, when it leaves or sleeps.
+      onUntrusted: (reason) => (reason === "silent" ? doubt() : onProblem(untrusted(reason))),
+      onUnreachable: doubt,
       events: {
         onSignal: (_, signal) => {
           attempt.signals.push(signal);

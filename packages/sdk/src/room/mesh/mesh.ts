@@ -32,6 +32,8 @@ const TICKS_PER_PING = 2;
 const SILENCE_MS = 10 * second;
 /** A member to whom no path leads has this long to come back before it is seen to leave. */
 const GRACE_MS = 5 * second;
+/** A path to one who has left must last this long: the old record of a member that wakes up still names the dead. */
+const RETURN_MS = 2.5 * second;
 /** Changes of this time are passed on together. */
 const GOSSIP_MS = 100;
 
@@ -89,6 +91,17 @@ export class Mesh {
       },
     });
     this.#stopTicks = parts.startTimer(() => this.#tick(), TICK_MS);
+  }
+
+  /**
+   * Settles when the neighbours, or all others, have confirmed an empty packet. Then neighbours have all that was sent
+   * before it, and the others have seen this member, without which its entries would not reach them.
+   */
+  async confirm({ direct }: { readonly direct: boolean }): Promise<void> {
+    const { present, neighbours } = this.roster;
+    if (this.broadcast.own.entries.size === 0) return;
+    const asked = [...present].filter((visitor) => neighbours.has(visitor) === direct);
+    await Promise.allSettled(asked.map(({ id }) => this.unicast.send(id, NOTHING)));
   }
 
   /** Ends all connections with a goodbye. Unless it is closed, the member comes back with the next tick. */
@@ -266,9 +279,13 @@ export class Mesh {
   #update(): void {
     if (this.#isClosed) return;
     const { now, onJoin, onLeave, onChange } = this.#parts;
-    const { visitors, present, routes } = this.roster;
+    const { visitors, present, neighbours, routes } = this.roster;
     for (const visitor of visitors.values()) {
       const feed = this.broadcast.feeds.byAuthor.get(visitor.id);
+      if (!present.has(visitor) && visitor.lostAt !== undefined && !neighbours.has(visitor)) {
+        if (!routes.has(visitor)) visitor.lostAt = now();
+        if (now() - visitor.lostAt < RETURN_MS) continue;
+      }
       if (routes.has(visitor)) {
         visitor.lostAt = undefined;
         if (present.has(visitor) || !feed?.cards.has(0)) continue;

@@ -30,7 +30,7 @@ export class Records {
     this.sign();
   }
 
-  /** Makes a record of the present neighbours. */
+  /** Makes a record of the current neighbours. */
   sign(): void {
     const { keys, peer, roster } = this.#parts;
     const ids = Array.from(roster.neighbours.keys(), ({ id }) => id).slice(0, MAX_NEIGHBOURS);
@@ -89,7 +89,7 @@ export class Records {
     const told = this.#toldOf(channel);
     told.set(visitor, Math.max(version, told.get(visitor) ?? 0));
     if (!isNews()) return undefined;
-    // All that a later visitor says is for this member, also what came before the relay did.
+    // One who came later than this member is read from its first entry, which the relay may have missed.
     if (!visitor.record) broadcast.open(visitor, visitor.joinedAt > this.#parts.joinedAt ? 1 : record.start);
     roster.setRecord(visitor, record);
     return visitor;

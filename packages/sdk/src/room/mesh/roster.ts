@@ -17,7 +17,7 @@ export interface Visitor {
   /** `isOwn`: it came from the visitor itself. Anybody could have made up another. */
   bye?: (Frame<"bye"> & { readonly isOwn: boolean }) | undefined;
   isBanned?: boolean;
-  /** Since when there is no path to a visitor that is still present. */
+  /** Of one that is present: since when there is no path to it. Of one that has left: when there last was none. */
   lostAt?: number | undefined;
 }
 
@@ -26,7 +26,7 @@ export const MAX_VISITORS = 1024;
 
 /** Who is in the room, and the way to each. Every member signs a record of its neighbours, and all hold all records. */
 export class Roster {
-  /** Without this member, as all that follows. */
+  /** None of these collections includes this member. */
   readonly visitors = new Map<MemberId, Visitor>();
   /** Those whose `join` the page has got, and not their `leave`. */
   readonly present = new Set<Visitor>();
@@ -46,6 +46,11 @@ export class Roster {
   get routes(): ReadonlyMap<Visitor, Channel> {
     this.#routes ??= this.#findRoutes();
     return this.#routes;
+  }
+
+  /** Whether its feed is wanted: it is present, or will be with its first state. */
+  isHeard(visitor: Visitor): boolean {
+    return this.present.has(visitor) || (visitor.lostAt === undefined && this.routes.has(visitor));
   }
 
   /** Gives the known visitor of these keys, if there is one; undefined when nobody can be forgotten for a new one. */

@@ -138,7 +138,7 @@ export class Unicast {
     const sealing = to.keys.seal(writeFrame({ type: "packet", first, number, ack: received, body }));
     this.sealed = Promise.all([sealing, this.sealed]).then(
       ([body]) => roster.routes.get(to)?.send({ type: "sealed", from: self, to: to.id, hops: 0, body }),
-      // Some browsers find out only now that a member's key is none.
+      // Some browsers find out only now that a member's key is invalid.
       () => undefined,
     );
   }

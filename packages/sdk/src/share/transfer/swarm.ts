@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { SwarmSession, type SwarmSessionParts } from "../../client/swarm-session.ts";
 import { Geometry } from "../../content/geometry.ts";
@@ -77,7 +78,8 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
           prove: keys.prove,
           exchange,
           onUnreachable: () => status.reportProblem(unreachable()),
-          onUntrusted: (reason, by) => status.reportProblem(untrusted(reason, { by, hasPassword })),
+          onUntrusted: (reason, by) =>
+            status.reportProblem(hasPassword && reason === "unknown" ? passwordWrong(by) : untrusted(reason)),
         }),
     },
     signaling: openTracker((events) => world.tracker({ url, token, ...self, events })),
@@ -91,6 +93,11 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
   });
   status.setSwarm(swarm, (peer) => exchange.hasListing(peer));
   return swarm;
+}
+
+function passwordWrong(by: "us" | "them"): RivuletError {
+  const what = by === "them" ? "The password is wrong" : "The two ends have different passwords";
+  return new RivuletError("password-wrong", `${what}. Nothing was sent.`);
 }
 
 /** Looks for peers. The id of a share is enough for that; its files become known later. */
