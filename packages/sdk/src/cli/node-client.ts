@@ -67,7 +67,6 @@ export async function openNodeWorld(): Promise<NodeWorld> {
         random,
         onIceServers: ice.onIceServers,
       }),
-    assignedIceServers: ice.after([]),
     get signalingFailure() {
       return sockets.failure;
     },
