@@ -136,11 +136,11 @@ describe("the demo's share page", () => {
     const { keyboard } = sender.page;
     await sender.page.waitForSelector(".staging");
     const order: string[] = [];
-    for (let presses = 0; presses < 7; presses++) {
+    for (let presses = 0; presses < 8; presses++) {
       await keyboard.press("Tab");
       order.push(await focused(sender));
     }
-    const head = ["Skip to the content", "Rivulet", "Gallery", "Video", "Live", "Share"];
+    const head = ["Skip to the content", "Rivulet", "Gallery", "Video", "Live", "Share", "Together"];
     assert.deepEqual(order, [...head, "Choose files"]);
     const path = await disk.write("typed.txt", randomBytes(2000, 3));
     await chooseBy(sender, [path], () => keyboard.press("Enter"));
