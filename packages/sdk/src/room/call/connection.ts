@@ -98,7 +98,7 @@ export class Connection {
     this.#trouble ??= { since: now, hasRestarted: false };
     const troubleMs = now - this.#trouble.since;
     const isCut = connectionState === "disconnected" || connectionState === "failed";
-    // Browsers may close the connections of a page that sleeps.
+    // Browsers may close the connections of a page that sleeps or is offline.
     if (troubleMs >= GIVE_UP_AFTER_MS || signalingState === "closed") this.#owner.failed();
     else if (troubleMs >= RESTART_AFTER_MS && isCut && !this.#trouble.hasRestarted) {
       this.#trouble.hasRestarted = true;

@@ -32,6 +32,8 @@ export class Pair {
   #heard: Streams | undefined;
   #told = "";
   #allPictures = 0;
+  /** Of the present connection. */
+  #hasConnected = false;
   #hasReported = false;
   #isClosed = false;
 
@@ -79,6 +81,7 @@ export class Pair {
     }
     if (this.#connection?.isConnected) {
       pace.forgetFailures();
+      this.#hasConnected = true;
       this.#hasReported = false;
     }
     for (const stream of this.incoming.values()) this.#attach(stream);
@@ -183,12 +186,15 @@ export class Pair {
   #disconnect(): void {
     this.#connection?.close();
     this.#connection = undefined;
+    this.#hasConnected = false;
   }
 
   #fail(cause?: unknown): void {
+    // A change of network can end a good connection. That is a problem only if the next one fails too.
+    const wasCut = this.#hasConnected && !cause;
     this.#disconnect();
     this.#owner.pace.failed(performance.now());
-    if (this.#hasReported || this.entries.length === 0) return;
+    if (wasCut || this.#hasReported || this.entries.length === 0) return;
     this.#hasReported = true;
     const advice = cause
       ? `If this stays, reload the page. The browser said: ${cause}`
