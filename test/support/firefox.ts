@@ -15,6 +15,13 @@ const PREFERENCES = {
   "dom.timeout.enable_budget_timer_throttling": false,
 };
 
+/** A made-up camera and microphone, which pages get and play without asking. */
+export const FAKE_DEVICE_PREFERENCES = {
+  "media.navigator.streams.fake": true,
+  "media.navigator.permission.disabled": true,
+  "media.autoplay.default": 0,
+};
+
 export interface Firefox {
   readonly browser: Browser;
   /** Ends this browser, and no other, and removes its profile. */
@@ -22,14 +29,14 @@ export interface Firefox {
 }
 
 /** A browser of its own, with an empty profile, driven over WebDriver BiDi (https://w3c.github.io/webdriver-bidi/). */
-export async function launchFirefox(): Promise<Firefox> {
+export async function launchFirefox(preferences: Readonly<Record<string, unknown>> = {}): Promise<Firefox> {
   const profile = await mkdtemp(join(tmpdir(), "rivulet-firefox-"));
   const browser = await launch({
     browser: "firefox",
     executablePath: program("firefox"),
     headless: true,
     userDataDir: profile,
-    extraPrefsFirefox: PREFERENCES,
+    extraPrefsFirefox: { ...PREFERENCES, ...preferences },
   });
   return {
     browser,

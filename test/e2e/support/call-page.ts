@@ -1,0 +1,141 @@
+/** Runs in the page: a call as a site would make it, and what tests see of it. */
+import type { Member, MemberId, Room } from "#sdk/room/api.ts";
+import {
+  type Call,
+  type CaptureOptions,
+  capture,
+  joinCall,
+  type ReceivedStream,
+  type SentStream,
+  type StreamOptions,
+} from "#sdk/room/call/index.ts";
+
+export { capture, joinCall };
+
+declare const room: Room;
+
+const SMALL: CaptureOptions = { microphone: true, camera: { width: 320, height: 180, frameRate: 10 } };
+
+export class CallPage {
+  call!: Call;
+  /** The last one. */
+  sent!: SentStream;
+  readonly events: string[] = [];
+  readonly problems: string[] = [];
+  /** Those of the call, without the room's. */
+  readonly connections: RTCPeerConnection[] = [];
+  readonly shown = new Map<ReceivedStream, HTMLVideoElement>();
+  descriptions = 0;
+  rollbacks = 0;
+  /** Of new video elements. */
+  style = "height: 180px";
+  /** For the call's connections alone. */
+  configuration: RTCConfiguration = {};
+  /** How many of the next signals the room refuses. */
+  refusals = 0;
+  /** While it is set, signals wait here as on a slow line. */
+  held: { type: string; send(): void }[] | undefined;
+  readonly #roomListeners = new Map<string, (member: Member) => void>();
+
+  constructor() {
+    const page = this;
+    globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+      constructor(configuration?: RTCConfiguration) {
+        super(configuration);
+        if (configuration && "isOfCall" in configuration) page.connections.push(this);
+      }
+      override setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
+        if (page.connections.includes(this)) page.descriptions++;
+        if (description.type === "offer" && this.signalingState === "have-local-offer") page.rollbacks++;
+        return super.setRemoteDescription(description);
+      }
+    };
+  }
+
+  join(): void {
+    this.call = joinCall(this.#tappedRoom());
+    this.call.on("stream", (stream) => {
+      const video = document.body.appendChild(document.createElement("video"));
+      video.style.cssText = `width: 150px; ${this.style}`;
+      this.shown.set(stream, video);
+      this.call.play(stream, video);
+      this.events.push(`stream ${stream.label}`);
+    });
+    this.call.on("stream-end", (stream) => {
+      this.shown.get(stream)?.remove();
+      this.shown.delete(stream);
+      this.events.push(`end ${stream.label}`);
+    });
+    this.call.on("mute", ({ muted }) => this.events.push(`muted audio ${muted.audio}, video ${muted.video}`));
+    this.call.on("problem", ({ error }) => this.problems.push(`${error.code}: ${error.message}`));
+  }
+
+  async send(options: StreamOptions = {}, devices = SMALL): Promise<void> {
+    this.sent = this.call.send(await capture(devices), options);
+  }
+
+  release(): void {
+    for (const { send } of this.held ?? []) send();
+    this.held = undefined;
+  }
+
+  /** Tells the call that a member left and came back, of which that member knows nothing. */
+  loseSightOf(id: MemberId): void {
+    for (const name of ["leave", "join"]) this.#roomListeners.get(name)?.(room.members.get(id) as Member);
+  }
+
+  find(from: MemberId, label = "camera"): [ReceivedStream, HTMLVideoElement] | undefined {
+    return [...this.shown].find(([stream]) => stream.from === from && stream.label === label);
+  }
+
+  /** What has arrived of a stream over the present connection, and what its element does. */
+  async look(from: MemberId, label: string) {
+    const [received, element] = this.find(from, label) ?? [];
+    const [audio] = await this.stats("inbound-rtp", received?.stream.getAudioTracks() ?? []);
+    const [video] = await this.stats("inbound-rtp", received?.stream.getVideoTracks() ?? []);
+    return {
+      at: performance.now(),
+      audioBytes: Number(audio?.bytesReceived ?? 0),
+      videoBytes: Number(video?.bytesReceived ?? 0),
+      frames: Number(video?.framesDecoded ?? 0),
+      width: element?.videoWidth ?? 0,
+      height: element?.videoHeight ?? 0,
+      isPlaying: element !== undefined && !element.paused && element.readyState > 1,
+      isMuted: element?.muted,
+    };
+  }
+
+  /** Of all receivers, or of those with these tracks. */
+  async stats(type: string, tracks?: MediaStreamTrack[]): Promise<Record<string, unknown>[]> {
+    const receivers = this.connections
+      .filter(({ signalingState }) => signalingState !== "closed")
+      .flatMap((connection) => connection.getReceivers())
+      .filter(({ track }) => tracks?.includes(track) ?? true);
+    const reports = await Promise.all(receivers.map((receiver) => receiver.getStats().catch(() => [])));
+    return reports.flatMap((report) => [...report.values()]).filter((each) => each.type === type);
+  }
+
+  /** The page's real room, with the faults above. */
+  #tappedRoom(): Room {
+    const topic = room.topic("rivulet:call");
+    const send = async (value: { type: string }, options: { to: MemberId }): Promise<void> => {
+      if (this.refusals > 0) throw new Error(`Refusal ${this.refusals--}`);
+      if (this.held) this.held.push({ type: value.type, send: () => topic.send(value, options) });
+      else await topic.send(value, options);
+    };
+    const on = (name: "join", listener: (member: Member) => void): (() => void) => {
+      this.#roomListeners.set(name, listener);
+      return room.on(name, listener);
+    };
+    return new Proxy(room, {
+      get: (_, name) => {
+        if (name === "rtcConfiguration")
+          return { ...room.rtcConfiguration, ...this.configuration, isOfCall: true };
+        if (name === "topic") return () => ({ send, on: topic.on.bind(topic) });
+        return name === "on" ? on : Reflect.get(room, name);
+      },
+    });
+  }
+}
+
+export const here = new CallPage();
