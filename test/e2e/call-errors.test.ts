@@ -120,7 +120,9 @@ describe("errors of calls", () => {
 
   it("video for a sixth member is a warning, and is sent all the same", async (t) => {
     const ann = await stage.room(t)();
-    await ann.run("streams = 0; here.join(); here.send({}, { camera: { height: 90, frameRate: 1 } })");
+    await ann.run(
+      "streams = 0; here.join(); here.send({}, { camera: { width: 160, height: 90, frameRate: 1 } })",
+    );
     for (let others = 1; others <= 6; others++) {
       assert.deepEqual(await ann.run(() => here.problems), []);
       await ann.run(

@@ -11,6 +11,7 @@ import {
   type CallStage,
   connectionStates,
   flowBothWays,
+  hears,
   openCallStage,
   talk,
 } from "./support/call-stage.ts";
@@ -33,7 +34,7 @@ function noticesCut(caller: Caller): Promise<boolean> {
 }
 
 // These mostly wait for timers.
-describe("a call on a network that changes", { concurrency: true }, () => {
+describe("a call on a network that changes", { concurrency: 2 }, () => {
   let stage: CallStage;
   let coturn: Coturn;
   before(async () => {
@@ -70,6 +71,7 @@ describe("a call on a network that changes", { concurrency: true }, () => {
     for (const each of pair) await each.run(() => here.release());
     await flowBothWays(...pair);
     t.diagnostic(`back ${Date.now() - cutAt} ms after the cut`);
+    await hears(...pair);
     for (const each of pair) assert.equal((await connectionStates(each)).length, 1);
     await assertNoProblems(...pair);
   });

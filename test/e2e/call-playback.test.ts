@@ -9,14 +9,16 @@ import {
   type Caller,
   type CallStage,
   flows,
+  hears,
+  look,
   openCallStage,
   shows,
 } from "./support/call-stage.ts";
 
 declare const here: CallPage;
 
-const MEASURED_FRAMES = isFull ? 200 : 15;
-const CAMERA = { width: 640, height: 360, frameRate: isFull ? 20 : 10 };
+const MEASURED_FRAMES = isFull ? 150 : 6;
+const CAMERA = { width: 640, height: 360, frameRate: isFull ? 15 : 3 };
 
 function restyle(viewer: Caller, style: string): Promise<void> {
   return viewer.run((style) => {
@@ -46,34 +48,31 @@ describe("what a page shows of a call", () => {
       await restyle(each, each === hidden ? "display: none" : `height: ${heights.get(each)}px`);
       await each.run(async (camera) => {
         here.join();
-        await here.send({}, { microphone: true, camera });
+        await here.send({}, { camera });
         // Else a busy machine makes the browser shrink pictures by itself.
         for (const track of here.sent.stream.getVideoTracks()) track.contentHint = "detail";
       }, CAMERA);
     }
     async function measure([viewer, height]: [Caller, number]): Promise<number> {
-      const mean = { videoBytes: 0, audioBytes: 0, frames: 0 };
+      const mean = { videoBytes: 0, frames: 0 };
       await Promise.all(
         others(viewer).map(async (sender) => {
           const start = await shows(viewer, sender, (seen) => seen.height === height);
           const end = await shows(viewer, sender, ({ frames }) => frames >= start.frames + MEASURED_FRAMES);
-          for (const name of ["videoBytes", "audioBytes", "frames"] as const) {
+          for (const name of ["videoBytes", "frames"] as const) {
             mean[name] += (1000 * (end[name] - start[name])) / (end.at - start.at) / 3;
           }
         }),
       );
-      const [video, audio] = [mean.videoBytes, mean.audioBytes].map((bytes) => Math.round(bytes / 125));
-      t.diagnostic(
-        `${height} lines: video ${video} kbit/s at ${mean.frames.toFixed(1)} frames/s, audio ${audio} kbit/s`,
-      );
+      const video = Math.round(mean.videoBytes / 125);
+      t.diagnostic(`${height} lines: video ${video} kbit/s at ${mean.frames.toFixed(1)} frames/s`);
       return mean.videoBytes / mean.frames;
     }
     const [most = 0, , least = 0] = await Promise.all(Array.from(heights, measure));
     assert.ok(most > 1.5 * least, `${most} and ${least} bytes a frame`);
-    for (const sender of others(hidden)) {
-      const seen = await shows(hidden, sender, ({ isPlaying, audioBytes }) => isPlaying && audioBytes > 0);
-      assert.equal(seen.videoBytes, 0);
-    }
+    await hears(hidden, large);
+    await large.run(() => here.sent.stream.getAudioTracks()[0]?.stop());
+    for (const sender of others(hidden)) assert.equal((await look(hidden, sender)).videoBytes, 0);
 
     await restyle(large, "height: 90px");
     await restyle(hidden, "height: 180px");
@@ -87,6 +86,7 @@ describe("what a page shows of a call", () => {
     const kinds = await ann.run(async () => {
       here.join();
       await here.send();
+      await here.speak();
       const video = document.body.appendChild(document.createElement("video"));
       here.call.play(here.sent, video);
       await new Promise((playing) => video.addEventListener("playing", playing));
@@ -114,7 +114,7 @@ describe("what a page shows of a call", () => {
     });
     await ann.run(() => {
       here.join();
-      return here.send();
+      return here.send({}, { microphone: true, camera: { height: 90, frameRate: 5 } });
     });
     await waitFor(() => ben.console.includes("moves"));
     await flows(ben, ann);

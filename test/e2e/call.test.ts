@@ -12,6 +12,7 @@ import {
   connectionStates,
   flowBothWays,
   flows,
+  hears,
   openCallStage,
   shows,
   talk,
@@ -33,7 +34,7 @@ async function getsOnly(viewer: Caller, kind: string): Promise<void> {
     const packets = Number(all.find((each) => each.kind === kind)?.packetsReceived ?? 0);
     const otherBytes = Number(all.find((each) => each.kind !== kind)?.bytesReceived ?? 0);
     if (otherBytes !== start.otherBytes) start = { packets, otherBytes };
-    return packets > start.packets + (kind === "audio" ? 25 : 8);
+    return packets > start.packets + (kind === "audio" ? 30 : 4);
   });
 }
 
@@ -68,17 +69,18 @@ describe("a call", () => {
     await ann.sees(3);
     for (const each of [ann, ben, cat]) await each.run(() => here.join());
     await ann.run(
-      (to) => here.send({ label: "screen", to }, { microphone: true, screen: { frameRate: 5 } }),
+      (to) => here.send({ label: "screen", to }, { microphone: true, screen: { height: 180, frameRate: 5 } }),
       ben.id,
     );
     await flows(ben, ann, "screen");
+    await shows(ben, ann, ({ audioBytes }) => audioBytes > 0, "screen");
     assert.deepEqual(await connectionStates(cat), []);
 
     await ann.run(() => here.send());
     await Promise.all([flows(ben, ann), flows(cat, ann), flows(ben, ann, "screen")]);
     assert.deepEqual(await cat.run(() => here.events), ["stream camera"]);
     const arriving = await cat.run(() => here.stats("inbound-rtp"));
-    assert.equal(arriving.filter(({ bytesReceived }) => bytesReceived).length, 2);
+    assert.equal(arriving.filter(({ bytesReceived }) => bytesReceived).length, 1);
     assert.equal((await connectionStates(ann)).length, 2);
     assert.equal(
       await cat.run(() => new Promise((heard) => here.call.on("stream", ({ from }) => heard(from)))),
@@ -128,6 +130,7 @@ describe("a call", () => {
     const pair = await mixedPair(t, "Firefox");
     const [chromium, fox] = pair;
     async function change(sender: Caller, viewer: Caller): Promise<void> {
+      await hears(viewer, sender);
       await sender.run(() => here.sent.mute("audio"));
       await lastEvent(viewer, "muted audio true, video false");
       await getsOnly(viewer, "video");
@@ -139,7 +142,7 @@ describe("a call", () => {
           ({ kind }) => kind === "videoinput",
         );
         const deviceId = { exact: cameras.at(-1)?.deviceId ?? "" };
-        const camera = await capture({ camera: { deviceId, width: 360, height: 360, frameRate: 10 } });
+        const camera = await capture({ camera: { deviceId, width: 360, height: 360, frameRate: 5 } });
         await here.sent.replace(camera.getTracks()[0] as MediaStreamTrack);
       });
       await lastEvent(viewer, "muted audio false, video true");
@@ -154,7 +157,7 @@ describe("a call", () => {
     await Promise.all([change(chromium, fox), change(fox, chromium)]);
     // Firefox has no screen to share without a display.
     await chromium.run(async () => {
-      const screen = await capture({ screen: { frameRate: 10 } });
+      const screen = await capture({ screen: { height: 360, frameRate: 5 } });
       await here.sent.replace(screen.getTracks()[0] as MediaStreamTrack);
     });
     await shows(fox, chromium, ({ width, height }) => width > height);
@@ -197,7 +200,9 @@ describe("a call", () => {
           { until: (states) => states.every((state) => `${state}` === "stable connected") },
         );
       }
+      await pair[1].run(() => here.speak());
       await Promise.all([flowBothWays(...pair), flows(...pair, "second"), flows(pair[1], pair[0], "second")]);
+      await shows(...pair, ({ audioBytes }) => audioBytes > 0, "second");
       assert.deepEqual(await both(connectionStates), [["stable"], ["stable"]]);
       await assertNoProblems(...pair);
     });

@@ -14,7 +14,9 @@ export { capture, joinCall };
 
 declare const room: Room;
 
-const SMALL: CaptureOptions = { microphone: true, camera: { width: 320, height: 180, frameRate: 10 } };
+/** Sound costs most, at a priority that starves the pages of other tests: it is sent only where it is the subject. */
+const SMALL: CaptureOptions = { camera: { width: 160, height: 90, frameRate: 5 } };
+const UNPROCESSED = { echoCancellation: false, noiseSuppression: false, autoGainControl: false };
 
 export class CallPage {
   call!: Call;
@@ -72,6 +74,12 @@ export class CallPage {
 
   async send(options: StreamOptions = {}, devices = SMALL): Promise<void> {
     this.sent = this.call.send(await capture(devices), options);
+  }
+
+  /** Adds a microphone to the last stream. */
+  async speak(): Promise<void> {
+    for (const track of (await capture({ microphone: UNPROCESSED })).getTracks())
+      await this.sent.replace(track);
   }
 
   release(): void {

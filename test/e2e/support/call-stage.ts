@@ -61,21 +61,26 @@ export function shows(
   return waitFor(() => look(viewer, sender, label), { until, seconds: 60, otherwise: `Not ${until}` });
 }
 
-/** Waits until new pictures and new sound have come several times, and are played. */
+/** Waits until new pictures have come several times, and are played. */
 export async function flows(viewer: Caller, sender: Caller, label?: string): Promise<void> {
   let last = await look(viewer, sender, label);
   for (let times = 0; times < 3; times++) {
-    const isNew = (seen: Look): boolean =>
-      seen.isPlaying && seen.height > 0 && seen.frames !== last.frames && seen.audioBytes !== last.audioBytes;
+    const isNew = (seen: Look): boolean => seen.isPlaying && seen.height > 0 && seen.frames !== last.frames;
     last = await shows(viewer, sender, isNew, label);
   }
+}
+
+/** Turns the sender's microphone on, and waits until its sound is played. */
+export async function hears(viewer: Caller, sender: Caller): Promise<void> {
+  await sender.run(() => here.speak());
+  await shows(viewer, sender, ({ isPlaying, audioBytes }) => isPlaying && audioBytes > 0);
 }
 
 export async function flowBothWays(one: Caller, other: Caller): Promise<void> {
   await Promise.all([flows(one, other), flows(other, one)]);
 }
 
-/** Both join the call and send microphone and camera, at the same time. */
+/** Both join the call and send a camera, at the same time. */
 export async function talk(one: Caller, other: Caller): Promise<void> {
   for (const each of [one, other]) await each.run(() => here.join());
   await Promise.all([one, other].map((each) => each.run(() => here.send())));
