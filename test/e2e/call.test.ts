@@ -14,6 +14,7 @@ import {
   flows,
   hears,
   openCallStage,
+  restartsAlone,
   shows,
   talk,
 } from "./support/call-stage.ts";
@@ -101,6 +102,7 @@ describe("a call", () => {
     const enter = stage.room(t);
     const [ann, ben] = [await enter(), await enter()];
     await talk(ann, ben);
+    for (const each of [ann, ben]) await restartsAlone(each, [ann, ben]);
     for (const [one, other] of [
       [ann, ben],
       [ben, ann],
@@ -171,9 +173,9 @@ describe("a call", () => {
     it(`keeps its connection through 50 crossing offers, with ${polite} giving way`, async (t) => {
       const pair = await mixedPair(t, polite);
       const both = (step: (each: Caller) => Promise<unknown>) => Promise.all(pair.map(step));
-      const rollbacks = () => pair[polite === "Chromium" ? 0 : 1].run(() => here.rollbacks);
+      for (const each of pair) await restartsAlone(each, pair);
       // A round in which an earlier offer was still on its way may have no crossing.
-      for (let round = 0; (await rollbacks()) < 50; round++) {
+      for (let round = 0, crossings = 0; crossings < 50; round++) {
         assert.ok(round < 100, "The offers do not cross");
         await both((each) =>
           each.run(() => {
@@ -182,15 +184,14 @@ describe("a call", () => {
         );
         if (round === 25) await both((each) => each.run(() => here.send({ label: "second" })));
         await both((each) => each.run(() => dispatchEvent(new Event("online"))));
-        await both((each) =>
-          waitFor(() =>
-            each.run(
-              () =>
-                here.connections[0]?.pendingLocalDescription?.type === "offer" ||
-                here.held?.some(({ type }) => type === "answer"),
+        const held = await waitFor(
+          () =>
+            both((each) =>
+              each.run(() => here.held?.find((signal) => /offer|answer/.test(signal.type))?.type),
             ),
-          ),
-        );
+          { until: (types) => types.every(Boolean), seconds: 1 },
+        ).catch(() => []);
+        if (`${held}` === "offer,offer") crossings++;
         await both((each) => each.run(() => here.release()));
         await waitFor(
           () =>

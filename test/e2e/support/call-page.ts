@@ -18,6 +18,13 @@ declare const room: Room;
 const SMALL: CaptureOptions = { camera: { width: 160, height: 90, frameRate: 5 } };
 const UNPROCESSED = { echoCancellation: false, noiseSuppression: false, autoGainControl: false };
 
+/** Of what the element shows. Statistics would not do: they count frames that never reach it. */
+function checksum(video: HTMLVideoElement): number {
+  const canvas = new OffscreenCanvas(32, 32).getContext("2d", { willReadFrequently: true });
+  canvas?.drawImage(video, 0, 0, 32, 32);
+  return canvas?.getImageData(0, 0, 32, 32).data.reduce((sum, byte) => (31 * sum + byte) | 0, 0) ?? 0;
+}
+
 export class CallPage {
   call!: Call;
   /** The last one. */
@@ -28,7 +35,6 @@ export class CallPage {
   readonly connections: RTCPeerConnection[] = [];
   readonly shown = new Map<ReceivedStream, HTMLVideoElement>();
   descriptions = 0;
-  rollbacks = 0;
   /** Of new video elements. */
   style = "height: 180px";
   /** For the call's connections alone. */
@@ -48,7 +54,6 @@ export class CallPage {
       }
       override setRemoteDescription(description: RTCSessionDescriptionInit): Promise<void> {
         if (page.connections.includes(this)) page.descriptions++;
-        if (description.type === "offer" && this.signalingState === "have-local-offer") page.rollbacks++;
         return super.setRemoteDescription(description);
       }
     };
@@ -106,6 +111,7 @@ export class CallPage {
       audioBytes: Number(audio?.bytesReceived ?? 0),
       videoBytes: Number(video?.bytesReceived ?? 0),
       frames: Number(video?.framesDecoded ?? 0),
+      picture: element ? checksum(element) : 0,
       width: element?.videoWidth ?? 0,
       height: element?.videoHeight ?? 0,
       isPlaying: element !== undefined && !element.paused && element.readyState > 1,

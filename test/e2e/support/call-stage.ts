@@ -65,7 +65,8 @@ export function shows(
 export async function flows(viewer: Caller, sender: Caller, label?: string): Promise<void> {
   let last = await look(viewer, sender, label);
   for (let times = 0; times < 3; times++) {
-    const isNew = (seen: Look): boolean => seen.isPlaying && seen.height > 0 && seen.frames !== last.frames;
+    const isNew = (seen: Look): boolean =>
+      seen.isPlaying && seen.height > 0 && seen.frames > 0 && seen.picture !== last.picture;
     last = await shows(viewer, sender, isNew, label);
   }
 }
@@ -85,6 +86,17 @@ export async function talk(one: Caller, other: Caller): Promise<void> {
   for (const each of [one, other]) await each.run(() => here.join());
   await Promise.all([one, other].map((each) => each.run(() => here.send())));
   await flowBothWays(one, other);
+}
+
+/** Tells one of the two that its network is back, and waits for the answer to its offer and for new pictures. */
+export async function restartsAlone(one: Caller, pair: readonly [Caller, Caller]): Promise<void> {
+  const before = await one.run(() => {
+    dispatchEvent(new Event("online"));
+    return here.descriptions;
+  });
+  await waitFor(() => one.run(() => here.descriptions), { until: (count) => count > before });
+  await flowBothWays(...pair);
+  await assertNoProblems(...pair);
 }
 
 export function connectionStates(caller: Caller): Promise<string[]> {

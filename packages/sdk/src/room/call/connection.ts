@@ -29,7 +29,7 @@ export interface Source {
 
 /**
  * One `RTCPeerConnection` with perfect negotiation. Both sides offer, but only the impolite one adds slots, which both
- * then send in: so a rollback never has to take back a media section, and slots have the same numbers on both sides.
+ * then send in: so slots have the same numbers on both sides.
  */
 export class Connection {
   readonly id: number;
@@ -41,6 +41,11 @@ export class Connection {
   /** The first one is running. */
   readonly #steps: { run(): Promise<void>; done(): void }[] = [];
   #nextFeed: Promise<void> | undefined;
+  /**
+   * The polite side applies its offer only when the answer comes, and so gives way without a rollback. After rollbacks
+   * Chromium still decodes pictures, but no longer passes them to the track.
+   */
+  #unappliedOffer: RTCSessionDescriptionInit | undefined;
   #candidates = 0;
   #trouble: { readonly since: number; hasRestarted: boolean } | undefined;
 
@@ -91,7 +96,7 @@ export class Connection {
   /** Restarts or gives up a connection that carries nothing, or whose offer gets no answer. */
   check(now: number): void {
     const { connectionState, signalingState } = this.#rtc;
-    if (this.isConnected && signalingState === "stable") {
+    if (this.isConnected && signalingState === "stable" && !this.#unappliedOffer) {
       this.#trouble = undefined;
       return;
     }
@@ -137,8 +142,12 @@ export class Connection {
 
   async #offer(): Promise<void> {
     // The browser asks again once it is stable.
-    if (this.#rtc.signalingState === "stable")
-      await this.#describe(this.#rtc.remoteDescription ? "offer" : "open");
+    if (this.#rtc.signalingState !== "stable" || this.#unappliedOffer) return;
+    if (!this.#owner.isPolite) return this.#describe(this.#rtc.remoteDescription ? "offer" : "open");
+    this.#unappliedOffer = await this.#rtc.createOffer();
+    // This side keeps the DTLS role of its first answer. Given the choice, Firefox swaps roles, which Chromium refuses.
+    const sdp = this.#unappliedOffer.sdp?.replaceAll("a=setup:actpass", "a=setup:active") ?? "";
+    this.#owner.signal({ type: "offer", connection: this.id, sdp });
   }
 
   async #describe(type: "open" | "offer" | "answer"): Promise<void> {
@@ -150,11 +159,13 @@ export class Connection {
     const rtc = this.#rtc;
     if (signal.type === "candidate") {
       if (++this.#candidates > MOST_CANDIDATES) return;
-      // All sections are bundled on the first. Candidates of an ignored offer are refused, which does no harm.
+      // All sections are bundled on the first. A browser may refuse one kind of address, and use the others.
       return rtc.addIceCandidate({ candidate: signal.candidate, sdpMLineIndex: 0 }).catch(() => {});
     }
     const type = signal.type === "answer" ? "answer" : "offer";
-    if (type === "offer" && rtc.signalingState !== "stable" && !this.#owner.isPolite) return;
+    if (type === "offer" && rtc.signalingState !== "stable") return;
+    if (type === "answer" && this.#unappliedOffer) await rtc.setLocalDescription(this.#unappliedOffer);
+    this.#unappliedOffer = undefined;
     this.#candidates = 0;
     if (signal.type === "offer") this.#renewServers();
     await rtc.setRemoteDescription({ type, sdp: signal.sdp });
