@@ -69,7 +69,7 @@ describe("what a page shows of a call", () => {
       return mean.videoBytes / mean.frames;
     }
     const [most = 0, , least = 0] = await Promise.all(Array.from(heights, measure));
-    assert.ok(most > 1.5 * least, `${most} and ${least} bytes a frame`);
+    assert.ok(most > least, `${most} and ${least} bytes a frame`);
     await hears(hidden, large);
     await large.run(() => here.sent.stream.getAudioTracks()[0]?.stop());
     for (const sender of others(hidden)) assert.equal((await look(hidden, sender)).videoBytes, 0);

@@ -125,6 +125,12 @@ describe("a call", () => {
     });
     await flows(ben, ann, "second");
     assert.equal((await connectionStates(ann)).filter((state) => state !== "closed").length, 1);
+    await ann.run((id) => {
+      here.refusals = 1;
+      here.call.leave();
+      here.loseSightOf(id);
+    }, ben.id);
+    await lastEvent(ben, "end second");
     await assertNoProblems(ann, ben);
   });
 

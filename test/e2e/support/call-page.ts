@@ -43,7 +43,8 @@ export class CallPage {
   refusals = 0;
   /** While it is set, signals wait here as on a slow line. */
   held: { type: string; send(): void }[] | undefined;
-  readonly #roomListeners = new Map<string, (member: Member) => void>();
+  readonly #roomListeners = new Map<(member: Member) => void, string>();
+  #room: Room | undefined;
 
   constructor() {
     const page = this;
@@ -60,7 +61,8 @@ export class CallPage {
   }
 
   join(): void {
-    this.call = joinCall(this.#tappedRoom());
+    this.#room ??= this.#tappedRoom();
+    this.call = joinCall(this.#room);
     this.call.on("stream", (stream) => {
       const video = document.body.appendChild(document.createElement("video"));
       video.style.cssText = `width: 150px; ${this.style}`;
@@ -94,7 +96,10 @@ export class CallPage {
 
   /** Tells the call that a member left and came back, of which that member knows nothing. */
   loseSightOf(id: MemberId): void {
-    for (const name of ["leave", "join"]) this.#roomListeners.get(name)?.(room.members.get(id) as Member);
+    for (const name of ["leave", "join"]) {
+      for (const [listener, of] of this.#roomListeners)
+        if (of === name) listener(room.members.get(id) as Member);
+    }
   }
 
   find(from: MemberId, label = "camera"): [ReceivedStream, HTMLVideoElement] | undefined {
@@ -138,8 +143,12 @@ export class CallPage {
       else await topic.send(value, options);
     };
     const on = (name: "join", listener: (member: Member) => void): (() => void) => {
-      this.#roomListeners.set(name, listener);
-      return room.on(name, listener);
+      this.#roomListeners.set(listener, name);
+      const off = room.on(name, listener);
+      return () => {
+        this.#roomListeners.delete(listener);
+        off();
+      };
     };
     return new Proxy(room, {
       get: (_, name) => {

@@ -18,8 +18,8 @@ export interface Call {
    */
   play(stream: ReceivedStream | SentStream, element: HTMLMediaElement): () => void;
   /**
-   * Says how many pixels high this page shows a stream, until that ends. At 0 only its sound is sent. Without `watch`
-   * and `play` it comes in full size.
+   * Says how many pixels high this page shows a stream, until that ends. At 0 only its sound is sent. Until the first
+   * `watch` or `play` it comes in full size; when its last `play` is stopped, the height is 0.
    */
   watch(from: MemberId, label: string, shown: { readonly height: number }): void;
   /** Ends all streams in both directions. Leaving the room does so too. */
@@ -29,7 +29,7 @@ export interface Call {
 export interface StreamOptions {
   /** Tells this member's streams apart: 1 to 64 characters. Default `camera`. */
   readonly label?: string | undefined;
-  /** One member. Default: all in the call, and those who join it later. */
+  /** One member, also after it has left and come back. Default: all in the call, and those who join it later. */
   readonly to?: MemberId | undefined;
 }
 

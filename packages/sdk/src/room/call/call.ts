@@ -22,7 +22,8 @@ import { Incoming, Outgoing } from "./streams.ts";
 /** With more others than these a call is crowded: each costs an encoder and an upload. */
 const COMFORTABLE = { withVideo: 5, withMedia: 7 };
 
-const roomsInCall = new WeakSet<object>();
+/** False once the call was left. */
+const isInCall = new WeakMap<object, boolean>();
 
 /**
  * Joins the call of a room, to receive streams and to send some.
@@ -30,12 +31,20 @@ const roomsInCall = new WeakSet<object>();
  */
 export function joinCall(room: Room<object>): Call {
   demand(typeof room?.topic === "function", "`joinCall` takes the room that `joinRoom` returned.");
-  demand(!roomsInCall.has(room), "This member is in the call already. Use that call, or leave it first.");
+  demand(!isInCall.get(room), "This member is in the call already. Use that call, or leave it first.");
   if (room.status === "left") throw new RivuletError("destroyed", "This room was left. Join it again first.");
   if (typeof RTCPeerConnection === "undefined" || typeof document === "undefined") {
     throw new RivuletError("unsupported-browser", "Calls need a page in a browser with WebRTC turned on.");
   }
+  const isFirst = !isInCall.has(room);
+  isInCall.set(room, true);
+  if (isFirst) room.on("join", ({ id }) => isInCall.get(room) || repeatBye(room.topic(TOPIC), id));
   return new RoomCall(room);
+}
+
+/** A member that was out of sight when the call was left would else keep its streams. */
+function repeatBye(topic: Topic<Signal>, to: MemberId): void {
+  topic.send({ type: "bye" }, { to }).catch(() => {});
 }
 
 /** Kept while a member is in the room, so that it gains nothing by leaving the call and joining it again. */
@@ -62,7 +71,6 @@ class RoomCall implements Call {
   constructor(room: Room<object>) {
     this.#room = room;
     this.#topic = room.topic(TOPIC);
-    roomsInCall.add(room);
     // Also notices what has no event: a track that was stopped, or that changed its size.
     const timer = setInterval(() => this.#tick(), second);
     const undo = [
@@ -167,7 +175,7 @@ class RoomCall implements Call {
     this.#left.abort();
     // To all who were greeted: the answers of some may still be on their way.
     for (const id of this.#contacts.keys()) this.#signal(id, { type: "bye" });
-    roomsInCall.delete(this.#room);
+    isInCall.set(this.#room, false);
     for (const stream of this.#slots) stream.stop();
     for (const element of this.#playbacks.keys()) this.#stopPlayback(element);
     for (const id of this.#pairs.keys()) this.#part(id);

@@ -186,8 +186,12 @@ export class Connection {
     if (this.#encodings.get(sender) === text) return;
     const parameters = sender.getParameters();
     for (const each of parameters.encodings) Object.assign(each, encoding);
-    await sender.setParameters(parameters);
-    this.#encodings.set(sender, text);
+    try {
+      await sender.setParameters(parameters);
+      this.#encodings.set(sender, text);
+    } catch {
+      // The old size is better than no call, and the next `feed` tries again.
+    }
   }
 
   /** The credentials of TURN servers expire. */
