@@ -53,7 +53,8 @@ describe("a call", () => {
     const enter = stage.room(t);
     let pair: [Caller, Caller] = [await enter(), await enter({ browser: firefox.browser })];
     while (pair[0].id < pair[1].id !== (polite === "Chromium")) {
-      for (const each of pair) await each.run(() => room.ready.then(() => room.leave()));
+      for (const each of pair) await each.sees(1);
+      for (const each of pair) await each.run(() => room.leave());
       const { id, link } = await pair[0].join();
       pair = [
         { ...pair[0], id },
