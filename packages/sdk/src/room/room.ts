@@ -16,6 +16,7 @@ import type {
   Room,
   RoomEvents,
   RoomOptions,
+  RoomServers,
   RoomStatus,
 } from "./api.ts";
 import { createRoomKeys } from "./keys.ts";
@@ -39,9 +40,10 @@ export interface RoomWorld extends PeerWorld {
 export function openRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
-  openWorld: () => RoomWorld | Promise<RoomWorld>,
+  openWorld: (servers: RoomServers) => RoomWorld | Promise<RoomWorld>,
 ): Room<State> {
-  return new OpenRoom(checkRoomOptions(link, options), openWorld()) as unknown as Room<State>;
+  const settings = checkRoomOptions(link, options);
+  return new OpenRoom(settings, openWorld(settings.servers)) as unknown as Room<State>;
 }
 
 type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };

@@ -54,6 +54,8 @@ interface Attempt {
 const FULL_MESH_MEMBERS = 12;
 const FEW_NEIGHBOURS = 5;
 
+/** One connection is enough to hear everybody, and is made sooner while the device works on no other. */
+const HEAD_START_MS = 250;
 const ANSWER_MS = 6 * second;
 const ATTEMPT_MS = 30 * second;
 /** A newcomer dials the others, so they need not. */
@@ -77,6 +79,7 @@ export class Dialler {
   readonly #doubts = new Set<PeerId>();
   #listed = new Set<PeerId>();
   #announcedAt = 0;
+  #hasHeadStart = false;
   #isClosed = false;
 
   constructor(parts: DiallerParts) {
@@ -90,6 +93,13 @@ export class Dialler {
         parts.onChange();
       },
       onPeers: (_, peers) => {
+        if (this.server === "connecting") {
+          this.#hasHeadStart = true;
+          parts.startTimer(() => {
+            this.#hasHeadStart = false;
+            this.#dialMore();
+          }, HEAD_START_MS);
+        }
         this.server = "up";
         this.#listed = new Set(peers.map(({ peer }) => peer));
         const reached = peersOf(parts.roster.routes.keys());
@@ -185,7 +195,7 @@ export class Dialler {
     const candidates = new Set([...this.#listed, ...peersOf(known).keys()]);
     for (const { peer, isBanned } of roster.visitors.values()) if (isBanned) candidates.delete(peer);
     const others = new Set([...candidates, ...reached.keys()]).size;
-    const wanted = others < FULL_MESH_MEMBERS ? others : FEW_NEIGHBOURS;
+    const wanted = this.#hasHeadStart ? 1 : others < FULL_MESH_MEMBERS ? others : FEW_NEIGHBOURS;
     for (const peer of shuffle([...candidates], random)) {
       const member = reached.get(peer);
       const busy = connected.size + this.#attempts.size;

@@ -35,7 +35,7 @@ const GRACE_MS = 5 * second;
 /** A path to one who has left must last this long: the old record of a member that wakes up still names the dead. */
 const RETURN_MS = 2.5 * second;
 /** Changes of this time are passed on together. */
-const GOSSIP_MS = 100;
+const GOSSIP_MS = 150;
 
 /** What a member sends at most. One that goes on at twice as much is banned. */
 export const PARTS_PER_SECOND = 1000;
@@ -184,6 +184,7 @@ export class Mesh {
     this.#records.tell(visitor, channel);
     this.broadcast.connect(channel, visitor);
     this.#neighboursChanged();
+    if (this.roster.neighbours.size === 1) void this.#gossip();
   }
 
   async #receive(neighbour: Visitor, channel: Channel, frame: Frame): Promise<void> {
@@ -199,7 +200,12 @@ export class Mesh {
         return this.unicast.receive(frame);
       case "record": {
         const author = await this.#records.receive(channel, frame);
-        return author && this.#allows(author) ? this.#gossipSoon() : undefined;
+        if (!author || !this.#allows(author)) return;
+        // One with a single neighbour is new or back, and waits to be heard. Other changes can be passed on together.
+        const isUrgent = author.neighbours.size === 1;
+        if (isUrgent && author === neighbour) return void this.#gossip();
+        if (isUrgent) this.#update();
+        return this.#gossipSoon();
       }
       case "bye":
         return this.#takeBye(neighbour, channel, frame);
@@ -251,15 +257,17 @@ export class Mesh {
   }
 
   #gossipSoon(): void {
-    if (this.#isClosed) return;
-    this.#stopGossip ??= this.#parts.startTimer(async () => {
-      this.#stopGossip = undefined;
-      if (this.#hasNewNeighbours) this.#records.sign();
-      this.#hasNewNeighbours = false;
-      await this.#records.signed;
-      for (const [neighbour, channel] of this.roster.neighbours) this.#records.tell(neighbour, channel);
-      this.#update();
-    }, GOSSIP_MS);
+    if (!this.#isClosed) this.#stopGossip ??= this.#parts.startTimer(() => void this.#gossip(), GOSSIP_MS);
+  }
+
+  async #gossip(): Promise<void> {
+    this.#stopGossip?.();
+    this.#stopGossip = undefined;
+    if (this.#hasNewNeighbours) this.#records.sign();
+    this.#hasNewNeighbours = false;
+    await this.#records.signed;
+    for (const [neighbour, channel] of this.roster.neighbours) this.#records.tell(neighbour, channel);
+    this.#update();
   }
 
   #tick(): void {
