@@ -34,6 +34,7 @@ test("every source file that the pages on the architecture name is there", () =>
   const roots = [
     "packages/sdk/src",
     "packages/sdk/src/share",
+    "packages/sdk/src/room",
     "packages/sdk/src/engine",
     "packages/signaling/src",
   ];
