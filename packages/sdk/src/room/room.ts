@@ -16,7 +16,6 @@ import type {
   Room,
   RoomEvents,
   RoomOptions,
-  RoomServers,
   RoomStatus,
 } from "./api.ts";
 import { createRoomKeys } from "./keys.ts";
@@ -40,10 +39,9 @@ export interface RoomWorld extends PeerWorld {
 export function openRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
-  openWorld: (servers: RoomServers) => RoomWorld | Promise<RoomWorld>,
+  openWorld: () => RoomWorld | Promise<RoomWorld>,
 ): Room<State> {
-  const settings = checkRoomOptions(link, options);
-  return new OpenRoom(settings, openWorld(settings.servers)) as unknown as Room<State>;
+  return new OpenRoom(checkRoomOptions(link, options), openWorld()) as unknown as Room<State>;
 }
 
 type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
