@@ -36,8 +36,6 @@ for (const name of SCRIPTS)
     assert.ok(length <= last * 1.1, `It has ${length} bytes; ${last} were recorded.`);
   });
 
-const ROOM_LIMIT_BYTES = 24_000;
-
 async function bundledRoom(): Promise<Uint8Array> {
   const stdin = { contents: 'export * from "@rivulet/sdk/room";', resolveDir: root };
   const { outputFiles } = await build({
@@ -51,14 +49,15 @@ async function bundledRoom(): Promise<Uint8Array> {
   return Buffer.concat(outputFiles.map(({ contents }) => contents));
 }
 
-for (const [name, read] of [
-  ["rivulet-room.js", () => readFile(join(folder, "rivulet-room.js"))],
-  ["all of @rivulet/sdk/room in a user's minified bundle", bundledRoom],
+for (const [name, limit, read] of [
+  ["rivulet-room.js", 24_000, () => readFile(join(folder, "rivulet-room.js"))],
+  // The same code: esbuild alone minifies 5 % worse than the script's build.
+  ["all of @rivulet/sdk/room in a user's minified bundle", 25_000, bundledRoom],
 ] as const)
-  test(`${name} has at most 24,000 bytes compressed, whatever is recorded`, async (t) => {
+  test(`${name} has at most ${limit} bytes compressed, whatever is recorded`, async (t) => {
     const { length } = gzipSync(await read(), { level: 9 });
     t.diagnostic(`${length} bytes compressed`);
-    assert.ok(length <= ROOM_LIMIT_BYTES, `It has ${length} bytes.`);
+    assert.ok(length <= limit, `It has ${length} bytes.`);
   });
 
 test("the script names the engine and the panel by their contents, so that no cache mixes two releases", async () => {
