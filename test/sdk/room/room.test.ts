@@ -211,3 +211,11 @@ test("a handler that leaves the room still answers", async () => {
   });
   assert.equal(await world.settle(one.room.ask(other.id, "quit")), "bye");
 });
+
+test("a newcomer keeps to its own limit where the members have none", async () => {
+  const world = new SimRoom();
+  await world.gather(2);
+  await world.settle(world.join({ maxMembers: 3 }).room.ready);
+  await world.run(2 * second);
+  await assert.rejects(world.settle(world.join({ maxMembers: 3 }).room.ready), { code: "room-full" });
+});

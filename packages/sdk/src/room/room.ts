@@ -246,6 +246,9 @@ class OpenRoom implements Room {
     this.#messages.inbox.expire(now);
     const joining = this.#joining;
     if (joining) {
+      // The member that let this one in may have a higher limit, as a terminal has.
+      const earlier = [...roster.routes.keys()].filter(({ joinedAt }) => joinedAt < this.#joinedAt);
+      if (earlier.length >= this.#settings.maxMembers) return this.#fail(roomFull());
       if (roster.present.size > 0) joining.metAt ??= now;
       const hasMet =
         joining.metAt === undefined
