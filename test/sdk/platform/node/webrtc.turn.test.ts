@@ -9,6 +9,7 @@ import { loadWebRtc, type NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
 import type { SimplePeerConnection } from "#sdk/platform/webrtc/peer-connection.ts";
 import { type SimplePeerOptions, SimplePeerTransport } from "#sdk/platform/webrtc/transport.ts";
 import { endSoon } from "#test/support/end-soon.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { Coturn } from "../../../support/coturn.ts";
 
 let webRtc: NodeWebRtc;
@@ -193,15 +194,18 @@ test("closing a connection before its relay has answered releases the relay", {
   while (!ended.test(coturn.output.slice(before))) await new Promise((resolve) => setTimeout(resolve, 20));
 });
 
-test("a connection with relays only fails at once when the relay is gone", { timeout: 30_000 }, async () => {
+test("a connection with relays only fails at once when the relay is gone", {
+  timeout: 30_000,
+}, async (context) => {
   const passing = await Coturn.start(coturn.secret);
   try {
     const iceServer = { ...credentials(), urls: passing.url("tcp") };
     const { RTCPeerConnection } = webRtc.wrtc;
     const connection = new RTCPeerConnection({ iceServers: [iceServer], iceTransportPolicy: "relay" });
     const changed = new Promise((resolve) => connection.addEventListener("connectionstatechange", resolve));
-    while (!/ALLOCATE processed, success/.test(passing.output))
-      await new Promise((resolve) => setTimeout(resolve, 20));
+    // The relay's candidate shows that its answer has arrived. Listeners would get it only after a description.
+    const { mock } = context.mock.method(connection, "dispatchEvent");
+    await waitFor(() => mock.calls.some(({ arguments: [event] }) => event?.type === "icecandidate"));
     await passing.dispose();
     await changed;
     assert.equal(connection.connectionState, "failed");
