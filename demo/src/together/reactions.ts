@@ -2,6 +2,7 @@ import type { Room } from "@rivulet/sdk/room";
 import { pageElement } from "../page-element.ts";
 import { html, svg } from "../panel/element.ts";
 import type { Announcer } from "../share/parts/announcer.ts";
+import { iconButton } from "../share/parts/button.ts";
 import { nameOf } from "./names.ts";
 
 const SHOWN_MS = 3000;
@@ -68,14 +69,7 @@ export function startReactions(room: Room, announcer: Announcer): void {
   });
   for (const reaction of REACTIONS) {
     const { name } = reaction;
-    const button = html("button", {
-      type: "button",
-      class: "button icon-only",
-      "aria-label": name,
-      title: name,
-    });
-    button.append(picture(reaction));
-    button.addEventListener("click", () => {
+    const button = iconButton(name, picture(reaction), () => {
       show(reaction, "You");
       // A lost reaction is not worth a warning.
       topic.send(name).catch(() => {});

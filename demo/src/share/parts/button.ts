@@ -18,14 +18,18 @@ export function button(text: string, look: ButtonLook, onPress: () => void): HTM
 }
 
 /** A button that is its icon; its name is for those who do not see it, and a tip for those who do. */
-export function iconButton(name: string, shown: IconName, onPress: () => void): HTMLButtonElement {
+export function iconButton(
+  name: string,
+  shown: IconName | SVGSVGElement,
+  onPress: () => void,
+): HTMLButtonElement {
   const element = html("button", {
     type: "button",
     class: "button icon-only",
     "aria-label": name,
     title: name,
   });
-  element.append(icon(shown));
+  element.append(typeof shown === "string" ? icon(shown) : shown);
   element.addEventListener("click", onPress);
   return element;
 }

@@ -1,5 +1,6 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { KEY_PRINT_BYTES } from "../../share/format/link.ts";
 import { unshared } from "../crypto.ts";
 
 /** What a link leads to. It is a part of all keys and proofs, so that none of one kind fits the other. */
@@ -67,9 +68,9 @@ export async function importPublicKey(publicKey: Uint8Array): Promise<CheckSigna
   );
 }
 
-/** The first 16 bytes of the key's SHA-256. */
+/** The first bytes of the key's SHA-256. */
 export async function printOfKey(publicKey: Uint8Array): Promise<Uint8Array> {
-  return new Uint8Array(await webCrypto().digest("SHA-256", unshared(publicKey)), 0, 16);
+  return new Uint8Array(await webCrypto().digest("SHA-256", unshared(publicKey)), 0, KEY_PRINT_BYTES);
 }
 
 /** @throws RivuletError `insecure-context`. */

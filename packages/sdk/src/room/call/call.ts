@@ -1,7 +1,7 @@
 import { Emitter } from "../../base/emitter.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { warnInConsole } from "../../client/console.ts";
+import { reportListenerError, warnInConsole } from "../../client/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";
@@ -58,7 +58,7 @@ interface Contact {
 class RoomCall implements Call {
   readonly #room: Room<object>;
   readonly #topic: Topic;
-  readonly #events = new Emitter<CallEvents>((error) => reportError(error));
+  readonly #events = new Emitter<CallEvents>(reportListenerError);
   readonly #contacts = new Map<MemberId, Contact>();
   readonly #pairs = new Map<MemberId, Pair>();
   readonly #playbacks = new Map<HTMLMediaElement, Playback>();
