@@ -22,15 +22,16 @@ export function browserOptions() {
 /**
  * Bundles one of the scripts that many pages load, as small as the tools make it: swc inlines what is used once, which
  * esbuild does not. That takes 5 % off the engine's script, compressed.
- * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string> }} options
+ * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, plugins?: object[] }} options
  * `define`: constants of the source, as JavaScript.
  * @returns {Promise<{ code: string, map: string }>}
  */
-export async function bundleSmall({ name, entry, format, define = {} }) {
+export async function bundleSmall({ name, entry, format, define = {}, plugins = [] }) {
   const browser = browserOptions();
   const { outputFiles } = await build({
     ...browser,
     define: { ...browser.define, ...define },
+    plugins: [...browser.plugins, ...plugins],
     entryPoints: [entry],
     outfile: name,
     format,

@@ -38,12 +38,35 @@ const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` }
 /** What `rivulet.js` loads when somebody asks for it. */
 const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 
+/** What the engine asks `rivulet.js` for; see client/extensions.ts. */
+const EXTENSIONS = ["chain", "ipfs", "network"];
+
+const WITHOUT_EXTENSIONS = {
+  name: "without-extensions",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /\/extensions\.ts$/ }, () => ({
+      path: join(root, SDK, "site/no-extensions.ts"),
+    })),
+};
+
 /** The scripts that a site serves. One that loads another knows it by a name that changes with its contents. */
 export async function buildScripts(outDir) {
   await mkdir(outDir, { recursive: true });
   const small = await Promise.all([
     writeSmall(outDir, { name: "rivulet-hls.js", entry: `${SDK}/players/hls-script.ts`, format: "iife" }),
-    writeSmall(outDir, { name: "rivulet-engine.js", entry: `${SDK}/site/engine-script.ts`, format: "esm" }),
+    writeSmall(outDir, {
+      name: "rivulet-engine.js",
+      entry: `${SDK}/site/engine-script.ts`,
+      format: "esm",
+      plugins: [WITHOUT_EXTENSIONS],
+    }),
+    ...EXTENSIONS.map((name) =>
+      writeSmall(outDir, {
+        name: `rivulet-${name}.js`,
+        entry: `${SDK}/client/${name}/index.ts`,
+        format: "esm",
+      }),
+    ),
     // A classic script, so that a site's own worker can import it.
     writeSmall(outDir, {
       name: "rivulet-sw.js",
@@ -63,7 +86,8 @@ export async function buildScripts(outDir) {
       .digest();
     return { file: `${name}?${hash.toString("hex", 0, 6)}`, integrity: `sha256-${hash.toString("base64")}` };
   };
-  const others = { engine: await described("rivulet-engine.js"), panel: await described("rivulet-panel.js") };
+  const others = {};
+  for (const name of ["engine", "panel", ...EXTENSIONS]) others[name] = await described(`rivulet-${name}.js`);
   const script = await writeSmall(outDir, {
     name: "rivulet.js",
     entry: `${SDK}/site/script.ts`,

@@ -12,6 +12,7 @@ const SDK_FLOORS: Floors = [
   ["content"],
   ["share/format"],
   ["engine"],
+  ["network"],
   ["platform"],
   ["client"],
   ["players", "site", "share", "room"],
@@ -32,7 +33,7 @@ const SIGNALING_FLOORS: Floors = [
   ["cli.ts"],
 ];
 /** Up to here nothing knows a browser, Node, a clock or a package. */
-const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "engine");
+const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "network");
 /** The engine's parts meet in its handlers, and nowhere else. */
 const ENGINE_PART = new RegExp(`^${SDK}engine/(transfer|peers|swarm)/`);
 const EMPTY_NAMES = /^(utils?|types?|helpers?)$/;

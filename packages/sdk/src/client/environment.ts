@@ -9,6 +9,7 @@ import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/cl
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
 import { SimplePeerTransport, webRtcSupported } from "../platform/webrtc/transport.ts";
+import type { LoadExtension } from "./extensions.ts";
 import type { CheckedOptions } from "./options.ts";
 import { storedUnreached, type Unreached } from "./unreached.ts";
 import { pageUrl } from "./urls.ts";
@@ -27,6 +28,8 @@ export interface Environment {
   readonly dialledAt?: number | undefined;
   /** Undefined: nothing is remembered from one page to the next. */
   readonly unreached?: Unreached | undefined;
+  /** Undefined: those that were imported with this code. */
+  readonly extension?: LoadExtension | undefined;
   conditions(policy: ConditionPolicy): Conditions;
   hasher(): Hasher;
   transport(options: CheckedOptions): Transport;

@@ -11,6 +11,7 @@ import { Aliases } from "./aliases.ts";
 import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
 import type { Environment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
+import type { LoadExtension } from "./extensions.ts";
 import type { PlainGet } from "./http.ts";
 import { LineMeter } from "./line-meter.ts";
 import { Lookup, type ManifestIndex } from "./manifest-index.ts";
@@ -36,6 +37,7 @@ export interface SessionParts {
   readonly emitter: Emitter<RivuletEvents>;
   /** Reports to the site's owner what is wrong: on the console, and as an event. */
   readonly problem: (error: RivuletError) => void;
+  readonly extension: LoadExtension;
   readonly conditions: Conditions;
   readonly transport: Transport;
   readonly file: ManifestFile;

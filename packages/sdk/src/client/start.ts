@@ -2,6 +2,7 @@ import { MIB } from "../base/bytes.ts";
 import type { PieceStore } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
+import { loadExtension } from "./extensions.ts";
 import { loadManifestIndex, servedResources } from "./manifest-index.ts";
 import { Session, type SessionParts } from "./session.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
@@ -17,6 +18,7 @@ export async function startSession(
   parts: Pick<SessionParts, "options" | "environment" | "emitter" | "problem">,
 ): Promise<Session> {
   const { options, environment, problem } = parts;
+  const { extension = loadExtension } = environment;
   const hasher = environment.hasher();
   const conditions = environment.conditions(options);
   // Before anything is fetched: this throws in a browser without WebRTC.
@@ -61,6 +63,7 @@ export async function startSession(
       : graceMs({ manifestMs, sinceDialledMs: environment.now() - dialledAt });
     return new Session({
       ...parts,
+      extension,
       conditions,
       transport,
       file,

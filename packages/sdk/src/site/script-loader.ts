@@ -2,13 +2,14 @@ import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { VERSION } from "../base/version.ts";
 import { warnOfOtherVersion } from "../client/console.ts";
+import type { Extensions } from "../client/extensions.ts";
 import { parseUrl } from "../client/urls.ts";
 import { sleep } from "../client/waiting.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { loadUnderPolicy } from "./page-policy.ts";
 
 /** The scripts that `rivulet.js` loads when they are needed, and what they export. */
-export interface Modules {
+export interface Modules extends Extensions {
   readonly engine: typeof import("./engine-script.ts");
   readonly panel: typeof import("./panel/index.ts");
 }
@@ -25,15 +26,14 @@ const DIAGNOSIS_MS = second;
 /** Finds and loads the other scripts, with the nonce of the script tag, and checked if the tag itself is. */
 export class ScriptLoader {
   readonly #built: BuiltScripts;
-  readonly #urls: Record<keyof Modules, string>;
+  readonly #engineUrl: string;
   readonly #nonce: string;
   /** Without `integrity` on the tag, a host may minify the scripts again, and a cache may mix two releases. */
   readonly #isChecked: boolean;
 
   constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
-    const engine = engineUrl(built.engine.file, tag);
     this.#built = built;
-    this.#urls = { engine, panel: beside(built.panel.file, engine) };
+    this.#engineUrl = engineUrl(built.engine.file, tag);
     this.#nonce = tag?.nonce ?? "";
     this.#isChecked = Boolean(tag?.integrity);
   }
@@ -43,15 +43,15 @@ export class ScriptLoader {
     document.head.append(Object.assign(document.createElement("link"), { nonce: this.#nonce, ...link }));
   }
 
-  preloadEngine(): void {
+  preloadModule(name: keyof Modules): void {
     // What is preloaded is not checked again when it runs.
-    const integrity = this.#isChecked ? this.#built.engine.integrity : "";
-    this.preload({ rel: "modulepreload", href: this.#urls.engine, integrity });
+    const integrity = this.#isChecked ? this.#built[name].integrity : "";
+    this.preload({ rel: "modulepreload", href: this.#url(name), integrity });
   }
 
   /** @throws RivuletError `unsupported-browser`, which names the cause. */
   async load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
-    const url = this.#urls[name];
+    const url = this.#url(name);
     try {
       const module: Modules[Name] = await loadUnderPolicy(url, async () => {
         if (this.#isChecked) await this.#check(name);
@@ -67,10 +67,14 @@ export class ScriptLoader {
     }
   }
 
+  #url(name: keyof Modules): string {
+    return name === "engine" ? this.#engineUrl : beside(this.#built[name].file, this.#engineUrl);
+  }
+
   /** `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked. */
   #check(name: keyof Modules): Promise<unknown> {
     return new Promise((onload, onerror) => {
-      const url = this.#urls[name];
+      const url = this.#url(name);
       const common = { integrity: this.#built[name].integrity, onload, onerror };
       // Unlike a script, a link needs no policy under Trusted Types.
       if (keepsPreloadedModules()) return this.preload({ ...common, rel: "modulepreload", href: url });
@@ -80,7 +84,7 @@ export class ScriptLoader {
   }
 
   async #advice(name: keyof Modules): Promise<string> {
-    if (await Promise.race([lacksCors(this.#urls[name]), sleep(DIAGNOSIS_MS)]))
+    if (await Promise.race([lacksCors(this.#url(name)), sleep(DIAGNOSIS_MS)]))
       return "its host must send the header Access-Control-Allow-Origin (CORS)";
     const exactly = this.#isChecked ? ` of ${VERSION}, unchanged as the tag's integrity demands,` : "";
     const where = name === "engine" ? "rivulet.js, or say where it is with data-engine" : "the engine";

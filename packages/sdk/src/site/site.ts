@@ -44,7 +44,7 @@ export class Site {
     let module: Modules["engine"];
     const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
     // Electing the leading tab takes a while. In the other tabs the script is in the browser's cache already.
-    void Promise.all([consent, mayLoad]).then(() => scripts.preloadEngine());
+    void Promise.all([consent, mayLoad]).then(() => scripts.preloadModule("engine"));
     return {
       get pageUrl() {
         return pageUrl();
@@ -60,7 +60,9 @@ export class Site {
         const dialledAt = performance.now();
         module = await scripts.load("engine");
         const { LeaderTab, Rivulet, browserEnvironment } = module;
-        const environment = browserEnvironment(socket, socket && dialledAt);
+        const environment = Object.assign(browserEnvironment(socket, socket && dialledAt), {
+          extension: scripts.load.bind(scripts),
+        });
         return (options, parts) => new LeaderTab({ ...parts, engine: new Rivulet(options, environment) });
       },
       onLead: (tab, originRequests) => {
