@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
-import { certificateFingerprint } from "#sdk/platform/secure/handshake.ts";
+import { certificateFingerprint } from "#sdk/platform/webrtc/fingerprint.ts";
 import { isShareMessage } from "#sdk/share/format/messages.ts";
 import { endSoon } from "../support/end-soon.ts";
 import { launchFirefox } from "../support/firefox.ts";

@@ -1,8 +1,7 @@
-import { MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { browserWorld } from "../client/peer-world.ts";
-import type { Transport } from "../engine/ports.ts";
 import { webCrypto } from "../platform/secure/keys.ts";
+import { collecting } from "../platform/webrtc/collecting.ts";
 import { webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { RoomWorld } from "./room.ts";
 
@@ -25,22 +24,5 @@ export function pageWorld(): RoomWorld {
       globalThis.addEventListener?.("visibilitychange", () => document.hidden || onWake(), { signal });
     },
     close: () => watching.abort(),
-  };
-}
-
-let connectionsMade = 0;
-
-/**
- * Chromium refuses a page's 500th connection, and counts closed ones until they are collected as garbage. They are too
- * small to cause that, but a large buffer does. One that is never written takes no real memory.
- */
-function collecting(transport: Transport): Transport {
-  return {
-    connect(options) {
-      // A promise keeps minifiers from dropping the buffer, and a device that refuses it from failing.
-      if (++connectionsMade % 100 === 0)
-        new Promise((resolve) => resolve(new ArrayBuffer(256 * MIB))).catch(() => undefined);
-      return transport.connect(options);
-    },
   };
 }

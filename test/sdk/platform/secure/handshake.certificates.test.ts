@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
-import { Certificates, certificateFingerprint } from "#sdk/platform/secure/handshake.ts";
+import { Certificates } from "#sdk/platform/secure/handshake.ts";
+import { certificateFingerprint } from "#sdk/platform/webrtc/fingerprint.ts";
 import { DISGUISES, printLine } from "../../../support/share/disguised-prints.ts";
 
 const hex = (fill: string) => fill.repeat(32);

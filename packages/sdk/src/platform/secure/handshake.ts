@@ -3,6 +3,7 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { HANDSHAKE_VERSION, type HandshakeMessage, type RefusalReason } from "../../protocol/handshake.ts";
 import { type StartTimer, startTimer } from "../tracker/connection.ts";
+import { certificateFingerprint } from "../webrtc/fingerprint.ts";
 
 /** The two ends of a connection. */
 export type End = "dialler" | "answerer";
@@ -192,21 +193,4 @@ export class Certificates {
     this.#described.add(end);
     this.fingerprints[end] = certificateFingerprint(signal);
   }
-}
-
-const FINGERPRINT_LINE = /^a=fingerprint:sha-256 ((?:[0-9a-f]{2}:){31}[0-9a-f]{2})$/i;
-
-/**
- * The SHA-256 fingerprint in a session description; undefined unless there is exactly one. Browsers accept any of several, and
- * Firefox also other spellings of the line (`a=fingerprint sha-256 …`), which could hide the real certificate from us. So the
- * word "fingerprint" may not stand anywhere else.
- */
-export function certificateFingerprint(signal: object): Uint8Array | undefined {
-  const sdp = "sdp" in signal && typeof signal.sdp === "string" ? signal.sdp : "";
-  const found = sdp.split(/\r?\n/).flatMap((line) => FINGERPRINT_LINE.exec(line)?.[1]?.toLowerCase() ?? []);
-  const [fingerprint, another] = new Set(found);
-  const isOnlyMention = sdp.match(/fingerprint/gi)?.length === found.length;
-  return fingerprint && another === undefined && isOnlyMention
-    ? fromHex(fingerprint.replaceAll(":", ""))
-    : undefined;
 }

@@ -23,7 +23,7 @@ export interface Wrtc {
   readonly RTCIceCandidate: typeof RTCIceCandidate;
 }
 
-const DEFAULTS: ConnectionLimits = {
+export const DEFAULT_LIMITS: ConnectionLimits = {
   connectTimeoutMs: 15 * second,
   lingerMs: 1 * second,
   highWaterBytes: 64 * KIB,
@@ -31,7 +31,7 @@ const DEFAULTS: ConnectionLimits = {
   maxFrameBytes: MAX_FRAME_BYTES,
 };
 
-type ConnectOptions = Parameters<Transport["connect"]>[0];
+export type ConnectOptions = Parameters<Transport["connect"]>[0];
 
 /** Connects peers by WebRTC, with one reliable, ordered data channel each. */
 export class SimplePeerTransport implements Transport {
@@ -42,7 +42,7 @@ export class SimplePeerTransport implements Transport {
     if (!options.wrtc && !webRtcSupported()) {
       throw new RivuletError("unsupported-browser", "This browser has no WebRTC, or it is turned off.");
     }
-    this.#options = { ...DEFAULTS, ...options };
+    this.#options = { ...DEFAULT_LIMITS, ...options };
   }
 
   /** Never throws, and no event comes before it has returned. */
@@ -68,7 +68,7 @@ export function webRtcSupported(): boolean {
 }
 
 /** A setting or an extension may keep the browser from using any address of its own. No peer can be reached then. */
-function endWithoutAddress(simplePeer: SimplePeer.Instance): void {
+export function endWithoutAddress(simplePeer: SimplePeer.Instance): void {
   let hasAddress = false;
   connectionOf(simplePeer)?.addEventListener("icecandidate", ({ candidate }) => {
     hasAddress ||= Boolean(candidate?.candidate);

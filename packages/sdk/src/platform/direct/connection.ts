@@ -1,0 +1,35 @@
+import SimplePeer from "simple-peer";
+import { SimplePeerConnection } from "../webrtc/peer-connection.ts";
+import { type PeerSignal, readPeerSignal } from "../webrtc/signal.ts";
+import { type ConnectOptions, DEFAULT_LIMITS, type Wrtc } from "../webrtc/transport.ts";
+
+/** Returns what is used of a signal, if anything. The `RivuletError` that it throws ends the connection. */
+type Screen = (signal: PeerSignal) => PeerSignal | undefined;
+
+interface ScreenedOptions extends ConnectOptions {
+  readonly config: RTCConfiguration;
+  readonly wrtc?: Wrtc;
+  readonly screen: Screen;
+}
+
+/** A connection whose signals come through strangers. */
+export class ScreenedConnection extends SimplePeerConnection {
+  readonly simplePeer: SimplePeer.Instance;
+  readonly #screen: Screen;
+
+  constructor({ peer, initiator, events, screen, ...options }: ScreenedOptions) {
+    const simplePeer = new SimplePeer({ ...options, initiator, objectMode: true });
+    super({ peer, initiator, events, simplePeer, limits: DEFAULT_LIMITS });
+    this.simplePeer = simplePeer;
+    this.#screen = screen;
+  }
+
+  override signal(signal: object): void {
+    try {
+      const screened = this.#screen(readPeerSignal(signal));
+      if (screened) super.signal(screened);
+    } catch (error) {
+      this.simplePeer.destroy(error as Error);
+    }
+  }
+}
