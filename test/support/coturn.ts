@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
-import { networkInterfaces, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { program } from "../../scripts/setup/programs.mjs";
 import { freePort } from "./free-port.ts";
+import { OWN_HOST } from "./own-host.ts";
 
 interface CoturnOptions {
   /** Path of a turnserver.conf, of which secret, addresses and port are replaced. */
@@ -45,7 +46,7 @@ export class Coturn {
    * Resolves when it listens. Without a configuration of its own it relays between pages of this machine, loopback too,
    * which a server for others must not.
    */
-  static async start(secret: string, { configuration, addresses = [hostAddress()] }: CoturnOptions = {}) {
+  static async start(secret: string, { configuration, addresses = [OWN_HOST] }: CoturnOptions = {}) {
     const folder = await mkdtemp(join(tmpdir(), "rivulet-coturn-"));
     const port = await freePort();
     const args = [
@@ -100,11 +101,4 @@ export class Coturn {
       this.#child.once("close", () => reject(new Error(`turnserver ended:\n${this.#output}`)));
     });
   }
-}
-
-/** Browsers do not use the loopback interface for WebRTC, so they could not reach a server there. */
-function hostAddress(): string {
-  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  const outward = all.find(({ family, internal }) => family === "IPv4" && !internal);
-  return outward?.address ?? "127.0.0.1";
 }

@@ -54,6 +54,7 @@ export function startNode(
   const { child, ended, said, endInput } = spawnNode(args, env);
   context.after(() => child.kill("SIGKILL"));
   return {
+    pid: child.pid,
     ended,
     /** Waits for output that matches; fails when the command ends without it. */
     said,

@@ -83,7 +83,10 @@ export function withOrderedMessages(native: NativeConnection): NativeConnection 
 }
 
 /** The same object with some of its methods replaced. */
-function withMethods<T extends object>(target: T, methods: { readonly [Name in keyof T]?: unknown }): T {
+export function withMethods<T extends object>(
+  target: T,
+  methods: { readonly [Name in keyof T]?: unknown },
+): T {
   const replaced: Readonly<Record<PropertyKey, unknown>> = methods;
   return new Proxy(target, {
     get: (_, name) => {

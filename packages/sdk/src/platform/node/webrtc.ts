@@ -10,9 +10,13 @@ import { type NativeConnection, withOrderedMessages } from "./ordered-messages.t
 import { LOOPBACK, RelayedPath } from "./relayed-path.ts";
 import { type TurnServer, turnServersOf } from "./turn.ts";
 
+type MakeNative = (config: RtcConfig) => NativeConnection;
+
 /** WebRTC for Node. */
 export interface NodeWebRtc {
   readonly wrtc: Wrtc;
+  /** The same on top of connections of the binding that the caller makes. */
+  wrtcWith(makeNative: MakeNative): Wrtc;
   /** Why no TURN server relays for a connection that may use relays only; undefined while there was no such failure. */
   readonly relayFailure: string | undefined;
   /** Fails all connections at once. For a network that is gone. */
@@ -46,12 +50,16 @@ export async function loadWebRtc(load = importBinding): Promise<NodeWebRtc> {
     setSctpSettings({ sendBufferSize: SEND_BUFFER_BYTES });
     stopWaitingForCandidates();
     const shared: Shared = { open: new Set(), relayFailure: undefined };
-    const RTCPeerConnection = standardConnection(polyfill.RTCPeerConnection, PeerConnection, shared);
+    const wrtcWith = (makeNative: MakeNative): Wrtc => {
+      const RTCPeerConnection = standardConnection(polyfill.RTCPeerConnection, makeNative, shared);
+      return { RTCPeerConnection, RTCSessionDescription, RTCIceCandidate } as unknown as Wrtc;
+    };
     return {
       get relayFailure() {
         return shared.relayFailure;
       },
-      wrtc: { RTCPeerConnection, RTCSessionDescription, RTCIceCandidate } as unknown as Wrtc,
+      wrtc: wrtcWith((config) => new PeerConnection("rivulet", config)),
+      wrtcWith,
       drop: () => {
         for (const connection of shared.open) connection.fail();
       },
@@ -129,7 +137,7 @@ const CANDIDATES = /a=(candidate:|end-of-candidates).*\r\n/g;
  */
 function standardConnection(
   polyfill: typeof PolyfillConnection,
-  Native: new (name: string, config: RtcConfig) => NativeConnection,
+  makeNative: MakeNative,
   shared: Shared,
 ): new (
   config?: RTCConfiguration,
@@ -148,8 +156,7 @@ function standardConnection(
 
     constructor({ iceServers = [], iceTransportPolicy = "all" }: RTCConfiguration = {}) {
       const isRelayOnly = iceTransportPolicy === "relay";
-      const native = new Native(
-        "rivulet",
+      const native = makeNative(
         isRelayOnly
           ? { iceServers: [], bindAddress: LOOPBACK }
           : { iceServers: iceServers.flatMap(encodedUrls) },

@@ -1,0 +1,102 @@
+import { createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { RivuletError } from "../../base/errors.ts";
+
+/** What a super peer proves its address with. */
+export interface Certificate {
+  readonly certificatePem: string;
+  readonly keyPem: string;
+  /** The SHA-256 of the certificate, as hex digits. */
+  readonly hash: string;
+}
+
+/**
+ * Reads key and certificate from one PEM file, which is made when there is none.
+ * @throws RivuletError `file-unreadable`, `file-unwritable`.
+ */
+export async function keptCertificate(file: string): Promise<Certificate> {
+  const pem = await readFile(file, "utf8").catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === "ENOENT") return undefined;
+    const message = `The key file "${file}" cannot be read (${cause.code}). Check its name and permissions.`;
+    throw new RivuletError("file-unreadable", message, { cause });
+  });
+  if (pem === undefined) return keepNew(file);
+  try {
+    return readCertificate(pem);
+  } catch (cause) {
+    const message = `The key file "${file}" holds no P-256 key with its certificate. Restore it, or name a new file, which gives a new address.`;
+    throw new RivuletError("file-unreadable", message, { cause });
+  }
+}
+
+async function keepNew(file: string): Promise<Certificate> {
+  const made = makeCertificate();
+  try {
+    await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+    await writeFile(file, made.keyPem + made.certificatePem, { flag: "wx", mode: 0o600, flush: true });
+    return made;
+  } catch (cause) {
+    const message = `The key file "${file}" cannot be written (${(cause as NodeJS.ErrnoException).code}). Name another place with --key-file.`;
+    throw new RivuletError("file-unwritable", message, { cause });
+  }
+}
+
+/** The one that every browser has to take (RFC 8827, section 6.5). */
+const CURVE = "prime256v1";
+
+function readCertificate(pem: string): Certificate {
+  const certificate = new X509Certificate(pem);
+  const key = createPrivateKey(pem);
+  if (key.asymmetricKeyDetails?.namedCurve !== CURVE || !certificate.checkPrivateKey(key))
+    throw new Error("The key is of another kind, or of another certificate.");
+  return {
+    certificatePem: certificate.toString(),
+    keyPem: key.export({ type: "pkcs8", format: "pem" }).toString(),
+    hash: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
+  };
+}
+
+const TAGS = {
+  integer: 2,
+  bits: 3,
+  id: 6,
+  text: 12,
+  shortTime: 23,
+  time: 24,
+  sequence: 48,
+  set: 49,
+} as const;
+const ECDSA_WITH_SHA256 = Buffer.from("2a8648ce3d040302", "hex");
+const COMMON_NAME = Buffer.from("550403", "hex");
+
+/**
+ * Node reads certificates but writes none. WebRTC compares only the hash, so this is the least that RFC 5280, section
+ * 4.1, allows: version 1, signed by its own key, without an end.
+ */
+export function makeCertificate(): Certificate {
+  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: CURVE });
+  const algorithm = der("sequence", der("id", ECDSA_WITH_SHA256));
+  const name = der("sequence", der("set", der("sequence", der("id", COMMON_NAME), der("text", "WebRTC"))));
+  const signed = der(
+    "sequence",
+    der("integer", Buffer.of(1), randomBytes(15)),
+    algorithm,
+    name,
+    der("sequence", der("shortTime", "200101000000Z"), der("time", "99991231235959Z")),
+    name,
+    publicKey.export({ type: "spki", format: "der" }),
+  );
+  const signature = der("bits", Buffer.of(0), sign("sha256", signed, privateKey));
+  const certificate = new X509Certificate(der("sequence", signed, algorithm, signature));
+  return readCertificate(`${privateKey.export({ type: "pkcs8", format: "pem" })}${certificate}`);
+}
+
+/** One value of less than 64 KiB: its tag, its length, its parts. */
+function der(tag: keyof typeof TAGS, ...parts: readonly (Uint8Array | string)[]): Buffer {
+  const body = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  const { length } = body;
+  const size =
+    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
+  return Buffer.concat([Buffer.of(TAGS[tag], ...size), body]);
+}
