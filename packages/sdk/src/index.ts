@@ -9,6 +9,7 @@
  * - `protocol/`: the messages between peers, and between a peer and the signaling server
  * - `content/`: manifests, pieces and their hashes
  * - `engine/`: every decision, as a function from inputs to effects that knows no browser, no clock and no network
+ * - `network/`: the ring of peers that stands in for the signaling server; as pure as the engine
  * - `platform/`: WebRTC, the signaling server, the origin and the store, each behind a port of the engine
  * - `client/`: `Rivulet`, which runs the engine in a page and performs its effects
  * - `players/` (hls.js, Shaka Player, dash.js), `site/` (the script tag), `share/` (sending files), `room/` (rooms and
@@ -31,8 +32,14 @@
 
 export { type ErrorCode, RivuletError } from "./base/errors.ts";
 export type { RivuletEvents } from "./client/events.ts";
-export { DEFAULTS, type RivuletOptions } from "./client/options.ts";
+export {
+  DEFAULTS,
+  type RivuletOptions,
+  type SearchOptions,
+  type ServerlessOptions,
+} from "./client/options.ts";
 export type { Line, Playback, RivuletRequestInit } from "./client/playback.ts";
 export { Rivulet, type RivuletState } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";
 export type { BytesBySource, PeerStats, ResourceStats, RivuletStats } from "./client/statistics.ts";
+export type { SearchHit } from "./protocol/network-frame.ts";

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { checkOptions } from "#sdk/client/option-checks.ts";
-import type { RivuletOptions } from "#sdk/client/options.ts";
+import type { GivenOptions } from "#sdk/client/options.ts";
 import { readScriptTag } from "#sdk/site/script-attributes.ts";
 
 const PAGE = "https://site.example/";
 const NEEDED = { signal: "wss://signal.example", manifest: "/rivulet.json" };
 
 /** Names attributes as browsers do in `dataset`: without "data-", and with "X" for "-x". */
-function read(attributes: Readonly<Record<string, string>>): RivuletOptions {
+function read(attributes: Readonly<Record<string, string>>): GivenOptions {
   const dataset = Object.fromEntries(
     Object.entries(attributes).map(([name, value]) => [
       name.replace(/^data-/, "").replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase()),
@@ -37,7 +37,7 @@ test("the two attributes that are needed are enough", () => {
 });
 
 test("each attribute is the option of its name", () => {
-  const cases: readonly [string, string, Partial<RivuletOptions>][] = [
+  const cases: readonly [string, string, Partial<GivenOptions>][] = [
     ["data-ice", "stun:a.example", { iceServers: [{ urls: ["stun:a.example"] }] }],
     [
       "data-ice",
@@ -127,7 +127,7 @@ test("an ICE attribute that is no list of ICE URLs is refused with the options",
 });
 
 test("a TURN server, whose credentials no attribute can hold, is left out with one line on the console", (t) => {
-  const cases: readonly [string, RivuletOptions["iceServers"]][] = [
+  const cases: readonly [string, GivenOptions["iceServers"]][] = [
     ["stun:a.example, turn:b.example?transport=udp, TURNS:c.example", [{ urls: ["stun:a.example"] }]],
     ["turn:b.example", []],
   ];

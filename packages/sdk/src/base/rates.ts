@@ -94,3 +94,17 @@ export class TokenBucket {
     else this.#tokens = Math.min(this.#burst, this.#tokens + (this.#rate * elapsed) / second);
   }
 }
+
+/** Allows `burst` at once, and one more every `everyMs`. */
+export function limiter(burst: number, everyMs: number, now: number): TokenBucket {
+  const bucket = new TokenBucket({ leastBurst: burst, mostBurst: burst });
+  bucket.limit(second / everyMs, now);
+  return bucket;
+}
+
+/** Takes this many tokens; false when there are too few. */
+export function tryTake(bucket: TokenBucket, tokens: number, now: number): boolean {
+  if (bucket.waitMs(tokens, now) > 0) return false;
+  bucket.take(tokens, now);
+  return true;
+}

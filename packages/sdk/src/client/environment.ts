@@ -31,6 +31,8 @@ export interface Environment {
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
   conditions(policy: ConditionPolicy): Conditions;
+  /** The page's own ICE servers, and those that the signaling server named last. */
+  iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
   hasher(): Hasher;
   transport(options: CheckedOptions): Transport;
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
@@ -57,6 +59,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     dialledAt,
     unreached: storedUnreached,
     conditions: (policy) => browserConditions(policy),
+    iceServers: ice.after,
     hasher: webCryptoSha256,
     transport: ({ iceServers, iceTransportPolicy }) =>
       new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy }),

@@ -11,7 +11,7 @@ import type { Hasher } from "../engine/ports.ts";
 import type { PlainGet } from "./http.ts";
 import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
 import type { CheckedOptions } from "./options.ts";
-import { keyOf } from "./urls.ts";
+import { decoded, keyOf } from "./urls.ts";
 import { abortable, sleep, within } from "./waiting.ts";
 
 /** The URL by which the origin is asked for a resource. */
@@ -185,15 +185,6 @@ export function servedResources({
     const path = decoded(new URL(url).pathname).slice(1);
     return sizeBytes >= minBytes && (include.length === 0 || isIncluded(path)) && !isExcluded(path);
   };
-}
-
-/** A path as people write it; one that cannot be decoded stays as it is. */
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path;
-  }
 }
 
 /** Live media may wait this share of the time until playback needs it for a manifest that lists it. */

@@ -1,21 +1,22 @@
 import { KIB, MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
-import { type CheckedOptions, DEFAULTS, type RivuletOptions } from "./options.ts";
+import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions } from "./options.ts";
 import { parseUrl } from "./urls.ts";
 
 /**
  * Checks options and fills in the defaults.
  * @throws RivuletError `bad-option`, naming the option, what was given and what to give.
  */
-export function checkOptions(given: RivuletOptions, pageUrl: string): CheckedOptions {
+export function checkOptions(given: GivenOptions, pageUrl: string): CheckedOptions {
   if (typeof given !== "object" || given === null) {
     throw badOption("Rivulet takes an object of options, with at least `signal` and `manifest`.");
   }
   checkNames(given, ["signal", "manifest", ...Object.keys(DEFAULTS)]);
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-  const options: CheckedOptions = { ...DEFAULTS, signal: given.signal, manifest: given.manifest, ...defined };
-  const signal = checkSignal(options.signal, pageUrl);
+  const options: CheckedOptions = { ...DEFAULTS, signal: "", manifest: given.manifest, ...defined };
+  const signal =
+    given.signal === undefined && given.superPeers?.length ? "" : checkSignal(given.signal, pageUrl);
   const wanted = ["manifest", /^https?:/, "the URL of what `rivulet manifest` wrote"] as const;
   const manifest = checkUrl(options.manifest, pageUrl, wanted);
   checkRules(options, clientRules());
@@ -61,7 +62,9 @@ const clientRules = (): readonly Rule[] => [
   oneOf("mediaQuery", ["ignore", "match"]),
   globs("include"),
   globs("exclude"),
-  ["upload", (given) => typeof given === "boolean", "true or false (in a script tag: on or off)"],
+  ["superPeers", Array.isArray, "a list of addresses"],
+  flag("searchable"),
+  flag("upload"),
   whole("quotaBytes", 0),
   whole("memoryBytes", LEAST_MEMORY_BYTES),
   whole("patienceMs", 0),
@@ -90,6 +93,10 @@ function whole(name: keyof RivuletOptions, least: number): Rule {
 
 function oneOf<Name extends string>(name: Name, words: readonly unknown[]): OptionRule<Name> {
   return [name, (given) => words.includes(given), words.map((word) => `"${word}"`).join(" or ")];
+}
+
+function flag(name: keyof RivuletOptions): Rule {
+  return [name, (given) => typeof given === "boolean", "true or false (in a script tag: on or off)"];
 }
 
 function globs(name: keyof RivuletOptions): Rule {

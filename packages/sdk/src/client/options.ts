@@ -12,6 +12,13 @@ export interface RivuletOptions {
    * server shows it. By default the manifest need not be signed.
    */
   readonly manifestKey?: string | undefined;
+  /**
+   * Addresses that `rivulet seed --listen` printed. By them the page enters the network of peers, which finds other
+   * viewers when the signaling server is gone, or without any.
+   */
+  readonly superPeers?: readonly string[];
+  /** True: anybody in that network may `search` the names and URLs of the files that this page has. */
+  readonly searchable?: boolean;
   /** The token that the signaling server requires; a function is called for each connection. */
   readonly token?: string | (() => string | Promise<string>);
   /** STUN and TURN servers, beside those that the signaling server names. Without any, few peers can connect. */
@@ -59,8 +66,23 @@ export interface RivuletOptions {
   readonly battery?: "no-uploads-hidden" | "no-uploads" | "ignore";
 }
 
+/** With super peers, `signal` may be left out. */
+export interface ServerlessOptions extends Omit<RivuletOptions, "signal"> {
+  readonly signal?: string | undefined;
+  readonly superPeers: readonly string[];
+}
+
+export type GivenOptions = RivuletOptions | ServerlessOptions;
+
+export interface SearchOptions {
+  /** The most files to name, 1 to 50; by default 20. */
+  readonly limit?: number;
+}
+
 export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   manifestKey: undefined,
+  superPeers: [],
+  searchable: false,
   token: "",
   iceServers: [],
   iceTransportPolicy: "all",
@@ -84,5 +106,5 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   battery: "no-uploads-hidden",
 };
 
-/** Options with their defaults, and with absolute URLs. */
+/** Options with their defaults, and with absolute URLs. `signal` is empty where there is no server. */
 export type CheckedOptions = Required<RivuletOptions>;

@@ -1,12 +1,13 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
+import type { SearchHit } from "../protocol/network-frame.ts";
 import { warnInConsole } from "./console.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
 import { plainGet } from "./http.ts";
 import { type ListedFiles, listedFiles } from "./listed-files.ts";
 import { checkOptions } from "./option-checks.ts";
-import type { RivuletOptions } from "./options.ts";
+import type { GivenOptions, SearchOptions } from "./options.ts";
 import { setupWaitMs } from "./patience.ts";
 import type { Line, RivuletRequestInit } from "./playback.ts";
 import type { Session } from "./session.ts";
@@ -31,7 +32,7 @@ export class Rivulet {
   #stopStats = (): void => undefined;
 
   /** Never throws: for a bad option `ready` rejects, and a `problem` event and one line on the console say why. */
-  constructor(options: RivuletOptions, environment: Environment = browserEnvironment()) {
+  constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
     this.ready = this.#start(options);
     this.ready.catch(() => undefined);
@@ -58,6 +59,16 @@ export class Rivulet {
     // Media that is needed soon does not wait for a manifest that loads slowly.
     await (playback ? within(setupWaitMs(playback), settled) : settled);
     return this.#session?.fetch(request);
+  }
+
+  /**
+   * Files whose names have all the words, whatever their case and accents: those of this manifest that connected viewers
+   * have, and with `superPeers` those of up to 128 peers around that are `searchable`. None while Rivulet cannot run.
+   * @throws RivuletError `bad-option`.
+   */
+  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    await this.ready.catch(Boolean);
+    return this.#session?.search(words, options) ?? [];
   }
 
   /** Bytes by source, peers and resources, as of now. */
@@ -164,7 +175,7 @@ export class Rivulet {
     return this.#state.state === "running" ? this.#state.session : undefined;
   }
 
-  async #start(given: RivuletOptions): Promise<void> {
+  async #start(given: GivenOptions): Promise<void> {
     // The page can add listeners first, and so gets the events of what fails at once.
     await Promise.resolve();
     const environment = this.#environment;

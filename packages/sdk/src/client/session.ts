@@ -6,6 +6,7 @@ import type { EngineEvent, Input, Patience } from "../engine/io.ts";
 import type { Transport } from "../engine/ports.ts";
 import type { Conditions, Restraint } from "../platform/conditions.ts";
 import type { PausableTracker } from "../platform/tracker/pausable.ts";
+import type { SearchHit } from "../protocol/network-frame.ts";
 import { Adoption } from "./adoption.ts";
 import { Aliases } from "./aliases.ts";
 import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
@@ -16,7 +17,8 @@ import type { PlainGet } from "./http.ts";
 import { LineMeter } from "./line-meter.ts";
 import { Lookup, type ManifestIndex } from "./manifest-index.ts";
 import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
-import type { CheckedOptions } from "./options.ts";
+import type { PageNetwork } from "./network/index.ts";
+import type { CheckedOptions, SearchOptions } from "./options.ts";
 import { OriginDownloads } from "./origin-downloads.ts";
 import { watchPageEnd } from "./page-end.ts";
 import { PeerWaitTuner, patienceOf } from "./patience.ts";
@@ -47,6 +49,8 @@ export interface SessionParts {
   readonly stored: readonly number[];
   readonly peer: PeerId;
   readonly signaling: PausableTracker;
+  /** Undefined without super peers. */
+  readonly network: PageNetwork | undefined;
   /** Undefined where nothing may be kept for the next page. */
   readonly unreached: Unreached | undefined;
   /** How long the tracker may take to be reached before no peers are expected from it, ms. 0: none are. */
@@ -150,6 +154,7 @@ export class Session {
       problem: parts.problem,
     });
 
+    parts.network?.attach(this, this.#engine);
     this.#stopWatching = this.#watch();
     const have = geometry.emptyBitfield();
     for (const piece of parts.stored) have.add(piece);
@@ -300,6 +305,11 @@ export class Session {
       peers: this.#engine.peers(environment.now()),
       manifest: this.manifest,
     });
+  }
+
+  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    const { search } = await this.#parts.extension("network");
+    return search({ ...this.#parts, engine: this.#engine }, words, options);
   }
 
   /** False when another manifest is published by now. */

@@ -1,9 +1,11 @@
 import { MIB } from "../base/bytes.ts";
-import type { PieceStore } from "../engine/ports.ts";
+import type { RivuletError } from "../base/errors.ts";
+import type { PieceStore, TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
 import { loadExtension } from "./extensions.ts";
 import { loadManifestIndex, servedResources } from "./manifest-index.ts";
+import type { PageNetwork } from "./network/index.ts";
 import { Session, type SessionParts } from "./session.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
 
@@ -38,8 +40,18 @@ export async function startSession(
   try {
     const { peer, secret } = await createIdentity(hasher, environment.randomBytes);
     const { signal: url, token } = options;
+    const server = (events: TrackerEvents) => environment.tracker({ url, token, peer, secret, events });
+    let network: PageNetwork | undefined;
+    try {
+      if (options.superPeers.length > 0)
+        network = new (await extension("network")).PageNetwork({ ...parts, conditions, peer });
+    } catch (error) {
+      // The signaling server does alone, if there is one.
+      if (!url) throw error;
+      problem(error as RivuletError);
+    }
     signaling = openTracker(
-      (events) => environment.tracker({ url, token, peer, secret, events }),
+      (events) => network?.tracker(events, server) ?? server(events),
       conditions.restraint !== "no-peers",
     );
     const dialledAt = environment.dialledAt ?? environment.now();
@@ -72,6 +84,7 @@ export async function startSession(
       stored,
       peer,
       signaling,
+      network,
       unreached,
       trackerGraceMs,
     });

@@ -44,3 +44,12 @@ export function pageUrl(): string {
   const url = globalThis.document?.baseURI ?? globalThis.location?.href ?? "";
   return url.replace(/^([a-z]+:\/\/)[^/?#]*@/, "$1");
 }
+
+/** A path as people write it; one that cannot be decoded stays as it is. */
+export function decoded(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return path;
+  }
+}

@@ -1,10 +1,10 @@
 import type { RivuletError } from "../base/errors.ts";
-import type { RivuletOptions } from "../client/options.ts";
+import type { GivenOptions } from "../client/options.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 declare class PageRivulet extends SharedRivulet {
-  constructor(options: RivuletOptions);
+  constructor(options: GivenOptions);
 }
 
 /** What `rivulet.js` leaves on the page as `window.Rivulet`. */

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
 import { warnInConsole } from "../client/console.ts";
-import type { RivuletOptions } from "../client/options.ts";
+import type { GivenOptions } from "../client/options.ts";
 
 /**
  * The element that loaded this script. Browsers do not say which one loaded a module: then it is the one with our
@@ -39,7 +39,9 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
   ["metered", String],
   ["battery", String],
   ["mediaQuery", String],
-  ["upload", (text) => (text === "on" ? true : text !== "off" && text)],
+  ["superPeers", (text) => text.match(/[^\s,]+/g) ?? []],
+  ["searchable", (text) => text === "" || flag(text)],
+  ["upload", flag],
 ]);
 
 /**
@@ -48,7 +50,7 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
  * @throws RivuletError `bad-option` for a mistyped attribute. Attributes of other scripts are ignored, unless their names
  * are so close to ours that ours are probably meant.
  */
-export function readScriptTag(dataset: DOMStringMap): RivuletOptions {
+export function readScriptTag(dataset: DOMStringMap): GivenOptions {
   const options: Record<string, unknown> = {};
   for (const [name, text = ""] of Object.entries(dataset)) {
     const read = OPTION_READERS.get(name);
@@ -62,7 +64,7 @@ export function readScriptTag(dataset: DOMStringMap): RivuletOptions {
         );
     }
   }
-  return options as unknown as RivuletOptions;
+  return options as unknown as GivenOptions;
 }
 
 function attributeName(name: string): string {
@@ -71,6 +73,10 @@ function attributeName(name: string): string {
 
 function list(text: string): string[] {
   return text.split(",").map((item) => item.trim());
+}
+
+function flag(text: string): unknown {
+  return text === "on" ? true : text !== "off" && text;
 }
 
 function number(text: string): unknown {

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
-import type { RivuletOptions } from "../client/options.ts";
+import type { GivenOptions } from "../client/options.ts";
 import { Consent, forget } from "./consent.ts";
 import { type AssetSource, serveElements } from "./elements/elements.ts";
 import type { RivuletGlobal } from "./global.ts";
@@ -22,7 +22,7 @@ const consent = new Consent();
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 class Rivulet extends SharedRivulet {
-  constructor(options: RivuletOptions) {
+  constructor(options: GivenOptions) {
     super(options, new Site(scripts, options, {}).environment(Promise.resolve()));
   }
 }

@@ -1,6 +1,6 @@
 import { second } from "../base/time.ts";
 import { warnInConsole } from "../client/console.ts";
-import type { RivuletOptions } from "../client/options.ts";
+import type { GivenOptions } from "../client/options.ts";
 import { storedUnreached } from "../client/unreached.ts";
 import { pageUrl, parseUrl } from "../client/urls.ts";
 import { deferred, within } from "../client/waiting.ts";
@@ -18,7 +18,7 @@ import { WorkerClient } from "./tabs/worker-client.ts";
 /** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */
 export class Site {
   readonly #scripts: ScriptLoader;
-  readonly #options: RivuletOptions;
+  readonly #options: GivenOptions;
   readonly #siteOptions: SiteOptions;
   /** The options' URLs are relative to the address that the page had when it was loaded. */
   readonly #base = pageUrl();
@@ -31,7 +31,7 @@ export class Site {
   #beacon: Beacon | undefined;
   #panel: ReturnType<Modules["panel"]["openPanel"]> | undefined;
 
-  constructor(scripts: ScriptLoader, options: RivuletOptions, siteOptions: SiteOptions) {
+  constructor(scripts: ScriptLoader, options: GivenOptions, siteOptions: SiteOptions) {
     this.#scripts = scripts;
     this.#options = options;
     this.#siteOptions = siteOptions;
@@ -44,7 +44,10 @@ export class Site {
     let module: Modules["engine"];
     const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
     // Electing the leading tab takes a while. In the other tabs the script is in the browser's cache already.
-    void Promise.all([consent, mayLoad]).then(() => scripts.preloadModule("engine"));
+    void Promise.all([consent, mayLoad]).then(() => {
+      scripts.preloadModule("engine");
+      if (this.#options.superPeers?.length) scripts.preloadModule("network");
+    });
     return {
       get pageUrl() {
         return pageUrl();

@@ -1,1 +1,162 @@
+/*
+ * `rivulet-network.js`: what a page needs for `superPeers` and for `search`.
+ */
+import { RivuletError } from "../../base/errors.ts";
+import type { PeerId } from "../../base/ids.ts";
+import type { Random } from "../../base/random.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
+import { parseAddress } from "../../network/address.ts";
+import type { Dialler, SuperPeerAddress } from "../../network/ports.ts";
+import { distinct, type FindFiles, MOST_WORDS, SEARCH_MS, wordsOf } from "../../network/search.ts";
+import { openDialler } from "../../platform/direct/dialler.ts";
+import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../protocol/network-frame.ts";
+import type { ManifestIndex } from "../manifest-index.ts";
+import type { CheckedOptions, SearchOptions } from "../options.ts";
+import type { Sharing } from "../sharing.ts";
+import { within } from "../waiting.ts";
+import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
+import { fileFinder, filesOf } from "./files.ts";
+
 export { VERSION as version } from "../../base/version.ts";
+
+/** What is needed of a session. */
+interface Swarm {
+  readonly manifest: ManifestIndex;
+  readonly sharing: Sharing;
+}
+
+interface PageNetworkParts {
+  readonly options: CheckedOptions;
+  readonly environment: {
+    readonly now: () => number;
+    readonly random: Random;
+    readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
+  };
+  readonly conditions: { readonly relayOnly: boolean };
+  readonly peer: PeerId;
+}
+
+/** Files wait this share of `patienceMs` for a super peer: by default a second, as for any peer that is dialled. */
+const WAIT_SHARE = 0.4;
+
+/** A page's part in the network. */
+export class PageNetwork {
+  readonly #parts: PageNetworkParts;
+  readonly #addresses: readonly SuperPeerAddress[];
+  readonly #isRelayed: boolean;
+  #swarm: Swarm | undefined;
+  #engine: Engine | undefined;
+  #dialler: Promise<Dialler> | undefined;
+  #trackers: BothTrackers | undefined;
+  #findOwn: FindFiles | undefined;
+
+  /** @throws RivuletError `bad-option` for what is no super peer's address. */
+  constructor(parts: PageNetworkParts) {
+    this.#parts = parts;
+    this.#addresses = parts.options.superPeers.map(parseAddress);
+    this.#isRelayed = parts.conditions.relayOnly || parts.options.iceTransportPolicy === "relay";
+  }
+
+  /** The network is entered while the manifest loads; this follows when the engine runs. */
+  attach(swarm: Swarm, engine: Engine): void {
+    this.#swarm = swarm;
+    this.#engine = engine;
+  }
+
+  tracker(events: TrackerEvents, server: OpenTracker): Tracker {
+    const { options, environment, peer } = this.#parts;
+    const { now, random } = environment;
+    // One certificate for the visit, so that others find the page where it was before a pause.
+    this.#dialler ??= openDialler({
+      iceServers: () => this.#iceServers(),
+      iceTransportPolicy: this.#isRelayed ? "relay" : "all",
+    });
+    this.#trackers = new BothTrackers(
+      {
+        endpoint: this.#dialler,
+        addresses: this.#addresses,
+        server: options.signal ? server : undefined,
+        waitMs: options.patienceMs * WAIT_SHARE,
+        now,
+        random,
+        peer,
+        mayServe: () => !this.#isRelayed && this.#swarm?.sharing.uploads === true,
+        isConnected: (other) => this.#engine?.peers(now()).some((one) => one.peer === other) ?? false,
+        findFiles: (words, most) => this.#answer(words, most),
+      },
+      events,
+    );
+    return this.#trackers;
+  }
+
+  async ask(words: string, most: number): Promise<SearchHit[]> {
+    const network = this.#trackers?.network;
+    if (network) await within(SEARCH_MS, network.settled);
+    return new Promise((resolve) =>
+      network?.node ? network.node.search.ask(words, most, resolve) : resolve([]),
+    );
+  }
+
+  #answer(words: string, most: number): SearchHit[] {
+    const swarm = this.#swarm;
+    const { searchable, manifest } = this.#parts.options;
+    if (!searchable || !swarm?.sharing.uploads) return [];
+    this.#findOwn ??= fileFinder(() =>
+      filesOf(swarm.manifest, manifest, (content, piece) => this.#engine?.have(content)?.has(piece) ?? false),
+    );
+    return this.#findOwn(words, most);
+  }
+
+  /** A dozen links must not use up the TURN allocations that the swarm needs; the ring does without some of them. */
+  #iceServers(): RTCIceServer[] {
+    const { options, environment } = this.#parts;
+    const all = environment.iceServers?.(options.iceServers)() ?? [...options.iceServers];
+    if (this.#isRelayed) return all;
+    const urls = all.flatMap((server) => server.urls).filter((url) => /^stun/i.test(url));
+    return urls.length > 0 ? [{ urls }] : [];
+  }
+}
+
+interface Searcher {
+  readonly engine: Engine;
+  readonly network: PageNetwork | undefined;
+  readonly manifest: ManifestIndex;
+  readonly file: { readonly url: string };
+}
+
+const DEFAULT_LIMIT = 20;
+
+/**
+ * What the swarm's connected peers have, which their bitfields tell, and what the network finds.
+ * @throws RivuletError `bad-option`.
+ */
+export async function search(
+  { engine, network, manifest, file }: Searcher,
+  words: string,
+  options: SearchOptions | undefined,
+): Promise<SearchHit[]> {
+  const { limit = DEFAULT_LIMIT, ...unknown } = options ?? {};
+  if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MOST_WORDS)
+    throw new RivuletError(
+      "bad-option",
+      `\`search\` takes a short text of at most ${MOST_WORDS} words, such as "alps".`,
+    );
+  if (
+    typeof (options ?? {}) !== "object" ||
+    Object.keys(unknown).length > 0 ||
+    !Number.isInteger(limit) ||
+    limit < 1 ||
+    limit > MAX_HITS
+  )
+    throw new RivuletError(
+      "bad-option",
+      `The one option of \`search\` is \`limit\`, from 1 to ${MAX_HITS}: { limit: 10 }.`,
+    );
+  if (wordsOf(words).length === 0) return [];
+  const far = (await network?.ask(words, limit)) ?? [];
+  const findNear = fileFinder(() =>
+    filesOf(manifest, file.url, (content, piece) => engine.copies(content, piece) > 0),
+  );
+  return distinct([...findNear(words, limit), ...far], limit);
+}

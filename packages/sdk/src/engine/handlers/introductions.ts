@@ -4,6 +4,7 @@ import type { IntroduceFrame } from "../../protocol/frames/introduce.ts";
 import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
 import type { Input, Introduction } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
+import { degreeIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withDegree } from "../signals.ts";
 import { type EngineState, report, send } from "../state.ts";
 import type { Route } from "../swarm/membership.ts";
 import { hangUp, strike } from "./connections.ts";
@@ -182,43 +183,4 @@ export function redundantPeer(state: EngineState): Peer | undefined {
     if (order < 0) chosen = peer;
   }
   return chosen;
-}
-
-/*
- * The fields of a signal that the engine knows. Neighbours relay signals as JSON in UTF-8; the rest of a signal is for
- * the WebRTC adapter.
- */
-
-const REFUSE = { type: "refuse" };
-
-function isOffer(signal: object): boolean {
-  return "type" in signal && signal.type === "offer";
-}
-
-function isAnswer(signal: object): boolean {
-  return "type" in signal && signal.type === "answer";
-}
-
-/** Adds to an offer how many connections we have: peers make room for newcomers. */
-function withDegree(signal: object, degree: number): object {
-  return isOffer(signal) ? { ...signal, degree } : signal;
-}
-
-/** How many connections the offerer says it has. */
-function degreeIn(signal: object): number | undefined {
-  return isOffer(signal) && "degree" in signal ? Number(signal.degree) : undefined;
-}
-
-function toBytes(signal: object): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(signal));
-}
-
-/** Undefined when the bytes are no JSON object. The relay does not check them. */
-function fromBytes(bytes: Uint8Array): object | undefined {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return typeof value === "object" && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -1,6 +1,6 @@
 import { KIB } from "../../base/bytes.ts";
 import type { ContentId, PeerId } from "../../base/ids.ts";
-import { TokenBucket } from "../../base/rates.ts";
+import { limiter, type TokenBucket, tryTake } from "../../base/rates.ts";
 import { minute, second } from "../../base/time.ts";
 import type { ExchangedPeer, PeersFrame } from "../../protocol/frames/peers.ts";
 import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
@@ -99,15 +99,15 @@ class GossipPeer {
   }
 
   mayIntroduce(bytes: number, now: number): Verdict {
-    return take(this.#messages, 1, now) && take(this.#bytes, bytes, now) ? "yes" : this.#excess(now);
+    return tryTake(this.#messages, 1, now) && tryTake(this.#bytes, bytes, now) ? "yes" : this.#excess(now);
   }
 
   mayRoster(now: number): Verdict {
-    return take(this.#rosters, 1, now) ? "yes" : this.#excess(now);
+    return tryTake(this.#rosters, 1, now) ? "yes" : this.#excess(now);
   }
 
   mayExchange(content: ContentId, now: number): boolean {
-    return take(this.#exchange(content, now).limit, 1, now);
+    return tryTake(this.#exchange(content, now).limit, 1, now);
   }
 
   /** The neighbour reported which peers it is and is no longer connected to. */
@@ -153,20 +153,6 @@ class GossipPeer {
   }
 
   #excess(now: number): Verdict {
-    return take(this.#floods, 1, now) ? "no" : "flood";
+    return tryTake(this.#floods, 1, now) ? "no" : "flood";
   }
-}
-
-/** Allows `burst` at once, and one more every `everyMs`. */
-function limiter(burst: number, everyMs: number, now: number): TokenBucket {
-  const bucket = new TokenBucket({ leastBurst: burst, mostBurst: burst });
-  bucket.limit(second / everyMs, now);
-  return bucket;
-}
-
-/** Takes this many tokens; false when there are too few. */
-function take(bucket: TokenBucket, tokens: number, now: number): boolean {
-  if (bucket.waitMs(tokens, now) > 0) return false;
-  bucket.take(tokens, now);
-  return true;
 }

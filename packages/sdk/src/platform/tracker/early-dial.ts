@@ -8,10 +8,16 @@ import { socketUrl, type Token } from "./connection.ts";
  *
  * This is a part of `rivulet.js`, so it imports little.
  */
-export function dialEarly({ signal, token = "" }: { readonly signal: string; readonly token?: Token }) {
+export function dialEarly({
+  signal,
+  token = "",
+}: {
+  readonly signal?: string | undefined;
+  readonly token?: Token;
+}) {
   const { globalPrivacyControl, connection = {} } = navigator as NavigatorLike;
   const mayObject = globalPrivacyControl || connection.saveData || isMetered(connection);
-  if (mayObject || typeof token !== "string") return undefined;
+  if (!signal || mayObject || typeof token !== "string") return undefined;
   try {
     return new WebSocket(socketUrl(signal, token));
   } catch {

@@ -2,14 +2,17 @@ import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { lengthOf } from "../../client/http.ts";
+import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { respond } from "../../client/response.ts";
 import { keyOf, versionless } from "../../client/urls.ts";
 import { abortable, deferred } from "../../client/waiting.ts";
+import type { SearchHit } from "../../protocol/network-frame.ts";
 import type {
   BroadcastMessage,
   Emit,
   FollowerMessage,
+  Found,
   LeaderMessage,
   LeaderStatus,
   Tab,
@@ -20,6 +23,9 @@ import { abortableBody, bodyPartOf, firstByteOf, resumableBody } from "./resumab
 
 /** Browsers slow down the timers of a hidden leader, but it takes a request within this time. */
 const TAKEN_WITHIN_MS = second;
+
+/** A leader that has left, or is of a release without `search`, never answers. */
+const FOUND_WITHIN_MS = 10 * second;
 
 interface FollowerParts {
   /** The channel of all tabs, which the caller closes. */
@@ -46,6 +52,7 @@ export class FollowerTab implements Tab {
   readonly #parts: FollowerParts;
   readonly #leader: RemoteFetchClient;
   readonly #eventNames = new Set<keyof RivuletEvents>();
+  readonly #searches = new Map<number, (found: Found) => void>();
   /** Each leader gets a new channel, so that one that wakes up after another took over cannot reach this tab any more. */
   #ownChannel!: BroadcastChannel;
   #id = "";
@@ -117,6 +124,18 @@ export class FollowerTab implements Tab {
     return answer && this.#respond(answer, url, init);
   }
 
+  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    const id = Math.random();
+    this.#post({ type: "search", id, words, options });
+    const found = await new Promise<Found>((resolve) => {
+      this.#searches.set(id, resolve);
+      setTimeout(resolve, FOUND_WITHIN_MS, []);
+    });
+    this.#searches.delete(id);
+    if (Array.isArray(found)) return found;
+    throw new RivuletError(found.code, found.message);
+  }
+
   listen(name: keyof RivuletEvents): void {
     if (this.#eventNames.has(name)) return;
     this.#eventNames.add(name);
@@ -179,6 +198,8 @@ export class FollowerTab implements Tab {
       case "listed":
         this.#sizes = message.sizes;
         return;
+      case "found":
+        return this.#searches.get(message.id)?.(message.found);
       case "event":
         return this.#parts.emit(message.name, eventOf(message) as never);
       default:

@@ -1,9 +1,11 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
+import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import { sleep, within } from "../../client/waiting.ts";
+import type { SearchHit } from "../../protocol/network-frame.ts";
 import type {
   BroadcastMessage,
   Emit,
@@ -100,6 +102,10 @@ export class LeaderTab implements Tab {
 
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
     return this.engine.fetchListed(url, init);
+  }
+
+  search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    return this.engine.search(words, options);
   }
 
   listen(name: keyof RivuletEvents): void {
@@ -200,7 +206,11 @@ class FollowerConnection {
   /** Removes the listener of each event that the follower listens to. */
   readonly #stops = new Map<keyof RivuletEvents, () => void>();
 
-  constructor(channelName: string, engine: Pick<Rivulet, "fetchListed" | "on">, onGone: () => void) {
+  constructor(
+    channelName: string,
+    engine: Pick<Rivulet, "fetchListed" | "on" | "search">,
+    onGone: () => void,
+  ) {
     this.#engine = engine;
     this.#channel = new BroadcastChannel(channelName);
     this.#server = new RemoteFetchServer({ post: (message) => this.send(message) }, (url, init) =>
@@ -209,6 +219,13 @@ class FollowerConnection {
     this.#channel.onmessage = ({ data }: MessageEvent<FollowerMessage>) => {
       if (data.type === "listen") this.#listen(data.name);
       else if (data.type === "gone") onGone();
+      else if (data.type === "search")
+        engine
+          .search(data.words, data.options)
+          .catch(({ code, message }: RivuletError) => ({ code, message }))
+          .then((found) => this.send({ type: "found", id: data.id, found }))
+          // The follower has left meanwhile.
+          .catch(() => undefined);
       else this.#server.receive(data);
     };
   }

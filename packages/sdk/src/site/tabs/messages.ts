@@ -1,9 +1,11 @@
 import type { ErrorCode, RivuletError } from "../../base/errors.ts";
 import type { RivuletEvents } from "../../client/events.ts";
+import type { SearchOptions } from "../../client/options.ts";
 import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletState } from "../../client/rivulet.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
+import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Heartbeat } from "./election.ts";
 
 /** This tab as its page uses it: the leader, which has the engine, or a follower, which asks the leader. */
@@ -20,6 +22,7 @@ export interface Tab {
   sizeOf(url: string): number | undefined;
   /** Undefined for what only the origin can answer. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined>;
+  search(words: string, options?: SearchOptions): Promise<SearchHit[]>;
   /** Events of this name are emitted from now on. */
   listen(name: keyof RivuletEvents): void;
   /** `lingerMs`: how long answers that are under way may continue. */
@@ -58,6 +61,12 @@ export interface UnsavedPiece {
 export type FollowerMessage =
   | RemoteFetchRequest
   | { readonly type: "listen"; readonly name: keyof RivuletEvents }
+  | {
+      readonly type: "search";
+      readonly id: number;
+      readonly words: string;
+      readonly options: SearchOptions | undefined;
+    }
   | { readonly type: "gone" };
 
 /** From the leader to a follower, on the follower's channel. */
@@ -66,7 +75,11 @@ export type LeaderMessage =
   | { readonly type: "status"; readonly status: LeaderStatus }
   /** The sizes of all listed resources by URL, once the engine runs. */
   | { readonly type: "listed"; readonly sizes: ReadonlyMap<string, number> }
+  | { readonly type: "found"; readonly id: number; readonly found: Found }
   | { readonly type: "event"; readonly name: keyof RivuletEvents; readonly event: unknown };
+
+/** The result of a search, or its error. */
+export type Found = SearchHit[] | NonNullable<LeaderStatus["error"]>;
 
 /** The state of the leader's engine. */
 export interface LeaderStatus {

@@ -3,12 +3,13 @@ import { VERSION } from "../../base/version.ts";
 import { warnInConsole } from "../../client/console.ts";
 import { pageEmitter, type RivuletEvents } from "../../client/events.ts";
 import { plainGet } from "../../client/http.ts";
-import type { RivuletOptions } from "../../client/options.ts";
+import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import type { Line, RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletState } from "../../client/rivulet.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import { NO_STATS, type RivuletStats } from "../../client/statistics.ts";
 import { parseUrl } from "../../client/urls.ts";
+import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Tab } from "./messages.ts";
 import { type TabEnvironment, TabRole } from "./tab-role.ts";
 
@@ -30,7 +31,7 @@ export class SharedRivulet {
   #error: RivuletError | undefined;
   #settleReady!: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
-  constructor(options: RivuletOptions, environment: TabEnvironment) {
+  constructor(options: GivenOptions, environment: TabEnvironment) {
     this.#environment = environment;
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = { resolve, reject };
@@ -75,6 +76,13 @@ export class SharedRivulet {
       answer ??
       this.#role.originRequests.track(url, () => fetch(input instanceof Request ? input : url, init))
     );
+  }
+
+  /** As that of `Rivulet`. */
+  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    await Promise.resolve();
+    this.#environment.onNeeded?.();
+    return (await this.#role.running())?.search(words, options) ?? [];
   }
 
   /** As that of `Rivulet`, for all tabs together. */

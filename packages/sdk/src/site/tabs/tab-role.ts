@@ -1,6 +1,6 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
-import type { RivuletOptions } from "../../client/options.ts";
+import type { GivenOptions } from "../../client/options.ts";
 import { setupWaitMs } from "../../client/patience.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { keyOf, parseUrl } from "../../client/urls.ts";
@@ -19,7 +19,7 @@ export interface TabEnvironment {
   /** Settles when the visitor has agreed, or need not be asked. */
   readonly consent: Promise<void>;
   /** Loads the engine's script in the leading tab. Resolves with a function that creates the engine. */
-  loadEngine(): Promise<(options: RivuletOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
+  loadEngine(): Promise<(options: GivenOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
   /** The page fetches something, so `loadEngine` must not put loading off any longer. */
   onNeeded?(): void;
   /** This tab leads. The returned function is called when it stops leading, while its engine's figures can still be read. */
@@ -32,7 +32,7 @@ export interface TabEnvironment {
  */
 const START_TIMEOUT_MS = 2.5 * second;
 
-export function startTimeoutOf({ patienceMs = 0 }: Pick<RivuletOptions, "patienceMs">): number {
+export function startTimeoutOf({ patienceMs = 0 }: Pick<GivenOptions, "patienceMs">): number {
   return Math.max(START_TIMEOUT_MS, Number(patienceMs));
 }
 
@@ -40,7 +40,7 @@ export function startTimeoutOf({ patienceMs = 0 }: Pick<RivuletOptions, "patienc
 const LINGER_MS = minute;
 
 interface TabRoleParts {
-  readonly options: RivuletOptions;
+  readonly options: GivenOptions;
   readonly environment: TabEnvironment;
   readonly emit: Emit;
   /** This tab follows or leads from now on. */
@@ -89,7 +89,7 @@ export class TabRole {
         channel,
         emit,
         fetchFromNext: (url, init, isRest) =>
-          isRest ? this.#fetchFrom(this.#running(), url, init) : this.fetchListed(url, init),
+          isRest ? this.#fetchFrom(this.running(), url, init) : this.fetchListed(url, init),
         onLeaderChange: () => this.#restartWait(),
         onSilent: () => void this.#election?.checkLeader(),
       });
@@ -123,7 +123,7 @@ export class TabRole {
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
     const { playback } = init;
     this.#parts.environment.onNeeded?.();
-    const running = this.#running();
+    const running = this.running();
     const leftMs = this.#waitUntilMs - performance.now();
     // Media that is due soon does not wait for a script or a manifest that loads slowly.
     const timeout = within(playback ? Math.min(setupWaitMs(playback), leftMs) : leftMs, running);
@@ -136,7 +136,7 @@ export class TabRole {
   }
 
   /** The tab, once its engine or its leader's runs; undefined when that will not happen. */
-  async #running(): Promise<Tab | undefined> {
+  async running(): Promise<Tab | undefined> {
     while (this.#isJoined) {
       const tab = this.#tab;
       const changed = this.#tabChanged.promise;

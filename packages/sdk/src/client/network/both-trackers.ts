@@ -1,0 +1,137 @@
+import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import type { Announcement } from "../../engine/io.ts";
+import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
+import { dropOldest } from "../../engine/swarm/membership.ts";
+import { NetworkTracker, type NetworkTrackerParts } from "./network-tracker.ts";
+
+export type OpenTracker = (events: TrackerEvents) => Tracker;
+
+interface BothParts extends NetworkTrackerParts {
+  /** Undefined: there is no signaling server. */
+  readonly server: OpenTracker | undefined;
+  /** How long files may wait for a super peer to answer while there is no server, ms. */
+  readonly waitMs: number;
+}
+
+type Way = "server" | "network";
+type State = "connecting" | "up" | "down";
+
+const MOST_KEPT = 512;
+/** The engine waits half a second after each `onReached`. */
+const REACHED_LASTS_MS = 500;
+const REACHED_EVERY_MS = 100;
+
+/** The signaling server and the network as one tracker, which is up while either is. The server goes first. */
+export class BothTrackers implements Tracker {
+  readonly network: NetworkTracker;
+  readonly #server: Tracker | undefined;
+  readonly #events: TrackerEvents;
+  readonly #states: Record<Way, State>;
+  /** All signals of a dial take the way of its offer. */
+  readonly #ways = new Map<DialId, Way>();
+  /** Peers that the server has named, and by which way each has last sent a signal. */
+  readonly #knownBy = new Map<PeerId, Way>();
+  readonly #timer: ReturnType<typeof setInterval>;
+  /** When the server wants the next announce of each content, by `now`. */
+  readonly #dueAt = new Map<ContentId, number>();
+  readonly #now: () => number;
+
+  constructor(parts: BothParts, events: TrackerEvents) {
+    this.#events = events;
+    this.#now = parts.now;
+    this.#states = { server: parts.server ? "connecting" : "down", network: "connecting" };
+    this.#server = parts.server?.(this.#listen("server"));
+    this.network = new NetworkTracker(parts, this.#listen("network"));
+    // A dial gives no sign of life before it is done, and takes more round trips than a server's welcome.
+    const until = parts.now() + parts.waitMs - REACHED_LASTS_MS;
+    const hope = () => {
+      if (this.#state !== "connecting" || parts.now() > until) clearInterval(this.#timer);
+      else if (this.#states.server === "down") events.onReached();
+    };
+    this.#timer = setInterval(hope, REACHED_EVERY_MS);
+    queueMicrotask(hope);
+  }
+
+  /** Whether the network brought this peer's last offer. */
+  isCarried(peer: PeerId): boolean {
+    return this.#knownBy.get(peer) === "network";
+  }
+
+  announce(content: ContentId, announcement: Announcement): void {
+    this.#dueAt.delete(content);
+    this.#server?.announce(content, announcement);
+    this.network.announce(content, announcement);
+  }
+
+  leave(content: ContentId): void {
+    this.#dueAt.delete(content);
+    this.#server?.leave(content);
+    this.network.leave(content);
+  }
+
+  introduce(introduction: Parameters<Tracker["introduce"]>[0]): void {
+    const { to, dial } = introduction;
+    const byServer =
+      this.#states.server === "up" && (this.#knownBy.get(to) === "server" || !this.network.knows(to));
+    const way = this.#ways.get(dial) ?? (byServer ? "server" : "network");
+    keep(this.#ways, dial, way);
+    (way === "server" ? this.#server : this.network)?.introduce(introduction);
+  }
+
+  check(): void {
+    this.#server?.check?.();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#server?.close();
+    this.network.close();
+  }
+
+  get #state(): State {
+    const { server, network } = this.#states;
+    return server === "up" || network === "down" ? server : network;
+  }
+
+  #listen(way: Way): TrackerEvents {
+    const events = this.#events;
+    const become = (state: State) => {
+      const before = this.#state;
+      this.#states[way] = state;
+      if (this.#state !== before) events[this.#state === "up" ? "onUp" : "onDown"]();
+    };
+    return {
+      ...events,
+      onUp: () => become("up"),
+      onDown: () => become("down"),
+      onPeers: (content, candidates, intervalMs) => {
+        if (way === "server") {
+          for (const { peer } of candidates) keep(this.#knownBy, peer, way);
+          this.#dueAt.set(content, this.#now() + intervalMs);
+        }
+        if (way === "server" || this.#states.server !== "up")
+          return events.onPeers(content, candidates, intervalMs);
+        // The network only adds to a server that is up: it neither ends the wait for it, nor sets its pace.
+        const dueAt = this.#dueAt.get(content);
+        if (candidates.length > 0)
+          events.onPeers(content, candidates, dueAt ? dueAt - this.#now() : intervalMs);
+      },
+      onIntroduction: (introduction) => {
+        const { from, dial } = introduction;
+        if ((this.#ways.get(dial) ?? way) !== way) return;
+        keep(this.#ways, dial, way);
+        keep(this.#knownBy, from, way);
+        events.onIntroduction(introduction);
+      },
+      onUnknownPeer: (peer, dial) => {
+        this.#knownBy.delete(peer);
+        events.onUnknownPeer(peer, dial);
+      },
+    };
+  }
+}
+
+function keep<Key>(ways: Map<Key, Way>, key: Key, way: Way): void {
+  ways.set(key, way);
+  dropOldest(ways, MOST_KEPT);
+}

@@ -1,0 +1,216 @@
+import { asRivuletError } from "../../base/errors.ts";
+import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import { minute, second } from "../../base/time.ts";
+import type { Announcement } from "../../engine/io.ts";
+import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
+import { isOffer } from "../../engine/signals.ts";
+import { dropOldest } from "../../engine/swarm/membership.ts";
+import type { NetworkNode } from "../../network/node.ts";
+import type { Place } from "../../network/ports.ts";
+import type { Holder, Routed } from "../../protocol/network-frame.ts";
+import { watchPageEnd } from "../page-end.ts";
+import { deferred } from "../waiting.ts";
+import { type ContentKeys, contentKeys } from "./content-keys.ts";
+import { NetworkRunner, type RunnerParts } from "./runner.ts";
+
+export interface NetworkTrackerParts
+  extends Pick<RunnerParts, "addresses" | "now" | "random" | "mayServe" | "findFiles"> {
+  readonly endpoint: Promise<RunnerParts["endpoint"]>;
+  readonly peer: PeerId;
+  /** Whether the engine has a connection to a peer. */
+  readonly isConnected: (peer: PeerId) => boolean;
+}
+
+interface Announced extends ContentKeys {
+  announcement: Announcement;
+  /** When the engine is to ask again. It grows from the first to the last value below. */
+  intervalMs: number;
+}
+
+const FIRST_INTERVAL_MS = 5 * second;
+const LAST_INTERVAL_MS = minute;
+/** Holders and dials that are remembered, and signals that wait to be opened. */
+const MOST_KEPT = 512;
+
+/** The network as the engine's tracker: an announce is a note and a seek, and introductions are carried. */
+export class NetworkTracker implements Tracker {
+  readonly #parts: NetworkTrackerParts;
+  readonly #events: TrackerEvents;
+  readonly #announced = new Map<ContentId, Announced>();
+  readonly #holders = new Map<PeerId, Holder>();
+  readonly #dials = new Map<
+    DialId,
+    { readonly peer: PeerId; readonly place: Place; readonly route: Place[] }
+  >();
+  readonly #unwatch = watchPageEnd({ onEnd: () => this.node?.leave() });
+  readonly #settled = deferred();
+  /** Settles when the network is entered, or that has failed. */
+  readonly settled = this.#settled.promise;
+  #runner: NetworkRunner | undefined;
+  #state: "connecting" | "up" | "down" | "closed" = "connecting";
+  /** Web Crypto answers in any order, and an offer must not be overtaken by its candidates. */
+  #turn: Promise<void>;
+  #waiting = 0;
+
+  constructor(parts: NetworkTrackerParts, events: TrackerEvents) {
+    this.#parts = parts;
+    this.#events = events;
+    this.#turn = parts.endpoint.then(
+      (endpoint) => this.#start(endpoint),
+      (cause) => {
+        if (this.#state === "closed") return;
+        events.onDown();
+        events.onRefused(
+          asRivuletError(cause, "unsupported-browser", "This browser cannot dial super peers."),
+        );
+      },
+    );
+  }
+
+  /** Undefined before the certificate is made, and after the end. */
+  get node(): NetworkNode | undefined {
+    return this.#runner?.node;
+  }
+
+  /** Whether a lookup has named this peer. */
+  knows(peer: PeerId): boolean {
+    return this.#holders.has(peer);
+  }
+
+  announce(content: ContentId, announcement: Announcement): void {
+    this.#inTurn(async ({ lookup }) => {
+      const known = this.#announced.get(content) ?? {
+        ...(await contentKeys(content)),
+        announcement,
+        intervalMs: FIRST_INTERVAL_MS,
+      };
+      known.announcement = announcement;
+      this.#announced.set(content, known);
+      const { complete, free } = announcement;
+      lookup.hold(known.keys, free === 0 ? undefined : { peer: this.#parts.peer, complete });
+      this.#seek(content, known);
+    });
+  }
+
+  leave(content: ContentId): void {
+    this.#inTurn(async ({ lookup }) => {
+      lookup.hold(this.#announced.get(content)?.keys ?? [], undefined);
+      this.#announced.delete(content);
+    });
+  }
+
+  introduce({ to, content, dial, signal }: Parameters<Tracker["introduce"]>[0]): void {
+    this.#inTurn(async ({ router }) => {
+      const holder = this.#holders.get(to);
+      if (holder) this.#remember(dial, holder);
+      const way = this.#dials.get(dial);
+      const sealed = await this.#announced
+        .get(content)
+        ?.seal({ to, dial }, { from: this.#parts.peer, signal });
+      if (way && sealed)
+        router.carry({ to: way.place, route: way.route, dial, purpose: "swarm", signal: sealed });
+      else this.#events.onUnknownPeer(to, dial);
+    });
+  }
+
+  close(): void {
+    this.#state = "closed";
+    this.#unwatch();
+    this.#runner?.close();
+    this.#runner = undefined;
+  }
+
+  #start(endpoint: RunnerParts["endpoint"]): void {
+    if (this.#state === "closed") return;
+    this.#runner = new NetworkRunner({
+      ...this.#parts,
+      endpoint,
+      onChange: () => this.#update(false),
+      onLinked: (isSuperPeer) => this.#update(isSuperPeer),
+      onUnreached: (error) => this.#events.onRefused(error),
+      onCarried: (frame) => {
+        if (this.#waiting < MOST_KEPT) this.#inTurn((node) => this.#receive(node, frame));
+      },
+    });
+    this.#update(false);
+  }
+
+  #inTurn(work: (node: NetworkNode) => Promise<void>): void {
+    this.#waiting++;
+    const before = this.#turn;
+    // What a listener throws is reported as unhandled, and holds nothing up.
+    this.#turn = new Promise((next) => {
+      void before
+        .then(() => {
+          this.#waiting--;
+          return this.node && work(this.node);
+        })
+        .finally(next);
+    });
+  }
+
+  #update(mayFindMore: boolean): void {
+    const { node } = this;
+    if (!node) return;
+    const before = this.#state;
+    if (node.isInside || node.ring.isMember) this.#state = "up";
+    else if (before === "up" || node.entrance.hasFailed) this.#state = "down";
+    const hasChanged = this.#state !== before;
+    if (hasChanged) {
+      this.#settled.resolve();
+      this.#events[this.#state === "up" ? "onUp" : "onDown"]();
+    }
+    if (hasChanged || mayFindMore) for (const [content, known] of this.#announced) this.#seek(content, known);
+  }
+
+  #seek(content: ContentId, known: Announced): void {
+    if (this.#state !== "up") return;
+    const { intervalMs, announcement, keys } = known;
+    known.intervalMs = Math.min(LAST_INTERVAL_MS, 2 * intervalMs);
+    const answer = (holders: readonly Holder[] = []) => {
+      if (this.#state !== "up" || !this.#announced.has(content)) return;
+      // Anybody can claim a peer's id, so a claim stands until nobody is found at its place.
+      const taken = holders.filter(({ peer, place }) => (this.#holders.get(peer)?.place ?? place) === place);
+      for (const holder of taken) {
+        this.#holders.set(holder.peer, holder);
+        dropOldest(this.#holders, MOST_KEPT);
+      }
+      this.#events.onPeers(
+        content,
+        taken.map(({ peer, complete }) => ({ peer, complete })),
+        intervalMs,
+      );
+    };
+    if (announcement.want === 0) answer();
+    else this.node?.lookup.seek(keys, { onFound: answer, onEnd: answer });
+  }
+
+  async #receive({ router }: NetworkNode, frame: Routed<"carry">): Promise<void> {
+    const {
+      dial,
+      path: [place],
+    } = frame;
+    const known = this.#dials.get(dial);
+    if (frame.signal.byteLength === 0 || !place) {
+      if (!known) return;
+      this.#holders.delete(known.peer);
+      return this.#events.onUnknownPeer(known.peer, dial);
+    }
+    for (const [content, { open }] of this.#announced) {
+      const opened = await open({ to: this.#parts.peer, dial }, frame.signal);
+      if (!opened || this.#state === "closed") continue;
+      const { from, signal } = opened;
+      // An offer never touches a connection that exists: its sender may pretend to be somebody else.
+      if (isOffer(signal) && (from === this.#parts.peer || this.#parts.isConnected(from))) break;
+      this.#remember(dial, { peer: from, place, via: place });
+      router.remember(frame);
+      return this.#events.onIntroduction({ from, content, dial, signal });
+    }
+    router.refuse(frame);
+  }
+
+  #remember(dial: DialId, { peer, place, via }: Omit<Holder, "complete">): void {
+    if (!this.#dials.has(dial)) this.#dials.set(dial, { peer, place, route: via === place ? [] : [via] });
+    dropOldest(this.#dials, MOST_KEPT);
+  }
+}

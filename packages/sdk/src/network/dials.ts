@@ -1,0 +1,88 @@
+import { type DialId, parseDialId } from "../base/ids.ts";
+import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
+import { second } from "../base/time.ts";
+import { fromBytes, isOffer, toBytes } from "../engine/signals.ts";
+import type { Purpose, Routed } from "../protocol/network-frame.ts";
+import type { Links, Wire } from "./links.ts";
+import type { Place } from "./ports.ts";
+import type { Router } from "./router.ts";
+
+export interface Dial {
+  readonly dial: DialId;
+  readonly purpose: Purpose;
+  /** We made the offer. */
+  readonly ours: boolean;
+  readonly route: readonly Place[];
+  readonly since: number;
+}
+
+const DIAL_MS = 6 * second;
+/** A connection costs a page some milliseconds of work, and strangers can cause them: so many at once, then one in … */
+const BURST_DIALS = 16;
+const DIAL_EVERY_MS = second;
+
+/** Links that are being made, by signals that the network carries. */
+export class Dials {
+  readonly all = new Map<Place, Dial>();
+  readonly #wire: Wire;
+  readonly #links: Links;
+  readonly #router: Router;
+  readonly #ours: TokenBucket;
+  readonly #theirs: TokenBucket;
+
+  constructor(wire: Wire, links: Links, router: Router) {
+    this.#wire = wire;
+    this.#links = links;
+    this.#router = router;
+    this.#ours = limiter(BURST_DIALS, DIAL_EVERY_MS, wire.now());
+    this.#theirs = limiter(BURST_DIALS, DIAL_EVERY_MS, wire.now());
+  }
+
+  dial(place: Place, purpose: Purpose, route: readonly Place[]): void {
+    if (!tryTake(this.#ours, 1, this.#wire.now())) return;
+    const half = () =>
+      this.#wire.random
+        .below(2 ** 32)
+        .toString(16)
+        .padStart(8, "0");
+    this.#begin(place, { dial: parseDialId(half() + half()), purpose, route, ours: true });
+  }
+
+  /** Our side of a dial has a signal for the other. */
+  signalled(to: Place, signal: object): void {
+    const known = this.all.get(to);
+    if (known) this.#router.carry({ ...known, to, signal: toBytes(signal) });
+  }
+
+  receive(frame: Routed<"carry">, isWelcome: (place: Place) => boolean): void {
+    const {
+      dial,
+      purpose,
+      path: [from],
+    } = frame;
+    const signal = fromBytes(frame.signal);
+    if (!signal || !from) {
+      for (const [place, known] of this.all) if (known.dial === dial) this.#links.end(place, "full");
+      return;
+    }
+    const known = this.all.get(from);
+    if (known?.dial !== dial) {
+      // When two dial each other, the offer of the lower place stands.
+      if (!isOffer(signal) || (known && (!known.ours || this.#wire.place < from))) return;
+      if (!(known || isWelcome(from)) || !tryTake(this.#theirs, 1, this.#wire.now()))
+        return this.#router.refuse(frame);
+      this.#begin(from, { dial, purpose, route: [], ours: false });
+    }
+    this.#router.remember(frame);
+    this.#wire.signal(from, signal);
+  }
+
+  tick(now: number): void {
+    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#links.end(place, "full");
+  }
+
+  #begin(place: Place, dial: Omit<Dial, "since">): void {
+    this.all.set(place, { ...dial, since: this.#wire.now() });
+    this.#wire.connect(place, dial.ours);
+  }
+}

@@ -1,0 +1,158 @@
+import { shuffle } from "../base/random.ts";
+import { second } from "../base/time.ts";
+import { dropOldest } from "../engine/swarm/membership.ts";
+import {
+  MAX_BODY_BYTES,
+  MAX_STEPS,
+  MAX_TEXT_BYTES,
+  type Routed,
+  type SearchHit,
+  textBytes,
+} from "../protocol/network-frame.ts";
+import type { Links, Wire } from "./links.ts";
+import type { Router } from "./router.ts";
+
+/** How many steps one query takes in all its branches, and so how many peers it asks at most. */
+export const SEARCH_BUDGET = 128;
+export const SEARCH_MS = 3 * second;
+const MOST_REMEMBERED = 256;
+
+/** The first `most` of a peer's files whose names have all the words. */
+export type FindFiles = (words: string, most: number) => SearchHit[];
+
+interface SearchParts {
+  readonly wire: Wire;
+  readonly links: Links;
+  readonly router: Router;
+  readonly ring: { readonly isMember: boolean };
+  readonly findFiles: FindFiles;
+}
+
+interface Query {
+  readonly words: string;
+  readonly most: number;
+  readonly onEnd: (hits: SearchHit[]) => void;
+  readonly until: number;
+  hits: SearchHit[];
+  /** The steps that nobody has reported yet. */
+  budget: number;
+}
+
+/**
+ * Asks the peers around for names. Unlike Gnutella's flood, a query has a budget that each peer shares out among its
+ * neighbours, so it costs the same in a network of any size. A branch ends once it has found enough.
+ */
+export class Search {
+  readonly #parts: SearchParts;
+  readonly #queries = new Map<number, Query>();
+  readonly #answered = new Set<string>();
+
+  constructor(parts: SearchParts) {
+    this.#parts = parts;
+  }
+
+  ask(words: string, most: number, onEnd: Query["onEnd"]): void {
+    const { wire, router } = this.#parts;
+    const request = router.newRequest();
+    const envelope = { handle: 0, request, to: wire.place, path: [], route: [] };
+    const budget = this.#spread({ ...envelope, type: "query", words, most, budget: SEARCH_BUDGET });
+    if (budget === 0) onEnd([]);
+    else this.#queries.set(request, { words, most, onEnd, budget, hits: [], until: wire.now() + SEARCH_MS });
+  }
+
+  onQuery(frame: Routed<"query">): void {
+    const { router, ring, findFiles } = this.#parts;
+    const name = `${frame.path[0]}${frame.request}`;
+    const hits = this.#answered.has(name) ? [] : fitting(findFiles(frame.words, frame.most));
+    this.#answered.add(name);
+    dropOldest(this.#answered, MOST_REMEMBERED);
+    const most = frame.most - hits.length;
+    const budget = Math.min(frame.budget, SEARCH_BUDGET) - 1;
+    const goesOn = ring.isMember && most > 0 && budget > 0 && frame.path.length < MAX_STEPS;
+    const passed = goesOn ? this.#spread({ ...frame, most, budget }) : 0;
+    router.answer(frame, { type: "hits", spent: frame.budget - passed, hits });
+  }
+
+  onHits({ request, spent, hits }: Routed<"hits">): void {
+    const query = this.#queries.get(request);
+    if (!query) return;
+    const matches = matcher(query.words);
+    query.hits = distinct([...query.hits, ...hits.filter(({ name }) => matches(fold(name)))], query.most);
+    query.budget -= spent;
+    if (query.budget <= 0 || query.hits.length === query.most) this.#end(request, query);
+  }
+
+  tick(now: number): void {
+    for (const [request, query] of this.#queries) if (now >= query.until) this.#end(request, query);
+  }
+
+  #end(request: number, query: Query): void {
+    this.#queries.delete(request);
+    query.onEnd(query.hits);
+  }
+
+  /** Gives each neighbour one step, and members the rest. Returns how many steps it gave away. */
+  #spread(frame: Routed<"query">): number {
+    const { wire, links } = this.#parts;
+    const able = [...links.all.values()].filter(
+      (link) => link.takes("query") && !frame.path.includes(link.place),
+    );
+    const chosen = shuffle(able, wire.random).slice(0, frame.budget);
+    let members = chosen.filter(({ isMember }) => isMember).length;
+    let rest = frame.budget - chosen.length;
+    for (const link of chosen) {
+      const share = link.isMember ? Math.ceil(rest / members--) : 0;
+      rest -= share;
+      links.pass(link, { ...frame, to: link.place, budget: 1 + share });
+    }
+    return frame.budget - rest;
+  }
+}
+
+/** A name without case and accents. */
+export function fold(text: string): string {
+  return text
+    .normalize("NFKD")
+    .replace(/[\u0300-\u036f]/g, "")
+    .toLowerCase();
+}
+
+/** Each word costs a pass over all names. */
+export const MOST_WORDS = 8;
+
+export function wordsOf(text: string): string[] {
+  return fold(text).match(/\S+/g) ?? [];
+}
+
+/** Whether a folded name has all the words. */
+export function matcher(text: string): (folded: string) => boolean {
+  const words = wordsOf(text).slice(0, MOST_WORDS);
+  return (folded) => words.length > 0 && words.every((word) => folded.includes(word));
+}
+
+/** The first `most` files, each once however many peers have it. */
+export function distinct(hits: readonly SearchHit[], most: number): SearchHit[] {
+  const kept: SearchHit[] = [];
+  for (const hit of hits) {
+    // A seeder may not know the URL of its file.
+    const at = kept.findIndex(
+      ({ name, sizeBytes, url }) =>
+        name === hit.name && sizeBytes === hit.sizeBytes && (!url || !hit.url || url === hit.url),
+    );
+    if (at < 0) kept.push(hit);
+    else if (!kept[at]?.url) kept[at] = hit;
+  }
+  return kept.slice(0, most);
+}
+
+/** Those that one frame has room for. */
+function fitting(hits: readonly SearchHit[]): SearchHit[] {
+  // The frame's two counts; a hit has three lengths and a size.
+  let bytes = 2;
+  return hits.filter(({ name, url = "", manifest = "" }) => {
+    const lengths = [name, url, manifest].map(textBytes);
+    if (Math.max(...lengths) > MAX_TEXT_BYTES) return false;
+    bytes += lengths.reduce((sum, length) => sum + length, 12);
+    return bytes <= MAX_BODY_BYTES;
+  });
+}
