@@ -5,6 +5,7 @@ import { datacenter } from "./datacenter.ts";
 import { flashCrowd } from "./flash-crowd.ts";
 import { freeRiders } from "./free-riders.ts";
 import { kraken } from "./kraken.ts";
+import { lookup } from "./lookup.ts";
 import { noServer } from "./no-server.ts";
 import { poison } from "./poison.ts";
 import { room } from "./room.ts";
@@ -18,6 +19,7 @@ export const SCENARIOS: readonly Scenario[] = [
   freeRiders,
   poison,
   noServer,
+  lookup,
   room,
   cost,
 ];

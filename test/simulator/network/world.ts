@@ -1,0 +1,268 @@
+import type { DialId } from "#sdk/base/ids.ts";
+import { type Random, seededRandom } from "#sdk/base/random.ts";
+import { second } from "#sdk/base/time.ts";
+import { fileFinder } from "#sdk/client/network/files.ts";
+import type { Wire } from "#sdk/network/links.ts";
+import { KEYS } from "#sdk/network/lookup.ts";
+import { NetworkNode, TICK_MS } from "#sdk/network/node.ts";
+import { placeAt, pointOf } from "#sdk/network/places.ts";
+import type { Place } from "#sdk/network/ports.ts";
+import {
+  type Holder,
+  type NetworkFrame,
+  type Routed,
+  readNetworkFrame,
+  type SearchHit,
+  writeNetworkFrame,
+} from "#sdk/protocol/network-frame.ts";
+import { EventQueue } from "../event-queue.ts";
+
+/** ICE, DTLS and SCTP. */
+const CONNECT_ROUND_TRIPS = 5;
+const CONNECT_TIMEOUT_MS = 15 * second;
+/** As long as a browser's; each side also sends two candidates. */
+const SDP = "x".repeat(460);
+const CANDIDATE = { type: "candidate", candidate: "x".repeat(200) };
+
+/** One end of a connection. */
+interface End {
+  isOpen: boolean;
+  other?: End;
+}
+
+interface PeerOptions {
+  readonly place?: Place;
+  /** None: it is a super peer. */
+  readonly superPeers?: readonly Place[];
+  readonly files?: readonly string[];
+}
+
+/** The real `NetworkNode` on many peers, with delays and without limits of bandwidth. */
+export class SimNetwork {
+  readonly queue = new EventQueue();
+  readonly random: Random;
+  readonly peers = new Map<Place, SimPeer>();
+  readonly superPeers: SimPeer[] = [];
+  /** The share of pairs of pages that cannot connect. */
+  readonly cutShare: number;
+  /** One peer in so many writes and reads its frames, and counts their bytes. All would take ten times as long. */
+  readonly meterEvery: number;
+
+  constructor({ seed = 1, superPeers = 1, cutShare = 0, meterEvery = 1 } = {}) {
+    this.random = seededRandom(seed);
+    this.cutShare = cutShare;
+    this.meterEvery = meterEvery;
+    for (let count = 0; count < superPeers; count++) this.superPeers.push(this.add({ superPeers: [] }));
+  }
+
+  get pages(): SimPeer[] {
+    return [...this.peers.values()].filter(({ isSuperPeer }) => !isSuperPeer);
+  }
+
+  add(options: PeerOptions = {}): SimPeer {
+    const superPeers = this.superPeers.map(({ place }) => place);
+    const peer = new SimPeer(this, { place: this.newPlace(), superPeers, files: [], ...options });
+    this.peers.set(peer.place, peer);
+    return peer;
+  }
+
+  /** Pages come within 20 s, and have 40 s more to find their places. */
+  gather(count: number, options: (index: number) => PeerOptions = () => ({})): SimPeer[] {
+    const pages = Array.from({ length: count }, (_, index) => {
+      this.run((20 * second) / count);
+      return this.add(options(index));
+    });
+    this.run(40 * second);
+    return pages;
+  }
+
+  newPlace(): Place {
+    return placeAt(this.random.next() + this.random.next() / 2 ** 32);
+  }
+
+  newKeys(): Place[] {
+    return Array.from({ length: KEYS }, () => this.newPlace());
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return items[this.random.below(items.length)] as Item;
+  }
+
+  run(ms: number): void {
+    this.queue.run(this.queue.now + ms);
+  }
+}
+
+export class SimPeer implements Wire {
+  readonly place: Place;
+  readonly random: Random;
+  readonly node: NetworkNode;
+  readonly isSuperPeer: boolean;
+  readonly isMetered: boolean;
+  readonly cameAt: number;
+  leftAt = Number.POSITIVE_INFINITY;
+  mayServe = true;
+  /** Of the content that it holds. */
+  keys: readonly Place[] = [];
+  sentBytes = 0;
+  connectionsMade = 0;
+  /** Sees each frame that arrives; true: the node does not. */
+  intercept: ((frame: NetworkFrame, from: Place) => boolean | undefined) | undefined;
+  readonly #world: SimNetwork;
+  readonly #ends = new Map<Place, End>();
+  /** To the middle of the Internet, one way. */
+  readonly #delayMs: number;
+  readonly #offers = new Map<DialId, (isAnswered: boolean) => void>();
+
+  constructor(world: SimNetwork, { place, superPeers, files }: Required<PeerOptions>) {
+    this.#world = world;
+    this.place = place;
+    this.random = world.random;
+    this.cameAt = this.now();
+    this.isSuperPeer = superPeers.length === 0;
+    this.isMetered = this.random.below(world.meterEvery) === 0;
+    this.#delayMs = 5 + this.random.below(36);
+    this.node = new NetworkNode(this, {
+      superPeers,
+      mayServe: () => this.mayServe,
+      findFiles: fileFinder(() => files.map((name) => ({ name, sizeBytes: 1 }))),
+      onLinked: () => undefined,
+      onCarried: (frame) => this.#onCarried(frame),
+    });
+    const tick = () => {
+      if (this.hasLeft) return;
+      this.node.tick();
+      world.queue.after(TICK_MS, tick);
+    };
+    world.queue.after(0, tick);
+  }
+
+  get hasLeft(): boolean {
+    return this.leftAt <= this.now();
+  }
+
+  hold(keys: readonly Place[]): void {
+    this.keys = keys;
+    this.node.lookup.hold(keys, { peer: this.place, complete: true });
+  }
+
+  /** Has an offer carried to a holder, as the engine would. */
+  offer({ place, via }: Pick<Holder, "place" | "via">, onReply: (isAnswered: boolean) => void): void {
+    const dial = this.#world.newPlace().slice(0, 16) as DialId;
+    this.#offers.set(dial, onReply);
+    const signal = new Uint8Array(SDP.length);
+    this.node.router.carry({ to: place, dial, purpose: "swarm", signal, route: via === place ? [] : [via] });
+  }
+
+  /** Lets time pass until the search has ended. */
+  search(words: string, most = 20): SearchHit[] | undefined {
+    let found: SearchHit[] | undefined;
+    this.node.search.ask(words, most, (hits) => {
+      found = hits;
+    });
+    this.#world.queue.run(this.now() + 10 * second, () => found !== undefined);
+    return found;
+  }
+
+  leave(): void {
+    if (!this.hasLeft) this.node.leave();
+    this.vanish();
+  }
+
+  /** Without a word. */
+  vanish(): void {
+    if (this.hasLeft) return;
+    this.leftAt = this.now();
+    this.#world.peers.delete(this.place);
+    this.#ends.clear();
+  }
+
+  now(): number {
+    return this.#world.queue.now;
+  }
+
+  enter(place: Place): void {
+    const end = this.#newEnd(place);
+    const other = this.#world.peers.get(place);
+    if (other) {
+      if (other.#ends.has(this.place)) other.node.links.end(this.place);
+      this.#join(other, end, other.#newEnd(this.place));
+    }
+    this.#whileCurrent(CONNECT_TIMEOUT_MS, place, end, () => end.isOpen || this.node.links.end(place));
+  }
+
+  connect(place: Place, initiator: boolean): void {
+    this.#whileCurrent(10, place, this.#newEnd(place), () => {
+      for (const signal of [{ type: initiator ? "offer" : "answer", sdp: SDP }, CANDIDATE, CANDIDATE])
+        this.node.dials.signalled(place, signal);
+    });
+  }
+
+  signal(place: Place, signal: { type?: string }): void {
+    const other = this.#world.peers.get(place);
+    if (signal.type !== "answer" || !other || this.#isCut(other)) return;
+    const [ours, theirs] = [this.#ends.get(place), other.#ends.get(this.place)];
+    if (ours && theirs && !ours.other && !theirs.other) this.#join(other, ours, theirs);
+  }
+
+  send(place: Place, sent: NetworkFrame): void {
+    let frame = sent;
+    if (this.isMetered) {
+      const bytes = writeNetworkFrame(sent).slice();
+      this.sentBytes += bytes.byteLength;
+      frame = readNetworkFrame(bytes);
+    }
+    this.#reach(
+      place,
+      (other) => other.intercept?.(frame, this.place) || other.node.links.receive(this.place, frame),
+    );
+  }
+
+  hangUp(place: Place): void {
+    this.#reach(place, (other) => other.node.links.end(this.place));
+    this.#ends.delete(place);
+  }
+
+  #reach(place: Place, arrive: (other: SimPeer) => void): void {
+    const end = this.#ends.get(place);
+    const other = this.#world.peers.get(place);
+    if (other && end?.isOpen && end.other)
+      other.#whileCurrent(this.#delayMs + other.#delayMs, this.place, end.other, () => arrive(other));
+  }
+
+  #newEnd(place: Place): End {
+    const end = { isOpen: false };
+    this.connectionsMade++;
+    this.#ends.set(place, end);
+    return end;
+  }
+
+  #join(other: SimPeer, ours: End, theirs: End): void {
+    ours.other = theirs;
+    theirs.other = ours;
+    this.#whileCurrent(2 * CONNECT_ROUND_TRIPS * (this.#delayMs + other.#delayMs), other.place, ours, () => {
+      if (other.#ends.get(this.place) !== theirs) return;
+      ours.isOpen = true;
+      theirs.isOpen = true;
+      this.node.opened(other.place);
+      other.node.opened(this.place);
+    });
+  }
+
+  #whileCurrent(delayMs: number, place: Place, end: End, act: () => void): void {
+    this.#world.queue.after(delayMs, () => this.#ends.get(place) === end && act());
+  }
+
+  /** By the low bits of both places, so that the same pair always fails. */
+  #isCut(other: SimPeer): boolean {
+    const drawn = ((pointOf(this.place) + pointOf(other.place)) * 2 ** 36) % 1;
+    return !this.isSuperPeer && !other.isSuperPeer && drawn < this.#world.cutShare;
+  }
+
+  #onCarried(frame: Routed<"carry">): void {
+    const { type, dial, purpose, signal } = frame;
+    const onReply = this.#offers.get(dial);
+    if (onReply) onReply(signal.byteLength > 0);
+    else if (signal.byteLength > 0) this.node.router.answer(frame, { type, dial, purpose, signal });
+  }
+}
