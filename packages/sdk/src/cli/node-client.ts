@@ -7,6 +7,7 @@ import { LEAST_UPLOAD_BYTES_PER_SECOND } from "../client/option-checks.ts";
 import { openProxies } from "../platform/node/proxy.ts";
 import { SignalingSockets } from "../platform/node/signaling-sockets.ts";
 import { turnServersOf } from "../platform/node/turn.ts";
+import type { NodeWebRtc } from "../platform/node/webrtc.ts";
 import { TrackerClient } from "../platform/tracker/client.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
 import type { ShareWorld } from "../share/transfer/share.ts";
@@ -14,6 +15,7 @@ import { sha256 } from "./manifest-builder.ts";
 
 /** WebRTC, signaling and the rest of the platform for a peer in Node.js. */
 export interface NodeWorld extends ShareWorld {
+  readonly webRtc: NodeWebRtc;
   /** By its own clock, ms. */
   readonly openedAt: number;
   /** Why the signaling server was not reached the last time, as the end of a sentence. */
@@ -48,6 +50,7 @@ export async function openNodeWorld(): Promise<NodeWorld> {
     onJoined: () => online.dispatchEvent(new Event("online")),
   });
   return {
+    webRtc,
     openedAt: performance.now(),
     now: () => performance.now(),
     random,

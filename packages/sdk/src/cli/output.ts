@@ -22,7 +22,7 @@ export interface Output {
 interface OutputEvent {
   readonly type:
     | ("link" | "files" | "received" | "done")
-    | ("checked" | "signaling" | "viewers")
+    | ("checked" | "listening" | "signaling" | "viewers")
     | ("problem" | "stopped" | "error");
   readonly [name: string]: unknown;
 }

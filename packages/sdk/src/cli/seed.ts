@@ -1,20 +1,24 @@
-import { type FileHandle, open, readFile, realpath } from "node:fs/promises";
-import { join, sep } from "node:path";
-import { equalBytes, formatBytes } from "../base/bytes.ts";
+import { readFile } from "node:fs/promises";
+import { pathToFileURL } from "node:url";
+import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { someOf } from "../base/names.ts";
 import { savedEncoding } from "../base/saved-text.ts";
+import { ManifestIndex } from "../client/manifest-index.ts";
 import { loadManifest } from "../client/manifest-loader.ts";
+import type { OpenTracker } from "../client/network/both-trackers.ts";
+import { filesOf } from "../client/network/files.ts";
+import { openSuperPeer } from "../client/network/super-peer.ts";
 import { SwarmSession } from "../client/swarm-session.ts";
-import type { Bitfield } from "../content/bitfield.ts";
 import { Geometry } from "../content/geometry.ts";
+import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
-import { resolveFolder } from "../platform/node/list-files.ts";
+import type { UdpListener } from "../platform/direct/listener.ts";
 import { openTracker } from "../platform/tracker/pausable.ts";
-import { OpenFiles, readFully } from "../share/terminal/open-files.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { sha256 } from "./manifest-builder.ts";
 import {
+  type NodeWorld,
   openNodeWorld,
   parseSignal,
   SWARM_ARGUMENTS,
@@ -23,23 +27,33 @@ import {
   swarmOptions,
 } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
-import { startProgress } from "./progress.ts";
+import {
+  LISTEN_ARGUMENTS,
+  LISTEN_USAGE,
+  type Listening,
+  listen,
+  readListening,
+  reportAddress,
+} from "./seed-listening.ts";
+import { SeededFolder, verify } from "./seeded-folder.ts";
 import { untilSignal } from "./signals.ts";
 
 const USAGE = `Usage: rivulet seed DIR --manifest FILE --signal URL [OPTIONS]
+       rivulet seed DIR --manifest FILE --listen PORT [OPTIONS]
 
 Keeps a site's content available when no viewer is there: a peer like any other, which has all of DIR, until Ctrl-C. Every
 piece is compared with the manifest before it is sent; what differs is not offered.
 
   --manifest FILE   what \`rivulet manifest DIR\` wrote, a file or a URL; byte for byte what the site serves
   --json            for programs: what happens, one JSON object a line
-${SWARM_USAGE}  --help            print this
+${LISTEN_USAGE}${SWARM_USAGE}  --help            print this
 
 The signaling server is the one that the site's pages name. One that asks for a page's origin needs a token instead.
 `;
 
 const ARGUMENTS = {
   ...SWARM_ARGUMENTS,
+  ...LISTEN_ARGUMENTS,
   manifest: { type: "string" },
   json: { type: "boolean" },
   help: { type: "boolean", short: "h" },
@@ -61,7 +75,9 @@ interface SeedOptions {
   readonly directory: string;
   /** A file name or URL. */
   readonly manifest: string;
-  readonly signal: string;
+  /** There is one of these two, or both. */
+  readonly signal: string | undefined;
+  readonly listening: Listening | undefined;
   readonly swarm: SwarmOptions;
 }
 
@@ -77,10 +93,21 @@ function readOptions(
   if (values.manifest === undefined)
     throw new RivuletError("bad-option", "Which manifest? Give --manifest FILE or URL.");
   const given = values.signal ?? process.env.RIVULET_SIGNAL;
-  if (!given)
-    throw new RivuletError("bad-option", "Which signaling server? Give --signal URL, or set RIVULET_SIGNAL.");
-  const signal = parseSignal(given, values.signal === undefined ? "RIVULET_SIGNAL" : "--signal");
-  return { directory, manifest: values.manifest, signal, swarm: swarmOptions(values) };
+  const listening = readListening(values);
+  if (listening && values.relay)
+    throw new RivuletError(
+      "bad-option",
+      "--relay hides this machine's address, and --listen publishes it. Give one of them.",
+    );
+  if (!given && !listening)
+    throw new RivuletError(
+      "bad-option",
+      "Which signaling server? Give --signal URL, or set RIVULET_SIGNAL. With --listen PORT none is needed.",
+    );
+  const signal = given
+    ? parseSignal(given, values.signal === undefined ? "RIVULET_SIGNAL" : "--signal")
+    : undefined;
+  return { directory, manifest: values.manifest, signal, listening, swarm: swarmOptions(values) };
 }
 
 /** A server can upload to more peers than a tab can. */
@@ -89,8 +116,8 @@ const UPLOAD_SLOTS = 64;
 
 /** @param progressStream where the progress of verifying the folder is shown */
 async function seed(
-  { directory, manifest: source, signal, swarm }: SeedOptions,
-  output: Pick<Output, "report" | "print">,
+  { directory, manifest: source, signal, listening, swarm }: SeedOptions,
+  output: Output,
   progressStream: Terminal["stderr"] | undefined,
 ): Promise<void> {
   const { report, print } = output;
@@ -100,43 +127,59 @@ async function seed(
   const geometry = new Geometry(manifest);
   const folder = await SeededFolder.open(directory, geometry);
   const world = await openNodeWorld();
+  let listener: UdpListener | undefined;
   try {
+    // First, because verifying a large folder takes minutes.
+    listener = listening && (await listen(world, listening, directory));
     const { have, ...found } = await verify(folder, geometry, progressStream);
     const self = await createIdentity(world.hasher, world.randomBytes);
     const { token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = swarm;
-    const line = openTracker((events) => world.tracker({ url: signal, token, ...self, events }));
+    const server: OpenTracker = (events) =>
+      world.tracker({
+        url: signal ?? "",
+        token,
+        ...self,
+        events: reporting(events, { signal, world, report }),
+      });
+    const transport = world.transport({ iceServers, iceTransportPolicy });
+    const files = () => {
+      // Hits name no `file:` URL.
+      const url = isUrl(source) ? source : pathToFileURL(source).href;
+      const base = new URL(manifest.base ?? "", url).href;
+      return filesOf(new ManifestIndex({ content, geometry, base, hasher: sha256 }), url, (_, piece) =>
+        session.has(content, piece),
+      );
+    };
+    const searchable = listening?.searchable ? [...files()] : [];
+    const network =
+      listener &&
+      openSuperPeer({
+        listener,
+        world,
+        transport,
+        peer: self.peer,
+        isConnected: (peer) => session.peers().some((connected) => connected.peer === peer),
+        server: signal ? server : undefined,
+        files: () => searchable,
+      });
     let uploadedBytes = 0;
     const reportViewers = (sentence?: string) =>
       report({ type: "viewers", connected: session.peers().length, uploadedBytes }, sentence);
-    const session = new SwarmSession({
+    const session: SwarmSession = new SwarmSession({
       self,
       options: { maxConnections: MAX_CONNECTIONS, uploadSlots: UPLOAD_SLOTS, uploadBytesPerSecond },
       now: world.now,
       random: world.random,
       randomBytes: world.randomBytes,
-      transport: world.transport({ iceServers, iceTransportPolicy }),
-      signaling: line,
+      transport: network?.transport ?? transport,
+      signaling: openTracker(network?.tracker ?? server),
       pieces: { verify: async () => undefined, keep: () => undefined, read: (piece) => folder.read(piece) },
       onEvent: (event) => {
         if (event.type === "uploaded") uploadedBytes += event.bytes;
         if (event.type === "peer-connected") reportViewers(`Connected: ${session.peers().length} viewer(s).`);
         if (event.type === "peer-disconnected") reportViewers();
       },
-      onTracker: (state) => {
-        if (state === "up")
-          report({ type: "signaling", state }, `The signaling server ${signal} knows this peer.`);
-        if (state === "down") {
-          const reason = world.signalingFailure ?? "it does not answer";
-          report(
-            { type: "signaling", state },
-            `The signaling server cannot be reached: ${reason}. Trying again.`,
-          );
-        }
-        // The signaling server may name TURN servers, so their absence is only certain now.
-        const { relayFailure } = world;
-        if (state === "up" && relayFailure)
-          report(problemEvent({ code: "connection-failed", message: relayFailure }), relayFailure);
-      },
+      onTracker: () => undefined,
       onRefused: (error) => report(problemEvent(error), error.message),
     });
     session.input({ type: "content-added", content, geometry, have, origin: false });
@@ -148,15 +191,48 @@ async function seed(
         ? undefined
         : `${different.length} file(s) differ from the manifest, or are missing: ${someOf(different)}.`,
     );
+    if (listener && listening) reportAddress(listener, listening, output);
     print(`Seeding ${formatBytes(haveBytes)} of ${formatBytes(totalBytes)}. Ctrl-C ends it.`);
     await interrupted;
     session.close();
     report({ type: "stopped", uploadedBytes }, `Ended: ${formatBytes(uploadedBytes)} sent.`);
   } finally {
+    listener?.close();
     await folder.close();
     await world.close();
   }
 }
+
+/** Also reports the signaling server's state, which the session cannot tell from the network's. */
+function reporting(
+  events: TrackerEvents,
+  {
+    signal,
+    world,
+    report,
+  }: Pick<SeedOptions, "signal"> & Pick<Output, "report"> & { readonly world: NodeWorld },
+): TrackerEvents {
+  return {
+    ...events,
+    onUp() {
+      events.onUp();
+      report({ type: "signaling", state: "up" }, `The signaling server ${signal} knows this peer.`);
+      // The signaling server may name TURN servers, so their absence is only certain now.
+      const { relayFailure: message } = world;
+      if (message) report(problemEvent({ code: "connection-failed", message }), message);
+    },
+    onDown() {
+      events.onDown();
+      const reason = world.signalingFailure ?? "it does not answer";
+      report(
+        { type: "signaling", state: "down" },
+        `The signaling server cannot be reached: ${reason}. Trying again.`,
+      );
+    },
+  };
+}
+
+const isUrl = (source: string): boolean => /^https?:/.test(source);
 
 /**
  * Loads a manifest from a file or URL.
@@ -174,89 +250,5 @@ function load(source: string): ReturnType<typeof loadManifest> {
       );
     return new Response(new Uint8Array(bytes));
   };
-  const isUrl = /^https?:/.test(source);
-  return loadManifest({ url: source, hasher: sha256, fetch: isUrl ? fetch : fromDisk });
-}
-
-interface VerifiedFolder {
-  readonly have: Bitfield;
-  readonly files: number;
-  readonly totalBytes: number;
-  /** Bytes that match the manifest and are offered to peers. */
-  readonly haveBytes: number;
-  /** Paths of files that differ from the manifest or are missing. */
-  readonly different: readonly string[];
-}
-
-/** Compares all pieces of the folder with the manifest. */
-async function verify(
-  folder: SeededFolder,
-  geometry: Geometry,
-  progressStream: Terminal["stderr"] | undefined,
-): Promise<VerifiedFolder> {
-  const have = geometry.emptyBitfield();
-  const { first, end } = geometry.indices;
-  const files = end - first;
-  let totalBytes = 0;
-  for (let resource = first; resource < end; resource++) totalBytes += geometry.resource(resource).sizeBytes;
-  const progress = progressStream && startProgress(progressStream, { files, totalBytes });
-  const different: string[] = [];
-  let haveBytes = 0;
-  for (let resource = first; resource < end; resource++) {
-    const pieces = geometry.piecesOf(resource);
-    let valid = 0;
-    for (let piece = pieces.first; piece < pieces.first + pieces.count; piece++) {
-      const bytes = await folder.read(piece);
-      progress?.advance(geometry.length(piece));
-      if (!bytes) continue;
-      have.add(piece);
-      valid++;
-      haveBytes += bytes.byteLength;
-    }
-    if (valid < pieces.count) different.push(geometry.resource(resource).path);
-  }
-  progress?.stop();
-  return { have, files, totalBytes, haveBytes, different };
-}
-
-/** Reads the pieces of a manifest from a folder. */
-class SeededFolder {
-  readonly #root: string;
-  readonly #geometry: Geometry;
-  /** By the index of the resource. */
-  readonly #files = new OpenFiles((resource) => this.#open(resource));
-
-  private constructor(root: string, geometry: Geometry) {
-    this.#root = root;
-    this.#geometry = geometry;
-  }
-
-  /** @throws RivuletError `file-unreadable` when there is no such folder. */
-  static async open(directory: string, geometry: Geometry): Promise<SeededFolder> {
-    return new SeededFolder(await resolveFolder(directory), geometry);
-  }
-
-  /** Undefined when the piece is missing or differs from the manifest. */
-  async read(piece: number): Promise<Uint8Array | undefined> {
-    const { resource, offset, length } = this.#geometry.place(piece);
-    const bytes = new Uint8Array(length);
-    const isComplete = await this.#files
-      .use(resource, (handle) => readFully(handle, bytes, offset))
-      .catch(() => false);
-    if (!isComplete) return undefined;
-    return equalBytes(await sha256(bytes), this.#geometry.hash(piece)) ? bytes : undefined;
-  }
-
-  close(): Promise<void> {
-    return this.#files.close();
-  }
-
-  async #open(resource: number): Promise<FileHandle> {
-    const { path } = this.#geometry.resource(resource);
-    const names = path.split("?", 1)[0]?.split("/").map(decodeURIComponent) ?? [];
-    const location = await realpath(join(this.#root, ...names));
-    // The manifest may come from somebody else, and must not make this program send other files.
-    if (!location.startsWith(this.#root + sep)) throw new Error(`${path} leads out of the folder`);
-    return open(location);
-  }
+  return loadManifest({ url: source, hasher: sha256, fetch: isUrl(source) ? fetch : fromDisk });
 }

@@ -1,0 +1,153 @@
+import { realpath } from "node:fs/promises";
+import { BlockList, isIPv6 } from "node:net";
+import { homedir, networkInterfaces } from "node:os";
+import { basename, dirname, join, resolve, sep } from "node:path";
+import { RivuletError } from "../base/errors.ts";
+import { formatAddress, isHost, MAX_PORT } from "../network/address.ts";
+import { keptCertificate, makeCertificate } from "../platform/direct/certificate.ts";
+import type { ListenerOptions, UdpListener } from "../platform/direct/listener.ts";
+import type { readArguments } from "./command.ts";
+import type { NodeWorld } from "./node-client.ts";
+import type { Output } from "./output.ts";
+
+export const LISTEN_ARGUMENTS = {
+  listen: { type: "string" },
+  "public-address": { type: "string" },
+  "key-file": { type: "string" },
+  searchable: { type: "boolean" },
+} as const;
+
+export const LISTEN_USAGE = `  --listen [IP:]PORT
+                    let pages dial this UDP port without a signaling server, and print its address; 0 takes a free port
+  --public-address IP[:PORT]
+                    where pages reach that port, behind a router or in a container
+  --key-file FILE   the key that keeps the address the same, made on first use;
+                    by default ~/.local/state/rivulet/super-peer-PORT.pem
+  --searchable      answer pages' searches with the names of the files
+`;
+
+export interface Listening extends Omit<ListenerOptions, "certificate"> {
+  /** Undefined when the key is for this run only. */
+  readonly keyFile: string | undefined;
+  readonly searchable: boolean;
+}
+
+/**
+ * Undefined without `--listen`.
+ * @throws RivuletError `bad-option`.
+ */
+export function readListening(
+  given: ReturnType<typeof readArguments<typeof LISTEN_ARGUMENTS>>["values"],
+): Listening | undefined {
+  const { listen, "public-address": publicAddress, "key-file": keyFile } = given;
+  if (listen === undefined) {
+    const stray = Object.keys(LISTEN_ARGUMENTS).find((name) => name in given);
+    if (stray) throw new RivuletError("bad-option", `--${stray} needs --listen PORT.`);
+    return undefined;
+  }
+  const { host, port } = readEnd(listen.replace(/^(0\.0\.0\.0|\[::\]):/, ""));
+  if (port === undefined)
+    throw new RivuletError(
+      "bad-option",
+      `--listen must be a port from 0 to ${MAX_PORT}, such as 4433 or 192.168.1.20:4433, not "${listen}".`,
+    );
+  const outside = publicAddress === undefined ? { host: host ?? ownHost() } : readEnd(publicAddress);
+  if (outside.host === undefined || outside.port === 0)
+    throw new RivuletError(
+      "bad-option",
+      `--public-address must be such as 203.0.113.7, 203.0.113.7:4433 or [2001:db8::7]:4433, not "${publicAddress}". Browsers dial no host names.`,
+    );
+  return {
+    host,
+    port,
+    publicHost: outside.host,
+    publicPort: outside.port,
+    // A free port gives another address each time anyway.
+    keyFile: keyFile ?? (port === 0 ? undefined : defaultKeyFile(port)),
+    searchable: given.searchable === true,
+  };
+}
+
+/** Reads an IP address, a port, or both; of anything else, neither. */
+function readEnd(text: string): { readonly host?: string | undefined; readonly port?: number } {
+  const bare = text.replace(/^\[(.*)\]$/, "$1");
+  if (isHost(bare)) return { host: bare };
+  const [, bracketed, host = bracketed, digits] = /^(?:\[(.+)\]:|([^:]+):)?(\d+)$/.exec(text) ?? [];
+  const port = Number(digits);
+  return port <= MAX_PORT && (host === undefined || isHost(host)) ? { host, port } : {};
+}
+
+/** One for each port, because two super peers with one key would have one place in the network. */
+function defaultKeyFile(port: number): string {
+  const state = process.env.XDG_STATE_HOME || join(homedir(), ".local", "state");
+  return join(state, "rivulet", `super-peer-${port}.pem`);
+}
+
+/** The address of this machine that most pages can reach: IPv4 before IPv6, then a public one before others. */
+function ownHost(): string {
+  const rank = (host: string) => 2 * Number(isIPv6(host)) + Number(isPrivate(host));
+  const hosts = Object.values(networkInterfaces())
+    .flatMap((infos) => infos ?? [])
+    .filter(({ internal, address }) => !internal && !/^(fe80:|169\.254\.)/.test(address))
+    .map(({ address }) => address);
+  return hosts.sort((one, other) => rank(one) - rank(other))[0] ?? "127.0.0.1";
+}
+
+const PRIVATE_NETWORKS = {
+  "10.0.0.0": 8,
+  "100.64.0.0": 10,
+  "127.0.0.0": 8,
+  "172.16.0.0": 12,
+  "192.168.0.0": 16,
+  "::1": 128,
+  "fc00::": 7,
+};
+
+function isPrivate(host: string): boolean {
+  const family = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");
+  const networks = new BlockList();
+  for (const [first, bits] of Object.entries(PRIVATE_NETWORKS))
+    networks.addSubnet(first, bits, family(first));
+  return networks.check(host, family(host));
+}
+
+/**
+ * @param served the folder whose files anybody can have
+ * @throws RivuletError `bad-option`, `file-unreadable`, `file-unwritable`, `connection-failed`.
+ */
+export async function listen(world: NodeWorld, listening: Listening, served: string): Promise<UdpListener> {
+  const { keyFile } = listening;
+  if (keyFile && (await withoutLinks(resolve(keyFile))).startsWith(join(await realpath(served), sep)))
+    throw new RivuletError(
+      "bad-option",
+      `The key file "${keyFile}" would be published with "${served}". Name a place outside of it with --key-file.`,
+    );
+  const certificate = keyFile ? await keptCertificate(keyFile) : makeCertificate();
+  const { openListener } = await import("../platform/direct/listener.ts");
+  return openListener(world.webRtc, { ...listening, certificate });
+}
+
+/** Also for a path whose end does not exist yet. */
+function withoutLinks(path: string): Promise<string> {
+  const folder = dirname(path);
+  return realpath(path).catch(async () =>
+    folder === path ? path : join(await withoutLinks(folder), basename(path)),
+  );
+}
+
+export function reportAddress(listener: UdpListener, { keyFile }: Listening, output: Output): void {
+  const { port } = listener;
+  const { host } = listener.address;
+  const address = formatAddress(listener.address);
+  output.result({ type: "listening", address, port, keyFile: keyFile ?? null }, [address]);
+  output.print(`Listening on UDP port ${port}. Add to the script tag: data-super-peers="${address}"`);
+  output.print(
+    keyFile
+      ? `The address depends on the key in ${keyFile}: keep that file, and keep it secret.`
+      : "The address is for this run only. With a fixed port it lasts.",
+  );
+  if (isPrivate(host))
+    output.print(
+      `${host} cannot be reached from the internet. For that, forward the port and give --public-address.`,
+    );
+}
