@@ -7,6 +7,7 @@ import { MAX_RESOURCES } from "../content/limits.ts";
 import { fileIdentity, summarizeNames } from "../platform/node/list-files.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { type BuildOptions, buildManifest } from "./manifest-builder.ts";
+import { writeManifestOfCid } from "./manifest-of-cid.ts";
 import { outputLocation, writeAtomically } from "./output-file.ts";
 import { startProgress } from "./progress.ts";
 import { DEFAULT_SEGMENT_LIMITS } from "./watch/segment-folder.ts";
@@ -14,6 +15,7 @@ import { runWatch } from "./watch/watch.ts";
 
 const USAGE = `Usage: rivulet manifest DIR [--base URL] [--out FILE] [--exclude GLOB]... [--include GLOB]...
        rivulet manifest --watch DIR [--keep N] [--base URL] [--out FILE] [--exclude GLOB]... [--include GLOB]...
+       rivulet manifest --cid CID --gateway URL... [--out FILE]
 
 Hashes every file below DIR and writes the manifest that lets browsers verify what peers send them.
 The same files always give the same manifest.
@@ -28,6 +30,8 @@ The same files always give the same manifest.
                   DIR/rivulet.json unless --out says otherwise, up to date with what comes and goes
   --keep N        with --watch: list the newest N files at most, and of these only what playlists name or named of
                   late; default ${DEFAULT_SEGMENT_LIMITS.keep}. Every viewer fetches the manifest with each new segment
+  --cid CID       list a file or folder of IPFS instead of DIR, by the hashes that its CID has
+  --gateway URL   with --cid: where its blocks are fetched; the next is asked when one fails. May be repeated
   --help          print this
 
 What sites do not publish is left out: names that start with a dot (but .well-known), keys, among them those that
@@ -49,16 +53,27 @@ export const manifestCommand: Command = {
       include: { type: "string", multiple: true },
       watch: { type: "boolean" },
       keep: { type: "string" },
+      cid: { type: "string" },
+      gateway: { type: "string", multiple: true },
       help: { type: "boolean", short: "h" },
     });
     const [directory, surplus] = positionals;
+    const { cid, gateway: gateways, out, ...forFolders } = values;
+    if (cid !== undefined) {
+      const [other] = [
+        ...positionals.map((one) => `"${one}"`),
+        ...Object.keys(forFolders).map((one) => `--${one}`),
+      ];
+      if (other) throw new RivuletError("bad-option", `--cid takes only --gateway and --out, not ${other}.`);
+      return writeManifestOfCid({ cid, gateways: gateways ?? [], out }, terminal);
+    }
+    if (gateways) throw new RivuletError("bad-option", "--gateway is for --cid only.");
     if (!directory) throw new RivuletError("bad-option", "Name the folder: rivulet manifest DIR.");
     if (surplus !== undefined) {
       throw new RivuletError("bad-option", `One folder at a time; "${surplus}" is one too many.`);
     }
     const base = values.base === undefined ? undefined : parseBase(values.base);
     const keep = values.keep === undefined ? undefined : parseKeep(values.keep, values.watch === true);
-    const { out } = values;
     const exclude = globsBelow(directory, values.exclude ?? []);
     const include = globsBelow(directory, values.include ?? []);
     if (values.watch) await runWatch({ directory, base, out, exclude, include, keep }, terminal);

@@ -2,7 +2,7 @@ import { concatBytes, equalBytes, KIB } from "../base/bytes.ts";
 import { parseContentRange, wholeLength } from "../platform/origin/answers.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
 import type { ManifestFile } from "./manifest-loader.ts";
-import { versionless } from "./urls.ts";
+import { isIpfs, versionless } from "./urls.ts";
 import type { VerifiedPieces } from "./verified-pieces.ts";
 
 /** Finding out what a URL means costs a request: a file of this size may as well be fetched. */
@@ -45,6 +45,8 @@ export class Aliases {
 
   /** The resource that an unlisted URL may mean. `anyQuery`: whatever its query is. */
   guess(url: string, anyQuery: boolean): number | undefined {
+    // A gateway's URL would be verified only while the gateway is honest.
+    if (isIpfs(this.#manifest.base)) return undefined;
     if (!/^https?:/.test(url) || (this.#misses.get(kindOf(url)) ?? 0) >= MOST_MISSES) return undefined;
     const { origin, pathname, search } = new URL(versionless(url));
     const query = anyQuery ? "" : search;

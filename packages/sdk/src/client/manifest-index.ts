@@ -65,7 +65,7 @@ export class ManifestIndex {
   /** As `find`, whatever the query: that of media is often a signature, another one for each viewer. */
   findAnyQuery(url: string): number | undefined {
     const { protocol, origin, pathname, search } = new URL(url);
-    if (!/^https?:$/.test(protocol)) return undefined;
+    if (!/^https?:$/.test(protocol)) return this.find(url);
     const index = this.find(url) ?? this.find(origin + pathname);
     if (index !== undefined && (search !== "" || this.#originUrls.get(index)?.isSame))
       this.#originUrls.set(index, { url: origin + pathname + search });
@@ -84,7 +84,9 @@ export class ManifestIndex {
 
   /** Where the manifest says that a resource is. */
   listedUrl(index: number): string {
-    return new URL(this.resource(index).path, this.base).href;
+    const { path } = this.resource(index);
+    // The CID of a single file is all of its URL.
+    return this.base === `ipfs://${path}` ? this.base : new URL(path, this.base).href;
   }
 
   /** Where the origin is asked for a resource: by the page's own URL for it, if there is one. */
@@ -157,7 +159,7 @@ function baseOf(manifest: Manifest, manifestUrl: string): string {
   const base = manifest.base ?? ".";
   try {
     const { href, protocol } = new URL(base, manifestUrl);
-    if (protocol === "http:" || protocol === "https:") return href;
+    if (/^(https?|ipfs):/.test(href)) return href;
     throw new TypeError(`No origin serves ${protocol} URLs.`);
   } catch (cause) {
     throw new RivuletError(

@@ -17,7 +17,7 @@ export function checkOptions(given: GivenOptions, pageUrl: string): CheckedOptio
   const options: CheckedOptions = { ...DEFAULTS, signal: "", manifest: given.manifest, ...defined };
   const signal =
     given.signal === undefined && given.superPeers?.length ? "" : checkSignal(given.signal, pageUrl);
-  const wanted = ["manifest", /^https?:/, "the URL of what `rivulet manifest` wrote"] as const;
+  const wanted = ["manifest", /^(https?|ipfs):/, "the URL of what `rivulet manifest` wrote"] as const;
   const manifest = checkUrl(options.manifest, pageUrl, wanted);
   checkRules(options, clientRules());
   return { ...options, signal, manifest };

@@ -5,8 +5,10 @@ import { second } from "../base/time.ts";
 export interface RivuletOptions {
   /** The signaling server, a `ws:` or `wss:` URL. */
   readonly signal: string;
-  /** The URL of the manifest that `rivulet manifest` wrote; it may be relative to the page's. */
+  /** The URL of the manifest that `rivulet manifest` wrote; it may be relative to the page's. Or `ipfs://CID`. */
   readonly manifest: string;
+  /** The IPFS gateways that `ipfs:` URLs come from, in the order in which they are asked. They need not be trusted. */
+  readonly gateways?: readonly string[];
   /**
    * The Ed25519 key (32 bytes as base64url) that must have signed the manifest, as the manifest service of a signaling
    * server shows it. By default the manifest need not be signed.
@@ -83,6 +85,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   manifestKey: undefined,
   superPeers: [],
   searchable: false,
+  gateways: [],
   token: "",
   iceServers: [],
   iceTransportPolicy: "all",

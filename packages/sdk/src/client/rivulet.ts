@@ -4,7 +4,9 @@ import type { SearchHit } from "../protocol/network-frame.ts";
 import { warnInConsole } from "./console.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
+import { loadExtension } from "./extensions.ts";
 import { plainGet } from "./http.ts";
+import type { Ipfs } from "./ipfs/index.ts";
 import { type ListedFiles, listedFiles } from "./listed-files.ts";
 import { checkOptions } from "./option-checks.ts";
 import type { GivenOptions, SearchOptions } from "./options.ts";
@@ -14,7 +16,7 @@ import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
 import { startSession } from "./start.ts";
 import { NO_STATS, type RivuletStats } from "./statistics.ts";
-import { resolveUrl } from "./urls.ts";
+import { isIpfs, resolveUrl } from "./urls.ts";
 import { abortable, within } from "./waiting.ts";
 
 /**
@@ -28,12 +30,15 @@ export class Rivulet {
   readonly ready: Promise<void>;
   readonly #emitter = pageEmitter();
   readonly #environment: Environment;
+  readonly #options: GivenOptions;
+  #ipfs: Ipfs | undefined;
   #state: RivuletState = { state: "starting" };
   #stopStats = (): void => undefined;
 
   /** Never throws: for a bad option `ready` rejects, and a `problem` event and one line on the console say why. */
   constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
+    this.#options = options;
     this.ready = this.#start(options);
     this.ready.catch(() => undefined);
   }
@@ -46,7 +51,13 @@ export class Rivulet {
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     // The page may have another address by the time the origin is asked.
     const absolute = input instanceof Request ? input : resolveUrl(input, this.#environment.pageUrl).href;
-    return (await this.fetchListed(absolute, init)) ?? this.#environment.fetch(absolute, init);
+    return (
+      (await this.fetchListed(absolute, init)) ??
+      (isIpfs(absolute) && this.#options.gateways ? await this.#openIpfs() : this.#environment).fetch(
+        absolute,
+        init,
+      )
+    );
   }
 
   /** As `fetch`, but undefined for what only the origin can answer: not listed, or no first byte came. */
@@ -55,6 +66,8 @@ export class Rivulet {
     if (!request) return undefined;
     const { signal, playback } = request;
     signal?.throwIfAborted();
+    // The site's own files do not wait for gateways.
+    if (isIpfs(this.#options?.manifest) && !isIpfs(request.url)) return undefined;
     const settled = abortable(this.ready.catch(Boolean), signal);
     // Media that is needed soon does not wait for a manifest that loads slowly.
     await (playback ? within(setupWaitMs(playback), settled) : settled);
@@ -190,12 +203,15 @@ export class Rivulet {
           "Rivulet runs in browsers. Here, its `fetch` is the usual one.",
         );
       }
-      const session = await startSession({
-        options: checkOptions(given, environment.pageUrl),
-        environment,
-        emitter: this.#emitter,
-        problem: (error) => this.#problem(error),
-      });
+      const session = await startSession(
+        {
+          options: checkOptions(given, environment.pageUrl),
+          environment,
+          emitter: this.#emitter,
+          problem: (error) => this.#problem(error),
+        },
+        () => this.#openIpfs(),
+      );
       if (this.#state.state === "destroyed") {
         await session.close();
         throw destroyedEarly();
@@ -210,6 +226,12 @@ export class Rivulet {
       }
       throw error;
     }
+  }
+
+  async #openIpfs(): Promise<Ipfs> {
+    const { Ipfs } = await (this.#environment.extension ?? loadExtension)("ipfs");
+    this.#ipfs ??= new Ipfs(this.#options.gateways, this.#environment, (error) => this.#problem(error));
+    return this.#ipfs;
   }
 
   #problem(error: RivuletError): void {

@@ -3,7 +3,7 @@ import { RivuletError } from "../base/errors.ts";
 import type { PeerId } from "../base/ids.ts";
 import { Engine } from "../engine/engine.ts";
 import type { EngineEvent, Input, Patience } from "../engine/io.ts";
-import type { Transport } from "../engine/ports.ts";
+import type { Origin, Transport } from "../engine/ports.ts";
 import type { Conditions, Restraint } from "../platform/conditions.ts";
 import type { PausableTracker } from "../platform/tracker/pausable.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
@@ -42,6 +42,7 @@ export interface SessionParts {
   readonly extension: LoadExtension;
   readonly conditions: Conditions;
   readonly transport: Transport;
+  readonly origin: Origin;
   readonly file: ManifestFile;
   readonly manifest: ManifestIndex;
   readonly verified: VerifiedPieces;
@@ -110,7 +111,7 @@ export class Session {
     });
     this.#meter = new LineMeter(now);
     this.#origin = new OriginDownloads({
-      origin: environment.origin(),
+      origin: parts.origin,
       manifest,
       input,
       meter: this.#meter,

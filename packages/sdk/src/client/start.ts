@@ -4,9 +4,11 @@ import type { PieceStore, TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
 import { loadExtension } from "./extensions.ts";
+import type { Ipfs } from "./ipfs/index.ts";
 import { loadManifestIndex, servedResources } from "./manifest-index.ts";
 import type { PageNetwork } from "./network/index.ts";
 import { Session, type SessionParts } from "./session.ts";
+import { isIpfs } from "./urls.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
 
 /** How much is held in memory while a busy page waits for bytes, before it is written to disk. */
@@ -18,6 +20,7 @@ const MOST_HELD_BYTES = 64 * MIB;
  */
 export async function startSession(
   parts: Pick<SessionParts, "options" | "environment" | "emitter" | "problem">,
+  ipfs: () => Promise<Ipfs>,
 ): Promise<Session> {
   const { options, environment, problem } = parts;
   const { extension = loadExtension } = environment;
@@ -27,7 +30,8 @@ export async function startSession(
   const transport = environment.transport(
     conditions.relayOnly ? { ...options, iceTransportPolicy: "relay" } : options,
   );
-  const file = { url: options.manifest, hasher, fetch: environment.fetch, key: options.manifestKey };
+  const fetch = isIpfs(options.manifest) ? (await ipfs()).manifest : environment.fetch;
+  const file = { url: options.manifest, hasher, fetch, key: options.manifestKey };
   const startedAt = environment.now();
   const loading = loadManifestIndex(file, servedResources(options));
   const loadingMs = loading.then(
@@ -56,6 +60,7 @@ export async function startSession(
     );
     const dialledAt = environment.dialledAt ?? environment.now();
     const manifest = await loading;
+    const origin = isIpfs(manifest.base) ? (await ipfs()).origin(manifest) : environment.origin();
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = Math.max(await loadingMs, networkMs(options.manifest));
     const { geometry } = manifest;
@@ -78,6 +83,7 @@ export async function startSession(
       extension,
       conditions,
       transport,
+      origin,
       file,
       manifest,
       verified,

@@ -2,10 +2,16 @@ import { normalizePath } from "../content/url-path.ts";
 
 /** The same string for all ways to write a URL: without its fragment, and without a player's reports in its query. */
 export function keyOf(url: string): string {
-  const { origin, pathname, search } = new URL(url);
+  // Not `origin`, which is the same for all CIDs.
+  const { protocol, host, pathname, search } = new URL(url);
   // CMCD (CTA-5004), with the `?` or `&` before it, unless more follows.
   const named = search.replace(/([?&])CMCD=[^&]*(&?)/, (_, before: string, after: string) => after && before);
-  return origin + normalizePath(pathname) + named;
+  return `${protocol}//${host}${normalizePath(pathname)}${named}`;
+}
+
+/** True for what comes from gateways, and what no browser can load by itself. */
+export function isIpfs(input: RequestInfo | URL): boolean {
+  return /^ipfs:/.test(input instanceof Request ? input.url : String(input));
 }
 
 /** A query that may only name a version of a file: `?v=1.2&t=1700000000`, `?ver=6`, `?3fa9c1`. */

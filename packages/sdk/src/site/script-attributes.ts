@@ -33,6 +33,7 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
   ["maxUploadBytes", number],
   ["include", list],
   ["exclude", list],
+  ["gateways", list],
   ["minBytes", number],
   ["globalPrivacyControl", String],
   ["saveData", String],

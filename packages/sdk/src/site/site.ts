@@ -2,7 +2,7 @@ import { second } from "../base/time.ts";
 import { warnInConsole } from "../client/console.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { storedUnreached } from "../client/unreached.ts";
-import { pageUrl, parseUrl } from "../client/urls.ts";
+import { isIpfs, pageUrl, parseUrl } from "../client/urls.ts";
 import { deferred, within } from "../client/waiting.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";
 import { type Beacon, startBeacon } from "./beacon.ts";
@@ -54,11 +54,13 @@ export class Site {
       },
       locks: ifAllowed(() => navigator.locks),
       consent,
+      extension: scripts.load.bind(scripts),
       onNeeded: this.#needed.resolve,
       loadEngine: async () => {
         await mayLoad;
         // The engine needs the manifest and the signaling server. Starting both now saves one or more round trips.
-        scripts.preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
+        if (isIpfs(this.#manifest)) scripts.preloadModule("ipfs");
+        else scripts.preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
         const socket = dialEarly(this.#options);
         const dialledAt = performance.now();
         module = await scripts.load("engine");

@@ -2,6 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { warnInConsole } from "../../client/console.ts";
+import { isIpfs } from "../../client/urls.ts";
 import { within } from "../../client/waiting.ts";
 
 /** What marked elements need of Rivulet. */
@@ -59,7 +60,7 @@ export class Files {
   }
 
   lists(url: string): boolean {
-    return this.#source.sizeOf(url) !== undefined;
+    return isIpfs(url) || this.#source.sizeOf(url) !== undefined;
   }
 
   /**
@@ -67,6 +68,7 @@ export class Files {
    * browser loads it without Rivulet.
    */
   loaderOf(url: string): "worker" | "engine" | "origin" {
+    if (isIpfs(url)) return "engine";
     const sizeBytes = this.#source.sizeOf(url);
     if (sizeBytes === undefined) return "origin";
     if (this.#isControlled && otherOrigin(url) === "") return "worker";

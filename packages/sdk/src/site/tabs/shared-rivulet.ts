@@ -3,12 +3,13 @@ import { VERSION } from "../../base/version.ts";
 import { warnInConsole } from "../../client/console.ts";
 import { pageEmitter, type RivuletEvents } from "../../client/events.ts";
 import { plainGet } from "../../client/http.ts";
+import type { Ipfs } from "../../client/ipfs/index.ts";
 import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import type { Line, RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletState } from "../../client/rivulet.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import { NO_STATS, type RivuletStats } from "../../client/statistics.ts";
-import { parseUrl } from "../../client/urls.ts";
+import { isIpfs, parseUrl } from "../../client/urls.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Tab } from "./messages.ts";
 import { type TabEnvironment, TabRole } from "./tab-role.ts";
@@ -28,11 +29,14 @@ export class SharedRivulet {
   readonly #eventNames = new Set<keyof RivuletEvents>();
   readonly #destroyed = new AbortController();
   #phase: "waiting-for-consent" | "joined" | "failed" | "destroyed" = "waiting-for-consent";
+  readonly #options: GivenOptions;
+  #ipfs: Ipfs | undefined;
   #error: RivuletError | undefined;
   #settleReady!: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
   constructor(options: GivenOptions, environment: TabEnvironment) {
     this.#environment = environment;
+    this.#options = options;
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = { resolve, reject };
     });
@@ -64,7 +68,7 @@ export class SharedRivulet {
   /** As that of `Rivulet`. */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     const request = plainGet(input, init, this.#environment.pageUrl);
-    if (!request) return fetch(input, init);
+    if (!request) return this.#fetchUnlisted(input, init);
     const { url, range, signal = null } = request;
     signal?.throwIfAborted();
     const headers = range === null ? {} : { range };
@@ -74,7 +78,9 @@ export class SharedRivulet {
     const answer = await this.#role.fetchListed(url, listedInit);
     return (
       answer ??
-      this.#role.originRequests.track(url, () => fetch(input instanceof Request ? input : url, init))
+      this.#role.originRequests.track(url, () =>
+        this.#fetchUnlisted(input instanceof Request ? input : url, init),
+      )
     );
   }
 
@@ -146,6 +152,14 @@ export class SharedRivulet {
     this.#emitter.clear();
   }
 
+  async #fetchUnlisted(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    const { gateways } = this.#options;
+    const module = gateways && isIpfs(input) && (await this.#environment.extension?.("ipfs"));
+    if (!module) return fetch(input, init);
+    this.#ipfs ??= new module.Ipfs(gateways, this.#environment, (error) => this.#problem(error));
+    return this.#ipfs.fetch(input, init);
+  }
+
   #join(): void {
     if (this.#phase === "destroyed") return;
     this.#phase = "joined";
@@ -164,8 +178,12 @@ export class SharedRivulet {
   #fail(error: RivuletError): void {
     this.#phase = "failed";
     this.#error = error;
+    this.#problem(error);
+    this.#settleReady.reject(error);
+  }
+
+  #problem(error: RivuletError): void {
     warnInConsole(error);
     this.#emitter.emit("problem", error);
-    this.#settleReady.reject(error);
   }
 }

@@ -1,5 +1,6 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
+import type { LoadExtension } from "../../client/extensions.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import { setupWaitMs } from "../../client/patience.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
@@ -20,6 +21,8 @@ export interface TabEnvironment {
   readonly consent: Promise<void>;
   /** Loads the engine's script in the leading tab. Resolves with a function that creates the engine. */
   loadEngine(): Promise<(options: GivenOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
+  /** Loads a script that few pages need. */
+  readonly extension?: LoadExtension;
   /** The page fetches something, so `loadEngine` must not put loading off any longer. */
   onNeeded?(): void;
   /** This tab leads. The returned function is called when it stops leading, while its engine's figures can still be read. */

@@ -1,0 +1,149 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { RivuletError } from "#sdk/base/errors.ts";
+import { runCli } from "#test/support/cli/run-cli.ts";
+import { bytesOf } from "#test/support/client/sample.ts";
+import { bytesIn, FILM, openSite, type Site } from "#test/support/client/site.ts";
+import { CHUNK_BYTES, importToIpfs, LEAVES, NODES, startGateway } from "#test/support/ipfs.ts";
+
+type Given = NonNullable<Parameters<Site["visit"]>[0]>;
+
+async function stage(
+  t: TestContext,
+  files: Parameters<typeof importToIpfs>[0] = { "a b/film.mp4": FILM, empty: bytesOf(0) },
+) {
+  const imported = await importToIpfs(files);
+  const site = await openSite(t);
+  const root = `ipfs://${imported.cid}`;
+  return {
+    ...imported,
+    site,
+    root,
+    film: `${root}/a b/film.mp4`,
+    gateway: (lieAbout?: string) => startGateway(t, imported, lieAbout),
+    visit: (gateways: readonly { url: string }[], given: Given = {}) =>
+      site.visit({
+        ...given,
+        options: { manifest: root, gateways: gateways.map(({ url }) => url), ...given.options },
+      }),
+  };
+}
+
+function noWebRtc(): never {
+  throw new RivuletError("unsupported-browser", "No WebRTC.");
+}
+
+describe("a page with a CID", { timeout: 120_000 }, () => {
+  for (const [way, given, init] of [
+    ["through the engine", {}, {}],
+    ["without WebRTC", { environment: { transport: noWebRtc } }, {}],
+    ["for an excluded file", { options: { exclude: ["*.mp4"] } }, {}],
+    ["with no-store", {}, { cache: "no-store" }],
+  ] satisfies [string, Given, RequestInit][]) {
+    test(`${way}, gets files and ranges from the second gateway when the first lies, and is told once`, async (t) => {
+      const { root, film, gateway, visit } = await stage(t);
+      const [liar, good] = [await gateway(LEAVES), await gateway()];
+      const { rivulet, of } = visit([liar, good], given);
+      const part = await rivulet.fetch(new Request(film, { headers: { range: "bytes=70000-200000" } }), init);
+      assert.deepEqual([part.status, part.headers.get("content-type")], [206, "video/mp4"]);
+      assert.deepEqual(await bytesIn(part), FILM.slice(70_000, 200_001));
+      assert.deepEqual(await bytesIn(await rivulet.fetch(film, init)), FILM);
+      assert.equal(await (await rivulet.fetch(`${root}/empty`, init)).text(), "");
+      for (const path of ["", "/a b", "/none", "/empty/below"])
+        assert.equal((await rivulet.fetch(root + path, init)).status, 404);
+      assert.equal(rivulet.stats.originBytes > 0, way === "through the engine");
+      assert.deepEqual(
+        of("problem")
+          .filter(({ code }) => code !== "unsupported-browser")
+          .map(({ message }) => message),
+        [`The gateway ${liar.url} sent bytes that do not match their CID, so ${good.url} is used instead.`],
+      );
+    });
+
+    test(`${way}, gets an error and no byte when its only gateway lies`, async (t) => {
+      const { film, gateway, visit } = await stage(t);
+      const { rivulet, of } = visit([await gateway(LEAVES)], given);
+      await assert.rejects(rivulet.fetch(film, init), { code: "origin-failed", message: /do not match/ });
+      assert.equal(of("problem").filter(({ code }) => code === "origin-failed").length, 1);
+    });
+  }
+
+  test("gets a body that breaks off before a wrong piece", async (t) => {
+    const { film, gateway, visit } = await stage(t);
+    const third = await importToIpfs(FILM.slice(2 * CHUNK_BYTES, 3 * CHUNK_BYTES));
+    const { rivulet } = visit([await gateway(third.cid)]);
+    for (const cache of ["default", "no-store"] as const)
+      await assert.rejects(bytesIn(await rivulet.fetch(film, { cache })));
+  });
+
+  test("is one swarm with a page that has another gateway, and the manifest of `rivulet manifest --cid`", async (t) => {
+    const { cid, site, film, gateway, visit } = await stage(t);
+    const [good, liar] = [await gateway(), await gateway("b")];
+    await bytesIn(await visit([good]).rivulet.fetch(film));
+    const { stdout, stderr } = await runCli([
+      "manifest",
+      "--cid",
+      cid,
+      "--gateway",
+      liar.url,
+      "--gateway",
+      good.url,
+    ]);
+    assert.match(stderr, /^The gateway .* is used instead\.\n2 file\(s\)/);
+    site.origin.files.set("/rivulet.json", Buffer.from(stdout));
+    const { rivulet, first } = visit([liar], { options: { manifest: "/rivulet.json", patienceMs: 60_000 } });
+    await first("peer-connected");
+    assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), FILM);
+    assert.equal(rivulet.stats.peerBytes, FILM.length);
+  });
+
+  test("fetches a single file, large or small, by the CID alone", async (t) => {
+    for (const bytes of [FILM, bytesOf(10)]) {
+      const { root, gateway, visit } = await stage(t, bytes);
+      const { rivulet } = visit([await gateway()]);
+      assert.deepEqual(await bytesIn(await rivulet.fetch(root)), bytes);
+      assert.equal(rivulet.stats.originBytes, bytes.length);
+    }
+  });
+
+  test("does not take the same path below another CID for its own file", async (t) => {
+    const { gateway, visit } = await stage(t);
+    const other = await importToIpfs({ "a b/film.mp4": bytesOf(9) });
+    const { rivulet } = visit([await gateway(), await startGateway(t, other)]);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`ipfs://${other.cid}/a b/film.mp4`)), bytesOf(9));
+  });
+
+  test("loads the site's own files meanwhile, and learns what each gateway did when none gives the listing", async (t) => {
+    const { gateway, visit } = await stage(t);
+    const [down, liar] = [await gateway(), await gateway(NODES)];
+    down.faults.set("*", { silent: true });
+    const { rivulet } = visit([down, liar]);
+    assert.deepEqual([(await rivulet.fetch("/other.txt")).status, rivulet.state], [200, "starting"]);
+    down.faults.set("*", { down: true });
+    down.server.closeAllConnections();
+    await assert.rejects(rivulet.ready, {
+      code: "manifest-unreachable",
+      message: RegExp(`${down.url} cannot be reached`),
+    });
+    await assert.rejects(rivulet.ready, RegExp(`${liar.url} sent bytes that do not match`));
+  });
+
+  test("asks nobody without gateways", async (t) => {
+    const { rivulet, plain } = (await stage(t)).visit([]);
+    await assert.rejects(rivulet.ready, { code: "bad-option", message: /There is no default/ });
+    assert.deepEqual(plain, []);
+  });
+
+  test("can ask for the head and abort, but not post", async (t) => {
+    const { film, gateway, visit } = await stage(t);
+    const { rivulet } = visit([await gateway()]);
+    const head = await rivulet.fetch(film, { method: "HEAD" });
+    assert.deepEqual([head.headers.get("content-length"), await head.text()], [String(FILM.length), ""]);
+    for (const init of [{ method: "POST" }, { integrity: "sha256-a" }])
+      await assert.rejects(rivulet.fetch(film, init), { code: "bad-option" });
+    const abort = new AbortController();
+    const response = await rivulet.fetch(film, { cache: "reload", signal: abort.signal });
+    abort.abort();
+    await assert.rejects(bytesIn(response), { name: "AbortError" });
+  });
+});
