@@ -42,6 +42,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   manifest: badManifest,
   manifestKey: ["", null, 5, "short", "A".repeat(42), "A".repeat(44), `${"A".repeat(42)}+`, [43]],
   superPeers: ["127.0.0.1:1/x", {}, null, 5],
+  gateways: ["https://gateway.example", {}, null, 5],
   searchable: ["on", 1, null],
   token: [null, 5, {}, true, ["token"]],
   iceServers: badIce,

@@ -63,6 +63,7 @@ const clientRules = (): readonly Rule[] => [
   globs("include"),
   globs("exclude"),
   ["superPeers", Array.isArray, "a list of addresses"],
+  ["gateways", Array.isArray, "a list of addresses"],
   flag("searchable"),
   flag("upload"),
   whole("quotaBytes", 0),

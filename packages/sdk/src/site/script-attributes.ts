@@ -33,14 +33,14 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
   ["maxUploadBytes", number],
   ["include", list],
   ["exclude", list],
-  ["gateways", list],
   ["minBytes", number],
   ["globalPrivacyControl", String],
   ["saveData", String],
   ["metered", String],
   ["battery", String],
   ["mediaQuery", String],
-  ["superPeers", (text) => text.match(/[^\s,]+/g) ?? []],
+  ["superPeers", addresses],
+  ["gateways", addresses],
   ["searchable", (text) => text === "" || flag(text)],
   ["upload", flag],
 ]);
@@ -78,6 +78,10 @@ function list(text: string): string[] {
 
 function flag(text: string): unknown {
   return text === "on" ? true : text !== "off" && text;
+}
+
+function addresses(text: string): string[] {
+  return text.match(/[^\s,]+/g) ?? [];
 }
 
 function number(text: string): unknown {
