@@ -165,6 +165,9 @@ export const TYPE_ENTRIES = {
     ...ROOM_SCRIPTS,
     ...SDK_WORKERS,
     ...SDK_LATE_MODULES,
+    ...Object.fromEntries(
+      EXTENSIONS.map((name) => [`rivulet-${name}`, `${SDK}/site/extension-declarations.ts`]),
+    ),
     rivulet: `${SDK}/site/script-declarations.ts`,
     "rivulet-engine": `${SDK}/site/engine-script.ts`,
     "rivulet-sw": `${SDK}/site/worker/service-worker.ts`,

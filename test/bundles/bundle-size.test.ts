@@ -16,7 +16,9 @@ const folder = join(root, "packages/sdk/dist");
 const recorded: Readonly<Record<string, number>> = JSON.parse(
   await readFile(join(root, "scripts/build/sizes.json"), "utf8"),
 );
+const EXTENSIONS = ["rivulet-chain.js", "rivulet-ipfs.js", "rivulet-network.js"];
 const SCRIPTS = [
+  ...EXTENSIONS,
   "rivulet.js",
   "rivulet-engine.js",
   "rivulet-sw.js",
@@ -60,9 +62,9 @@ for (const [name, limit, read] of [
     assert.ok(length <= limit, `It has ${length} bytes.`);
   });
 
-test("the script names the engine and the panel by their contents, so that no cache mixes two releases", async () => {
+test("the script names those that it loads by their contents, so that no cache mixes two releases", async () => {
   const code = await readFile(join(folder, "rivulet.js"), "utf8");
-  for (const name of ["rivulet-engine.js", "rivulet-panel.js"]) {
+  for (const name of ["rivulet-engine.js", "rivulet-panel.js", ...EXTENSIONS]) {
     const hash = await crypto.subtle.digest("SHA-256", await readFile(join(folder, name)));
     const version = Buffer.from(hash).toString("hex").slice(0, 12);
     assert.ok(code.includes(`"${name}?${version}"`), name);

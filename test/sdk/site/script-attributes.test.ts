@@ -59,6 +59,9 @@ test("each attribute is the option of its name", () => {
     ["data-save-data", "no-peers", { saveData: "no-peers" }],
     ["data-metered", "ignore", { metered: "ignore" }],
     ["data-battery", "no-uploads", { battery: "no-uploads" }],
+    ["data-super-peers", " a:1/x,b:2/y\n c:3/z", { superPeers: ["a:1/x", "b:2/y", "c:3/z"] }],
+    ["data-searchable", "", { searchable: true }],
+    ["data-searchable", "off", { searchable: false }],
     ["data-upload", "on", { upload: true }],
     ["data-upload", "off", { upload: false }],
   ];

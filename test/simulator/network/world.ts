@@ -26,8 +26,9 @@ const CANDIDATE = { type: "candidate", candidate: "x".repeat(200) };
 
 /** One end of a connection. */
 interface End {
-  isOpen: boolean;
-  other?: End;
+  readonly owner: SimPeer;
+  state: "connecting" | "open" | "closed";
+  other: End | undefined;
 }
 
 interface PeerOptions {
@@ -174,7 +175,7 @@ export class SimPeer implements Wire {
     if (this.hasLeft) return;
     this.leftAt = this.now();
     this.#world.peers.delete(this.place);
-    this.#ends.clear();
+    for (const place of this.#ends.keys()) this.#close(place);
   }
 
   now(): number {
@@ -188,11 +189,11 @@ export class SimPeer implements Wire {
       if (other.#ends.has(this.place)) other.node.links.end(this.place);
       this.#join(other, end, other.#newEnd(this.place));
     }
-    this.#whileCurrent(CONNECT_TIMEOUT_MS, place, end, () => end.isOpen || this.node.links.end(place));
+    this.#whileCurrent(CONNECT_TIMEOUT_MS, end, () => end.state === "open" || this.node.links.end(place));
   }
 
   connect(place: Place, initiator: boolean): void {
-    this.#whileCurrent(10, place, this.#newEnd(place), () => {
+    this.#whileCurrent(10, this.#newEnd(place), () => {
       for (const signal of [{ type: initiator ? "offer" : "answer", sdp: SDP }, CANDIDATE, CANDIDATE])
         this.node.dials.signalled(place, signal);
     });
@@ -220,18 +221,24 @@ export class SimPeer implements Wire {
 
   hangUp(place: Place): void {
     this.#reach(place, (other) => other.node.links.end(this.place));
-    this.#ends.delete(place);
+    this.#close(place);
   }
 
   #reach(place: Place, arrive: (other: SimPeer) => void): void {
+    const far = this.#ends.get(place)?.other;
+    if (far?.state === "open")
+      this.#whileCurrent(this.#delayMs + far.owner.#delayMs, far, () => arrive(far.owner));
+  }
+
+  #close(place: Place): void {
     const end = this.#ends.get(place);
-    const other = this.#world.peers.get(place);
-    if (other && end?.isOpen && end.other)
-      other.#whileCurrent(this.#delayMs + other.#delayMs, this.place, end.other, () => arrive(other));
+    if (end) end.state = "closed";
+    this.#ends.delete(place);
   }
 
   #newEnd(place: Place): End {
-    const end = { isOpen: false };
+    this.#close(place);
+    const end: End = { owner: this, state: "connecting", other: undefined };
     this.connectionsMade++;
     this.#ends.set(place, end);
     return end;
@@ -240,17 +247,17 @@ export class SimPeer implements Wire {
   #join(other: SimPeer, ours: End, theirs: End): void {
     ours.other = theirs;
     theirs.other = ours;
-    this.#whileCurrent(2 * CONNECT_ROUND_TRIPS * (this.#delayMs + other.#delayMs), other.place, ours, () => {
-      if (other.#ends.get(this.place) !== theirs) return;
-      ours.isOpen = true;
-      theirs.isOpen = true;
+    this.#whileCurrent(2 * CONNECT_ROUND_TRIPS * (this.#delayMs + other.#delayMs), ours, () => {
+      if (theirs.state === "closed") return;
+      ours.state = "open";
+      theirs.state = "open";
       this.node.opened(other.place);
       other.node.opened(this.place);
     });
   }
 
-  #whileCurrent(delayMs: number, place: Place, end: End, act: () => void): void {
-    this.#world.queue.after(delayMs, () => this.#ends.get(place) === end && act());
+  #whileCurrent(delayMs: number, end: End, act: () => void): void {
+    this.#world.queue.after(delayMs, () => end.state !== "closed" && act());
   }
 
   /** By the low bits of both places, so that the same pair always fails. */

@@ -9,6 +9,7 @@ import { lookup } from "./lookup.ts";
 import { noServer } from "./no-server.ts";
 import { poison } from "./poison.ts";
 import { room } from "./room.ts";
+import { search } from "./search.ts";
 
 /** Every scenario, in the order of the list. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -20,6 +21,7 @@ export const SCENARIOS: readonly Scenario[] = [
   poison,
   noServer,
   lookup,
+  search,
   room,
   cost,
 ];

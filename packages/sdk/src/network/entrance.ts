@@ -10,7 +10,7 @@ const ENTRIES = 2;
 const NEXT_MS = second;
 const FIRST_PAUSE_MS = 2 * second;
 const LONGEST_PAUSE_MS = minute;
-/** A super peer that is full, or no longer needed, is left alone for about this time. */
+/** A super peer that is full, or no longer needed, is left alone for about this time, and longer each time it is dialled again. */
 const FULL_PAUSE_MS = 30 * second;
 
 interface SuperPeer {
@@ -19,6 +19,8 @@ interface SuperPeer {
   isMissed: boolean;
   notBefore: number;
   pauseMs: number;
+  /** How often we have come to it from outside. */
+  entries: number;
 }
 
 /** Decides when to dial which super peer. */
@@ -36,6 +38,7 @@ export class Entrance {
         isDialled: false,
         isMissed: false,
         notBefore: 0,
+        entries: 0,
         pauseMs: FIRST_PAUSE_MS,
       });
   }
@@ -63,7 +66,7 @@ export class Entrance {
     if (!one) return;
     one.isDialled = false;
     one.isMissed = reason !== "full";
-    const pauseMs = one.isMissed ? one.pauseMs : FULL_PAUSE_MS;
+    const pauseMs = one.isMissed ? one.pauseMs : FULL_PAUSE_MS * Math.max(1, one.entries) ** 2;
     one.notBefore = this.#wire.now() + pauseMs * (0.5 + this.#wire.random.next());
     one.pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * one.pauseMs);
   }
@@ -81,6 +84,7 @@ export class Entrance {
         continue;
       if (!one.isMissed) {
         wanted--;
+        one.entries = Math.min(4, one.entries + 1);
         this.#nextAt = now + NEXT_MS;
       }
       one.isDialled = true;

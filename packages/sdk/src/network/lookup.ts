@@ -15,7 +15,7 @@ const NOTE_EVERY_MS = 10 * second;
 /** A seek ends where it finds more holders than one neighbour can have noted, so a popular key's owner is spared. */
 const ENOUGH_HOLDERS = 12;
 /** The share of a popular key's notes that goes on at each step, for the same reason. */
-const CROWDED_SHARE = 1 / 4;
+const CROWDED_SHARE = 1 / 8;
 /** The `request` of a note that is not passed on. */
 const COPY = 1;
 const SEEK_MS = 5 * second;
@@ -97,8 +97,8 @@ export class Lookup {
   onNote({ to, holder, path, request }: Routed<"note">): boolean {
     const { wire } = this.#parts;
     const link = path.at(-1) ?? wire.place;
-    const hadRoom = this.#records.add(to, { holder, link }, wire.now());
-    return request !== COPY && (hadRoom || wire.random.next() < CROWDED_SHARE);
+    const count = this.#records.add(to, { holder, link }, wire.now());
+    return request !== COPY && (count <= ENOUGH_HOLDERS || wire.random.next() < CROWDED_SHARE);
   }
 
   /** We are the nearest to the key. Those beside us get copies, for when we have left. */

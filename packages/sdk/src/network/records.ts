@@ -25,14 +25,13 @@ export class Records {
     return this.#size;
   }
 
-  /** False when the link has brought so many of this key that one of them had to go. */
-  add(key: Place, { holder, link }: Omit<StoredRecord, "until">, now: number): boolean {
+  /** Returns how many records the key has now. */
+  add(key: Place, { holder, link }: Omit<StoredRecord, "until">, now: number): number {
     const records = this.#take(key).filter(
       (one) => one.until > now && (one.link !== link || one.holder.place !== holder.place),
     );
     const ofLink = records.filter((one) => one.link === link);
-    const isCrowded = ofLink.length >= MOST_PER_KEY_AND_LINK;
-    if (isCrowded) records.splice(records.indexOf(ofLink[0] as StoredRecord), 1);
+    if (ofLink.length >= MOST_PER_KEY_AND_LINK) records.splice(records.indexOf(ofLink[0] as StoredRecord), 1);
     else if (records.length >= MOST_PER_KEY) records.shift();
     records.push({ holder, link, until: now + LIFE_MS });
     this.#byKey.set(key, records);
@@ -41,7 +40,7 @@ export class Records {
       if (this.#size <= MOST_RECORDS && ofOldest.some(({ until }) => until > now)) break;
       this.#take(oldest);
     }
-    return !isCrowded;
+    return records.length;
   }
 
   /** The newest record of each holder. */

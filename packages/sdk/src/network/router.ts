@@ -2,7 +2,6 @@ import type { DialId } from "../base/ids.ts";
 import { dropOldest } from "../engine/swarm/membership.ts";
 import {
   type Envelope,
-  MAX_BODY_BYTES,
   MAX_STEPS,
   type Message,
   type Purpose,
@@ -60,8 +59,7 @@ export class Router {
   }
 
   carry({ to, dial, purpose, signal, route = [] }: Carried): void {
-    if (signal.byteLength <= MAX_BODY_BYTES)
-      this.send(to, { type: "carry", dial, purpose, signal }, { route: this.#routes.get(dial) ?? route });
+    this.send(to, { type: "carry", dial, purpose, signal }, { route: this.#routes.get(dial) ?? route });
   }
 
   /** Tells the author that its dial is in vain, unless it says just that itself. */

@@ -73,7 +73,7 @@ export interface SearchHit {
   /** Its path within its content, as people write it. */
   readonly name: string;
   readonly sizeBytes: number;
-  /** Where its origin has it, if the peer knows; an http: or https: URL. */
+  /** Where its origin has it, if the peer knows; an http:, https: or ipfs: URL. */
   readonly url?: string | undefined;
   /** The manifest that lists it, likewise. */
   readonly manifest?: string | undefined;
@@ -274,6 +274,6 @@ function writeHit(body: FrameWriter, { name, url = "", manifest = "", sizeBytes 
 
 function readHit(body: FrameReader): SearchHit {
   // A page may make links of these, and `javascript:` would run in it.
-  const readUrl = () => /^https?:\/\/[!-~]+$/.exec(readText(body))?.[0];
+  const readUrl = () => /^(https?|ipfs):\/\/[!-~]+$/.exec(readText(body))?.[0];
   return { name: readText(body), url: readUrl(), manifest: readUrl(), sizeBytes: body.uint(6) };
 }

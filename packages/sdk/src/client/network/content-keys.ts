@@ -29,6 +29,8 @@ export interface ContentKeys {
 }
 
 const NONCE_BYTES = 12;
+/** What sealing adds to a signal: the nonce, its sender and the tag. */
+export const SEAL_BYTES = NONCE_BYTES + PEER_ID_BYTES + 16;
 
 export async function contentKeys(content: ContentId): Promise<ContentKeys> {
   const subtle = webCrypto();

@@ -52,7 +52,6 @@ export function* filesOf(
 
 /** Without query and password, which may be this visitor's own. */
 function shareable(text = ""): string | undefined {
-  if (!/^https?:/.test(text)) return undefined;
-  const { origin, pathname } = new URL(text);
-  return origin + pathname;
+  if (!/^(https?|ipfs):/.test(text)) return undefined;
+  return new URL(text).href.replace(/[?#].*/, "").replace(/\/\/[^/]*@/, "//");
 }

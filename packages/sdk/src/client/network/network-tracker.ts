@@ -1,16 +1,16 @@
-import { asRivuletError } from "../../base/errors.ts";
+import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 import { minute, second } from "../../base/time.ts";
-import type { Announcement } from "../../engine/io.ts";
+import type { Announcement, Candidate } from "../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
-import { isOffer } from "../../engine/signals.ts";
+import { isOffer, toBytes } from "../../engine/signals.ts";
 import { dropOldest } from "../../engine/swarm/membership.ts";
 import type { NetworkNode } from "../../network/node.ts";
 import type { Place } from "../../network/ports.ts";
-import type { Holder, Routed } from "../../protocol/network-frame.ts";
+import { type Holder, MAX_BODY_BYTES, type Routed } from "../../protocol/network-frame.ts";
 import { watchPageEnd } from "../page-end.ts";
 import { deferred } from "../waiting.ts";
-import { type ContentKeys, contentKeys } from "./content-keys.ts";
+import { type ContentKeys, contentKeys, SEAL_BYTES } from "./content-keys.ts";
 import { NetworkRunner, type RunnerParts } from "./runner.ts";
 
 export interface NetworkTrackerParts
@@ -21,7 +21,10 @@ export interface NetworkTrackerParts
   readonly isConnected: (peer: PeerId) => boolean;
 }
 
-interface Announced extends ContentKeys {
+type Outgoing = Parameters<Tracker["introduce"]>[0];
+
+interface Announced {
+  derived?: ContentKeys;
   announcement: Announcement;
   /** When the engine is to ask again. It grows from the first to the last value below. */
   intervalMs: number;
@@ -29,7 +32,7 @@ interface Announced extends ContentKeys {
 
 const FIRST_INTERVAL_MS = 5 * second;
 const LAST_INTERVAL_MS = minute;
-/** Holders and dials that are remembered, and signals that wait to be opened. */
+/** Holders and dials that are remembered, and signals that wait. */
 const MOST_KEPT = 512;
 
 /** The network as the engine's tracker: an announce is a note and a seek, and introductions are carried. */
@@ -42,6 +45,8 @@ export class NetworkTracker implements Tracker {
     DialId,
     { readonly peer: PeerId; readonly place: Place; readonly route: Place[] }
   >();
+  /** Signals for peers whose places are being looked up. */
+  readonly #unplaced: Outgoing[] = [];
   readonly #unwatch = watchPageEnd({ onEnd: () => this.node?.leave() });
   readonly #settled = deferred();
   /** Settles when the network is entered, or that has failed. */
@@ -78,38 +83,40 @@ export class NetworkTracker implements Tracker {
   }
 
   announce(content: ContentId, announcement: Announcement): void {
+    const known = this.#announced.get(content) ?? { announcement, intervalMs: FIRST_INTERVAL_MS };
+    known.announcement = announcement;
+    this.#announced.set(content, known);
     this.#inTurn(async ({ lookup }) => {
-      const known = this.#announced.get(content) ?? {
-        ...(await contentKeys(content)),
-        announcement,
-        intervalMs: FIRST_INTERVAL_MS,
-      };
-      known.announcement = announcement;
-      this.#announced.set(content, known);
+      known.derived ??= await contentKeys(content);
+      if (this.#announced.get(content) !== known) return;
       const { complete, free } = announcement;
-      lookup.hold(known.keys, free === 0 ? undefined : { peer: this.#parts.peer, complete });
+      lookup.hold(known.derived.keys, free === 0 ? undefined : { peer: this.#parts.peer, complete });
       this.#seek(content, known);
     });
   }
 
   leave(content: ContentId): void {
-    this.#inTurn(async ({ lookup }) => {
-      lookup.hold(this.#announced.get(content)?.keys ?? [], undefined);
-      this.#announced.delete(content);
-    });
+    this.node?.lookup.hold(this.#announced.get(content)?.derived?.keys ?? [], undefined);
+    this.#announced.delete(content);
   }
 
-  introduce({ to, content, dial, signal }: Parameters<Tracker["introduce"]>[0]): void {
-    this.#inTurn(async ({ router }) => {
-      const holder = this.#holders.get(to);
-      if (holder) this.#remember(dial, holder);
-      const way = this.#dials.get(dial);
-      const sealed = await this.#announced
-        .get(content)
-        ?.seal({ to, dial }, { from: this.#parts.peer, signal });
-      if (way && sealed)
-        router.carry({ to: way.place, route: way.route, dial, purpose: "swarm", signal: sealed });
-      else this.#events.onUnknownPeer(to, dial);
+  introduce(outgoing: Outgoing): void {
+    const { to, content, dial, signal } = outgoing;
+    if (this.#state !== "up") return;
+    if (toBytes(signal).byteLength > MAX_BODY_BYTES - SEAL_BYTES)
+      return this.#events.onRefused(
+        new RivuletError("message-too-large", "A signal is too long for the network."),
+      );
+    const keys = this.#announced.get(content)?.derived?.keys;
+    if (!keys || this.#dials.has(dial) || this.knows(to) || this.#unplaced.length >= MOST_KEPT)
+      return this.#carry(outgoing);
+    // The signaling server named this peer before it went away.
+    if (this.#unplaced.push(outgoing) > 1) return;
+    this.node?.lookup.seek(keys, {
+      onFound: (holders) => this.#learn(holders),
+      onEnd: () => {
+        for (const one of this.#unplaced.splice(0)) this.#carry(one);
+      },
     });
   }
 
@@ -164,25 +171,49 @@ export class NetworkTracker implements Tracker {
   }
 
   #seek(content: ContentId, known: Announced): void {
-    if (this.#state !== "up") return;
-    const { intervalMs, announcement, keys } = known;
+    const { intervalMs, announcement, derived } = known;
+    if (this.#state !== "up" || !derived) return;
     known.intervalMs = Math.min(LAST_INTERVAL_MS, 2 * intervalMs);
+    let isAnswered = false;
     const answer = (holders: readonly Holder[] = []) => {
       if (this.#state !== "up" || !this.#announced.has(content)) return;
-      // Anybody can claim a peer's id, so a claim stands until nobody is found at its place.
-      const taken = holders.filter(({ peer, place }) => (this.#holders.get(peer)?.place ?? place) === place);
-      for (const holder of taken) {
-        this.#holders.set(holder.peer, holder);
-        dropOldest(this.#holders, MOST_KEPT);
-      }
-      this.#events.onPeers(
-        content,
-        taken.map(({ peer, complete }) => ({ peer, complete })),
-        intervalMs,
-      );
+      isAnswered = true;
+      this.#events.onPeers(content, this.#learn(holders), intervalMs);
     };
     if (announcement.want === 0) answer();
-    else this.node?.lookup.seek(keys, { onFound: answer, onEnd: answer });
+    else this.node?.lookup.seek(derived.keys, { onFound: answer, onEnd: () => isAnswered || answer() });
+  }
+
+  /** Anybody can claim a peer's id, so a claim stands until nobody is found at its place. */
+  #learn(holders: readonly Holder[]): Candidate[] {
+    const taken: Candidate[] = [];
+    for (const holder of holders) {
+      const { peer, place, complete } = holder;
+      if ((this.#holders.get(peer)?.place ?? place) !== place) continue;
+      this.#holders.set(peer, holder);
+      dropOldest(this.#holders, MOST_KEPT);
+      taken.push({ peer, complete });
+    }
+    for (const one of this.#unplaced.splice(0)) {
+      if (this.knows(one.to)) this.#carry(one);
+      else this.#unplaced.push(one);
+    }
+    return taken;
+  }
+
+  #carry({ to, content, dial, signal }: Outgoing): void {
+    const holder = this.#holders.get(to);
+    if (holder) this.#remember(dial, holder);
+    this.#inTurn(async ({ router }) => {
+      const way = this.#dials.get(dial);
+      const sealed = await this.#announced
+        .get(content)
+        ?.derived?.seal({ to, dial }, { from: this.#parts.peer, signal });
+      if (this.#state !== "up") return;
+      if (way && sealed)
+        router.carry({ to: way.place, route: way.route, dial, purpose: "swarm", signal: sealed });
+      else this.#events.onUnknownPeer(to, dial);
+    });
   }
 
   async #receive({ router }: NetworkNode, frame: Routed<"carry">): Promise<void> {
@@ -196,8 +227,8 @@ export class NetworkTracker implements Tracker {
       this.#holders.delete(known.peer);
       return this.#events.onUnknownPeer(known.peer, dial);
     }
-    for (const [content, { open }] of this.#announced) {
-      const opened = await open({ to: this.#parts.peer, dial }, frame.signal);
+    for (const [content, { derived }] of this.#announced) {
+      const opened = await derived?.open({ to: this.#parts.peer, dial }, frame.signal);
       if (!opened || this.#state === "closed") continue;
       const { from, signal } = opened;
       // An offer never touches a connection that exists: its sender may pretend to be somebody else.

@@ -1,0 +1,229 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { minute, second } from "#sdk/base/time.ts";
+import { around, spotOf } from "#sdk/network/places.ts";
+import type { Place } from "#sdk/network/ports.ts";
+import { MOST_RECORDS, Records } from "#sdk/network/records.ts";
+import { CAN_LOOKUP } from "#sdk/protocol/capabilities.ts";
+import type { Holder, NetworkFrame } from "#sdk/protocol/network-frame.ts";
+import { SimNetwork, type SimPeer } from "./world.ts";
+
+const newWorld = (options = {}) => new SimNetwork({ meterEvery: 10, ...options });
+
+function seek(world: SimNetwork, asker: SimPeer, keys: readonly Place[]): Holder[] {
+  const found: Holder[] = [];
+  let ends = 0;
+  asker.node.lookup.seek(keys, { onFound: (holders) => found.push(...holders), onEnd: () => ends++ });
+  world.run(6 * second);
+  assert.equal(ends, 1);
+  return found;
+}
+
+/** Undefined when nothing comes back. */
+function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "place" | "via">) {
+  let reply: boolean | undefined;
+  asker.offer(holder, (isAnswered) => {
+    reply ??= isAnswered;
+  });
+  world.run(5 * second);
+  return reply;
+}
+
+function assertMeets(world: SimNetwork, asker: SimPeer, holder: SimPeer): void {
+  const [found] = seek(world, asker, holder.keys);
+  assert.equal(found?.place, holder.place);
+  assert.equal(offer(world, asker, found), true);
+}
+
+function assertRing({ peers }: SimNetwork): void {
+  for (const { place, node } of peers.values()) {
+    const others = [...peers.keys()].filter((other) => other !== place).map(spotOf);
+    for (const next of around(spotOf(place).point, others, 1)) assert.ok(node.links.all.has(next.place));
+  }
+}
+
+function heardBy(peer: SimPeer): NetworkFrame[] {
+  const frames: NetworkFrame[] = [];
+  peer.intercept = (frame) => void frames.push(frame);
+  return frames;
+}
+
+for (const count of [1, 2, 5, 13, 60])
+  test(`${count} pages and their super peers become one ring, which then rests`, () => {
+    const world = newWorld({ superPeers: count < 5 ? 2 : 3 });
+    const pages = world.gather(count);
+    world.run(3 * minute);
+    assertRing(world);
+    const made = () => pages.reduce((sum, { connectionsMade }) => sum + connectionsMade, 0);
+    const before = made();
+    world.run(2 * minute);
+    assert.ok(made() - before <= count / 2, `${made() - before} connections`);
+  });
+
+test("a guest of one super peer is found and reached from another", () => {
+  const world = newWorld({ superPeers: 2 });
+  world.gather(30);
+  const [asker, holder] = world.superPeers.map(({ place }) => world.add({ superPeers: [place] }));
+  assert.ok(asker && holder);
+  asker.mayServe = false;
+  holder.mayServe = false;
+  holder.hold(world.newKeys());
+  world.run(2 * second);
+  assertMeets(world, asker, holder);
+});
+
+test("a super peer that comes back without its links is in the ring again, and lets a newcomer in", () => {
+  const world = newWorld();
+  const holder = world.pick(world.gather(30));
+  holder.hold(world.newKeys());
+  const superPeer = world.pick(world.superPeers);
+  superPeer.vanish();
+  world.run(minute);
+  const newcomer = world.add();
+  world.run(16 * second);
+  assert.ok(newcomer.node.entrance.hasFailed && !newcomer.node.isInside);
+  world.add({ place: superPeer.place, superPeers: [] });
+  world.run(2 * minute);
+  assertRing(world);
+  assertMeets(world, newcomer, holder);
+});
+
+test("the one living super peer of five is found within seconds", () => {
+  const world = newWorld({ superPeers: 5 });
+  for (const dead of world.superPeers.slice(1)) dead.vanish();
+  const pages = Array.from({ length: 10 }, () => world.add());
+  world.run(5 * second);
+  assert.ok(pages.every(({ node }) => node.isInside));
+});
+
+test("a page that may no longer serve keeps two links, gets no frames of others, and still finds", () => {
+  const world = newWorld();
+  const pages = world.gather(30);
+  for (const page of pages) page.hold(world.newKeys());
+  const [guest, holder] = pages as [SimPeer, SimPeer];
+  guest.mayServe = false;
+  world.run(10 * second);
+  const heard = heardBy(guest);
+  world.run(minute);
+  assert.ok(guest.node.links.all.size <= 2);
+  assert.deepEqual(
+    heard.filter((frame) => "to" in frame && frame.to !== guest.place),
+    [],
+  );
+  assertMeets(world, guest, holder);
+});
+
+test("pages that reach no other page find each other at the super peer, and dial ever more seldom", () => {
+  const world = newWorld({ cutShare: 1 });
+  const [asker, holder] = world.gather(20) as [SimPeer, SimPeer];
+  holder.hold(world.newKeys());
+  world.run(10 * minute);
+  const before = asker.connectionsMade;
+  world.run(10 * minute);
+  assert.ok(asker.connectionsMade - before <= 30, `${asker.connectionsMade - before} connections`);
+  assertMeets(world, asker, holder);
+});
+
+test("a frame goes round a neighbour that has just vanished", () => {
+  const world = newWorld();
+  const pages = world.gather(60);
+  const asker = world.pick(pages);
+  const { place } = pages.find((one) => one !== asker && !asker.node.links.all.has(one.place)) as SimPeer;
+  world.peers.get(asker.node.router.nearest(place, [])?.place as Place)?.vanish();
+  assert.equal(offer(world, asker, { place, via: place }), true);
+});
+
+test("an offer to a holder that has left is refused, and its records run out", () => {
+  const world = newWorld();
+  const [asker, holder] = world.gather(30) as [SimPeer, SimPeer];
+  holder.hold(world.newKeys());
+  world.run(second);
+  holder.leave();
+  assert.equal(offer(world, asker, seek(world, asker, holder.keys)[0] as Holder), false);
+  world.run(minute);
+  assert.deepEqual(seek(world, asker, holder.keys), []);
+});
+
+test("a content that all hold burdens no page with all its notes", () => {
+  const world = newWorld();
+  const pages = world.gather(200);
+  world.pick(world.superPeers).leave();
+  const keys = world.newKeys();
+  for (const page of pages) page.hold(keys);
+  world.run(10 * second);
+  const heard = pages.map(heardBy);
+  world.run(30 * second);
+  const most = Math.max(
+    ...heard.map((frames) => frames.filter((one) => one.type === "note" && one.to === keys[0]).length),
+  );
+  assert.ok(most < 100, `${most} of 200`);
+  assert.ok(seek(world, world.pick(pages), keys).length >= 12);
+});
+
+test("a super peer keeps 400 links", () => {
+  const world = newWorld();
+  for (let count = 0; count < 420; count++) world.add();
+  world.run(2 * second);
+  assert.equal(world.pick(world.superPeers).node.links.all.size, 400);
+});
+
+function pair() {
+  const world = newWorld();
+  const [superPeer, page] = [world.pick(world.superPeers), world.add()];
+  const question = {
+    type: "seek",
+    handle: 0,
+    request: 1,
+    to: superPeer.place,
+    path: [page.place],
+    route: [],
+  } as const;
+  return { world, superPeer, page, question, heard: heardBy(page) };
+}
+
+test("a flood from one link is answered only in part", () => {
+  const { world, superPeer, page, question, heard } = pair();
+  world.run(2 * second);
+  for (let count = 0; count < 1000; count++) page.send(superPeer.place, question);
+  world.run(second);
+  assert.equal(heard.filter(({ type }) => type === "sought").length, 400);
+});
+
+test("who leaves itself out of a frame's path loses its link", () => {
+  const { world, superPeer, page, question, heard } = pair();
+  world.run(2 * second);
+  page.send(superPeer.place, { ...question, path: [world.newPlace()] });
+  world.run(second / 2);
+  assert.deepEqual(heard.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
+});
+
+test("a peer gets only the frames that its hello announces, and unknown bits do no harm", () => {
+  for (const [request, expected] of [
+    [0, ["hello", "bye"]],
+    [CAN_LOOKUP + 2 ** 31, ["hello", "neighbours"]],
+  ] as const) {
+    const { world, superPeer, heard } = pair();
+    superPeer.intercept = (frame) => void (frame.type === "hello" && Object.assign(frame, { request }));
+    world.run(second);
+    superPeer.search("alps");
+    world.run(second / 2);
+    assert.deepEqual(
+      heard.map(({ type }) => type),
+      expected,
+    );
+  }
+});
+
+test("one neighbour cannot replace another's records of a key, and all records are bounded", () => {
+  const world = newWorld();
+  const [key, honest, liar] = world.newKeys() as [Place, Place, Place];
+  const holderAt = (place: Place) => ({ place, via: place, peer: place, complete: true });
+  const records = new Records();
+  records.add(key, { holder: holderAt(honest), link: honest }, 0);
+  for (let count = 0; count < 100; count++)
+    records.add(key, { holder: holderAt(world.newPlace()), link: liar }, 0);
+  assert.deepEqual([records.size, records.holders(key, 0)[0]?.place], [9, honest]);
+  for (let count = 0; count < 5000; count++)
+    records.add(world.newPlace(), { holder: holderAt(liar), link: liar }, 0);
+  assert.equal(records.size, MOST_RECORDS);
+});

@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { second } from "#sdk/base/time.ts";
+import { fileFinder } from "#sdk/client/network/files.ts";
+import { SimNetwork, type SimPeer } from "./world.ts";
+
+const namesOf = (asker: SimPeer, words: string, most?: number) =>
+  asker.search(words, most)?.map(({ name }) => name);
+
+function stage(...folders: readonly (readonly string[])[]) {
+  const world = new SimNetwork();
+  const [asker, ...others] = [[], ...folders].map((files) => world.add({ files })) as [SimPeer, ...SimPeer[]];
+  world.run(2 * second);
+  return { world, asker, others };
+}
+
+test("a name has all the words, whatever their order, case and accents, and comes once", () => {
+  const names = ["Zürich/ALPS_2024.jpg", "Zu\u0308rich.txt", "富士山.png", "a+b (1).txt"];
+  const { asker } = stage(names, names);
+  assert.deepEqual(namesOf(asker, " alps  zurich"), [names[0]]);
+  assert.deepEqual(namesOf(asker, "ZÜRICH"), names.slice(0, 2));
+  assert.deepEqual(namesOf(asker, "富士"), [names[2]]);
+  assert.deepEqual(namesOf(asker, "a+b ("), [names[3]]);
+  for (const words of ["andes", " ", ".*"]) assert.deepEqual(namesOf(asker, words), []);
+});
+
+test("in a small network everybody is asked, guests and members alike", () => {
+  const { world, asker } = stage(...Array.from({ length: 15 }, (_, index) => [`alps-${index}`]));
+  assert.equal(namesOf(asker, "alps")?.length, 15);
+  world.run(60 * second);
+  assert.equal(namesOf(asker, "alps")?.length, 15);
+  assert.equal(namesOf(asker, "alps", 4)?.length, 4);
+});
+
+test("a search ends when all have answered, and after three seconds when one has vanished", () => {
+  const { asker, others } = stage(["alps"], []);
+  const tookMs = (since = asker.now()) => {
+    assert.deepEqual(namesOf(asker, "alps"), ["alps"]);
+    return asker.now() - since;
+  };
+  assert.ok(tookMs() < second / 2);
+  others[1]?.vanish();
+  assert.equal(Math.floor(tookMs() / second), 3);
+});
+
+test("names that do not fit a frame are left out, and cost nobody a link", () => {
+  const long = Array.from({ length: 40 }, (_, index) => `alps ${index}`.padEnd(1000, "x"));
+  const { asker } = stage([`alps${"é".repeat(600)}`, ...long]);
+  assert.deepEqual(namesOf(asker, "alps", 50), long.slice(0, 16));
+});
+
+test("names that were not asked for are dropped", () => {
+  const { asker, others } = stage(["alps", "buy now"]);
+  (others[0] as SimPeer).intercept = (frame) => void Object.assign(frame, { words: "buy" });
+  assert.deepEqual(namesOf(asker, "alps"), []);
+});
+
+test("a hit's URLs have no query and no password", () => {
+  const file = {
+    name: "alps",
+    sizeBytes: 1,
+    url: "https://me:secret@a.example/alps?token=1#x",
+    manifest: "/srv/m.json",
+  };
+  assert.deepEqual(fileFinder(() => [file])("alps", 1), [
+    { ...file, url: "https://a.example/alps", manifest: undefined },
+  ]);
+});

@@ -1,0 +1,81 @@
+import { randomBytes } from "node:crypto";
+import { RivuletError } from "#sdk/base/errors.ts";
+import { parsePeerId } from "#sdk/base/ids.ts";
+import { BothTrackers } from "#sdk/client/network/both-trackers.ts";
+import type { Connection, ConnectionEvents, TrackerEvents } from "#sdk/engine/ports.ts";
+import type { Dialler, Listener } from "#sdk/network/ports.ts";
+import { mathRandom } from "#sdk/platform/crypto.ts";
+import { TrackerLog } from "#test/contracts/tracker.ts";
+import { MemoryNetwork } from "./memory-network.ts";
+
+type Parts = ConstructorParameters<typeof BothTrackers>[0];
+
+const newId = () => parsePeerId(randomBytes(16).toString("hex"));
+
+/** The real trackers of a super peer and its pages, on connections in memory. */
+export class MemorySuperPeer {
+  readonly wires = new MemoryNetwork();
+  readonly #place = newId();
+  readonly #trackers: BothTrackers[] = [];
+  readonly #ends: (readonly [Connection, ConnectionEvents])[] = [];
+  #accepting!: ConnectionEvents;
+
+  constructor() {
+    const swarm = this.wires.transport();
+    const accept = (events: ConnectionEvents) => {
+      this.#accepting = events;
+    };
+    const listener: Listener = { ...swarm, swarm, place: this.#place, accept };
+    this.join({ endpoint: Promise.resolve(listener), addresses: [] });
+  }
+
+  /** `signaling`: the page has this server too. */
+  join({ signaling, peer = newId(), ...parts }: Partial<Parts> & { signaling?: MemoryNetwork } = {}) {
+    const log = new TrackerLog();
+    const defaults = {
+      endpoint: Promise.resolve(this.#dialler()),
+      addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#place.repeat(2) }],
+      server: signaling && ((events: TrackerEvents) => signaling.tracker({ peer, events })),
+      waitMs: 0,
+      now: () => performance.now(),
+      random: mathRandom,
+      mayServe: () => true,
+      isConnected: () => false,
+      findFiles: () => [],
+    };
+    const tracker = new BothTrackers({ ...defaults, peer, ...parts }, log);
+    this.#trackers.push(tracker);
+    return { peer, tracker, log };
+  }
+
+  breakLinks(): void {
+    for (const [end, events] of this.#ends.splice(0)) {
+      end.close();
+      events.onClose(end, new RivuletError("connection-failed", "The link broke."));
+    }
+  }
+
+  close(): void {
+    for (const tracker of this.#trackers) tracker.close();
+  }
+
+  #dialler(): Dialler {
+    const place = newId();
+    const { connect } = this.wires.transport();
+    const dial: Dialler["dial"] = (_, events) => {
+      const far = connect({
+        peer: place,
+        initiator: false,
+        events: { ...this.#accepting, onSignal: (_, signal) => near.signal(signal) },
+      });
+      const near = connect({
+        peer: this.#place,
+        initiator: true,
+        events: { ...events, onSignal: (_, signal) => far.signal(signal) },
+      });
+      this.#ends.push([near, events]);
+      return near;
+    };
+    return { place, connect, dial };
+  }
+}
