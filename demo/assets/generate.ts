@@ -6,6 +6,7 @@ import { makeNoise } from "./noise.ts";
 import { Picture, type Size } from "./picture.ts";
 import { encodePng } from "./png.ts";
 import { aurora } from "./scenes/aurora.ts";
+import { canyon } from "./scenes/canyon.ts";
 import { dunes } from "./scenes/dunes.ts";
 import { DAWN, SCENES, type Scene, scatterStars } from "./scenes/index.ts";
 import { PLANET, planet } from "./scenes/planet.ts";
@@ -14,7 +15,7 @@ import { sea } from "./scenes/sea.ts";
 import { terrainStl } from "./terrain.ts";
 
 /** Change it whenever a scene changes: an older set is then made again. */
-export const EDITION = "5";
+export const EDITION = "6";
 const SEED = 2024;
 const SIZE = { width: 1600, height: 1000 };
 /** Levels of 255. Enough to hide banding, and what gives each PNG its weight of about 2 MB. */
@@ -28,6 +29,7 @@ const COVERS: readonly Scene[] = [
   { name: "live", shader: (noise) => aurora(noise), stars: { count: 200, downTo: 0.46 }, grain: 0.6 },
   { name: "share", shader: planet, stars: { count: 260, downTo: 0.7, behind: PLANET }, grain: 0.6 },
   { name: "together", shader: dunes, grain: 0.6 },
+  { name: "network", shader: canyon, grain: 0.6 },
 ];
 
 export interface GenerateProgress {

@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
 import { ensureGenerated } from "../assets/generate.ts";
+import type { NetworkState } from "../src/network/state.ts";
 import { formatBytes } from "../src/panel/format.ts";
 import type { Channel } from "./live/channel.ts";
 import { findFfmpeg } from "./live/find-ffmpeg.ts";
@@ -31,7 +32,13 @@ async function run(options: DemoOptions): Promise<number> {
   const isLiveWanted = options.viewers === 0 || options.page === "live";
   const channel = isLiveWanted ? { ffmpeg: await findFfmpeg(process.env) } : undefined;
   const { port, patience } = options;
-  const site = await startSite({ port, patience, channel, tell: (text) => terminal.line(`  ${text}`) });
+  const site = await startSite({
+    port,
+    patience,
+    channel,
+    withNetwork: options.viewers === 0,
+    tell: (text) => terminal.line(`  ${text}`),
+  });
   try {
     banner(site, options);
     if (options.viewers > 0) {
@@ -56,12 +63,19 @@ function banner(site: Site, { viewers }: DemoOptions): void {
   terminal.line();
   terminal.line(`  Open       ${terminal.style("bold", terminal.style("teal", site.url))}`);
   terminal.line(dim(`  Signaling  ${site.signalUrl}`));
+  if (site.network) terminal.line(dim(`  Super peer ${superPeerText(site.network.state)}`));
   terminal.line(dim(`  Origin     slowed to ${rate}, as if it were far away`));
   if (site.channel) terminal.line(dim(`  Live       ${channelText(site.channel)}`));
   if (viewers > 0) return;
   terminal.line();
   terminal.line("  Then open it in a second window, or press “Open another viewer” in the page.");
   terminal.line(dim("  Let headless viewers do it: npm start -- --viewers 3       Stop: Ctrl-C"));
+}
+
+function superPeerText({ superPeer }: NetworkState): string {
+  return superPeer.kind === "running"
+    ? superPeer.address
+    : `not running, so newcomers need the signaling server. ${superPeer.why}`;
 }
 
 function channelText({ clock }: Channel): string {

@@ -25,7 +25,7 @@ export const DEFAULT_PATIENCE = 3;
 
 export const USAGE = `Usage: npm start -- [options]
 
-Starts the demo: a site, and the signaling server that introduces its viewers to each other.
+Starts the demo: a site, the signaling server that introduces its viewers to each other, and a super peer.
 
   --viewers N   open N headless viewers (1 to ${MAX_VIEWERS}), show who delivers what to whom, and exit
   --page NAME   what they open: gallery (default), video or live

@@ -9,7 +9,15 @@ export interface PageFacts {
   readonly clock: ChannelClock;
 }
 
-const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html", "together.html"];
+const PAGES = [
+  "index.html",
+  "gallery.html",
+  "video.html",
+  "live.html",
+  "share.html",
+  "together.html",
+  "network.html",
+];
 
 /** The pages' text, by URL path, from their templates in `directory`. */
 export async function renderPages(directory: string, facts: PageFacts): Promise<Map<string, Uint8Array>> {

@@ -8,6 +8,8 @@ import { buildManifest } from "../../packages/sdk/src/cli/manifest-builder.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../../test/support/test-origin.ts";
 import { type Channel, openChannel } from "./live/channel.ts";
 import type { Ffmpeg } from "./live/find-ffmpeg.ts";
+import { openSwitch, type SignalingSwitch } from "./network/signaling-switch.ts";
+import { runSuperPeer } from "./network/super-peer.ts";
 import { DEFAULT_PATIENCE, type DemoPage } from "./options.ts";
 import { renderPages } from "./pages.ts";
 
@@ -27,6 +29,8 @@ export interface SiteOptions {
   readonly patience?: number;
   /** The live channel; undefined: it is not on air. */
   readonly channel: { readonly ffmpeg: Ffmpeg | undefined } | undefined;
+  /** Whether the page without a server gets its switch and its super peer. */
+  readonly withNetwork?: boolean;
   /** Called with a sentence for the person who runs the demo. */
   readonly tell?: (sentence: string) => void;
 }
@@ -39,6 +43,7 @@ export interface Site {
   /** URL paths of the folders that hold what a page's viewers pass on to each other. */
   readonly folders: Readonly<Record<DemoPage, string>>;
   readonly channel: Channel | undefined;
+  readonly network: SignalingSwitch | undefined;
   close(): Promise<void>;
 }
 
@@ -50,6 +55,7 @@ export async function startSite({
   port,
   patience = DEFAULT_PATIENCE,
   channel: wanted,
+  withNetwork = false,
   tell = () => {},
 }: SiteOptions): Promise<Site> {
   const files = new Map<string, Uint8Array>();
@@ -84,12 +90,20 @@ export async function startSite({
       for (const [path, bytes] of pages) origin.files.set(path, bytes);
     };
     await showPages();
+    const network = withNetwork ? await openSwitch(origin.server, tell) : undefined;
+    if (network) {
+      closers.push(network.close);
+      const galleryDir = join(publicDir, folders.gallery);
+      const manifestUrl = `${origin.url}${folders.gallery}rivulet.json`;
+      closers.push(await runSuperPeer({ galleryDir, manifestUrl, onState: network.setSuperPeer }));
+    }
     return {
       origin,
       url: origin.url.replace("127.0.0.1", "localhost"),
       signalUrl: signaling.url,
       folders,
       channel,
+      network,
       close,
     };
   } catch (error) {

@@ -10,7 +10,15 @@ import { RequestLog } from "../support/test-origin-log.ts";
 
 const publicDir = fileURLToPath(new URL("../../demo/public/", import.meta.url));
 const mediaDir = join(publicDir, "media");
-const PAGES = ["index.html", "gallery.html", "video.html", "live.html", "share.html", "together.html"];
+const PAGES = [
+  "index.html",
+  "gallery.html",
+  "video.html",
+  "live.html",
+  "share.html",
+  "together.html",
+  "network.html",
+];
 const MIB = 1024 * 1024;
 
 function send(log: RequestLog, path: string, sizeBytes: number, bytes: number): void {
@@ -47,7 +55,7 @@ test("a program's last words are text on the page, never markup", async () => {
   assert.equal(text, "<p>&lt;script&gt;alert(&quot;1&quot;)&lt;/script&gt; &amp; $&amp;</p>ws://xnone");
 });
 
-test("every page leads to every other, and has nothing inline that its content policy forbids", async () => {
+test("every page has the navigation, and has nothing inline that its content policy forbids", async () => {
   const facts = { signalUrl: "ws://127.0.0.1:1", patience: 3, clock: { kind: "burnt-in" } } as const;
   for (const [path, bytes] of await renderPages(publicDir, facts)) {
     if (!path.endsWith(".html")) continue;

@@ -12,9 +12,10 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 async function start(
   args: readonly string[],
   enough?: RegExp,
+  variables: Readonly<Record<string, string>> = {},
 ): Promise<{ code: number | null; output: string }> {
   // Tests must not depend on an ffmpeg: the live channel repeats its recording.
-  const env = { ...process.env, FFMPEG_PATH: "/dev/null", CHROME_PATH: program("chromium") };
+  const env = { ...process.env, ...variables, FFMPEG_PATH: "/dev/null", CHROME_PATH: program("chromium") };
   const child = spawn(process.execPath, ["scripts/start.mjs", ...args], { cwd: root, env });
   let output = "";
   let isTold = false;
@@ -46,6 +47,13 @@ describe("npm start", () => {
     assert.equal(code, 0, output);
     assert.match(output, /FFMPEG_PATH is "\/dev\/null".*no clock in its picture/);
     assert.match(output, /Live +on air/);
+    assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
+  });
+
+  it("serves without WebRTC for Node too, and says that it has no super peer", async () => {
+    const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/, { NODE_OPTIONS: "--no-addons" });
+    assert.equal(code, 0, output);
+    assert.match(output, /Super peer not running.*node-datachannel/);
   });
 
   // Both pages are tested in demo-pages.test.ts; these are the viewers that `npm start` opens there.

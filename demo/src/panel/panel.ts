@@ -9,24 +9,14 @@ import { chooseNotice, NoticeBox } from "./notice.ts";
 import { Palette } from "./palette.ts";
 import { Summary } from "./summary.ts";
 
-const TRACKER_WORDS: Record<TrackerState, string> = {
-  off: "No tracker",
-  connecting: "Tracker: connecting",
-  up: "Tracker: up",
-  down: "Tracker: down",
-};
-
 /** The live side panel: shows one Rivulet's deliveries. On a narrow screen it is a sheet that slides up. */
 export class Panel {
   readonly palette = new Palette();
   readonly #root: HTMLElement;
+  readonly #trackerName: string;
   readonly #handle = html("button", { type: "button", class: "handle", "aria-expanded": "false" });
   readonly #handleText = html("span", {}, "Live delivery");
-  readonly #tracker = html(
-    "span",
-    { class: "tracker", "data-state": "connecting" },
-    TRACKER_WORDS.connecting,
-  );
+  readonly #tracker = html("span", { class: "tracker", "data-state": "connecting" });
   readonly #me = html("span", { class: "me-id" });
   readonly #notice = new NoticeBox();
   readonly #summary = new Summary(this.palette);
@@ -36,7 +26,10 @@ export class Panel {
   #rivulet: LiveRivulet | undefined;
   #problem: string | undefined;
 
-  constructor(root: HTMLElement) {
+  /** `trackerName`: what the page finds its peers by. */
+  constructor(root: HTMLElement, trackerName = "Tracker") {
+    this.#trackerName = trackerName;
+    setText(this.#tracker, this.#trackerWords("connecting"));
     this.#root = root;
     const actions = new Actions(() => this.#rivulet);
     const body = html(
@@ -81,7 +74,7 @@ export class Panel {
     rivulet.on("peer-connected", ({ peer }) => tell(`Connected to peer ${shortPeer(peer)}`));
     rivulet.on("peer-disconnected", ({ peer, reason }) => tell(`Peer ${shortPeer(peer)} left (${reason})`));
     rivulet.on("peer-banned", ({ peer, reason }) => tell(`Cut off peer ${shortPeer(peer)}: ${reason}`));
-    rivulet.on("tracker", ({ state }) => tell(TRACKER_WORDS[state]));
+    rivulet.on("tracker", ({ state }) => tell(this.#trackerWords(state)));
     rivulet.on("problem", ({ message }) => tell(message));
     this.#refresh();
   }
@@ -114,13 +107,17 @@ export class Panel {
       setText(this.#me, `You are ${shortPeer(stats.peer)}`);
       this.#log.add(`Started as ${shortPeer(stats.peer)}`);
     }
-    setText(this.#tracker, TRACKER_WORDS[stats.tracker]);
+    setText(this.#tracker, this.#trackerWords(stats.tracker));
     this.#tracker.dataset.state = stats.tracker;
     this.#summary.update(stats);
     this.#graph.update(stats.peers);
     this.#files.update(stats.resources);
     const count = stats.peers.length === 1 ? "1 peer" : `${stats.peers.length} peers`;
     setText(this.#handleText, `${formatPercent(stats.offloadRatio)}% from peers · ${count}`);
+  }
+
+  #trackerWords(state: TrackerState): string {
+    return state === "off" ? `No ${this.#trackerName.toLowerCase()}` : `${this.#trackerName}: ${state}`;
   }
 
   #toggle(): void {

@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import type { BrowserContext, Page } from "puppeteer-core";
 import { ensureGenerated } from "#demo/assets/generate.ts";
 import { VIEWER_ARGS } from "#demo/server/run-viewers.ts";
-import { type Site, startSite } from "#demo/server/site.ts";
+import { type Site, type SiteOptions, startSite } from "#demo/server/site.ts";
 import { launchChromium } from "../../support/chromium.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -18,9 +18,9 @@ export interface DemoStage {
 }
 
 /** The channel repeats its recording: what is tested here must not depend on an ffmpeg. */
-export async function openDemo(): Promise<DemoStage> {
+export async function openDemo(options: Partial<SiteOptions> = {}): Promise<DemoStage> {
   await ensureGenerated(generatedDir);
-  const site = await startSite({ port: 0, channel: { ffmpeg: undefined } });
+  const site = await startSite({ port: 0, channel: { ffmpeg: undefined }, ...options });
   const chromium = await launchChromium({ args: VIEWER_ARGS });
   return {
     site,

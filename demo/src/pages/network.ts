@@ -1,0 +1,42 @@
+import { Rivulet } from "@rivulet/sdk";
+import { exposeStats, markDemo } from "../demo-state.ts";
+import { GALLERY, Pictures } from "../network/pictures.ts";
+import { offerSearch } from "../network/search-view.ts";
+import { FIRST_PICTURES } from "../network/state.ts";
+import { SwitchView } from "../network/switch-view.ts";
+import { pageElement } from "../page-element.ts";
+import { Panel } from "../panel/panel.ts";
+
+async function deliver(panel: Panel): Promise<void> {
+  const view = new SwitchView();
+  const { signalUrl, superPeer } = await view.arrival;
+  const rivulet = new Rivulet({
+    signal: signalUrl,
+    superPeers: superPeer.kind === "running" ? [superPeer.address] : [],
+    searchable: true,
+    manifest: `${GALLERY}rivulet.json`,
+    patienceMs: Number(document.body.dataset.patienceMs),
+    // Each tab is a newcomer, and goes on giving when the next one hides it.
+    store: "memory",
+    battery: "ignore",
+  });
+  exposeStats(rivulet);
+  panel.attach(rivulet);
+  const show = (): void => view.update(rivulet.stats);
+  rivulet.on("stats", show);
+  show();
+  const pictures = new Pictures(rivulet, panel.palette);
+  offerSearch(rivulet, pictures);
+  await Promise.all(FIRST_PICTURES.map((name) => pictures.add(name)));
+  show();
+}
+
+const panel = new Panel(pageElement<HTMLElement>("#panel"), "Network");
+markDemo("loading");
+deliver(panel).then(
+  () => markDemo("complete"),
+  (error: unknown) => {
+    panel.fail(error instanceof Error ? error.message : String(error));
+    markDemo("failed");
+  },
+);
