@@ -69,15 +69,11 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
     });
     const { simplePeer } = connection;
     const rtc = connectionOf(simplePeer);
-    // Firefox calls the handshake failed also when nobody was there to shake hands with.
-    let hasAnswered = false;
-    rtc?.addEventListener("iceconnectionstatechange", () => {
-      hasAnswered = rtc.iceConnectionState === "connected";
-    });
     const destroy = simplePeer.destroy.bind(simplePeer);
     // By the time that simple-peer reports the end, every state is "closed".
     simplePeer.destroy = (error) => {
-      isRejected ||= hasAnswered && rtc?.sctp?.transport.state === "failed";
+      // Somebody answers, so it is the handshake that failed.
+      isRejected ||= rtc?.iceConnectionState === "connected" && rtc.connectionState === "failed";
       return destroy(error);
     };
     return connection;
