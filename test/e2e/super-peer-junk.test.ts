@@ -12,6 +12,7 @@ import { serverlessPage, startSuperPeer } from "../support/super-peer.ts";
 const PACKETS = isFull ? 1_000_000 : 100_000;
 /** They fit into a socket's buffer. */
 const AT_ONCE = 100;
+const COLLECTOR = new URL("../support/cli/collect-garbage.mjs", import.meta.url).href;
 
 /** What Linux counts for a port of 127.0.0.1. */
 function socketState(port: number): { readonly queuedBytes: number; readonly dropped: number } {
@@ -31,6 +32,7 @@ test(`after ${PACKETS} junk packets a super peer has not grown, and the next pag
   context.after(() => stage.close());
   const { address, port, pid, stop } = await startSuperPeer(context, stage, {
     args: ["--listen", "127.0.0.1:0"],
+    env: { NODE_OPTIONS: `--max-semi-space-size=1 --import=${COLLECTOR}` },
   });
   const residentMiB = () =>
     Math.round(Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]) / 1024);

@@ -59,6 +59,23 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
     };
   }
 
+  it("only with --searchable does a page find a super peer's files, and only those that it has", async (context) => {
+    const other = await openStage({ sizes: { "alps.jpg": 700, "alps-lost.jpg": 700 }, signaling: false });
+    context.after(() => other.close());
+    const hit = { name: "alps.jpg", sizeBytes: 700, url: `${other.origin.url}/assets/alps.jpg` };
+    for (const [args, hits] of [
+      [["--searchable"], [hit]],
+      [[], []],
+    ] as const) {
+      const { address } = await startSuperPeer(context, other, { args, without: ["alps-lost.jpg"] });
+      stage.origin.files.set("/search.html", serverlessPage([address]));
+      const viewer = await stage.open("/search.html");
+      await waitForStats(viewer, ({ tracker }) => tracker === "up", 60);
+      assert.deepEqual(await viewer.page.evaluate('Rivulet.current.search("alps")'), hits);
+      await viewer.close();
+    }
+  });
+
   for (const browser of ["Chromium", "Firefox"]) {
     const visit = async (context: TestContext, addresses: readonly string[], attributes = PATIENT) => {
       const path = `/${randomUUID()}.html`;

@@ -13,7 +13,12 @@ export async function startSuperPeer(
   {
     args = [],
     without = [],
-  }: { readonly args?: readonly string[]; readonly without?: readonly string[] } = {},
+    env = {},
+  }: {
+    readonly args?: readonly string[];
+    readonly without?: readonly string[];
+    readonly env?: Readonly<Record<string, string>>;
+  } = {},
 ) {
   const names = [...hashes.keys()].filter((name) => !without.includes(name));
   const files = names.map((name) => [name, origin.files.get(`/assets/${name}`)]);
@@ -22,7 +27,7 @@ export async function startSuperPeer(
   const program = startCli(
     context,
     ["seed", folder, "--manifest", join(state, "rivulet.json"), "--json", "--listen", "0", ...args],
-    { XDG_STATE_HOME: state, RIVULET_SIGNAL: "" },
+    { XDG_STATE_HOME: state, RIVULET_SIGNAL: "", ...env },
   );
   const [line] = await program.said(/^\{"type":"listening".*\n/m);
   const { address, port } = JSON.parse(line) as { address: string; port: number };
