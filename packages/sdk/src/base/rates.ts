@@ -1,13 +1,16 @@
 import { second } from "./time.ts";
 
 const BUCKET_MS = second / 4;
+const BUCKETS = 16;
 
 /** Measures bytes per second over the last four seconds, in constant memory: a ring of quarter-second buckets. */
 export class RateMeter {
-  readonly #buckets = new Float64Array(16);
+  readonly #buckets = new Float64Array(BUCKETS);
   /** Quarter seconds since the clock's start; -1 before anything was measured. */
   #bucket = -1;
   #startedAt = -1;
+  /** The bytes in all buckets. */
+  #sum = 0;
   /** All bytes that were ever added. */
   total = 0;
 
@@ -15,7 +18,8 @@ export class RateMeter {
     this.#advance(now);
     if (this.#startedAt < 0) this.#startedAt = now;
     this.total += bytes;
-    const slot = this.#bucket % this.#buckets.length;
+    this.#sum += bytes;
+    const slot = this.#bucket % BUCKETS;
     this.#buckets[slot] = (this.#buckets[slot] ?? 0) + bytes;
   }
 
@@ -23,18 +27,19 @@ export class RateMeter {
   rate(now: number): number {
     if (this.#startedAt < 0) return 0;
     this.#advance(now);
-    let sum = 0;
-    for (const bytes of this.#buckets) sum += bytes;
-    const windowMs = this.#buckets.length * BUCKET_MS;
-    const elapsed = Math.min(windowMs, Math.max(BUCKET_MS, now - this.#startedAt));
-    return (sum * second) / elapsed;
+    const elapsed = Math.min(BUCKETS * BUCKET_MS, Math.max(BUCKET_MS, now - this.#startedAt));
+    return (this.#sum * second) / elapsed;
   }
 
   #advance(now: number): void {
     const bucket = Math.floor(now / BUCKET_MS);
     if (bucket <= this.#bucket) return;
-    const steps = Math.min(this.#buckets.length, bucket - this.#bucket);
-    for (let i = 0; i < steps; i++) this.#buckets[(bucket - i) % this.#buckets.length] = 0;
+    const steps = Math.min(BUCKETS, bucket - this.#bucket);
+    for (let i = 0; i < steps; i++) {
+      const slot = (bucket - i) % BUCKETS;
+      this.#sum -= this.#buckets[slot] ?? 0;
+      this.#buckets[slot] = 0;
+    }
     this.#bucket = bucket;
   }
 }

@@ -22,7 +22,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   const { transfer } = open;
   const { content } = transfer;
   open.planPeersAt = Number.POSITIVE_INFINITY;
-  if (!withOrigin && !peersHaveRoom(state)) return;
+  if (!withOrigin && (transfer.complete || !peersHaveRoom(state))) return;
   const suppliers = suppliersOf(state, transfer);
   const plan = transfer.plan({
     now: state.now,
@@ -30,9 +30,9 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     suppliers,
     committeeSize: OriginCommittee.size,
     committee: withOrigin ? committeeOf(state, transfer) : [],
-    ...(withOrigin ? expectedPeers(state, transfer) : NO_EXPECTED_PEERS),
     otherContents: usedByOthers(state, content),
     withOrigin,
+    ...(withOrigin ? expectedPeers(state, transfer) : NO_EXPECTED_PEERS),
   });
   if (withOrigin) {
     open.replanOrigin = false;

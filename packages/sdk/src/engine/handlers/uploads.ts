@@ -18,7 +18,7 @@ export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): 
   state.requestedAt = state.now;
   const open = state.contents.get(content);
   open?.suggestions.picker?.taken(peer.id, frame.piece, state.now);
-  const request: UploadRequest = { ...frame, content, at: state.now };
+  const request: UploadRequest = { content, at: state.now, ...frame };
   if (!open) return reject(state, peer, request, "not-had");
   const { geometry, pieces } = open.transfer;
   // An honest peer may request pieces of a live content that we have forgotten, or do not know yet.

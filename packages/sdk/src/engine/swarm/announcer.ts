@@ -57,13 +57,15 @@ export class Announcer {
 
   /** The contents to announce now. */
   due(now: number): ContentId[] {
-    const due = [...this.#announcements].filter(([, announcement]) => announcement.dueAt <= now);
-    for (const [, announcement] of due) {
+    const due: ContentId[] = [];
+    for (const [content, announcement] of this.#announcements) {
+      if (announcement.dueAt > now) continue;
+      due.push(content);
       announcement.dueAt = now + UNANSWERED_MS;
       announcement.askedAt = now;
       announcement.doneAt = now;
     }
-    return due.map(([content]) => content);
+    return due;
   }
 
   answered(content: ContentId, intervalMs: number, now: number): void {

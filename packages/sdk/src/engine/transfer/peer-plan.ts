@@ -107,7 +107,8 @@ class UnrequestedPieces {
     const { origin, pieces, picker, availability } = transfer;
     this.#fastest = Math.max(...suppliers.map(({ bytesPerSecond }) => bytesPerSecond));
     const started = pieces.have.count >= BEGINNER_PIECES;
-    for (const [at, one] of due.entries()) {
+    for (let at = 0; at < due.length; at++) {
+      const one = due[at] as DuePiece;
       const { piece } = one;
       const count = availability.of(piece);
       if (count === 0 || pieces.download(piece) || !pieces.missing(piece) || this.#leftToOrigin(piece))
@@ -145,7 +146,10 @@ class UnrequestedPieces {
         if (suggested.has(piece)) rank += SUGGESTED_RANK;
         else if (!idle) continue;
       }
-      if (rank < bestRank && have.has(piece)) [best, bestRank] = [i, rank];
+      if (rank < bestRank && have.has(piece)) {
+        best = i;
+        bestRank = rank;
+      }
     }
     const piece = this.#pieces[best];
     if (piece === undefined || !transfer.mayBegin(piece, context.otherContents.unverifiedBytes))
