@@ -36,8 +36,9 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
   const { content, geometry, availability } = transfer;
   suggestions.doneAt = now;
   const served = [...state.peers.values()].filter((peer) => isServed(peer, transfer, now));
-  if (served.length < 2) {
-    // A single peer need not care which pieces it takes from us.
+  if (served.length < 2 || [...state.peers.values()].some((peer) => peer.remote(content)?.have.complete)) {
+    // A single peer need not care which pieces it takes from us. And beside a complete peer no piece is new to
+    // the swarm: those that are not connected to that one would wait for suggestions in vain.
     if (suggestions.picker) for (const peer of served) sendSuggestions(state, peer, transfer, []);
     suggestions.picker = undefined;
     suggestions.dueAt = Number.POSITIVE_INFINITY;
