@@ -21,7 +21,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
   state.peers.set(id, peer);
   checkConnectionsSoon(state);
   send(state, id, { type: "hello", handle: 0, request: 0, version: PROTOCOL_VERSION, peer: state.self });
-  if (state.membership.connectionCount > state.options.maxConnections) {
+  if (state.peers.size > state.options.maxConnections) {
     hangUp(state, peer, "full", "over the connection cap");
     return;
   }

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../base/ids.ts";
+import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { IntroduceFrame } from "../../protocol/frames/introduce.ts";
 import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
@@ -17,11 +17,26 @@ import { hangUp, strike } from "./connections.ts";
 
 /** Gives up dials that took too long. */
 export function endOverdueDials(state: EngineState): void {
-  const { now, membership } = state;
-  for (const id of now < membership.wakeAt ? [] : membership.overdue(now)) {
+  for (const id of state.membership.overdue(state.now)) {
     state.effects.push({ type: "hang-up", peer: id, reason: "silent" });
     state.replan = true;
   }
+}
+
+/** Our connections in the swarm of a content: they were made for it, or their peers have some of it. */
+function degreeFor(state: EngineState, content: ContentId): number {
+  return [...state.peers.values()].filter(
+    (peer) => state.membership.content(peer.id) === content || peer.remote(content)?.have.count,
+  ).length;
+}
+
+/**
+ * Up to how many connections in all we dial for a content. Each may have a quarter of the target on top of those of the
+ * others, or the first would take all connections and the next find no peers.
+ */
+export function targetFor(state: EngineState, content: ContentId): number {
+  const others = state.peers.size - degreeFor(state, content);
+  return Math.max(state.options.targetConnections, others + (state.options.targetConnections >> 2));
 }
 
 export function dialCandidates(state: EngineState): void {
@@ -29,12 +44,16 @@ export function dialCandidates(state: EngineState): void {
   for (const [content, { transfer }] of state.contents) {
     // A complete peer waits for newcomers to dial it, unless it has slept: they may not know that it is back.
     if (transfer.complete && now >= state.awakeUntil) continue;
-    for (const id of membership.dial(content, now)) {
+    // Whatever raises the target or brings candidates asks for a new plan too.
+    const target =
+      state.replan && transfer.wants.size > 0 ? targetFor(state, content) : state.options.targetConnections;
+    if (state.peers.size >= state.options.maxConnections && target > state.peers.size) makeRoom(state);
+    for (const id of membership.dial(content, now, Math.min(target, state.options.maxConnections))) {
       state.effects.push({ type: "dial", peer: id, content });
       if (state.peers.size === 0) state.trial.dialled(now);
     }
   }
-  if (state.trial.fails(now, membership.engaged > membership.connectionCount)) {
+  if (state.trial.fails(now, membership.engaged > state.peers.size)) {
     report(state, { type: "dials-in-vain" });
     state.replan = true;
   }
@@ -51,7 +70,7 @@ export function onSignal(state: EngineState, input: Extract<Input, { type: "sign
     state.routes.set(id, dial, route);
     state.membership.dialsVia(id, via);
   }
-  const signal = withDegree(input.signal, state.membership.connectionCount);
+  const signal = withDegree(input.signal, degreeFor(state, content));
   if (route.by === "tracker") {
     state.effects.push({ type: "introduce", to: id, content, dial, signal });
     return;
@@ -161,13 +180,19 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
     hangUp(state, peer, "silent", "it dials anew");
   const offer = { peer: id, content, via, degree: dial && state.routes.degree(id, dial) };
   let taken = state.membership.offered(offer, state.now);
-  const redundant = taken === "full" ? redundantPeer(state) : undefined;
-  if (redundant && state.gossip.mayDisplace(state.now)) {
-    hangUp(state, redundant, "full", "made room for a newcomer");
+  if (taken === "full") {
+    makeRoom(state);
     taken = state.membership.offered(offer, state.now);
   }
   if (taken === "yes" && state.peers.size === 0) state.trial.dialled(state.now);
   state.effects.push({ type: taken === "yes" ? "accept" : "refuse", peer: id });
+}
+
+/** Gives up a connection, if one is redundant and none was given up lately. */
+function makeRoom(state: EngineState): void {
+  const redundant = redundantPeer(state);
+  if (redundant && state.gossip.mayDisplace(state.now))
+    hangUp(state, redundant, "full", "made room for a newcomer");
 }
 
 /** A connection is redundant only if its peer has this many others. */

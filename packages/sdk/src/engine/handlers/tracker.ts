@@ -2,7 +2,7 @@ import { second } from "../../base/time.ts";
 import { MAX_FREE_CONNECTIONS } from "../../protocol/signaling/limits.ts";
 import type { Input, TrackerState } from "../io.ts";
 import type { EngineState } from "../state.ts";
-import { redundantPeer } from "./introductions.ts";
+import { redundantPeer, targetFor } from "./introductions.ts";
 
 /*
  * Announces: what the tracker knows of us, and the peers that it brings.
@@ -32,9 +32,10 @@ const FULL_EVERY_MS = 10 * second;
 /** Announces the contents whose time has come. */
 export function announceDue(state: EngineState): void {
   const { now, membership, announcer, options, uploadAllowed } = state;
-  const room = (connections: number, most: number) =>
-    Math.max(0, Math.min(most, connections - membership.engaged));
-  const left = room(options.maxConnections, MAX_FREE_CONNECTIONS);
+  const room = (connections: number) => Math.max(0, connections - membership.engaged);
+  const left = Math.min(MAX_FREE_CONNECTIONS, room(options.maxConnections));
+  // Looking for a redundant connection after every frame is costly; as often as upload slots are given out is enough.
+  if (left === 0 && !state.rechoke && now < state.fillAt && now < announcer.wakeAt) return;
   // A peer that serves nobody counts as full, so that the tracker gives it to nobody. One that would give up a
   // connection for a newcomer is not full.
   const free = uploadAllowed ? left || Number(redundantPeer(state) !== undefined) : 0;
@@ -42,13 +43,11 @@ export function announceDue(state: EngineState): void {
     state.full = !state.full;
     for (const content of state.contents.keys()) announcer.hurry(content, now, FULL_EVERY_MS);
   }
-  for (const content of now < announcer.wakeAt ? [] : announcer.due(now)) {
+  for (const content of announcer.due(now)) {
     const open = state.contents.get(content);
     if (!open) continue;
     const { complete, coverage } = open.transfer.pieces.have;
-    const want = complete
-      ? 0
-      : Math.min(options.announceWant, 2 * room(options.targetConnections, options.announceWant));
+    const want = complete ? 0 : Math.min(options.announceWant, 2 * room(targetFor(state, content)));
     // A seeder that serves nobody must not be handed out as one.
     const seeder = complete && uploadAllowed;
     state.effects.push({ type: "announce", content, want, complete: seeder, have: coverage, free });

@@ -29,6 +29,9 @@ const GUEST_SHARE = 1 / 6;
 /** A peer with fewer connections than this is a newcomer. */
 const NEWCOMER_DEGREE = 2;
 
+/** Candidates of a content for each connection allowed (HyParView: 6). */
+const PASSIVE_PER_ACTIVE = 6;
+
 /** The first pause after a working connection was lost. */
 const REGAIN_MS = 1 * second;
 
@@ -37,16 +40,14 @@ const REGAIN_MS = 1 * second;
  * candidates, dials in progress, back-offs and bans. It never sends anything.
  */
 export class Membership {
-  /** Candidates of a content for each connection allowed (HyParView: 6). */
-  static readonly passivePerActive = 6;
   readonly bans = new BanList();
   readonly #self: PeerId;
   readonly #options: EngineOptions;
   readonly #random: Random;
   readonly #candidates = new Map<ContentId, PassiveView>();
   readonly #dials = new Map<PeerId, Dial>();
-  /** Each connected peer, with the neighbour that introduced it. */
-  readonly #connected = new Map<PeerId, PeerId | undefined>();
+  /** Each connected peer, with the dial that it came by. */
+  readonly #connected = new Map<PeerId, Dial | undefined>();
   readonly #backOffs = new BanList();
   /** How long to leave a peer alone after its next failure, ms, if that is less than `redialAfterMs`. */
   readonly #pauses = new Map<PeerId, number>();
@@ -61,13 +62,9 @@ export class Membership {
     this.#random = parts.random;
   }
 
-  get connectionCount(): number {
-    return this.#connected.size;
-  }
-
   /** Connections and dials together. */
   get engaged(): number {
-    return this.connectionCount + this.#dials.size;
+    return this.#connected.size + this.#dials.size;
   }
 
   tracker(up: boolean): void {
@@ -77,7 +74,7 @@ export class Membership {
 
   /** The tracker handed out these candidates or, with `via`, that neighbour is connected to them. */
   learn(content: ContentId, candidates: readonly Candidate[], via?: PeerId): void {
-    const limit = Membership.passivePerActive * this.#options.maxConnections;
+    const limit = PASSIVE_PER_ACTIVE * this.#options.maxConnections;
     const known = this.#candidates.get(content) ?? new PassiveView(limit, this.#random);
     this.#candidates.set(content, known);
     for (const candidate of candidates) if (candidate.peer !== this.#self) known.learn(candidate, via);
@@ -93,10 +90,9 @@ export class Membership {
     this.#candidates.delete(content);
   }
 
-  /** Chooses candidates to dial now, complete ones first. They count as being dialled from now on. */
-  dial(content: ContentId, now: number): PeerId[] {
-    const { targetConnections, maxDials } = this.#options;
-    const room = Math.min(targetConnections - this.engaged, maxDials - this.#dials.size);
+  /** Chooses candidates to dial, up to `target` connections, complete ones first. They count as being dialled. */
+  dial(content: ContentId, now: number, target = this.#options.targetConnections): PeerId[] {
+    const room = Math.min(target - this.engaged, this.#options.maxDials - this.#dials.size);
     if (room <= 0 || now < (this.#nobodyUntil.get(content) ?? 0)) return [];
     const able = [...(this.#candidates.get(content)?.values() ?? [])].filter((known) =>
       this.#reachable(known, now),
@@ -147,9 +143,14 @@ export class Membership {
   }
 
   connected(peer: PeerId): void {
-    this.#connected.set(peer, this.#dials.get(peer)?.via);
+    this.#connected.set(peer, this.#dials.get(peer));
     this.#dials.delete(peer);
     this.#nobodyUntil.clear();
+  }
+
+  /** The content that a connection was made for. */
+  content(peer: PeerId): ContentId | undefined {
+    return this.#connected.get(peer)?.content;
   }
 
   /**
@@ -170,24 +171,24 @@ export class Membership {
   ban(peer: PeerId, until: number): void {
     // The neighbour that introduced the peer may have lied about its id. So the ban applies to that id by way of that
     // neighbour, and nobody can get another peer banned by pretending to be it.
-    const via = this.#connected.get(peer);
+    const via = this.#connected.get(peer)?.via;
     this.bans.add(via ? `${via}>${peer}` : peer, until);
   }
 
   /** Ends the dials that took too long, and returns their peers. */
   overdue(now: number): PeerId[] {
-    const { dialTimeoutMs } = this.#options;
-    const late = [...this.#dials]
-      .filter(([, { since }]) => now >= since + dialTimeoutMs)
-      .map(([peer]) => peer);
+    const late: PeerId[] = [];
+    for (const [peer, dial] of this.#dials)
+      if (now >= dial.since + this.#options.dialTimeoutMs) late.push(peer);
     for (const peer of late) this.disconnected(peer, { since: now });
     return late;
   }
 
   /** When the next dial is overdue. */
   get wakeAt(): number {
-    const starts = Array.from(this.#dials.values(), ({ since }) => since);
-    return Math.min(...starts) + this.#options.dialTimeoutMs;
+    let at = Number.POSITIVE_INFINITY;
+    for (const dial of this.#dials.values()) at = Math.min(at, dial.since);
+    return at + this.#options.dialTimeoutMs;
   }
 
   /** A peer whose connection was lost is dialled again soon; each further failure doubles the pause. */
@@ -336,12 +337,13 @@ export class BanList {
 /** How the signals of one dial travel: by the tracker, or relayed by a neighbour. */
 export type Route = { readonly by: "tracker" } | { readonly by: "neighbour"; readonly via: PeerId };
 
+const MAX_ROUTES = 256;
+
 /**
  * The route of each dial, and how many connections the dialling peer said it has. Entries are keyed by peer and dial,
  * so that nobody can redirect another peer's dial to itself. The list is bounded: a forgotten entry costs one dial.
  */
 export class Routes {
-  static readonly limit = 256;
   readonly #routes = new Map<string, { readonly route: Route; readonly degree: number | undefined }>();
 
   /** Sets the route, unless the dial has one: its later signals take the same. */
@@ -349,7 +351,7 @@ export class Routes {
     const key = peer + dial;
     if (this.#routes.has(key)) return;
     this.#routes.set(key, { route, degree });
-    dropOldest(this.#routes, Routes.limit);
+    dropOldest(this.#routes, MAX_ROUTES);
   }
 
   get(peer: PeerId, dial: DialId): Route | undefined {
