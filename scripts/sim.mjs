@@ -6,8 +6,10 @@ import { SetupError } from "./setup/download.mjs";
 import { ensureInstalled } from "./setup/ensure.mjs";
 import { packagesOutside } from "./test/files.mjs";
 
-/** A world of 2,600 engines needs some gigabytes; Node's own limit may be lower. */
+/** A world of 15,000 engines needs some gigabytes; Node's own limit may be lower. */
 const HEAP_MEBIBYTES = 8192;
+/** With Node's 16, what is on its way between thousands of hosts outlives the young generation, and is copied twice. */
+const YOUNG_MEBIBYTES = 256;
 
 process.exitCode = await simulate();
 
@@ -19,7 +21,11 @@ async function simulate() {
     console.error(error.message);
     return 1;
   }
-  const options = ["--expose-gc", `--max-old-space-size=${HEAP_MEBIBYTES}`];
+  const options = [
+    "--expose-gc",
+    `--max-old-space-size=${HEAP_MEBIBYTES}`,
+    `--max-semi-space-size=${YOUNG_MEBIBYTES}`,
+  ];
   const { status } = spawnSync(process.execPath, [...options, await bundle(), ...process.argv.slice(2)], {
     cwd: root,
     stdio: "inherit",

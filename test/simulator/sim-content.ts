@@ -2,6 +2,7 @@ import { type ContentId, parseContentId } from "#sdk/base/ids.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { HASH_BYTES, MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import { pieceBytesFor, pieceCount, type Resource } from "#sdk/content/manifest.ts";
+import { interned } from "./interned.ts";
 
 /** Bytes of a simulated content: how many, of which piece, and whether they are what the manifest says. */
 export interface Token {
@@ -60,7 +61,7 @@ export function liveContent(number: number, first = 0): LiveContent {
 }
 
 function contentNo(number: number): ContentId {
-  return parseContentId(number.toString(16).padStart(64, "0"));
+  return parseContentId(interned(number.toString(16).padStart(64, "0")));
 }
 
 function resourceOf(path: string, shape: Pick<Resource, "sizeBytes" | "pieceBytes">): Resource {

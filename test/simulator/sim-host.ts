@@ -146,7 +146,7 @@ export class SimHost extends HostFigures {
   }
 
   #measured(input: Input): Input {
-    return input.type === "read" ? { ...input, queuedBytes: this.links.queuedBytes } : input;
+    return input.type === "read" ? { queuedBytes: this.links.queuedBytes, ...input } : input;
   }
 
   #perform(effect: Effect): void {

@@ -6,6 +6,7 @@ import type { EngineEvent } from "#sdk/engine/io.ts";
 import type { Consumer } from "./consumer.ts";
 import { EventQueue } from "./event-queue.ts";
 import { HOST_DEFAULTS, type HostOptions } from "./host-options.ts";
+import { interned } from "./interned.ts";
 import type { SimContent } from "./sim-content.ts";
 import type { DiskOptions } from "./sim-disk.ts";
 import { SimHost } from "./sim-host.ts";
@@ -177,7 +178,7 @@ export class World {
   }
 
   freshPeer(): PeerId {
-    return parsePeerId(toHex(Uint8Array.from({ length: 16 }, () => this.random.below(256))));
+    return parsePeerId(interned(toHex(Uint8Array.from({ length: 16 }, () => this.random.below(256)))));
   }
 }
 

@@ -6,6 +6,7 @@ import { flashCrowd } from "./flash-crowd.ts";
 import { freeRiders } from "./free-riders.ts";
 import { kraken } from "./kraken.ts";
 import { lookup } from "./lookup.ts";
+import { manyBlobs } from "./many-blobs.ts";
 import { noServer } from "./no-server.ts";
 import { poison } from "./poison.ts";
 import { room } from "./room.ts";
@@ -14,6 +15,7 @@ import { search } from "./search.ts";
 /** Every scenario, in the order of the list. */
 export const SCENARIOS: readonly Scenario[] = [
   kraken,
+  manyBlobs,
   datacenter,
   flashCrowd,
   churn,

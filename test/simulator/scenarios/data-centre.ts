@@ -1,4 +1,42 @@
+import { minute, second } from "#sdk/base/time.ts";
+import type { Patience } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
+import type { LineOptions } from "../line.ts";
+import { World } from "../world.ts";
+
+/** A data centre: no NAT, a round trip of 1 ms between hosts, a tracker in the same building. */
+const HANDSHAKE_MS = 2;
+const LATENCY_MS = 0.25;
+const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, graceMs: 100, intervalMs: 3 * second };
+/** SHA-256 with the processor's own instructions, and pieces that are still in memory. */
+const DISK = { hashBytesPerSecond: 2e9, readMs: 0.1 };
+/** Nobody has an origin to turn to, so that no piece is urgent. */
+export const NO_HURRY: Patience = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+
+export function dataCentreWorld(seed: number, pieceBytes: number): World {
+  const net = new World({
+    seed,
+    tracker: TRACKER,
+    options: {
+      iceMs: HANDSHAKE_MS,
+      controlLane: true,
+      highWatermarkBytes: 2 * pieceBytes,
+      disk: DISK,
+      watched: false,
+    },
+  });
+  net.stopwatch.running = true;
+  return net;
+}
+
+export function dataCentreLine(bytesPerSecond: number): LineOptions {
+  return {
+    upBytesPerSecond: bytesPerSecond,
+    downBytesPerSecond: bytesPerSecond,
+    latencyMs: LATENCY_MS,
+    cutThrough: true,
+  };
+}
 
 /**
  * The engine's options for hosts of one building: a chunk is a whole piece, times are those of a round trip of a

@@ -1,24 +1,12 @@
-import { minute, second } from "#sdk/base/time.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import { second } from "#sdk/base/time.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { Consumer } from "../consumer.ts";
-import type { LineOptions } from "../line.ts";
 import { seeder, visitor } from "../scenarios.ts";
 import { simContent } from "../sim-content.ts";
 import { fluidBoundMs } from "../tool/fluid-bound.ts";
 import { observedRun } from "../tool/observed-run.ts";
 import type { ScenarioRun } from "../tool/scenario.ts";
-import { World } from "../world.ts";
-import { dataCentre } from "./data-centre.ts";
-
-/** A data centre: no NAT, a round trip of 1 ms between hosts, a tracker in the same building. */
-const HANDSHAKE_MS = 2;
-const LATENCY_MS = 0.25;
-const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, graceMs: 100, intervalMs: 3 * second };
-/** SHA-256 with the processor's own instructions, and pieces that are still in memory. */
-const DISK = { hashBytesPerSecond: 2e9, readMs: 0.1 };
-/** Nobody has an origin to turn to, so that no piece is urgent. */
-const NO_HURRY: Patience = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+import { dataCentre, dataCentreLine, dataCentreWorld, NO_HURRY } from "./data-centre.ts";
 
 /** Everybody comes within this share of the bound. */
 const JOIN_WITHIN = 0.01;
@@ -51,12 +39,7 @@ export function oneSeeder(
 ): OneSeederResult {
   const { pieces, pieceBytes, bytesPerSecond } = world;
   const bytes = pieces * pieceBytes;
-  const line: LineOptions = {
-    upBytesPerSecond: bytesPerSecond,
-    downBytesPerSecond: bytesPerSecond,
-    latencyMs: LATENCY_MS,
-    cutThrough: true,
-  };
+  const line = dataCentreLine(bytesPerSecond);
   const engine: Partial<EngineOptions> = {
     ...dataCentre({ bytesPerSecond, pieceBytes }),
     windowBytes: bytes,
@@ -67,18 +50,7 @@ export function oneSeeder(
     sourceBytesPerSecond: bytesPerSecond,
     peers: Array.from({ length: peers }, () => line),
   });
-  const net = new World({
-    seed,
-    tracker: TRACKER,
-    options: {
-      iceMs: HANDSHAKE_MS,
-      controlLane: true,
-      highWatermarkBytes: 2 * pieceBytes,
-      disk: DISK,
-      watched: false,
-    },
-  });
-  net.stopwatch.running = true;
+  const net = dataCentreWorld(seed, pieceBytes);
   const content = { ...simContent(1, [bytes], pieceBytes), origin: false };
   const source = seeder(net, content, { engine, line });
   net.run(1 * second);

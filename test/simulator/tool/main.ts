@@ -23,12 +23,14 @@ async function simulate({ scenario, seed, peers, folder }: Order): Promise<void>
   const startedAt = performance.now();
   const result = await scenario.run({ seed, peers, progress: shown.progress });
   shown.stop();
+  const { user, system } = process.cpuUsage();
   const finished = {
     scenario,
     seed,
     peers,
     result,
     wallSeconds: (performance.now() - startedAt) / second,
+    cpuSeconds: (user + system) / 1e6,
     peakRssBytes: process.resourceUsage().maxRSS * 1024,
   };
   console.log(table(finished));

@@ -9,11 +9,13 @@ export interface FinishedRun {
   readonly peers: number;
   readonly result: ScenarioResult;
   readonly wallSeconds: number;
+  /** Of all threads; unlike wall time it grows little on a busy machine. */
+  readonly cpuSeconds: number;
   readonly peakRssBytes: number;
 }
 
 /** What a person reads: each figure with its goal, then completion times beside the bound. */
-export function table({ result, wallSeconds, peakRssBytes }: FinishedRun): string {
+export function table({ result, wallSeconds, cpuSeconds, peakRssBytes }: FinishedRun): string {
   const rows = [["figure", "measured", "goal", "meaning"]];
   for (const { name, value, goal, meaning } of result.figures)
     rows.push([name, number(value), goal ?? "", meaning]);
@@ -22,12 +24,20 @@ export function table({ result, wallSeconds, peakRssBytes }: FinishedRun): strin
     const at = (share: number) => (percentile(values, share) / second).toFixed(2);
     times.push([name, at(0.5), at(0.9), at(0.99), at(1), (result.boundMs / second).toFixed(2)]);
   }
-  const cost = `${result.steps} engine steps at ${number(stepsPerSecond(result))} a second; ${wallSeconds.toFixed(1)} s of wall time, ${(result.stepMs / second).toFixed(1)} s of it in the engines; ${(peakRssBytes / 2 ** 20).toFixed(0)} MiB at most`;
+  const cost = `${result.steps} engine steps at ${number(stepsPerSecond(result))} a second; ${wallSeconds.toFixed(1)} s of wall time, ${(result.stepMs / second).toFixed(1)} s of it in the engines; ${cpuSeconds.toFixed(1)} s of CPU time; ${(peakRssBytes / 2 ** 20).toFixed(0)} MiB at most`;
   return `\n${columns(rows)}\n\n${columns(times)}\n\n${cost}`;
 }
 
 /** What a program reads: one line. */
-export function jsonLine({ scenario, seed, peers, result, wallSeconds, peakRssBytes }: FinishedRun): string {
+export function jsonLine({
+  scenario,
+  seed,
+  peers,
+  result,
+  wallSeconds,
+  cpuSeconds,
+  peakRssBytes,
+}: FinishedRun): string {
   return JSON.stringify({
     scenario: scenario.name,
     seed,
@@ -37,6 +47,7 @@ export function jsonLine({ scenario, seed, peers, result, wallSeconds, peakRssBy
     engineSteps: result.steps,
     engineStepsPerSecond: Math.round(stepsPerSecond(result)),
     wallSeconds: rounded(wallSeconds),
+    cpuSeconds: rounded(cpuSeconds),
     peakRssBytes,
   });
 }
