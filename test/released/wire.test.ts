@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import * as protocol from "#sdk/protocol/index.ts";
 import { sha256 } from "#test/support/client/sample.ts";
+import { peerNo, Stage, sent } from "#test/support/engine/stage.ts";
 import { runningServer } from "#test/support/signaling/running-server.ts";
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { frameVectors } from "#test/vectors/frames.ts";
@@ -29,11 +30,18 @@ test("frames are read and written as released, whatever their vectors say by now
   }
 });
 
-test("there is no type of frame for which a released peer would ban its sender", () => {
+test("no type of frame for which a released peer would hang up is sent to one", () => {
+  const stage = new Stage();
+  const peer = peerNo(1);
+  stage.input({ type: "connected", peer });
+  stage.receives(peer, { type: "hello", handle: 0, request: 0, version: 2, peer });
   for (let type = 0; type < 256; type++) {
     if (released.frameTypes.includes(type)) continue;
     const header = Uint8Array.of(type, 0, 0, 0, 0, 0, 0, 0);
-    assert.throws(() => protocol.decodeFrame(header), { code: "frame-unknown-type" }, `type ${type}`);
+    const { frame } = frameVectors().find(({ bytes }) => bytes[0] === type) ?? {};
+    if (frame?.type === "chain")
+      assert.deepEqual(sent(stage.input({ type: "send", peer, frame }), "chain"), []);
+    else assert.throws(() => protocol.decodeFrame(header), { code: "frame-unknown-type" }, `type ${type}`);
   }
 });
 

@@ -25,7 +25,7 @@ for (const { name, hex, bytes, frame } of frameVectors()) {
 
 test("there is a vector for every type of frame", () => {
   const types = new Set(frameVectors().map(({ bytes }) => bytes[0] as number));
-  const expected = [...Array.from({ length: 14 }, (_, i) => i + 1), 0x10, 0x11, 0x12, 0x13, 0x14];
+  const expected = [...Array.from({ length: 14 }, (_, i) => i + 1), 0x10, 0x11, 0x12, 0x13, 0x14, 0x19];
   assert.deepEqual(
     [...types].sort((a, b) => a - b),
     expected,
@@ -49,7 +49,16 @@ function frameOf(type: number, bodyBytes: number, head = ""): Uint8Array {
   return bytes;
 }
 
-const ENDLESS = new Set(["have", "interested", "fetching", "suggest", "chunk", "introduce", "roster"]);
+const ENDLESS = new Set([
+  "have",
+  "interested",
+  "fetching",
+  "suggest",
+  "chunk",
+  "introduce",
+  "roster",
+  "chain",
+]);
 
 test("a frame that ends early is refused, wherever it is cut", () => {
   for (const { name, bytes, frame } of frameVectors()) {
@@ -63,7 +72,7 @@ test("a frame that ends early is refused, wherever it is cut", () => {
 
 test("a frame with bytes left over is refused", () => {
   for (const { bytes, frame } of frameVectors()) {
-    if (frame.type === "chunk" || frame.type === "introduce") continue;
+    if (frame.type === "chunk" || frame.type === "introduce" || frame.type === "chain") continue;
     refuses(concatBytes([bytes, Uint8Array.of(0)]), "frame-malformed");
   }
 });

@@ -23,7 +23,7 @@ import { allowUploads, onChannelChanged, onRead } from "./handlers/uploads.ts";
 import type { Effect, Input } from "./io.ts";
 import type { EngineOptions } from "./options.ts";
 import { runDueWork } from "./schedule.ts";
-import { type EngineState, initialState } from "./state.ts";
+import { type EngineState, initialState, send } from "./state.ts";
 
 /**
  * The engine makes every decision of a peer: whom to connect to, what to request from whom, what to fetch from the
@@ -110,6 +110,8 @@ export class Engine {
         return onDisconnected(state, input.peer, "the connection ended");
       case "frame":
         return onFrame(state, input.peer, input.frame);
+      case "send":
+        return send(state, input.peer, input.frame);
       case "malformed":
         return onViolation(state, input.peer, input.error);
       case "congested":

@@ -4,6 +4,7 @@ import type { Bitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Frame } from "../protocol/frame.ts";
 import type { ByeReason } from "../protocol/frames/bye.ts";
+import type { ChainFrame } from "../protocol/frames/chain.ts";
 import type { Payload } from "../protocol/payload.ts";
 
 /**
@@ -64,7 +65,9 @@ export type Input =
 
   // connected peers
   | { readonly type: "frame"; readonly peer: PeerId; readonly frame: Frame }
-  /** The peer sent bytes that are no frame. */
+  /** A live stream's chain has a message for the peer. */
+  | { readonly type: "send"; readonly peer: PeerId; readonly frame: ChainFrame }
+  /** The peer sent bytes that are no frame, or broke the rules of the chain. */
   | { readonly type: "malformed"; readonly peer: PeerId; readonly error: RivuletError }
   /** The peer's channel holds more than its high watermark … */
   | { readonly type: "congested"; readonly peer: PeerId; readonly queuedBytes?: number }
@@ -162,8 +165,10 @@ export type Effect =
   | { readonly type: "want-failed"; readonly want: WantId; readonly error: RivuletError }
   | { readonly type: "event"; readonly event: EngineEvent };
 
-/** What the engine reports for statistics, the panel and logs. Nothing is decided by it. */
+/** What the engine reports for statistics, the panel, logs and a live stream's chain. */
 export type EngineEvent =
+  /** A chain frame came; without data: the peer announced that it takes them. */
+  | { readonly type: "chain"; readonly peer: PeerId; readonly data?: Uint8Array }
   | { readonly type: "peer-connected"; readonly peer: PeerId }
   | { readonly type: "peer-disconnected"; readonly peer: PeerId; readonly reason: string }
   /** Peers are being dialled, and none was reached in the time that connections take. */

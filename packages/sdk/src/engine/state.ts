@@ -2,6 +2,7 @@ import type { ContentId, PeerId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 import { TokenBucket } from "../base/rates.ts";
 import { CHUNK_BYTES } from "../content/limits.ts";
+import { CAN_CHAIN } from "../protocol/capabilities.ts";
 import type { Frame } from "../protocol/frame.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import type { Effect, EngineEvent, ReadId } from "./io.ts";
@@ -172,7 +173,9 @@ export function initialState(parts: {
   };
 }
 
+/** Every frame passes here, so that no peer gets one which it did not announce: it would hang up. */
 export function send(state: EngineState, id: PeerId, frame: Frame): void {
+  if (frame.type === "chain" && !((state.peers.get(id)?.capabilities ?? 0) & CAN_CHAIN)) return;
   state.effects.push({ type: "send", peer: id, frame });
 }
 

@@ -1,5 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { type ByeFrame, bye } from "./frames/bye.ts";
+import { type ChainFrame, chain } from "./frames/chain.ts";
 import { type ChunkFrame, chunk } from "./frames/chunk.ts";
 import { type FetchingFrame, fetching } from "./frames/fetching.ts";
 import { type HaveFrame, have } from "./frames/have.ts";
@@ -30,6 +31,7 @@ export type Frame =
   | PeersFrame
   | IntroduceFrame
   | RosterFrame
+  | ChainFrame
   | HeaderOnlyFrame<"close">
   | HeaderOnlyFrame<"choke">
   | HeaderOnlyFrame<"unchoke">
@@ -51,6 +53,7 @@ const CODECS: { readonly [Type in Frame["type"]]: FrameCodec<Extract<Frame, { re
   peers,
   introduce,
   roster,
+  chain,
   close: headerOnly("close", 0x03),
   choke: headerOnly("choke", 0x06),
   unchoke: headerOnly("unchoke", 0x07),

@@ -1,6 +1,7 @@
 import { RivuletError, violation } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
+import { CAN_CHAIN } from "../../protocol/capabilities.ts";
 import type { ByeFrame, ByeReason } from "../../protocol/frames/bye.ts";
 import type { HelloFrame } from "../../protocol/frames/hello.ts";
 import { PROTOCOL_VERSION } from "../../protocol/limits.ts";
@@ -20,7 +21,13 @@ export function onConnected(state: EngineState, id: PeerId): void {
   const peer = new Peer(id, state.options, state.now);
   state.peers.set(id, peer);
   checkConnectionsSoon(state);
-  send(state, id, { type: "hello", handle: 0, request: 0, version: PROTOCOL_VERSION, peer: state.self });
+  send(state, id, {
+    type: "hello",
+    handle: 0,
+    request: CAN_CHAIN,
+    version: PROTOCOL_VERSION,
+    peer: state.self,
+  });
   if (state.peers.size > state.options.maxConnections) {
     hangUp(state, peer, "full", "over the connection cap");
     return;
@@ -29,7 +36,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
   for (const content of state.contents.keys()) openContent(state, peer, content);
 }
 
-export function onHello(peer: Peer, frame: HelloFrame): void {
+export function onHello(state: EngineState, peer: Peer, frame: HelloFrame): void {
   if (peer.greeted) throw violation("two hellos");
   if (frame.version !== PROTOCOL_VERSION) {
     throw new RivuletError(
@@ -39,6 +46,8 @@ export function onHello(peer: Peer, frame: HelloFrame): void {
   }
   if (frame.peer !== peer.id) throw violation("another peer id");
   peer.greeted = true;
+  peer.capabilities = frame.request;
+  if (frame.request & CAN_CHAIN) report(state, { type: "chain", peer: peer.id });
 }
 
 export function onBye(state: EngineState, peer: Peer, { reason }: ByeFrame): void {

@@ -2,7 +2,7 @@ import { violation } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import type { Frame } from "../../protocol/frame.ts";
 import type { Peer } from "../peers/peer.ts";
-import { type EngineState, send } from "../state.ts";
+import { type EngineState, report, send } from "../state.ts";
 import { onBye, onHello, onViolation } from "./connections.ts";
 import { onClose, onOpen } from "./contents.ts";
 import { onChoke, onChunk, onReject, onUnchoke } from "./downloads.ts";
@@ -34,7 +34,7 @@ function handle(state: EngineState, peer: Peer, frame: Frame): void {
   switch (frame.type) {
     // the connection
     case "hello":
-      return onHello(peer, frame);
+      return onHello(state, peer, frame);
     case "ping":
       return send(state, peer.id, { type: "pong", handle: 0, request: frame.request });
     case "pong":
@@ -75,6 +75,8 @@ function handle(state: EngineState, peer: Peer, frame: Frame): void {
       return onRoster(state, peer, frame);
     case "introduce":
       return onIntroduce(state, peer, frame);
+    case "chain":
+      return report(state, { type: "chain", peer: peer.id, data: frame.data });
     default:
       return frame satisfies never;
   }

@@ -23,6 +23,8 @@ export class Peer {
 
   /** The peer's hello frame has arrived. */
   greeted = false;
+  /** The bits of its hello; see protocol/capabilities.ts. */
+  capabilities = 0;
   /** When the last frame arrived. */
   lastFrameAt: number;
   /** A ping was sent since then. */

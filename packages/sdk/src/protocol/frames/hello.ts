@@ -7,7 +7,8 @@ import type { FrameCodec, FrameHeader } from "./wire.ts";
  *   | version (u16)   | peer id                        |
  *   +--------+--------+--------+--------   …   --------+
  *
- * The first frame that each side sends. The other side hangs up on a version that it does not speak.
+ * The first frame that each side sends. The other side hangs up on a version that it does not speak. The header's
+ * `request` holds the sender's capabilities; see capabilities.ts.
  */
 export interface HelloFrame extends FrameHeader {
   readonly type: "hello";
