@@ -7,8 +7,8 @@ export interface OriginAccount {
   readonly copies: number;
 }
 
-/** Playlists and manifests are no content: they come from the origin for everybody. */
-const NO_CONTENT = /\.m3u8$|\/rivulet\.json$/;
+/** Playlists, manifests and their links are no content. */
+const NO_CONTENT = /\.m3u8$|\/rivulet\.json($|\.chain\/)/;
 
 export function accountOf(log: RequestLog, folder: string): OriginAccount {
   const sizes = new Map<string, number>();

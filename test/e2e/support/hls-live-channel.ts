@@ -1,7 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { toBase64Url } from "#sdk/base/bytes.ts";
+import { nodeChainWriter } from "#sdk/cli/watch/chain-folder.ts";
 import { STREAM_ID_BYTES } from "#sdk/content/live-stream.ts";
-import { formatManifest, pieceCount, type Resource } from "#sdk/content/manifest.ts";
+import { pieceCount, type Resource } from "#sdk/content/manifest.ts";
 import { resourceOf } from "../../support/client/sample.ts";
 import { LiveChannel } from "../../support/live-channel.ts";
 import type { TestOrigin } from "../../support/test-origin.ts";
@@ -32,9 +33,11 @@ export async function startHlsChannel(options: {
   const write = (name: string, bytes: Uint8Array) => void origin.files.set(`${folder}/${name}`, bytes);
   let listed: Resource[] = [];
   let nextPiece = 0;
+  const chain = nodeChainWriter("rivulet.json.chain/");
   const writeManifest = () => {
     const live = { stream, nextPiece };
-    const text = formatManifest({ base: undefined, live, resources: listed });
+    const text = chain.publish({ base: undefined, live, resources: listed }, performance.now());
+    for (const [name, tail] of chain.tails()) write(`rivulet.json.chain/${name}`, tail);
     write("rivulet.json", new TextEncoder().encode(text));
   };
   const late = new Set<ReturnType<typeof setTimeout>>();

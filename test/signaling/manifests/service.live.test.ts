@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Publisher } from "#sdk/client/chain/publisher.ts";
 import { ManifestIndex } from "#sdk/client/manifest-index.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { CONTENT, resourceOf, sha256 } from "../../support/client/sample.ts";
@@ -148,4 +149,28 @@ test("an origin that is down for a while costs a live stream nothing but that wh
   await polled(live, live.reads, 1000);
   const after = await live.lists(...names(0, 4));
   assert.equal(after.live?.stream, before.live?.stream);
+});
+
+test("a viewer who asks for links alone, at the manifest's own URL, keeps the stream followed", async (t) => {
+  const live = await channel(t);
+  live.show(0, 3);
+  const manifest = await live.lists(...names(0, 3));
+  const url = "https://signal.example/manifest?url=x";
+  const fetch = async (asked: string, init: RequestInit) => {
+    assert.equal(asked, url);
+    const accept = new Headers(init.headers).get("accept") ?? "";
+    const { body, status, headers } = await live.ask(["/live/index.m3u8"], { accept });
+    assert.equal(headers["cache-control"], "no-store");
+    return new Response(new Uint8Array(body), { status });
+  };
+  const publisher = (await Publisher.of({ url, hasher: sha256, fetch }, manifest.live)) ?? assert.fail();
+  const { number, hash } = publisher.head;
+  assert.deepEqual(await publisher.fetch(number, 1), []);
+  assert.equal(await publisher.fetch(number + 1, 1), undefined);
+  live.clock.pass(3_600_000);
+  await waitFor(live.isQuiet);
+  live.show(1, 4);
+  live.clock.pass(3_600_000);
+  const link = await waitFor(async () => (await publisher.fetch(number, 1))?.[0]);
+  assert.deepEqual([link?.before, link?.resources.map(({ path }) => path)], [hash, ["live/s3.ts"]]);
 });

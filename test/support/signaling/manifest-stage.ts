@@ -67,6 +67,7 @@ interface Call {
   readonly path?: string;
   readonly page?: string;
   readonly ifNoneMatch?: string;
+  readonly accept?: string;
   readonly address?: string;
 }
 
@@ -115,7 +116,7 @@ export async function stage(
     const urls = names.map((name) => (name.startsWith("/") ? origin.url + name : name));
     const query = urls.map((url) => `url=${encodeURIComponent(url)}`).join("&");
     const { method = "GET", path = "/manifest", page, ifNoneMatch, address = "192.0.2.1" } = call;
-    const headers = { origin: page, "if-none-match": ifNoneMatch };
+    const headers = { origin: page, accept: call.accept, "if-none-match": ifNoneMatch };
     return (
       service.answer({ method, path, query, headers, address }) ?? assert.fail("No path of the service.")
     );

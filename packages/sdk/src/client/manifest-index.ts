@@ -4,10 +4,12 @@ import { globMatcher } from "../base/glob.ts";
 import type { ContentId } from "../base/ids.ts";
 import { second } from "../base/time.ts";
 import { Geometry } from "../content/geometry.ts";
+import type { LiveStream } from "../content/live-stream.ts";
 import type { Manifest, Resource } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
 import type { Input } from "../engine/io.ts";
 import type { Hasher } from "../engine/ports.ts";
+import type { ChainRunner } from "./chain/index.ts";
 import type { PlainGet } from "./http.ts";
 import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
 import type { CheckedOptions } from "./options.ts";
@@ -31,6 +33,8 @@ export class ManifestIndex {
   readonly base: string;
   /** Origins whose servers let this page read nothing: the browser fetches what they have. */
   readonly unreadableOrigins = new Set<string>();
+  /** Of the manifest that was loaded last. */
+  live: LiveStream | undefined;
   readonly #hasher: Hasher;
   readonly #serves: Serves;
   readonly #byUrl = new Map<string, number>();
@@ -46,7 +50,9 @@ export class ManifestIndex {
     /** By default everything that is listed is served. */
     readonly serves?: Serves | undefined;
     readonly publishedAt?: number | undefined;
+    readonly live?: LiveStream | undefined;
   }) {
+    this.live = parts.live;
     this.content = parts.content;
     this.geometry = parts.geometry;
     this.publishedAt = parts.publishedAt;
@@ -117,6 +123,7 @@ export class ManifestIndex {
   grow(manifest: Manifest): void {
     const { end } = this.geometry.indices;
     this.geometry.grow(manifest);
+    this.live = manifest.live;
     for (const known of [this.#validHashes, this.#originUrls])
       for (const index of known.keys()) if (!this.geometry.hasResource(index)) known.delete(index);
     for (const [url, index] of this.#byUrl) if (!this.geometry.hasResource(index)) this.#byUrl.delete(url);
@@ -152,7 +159,15 @@ export async function loadManifestIndex(file: ManifestFile, serves?: Serves): Pr
   const { manifest, content, publishedAt } = await loadManifest(file);
   const base = baseOf(manifest, file.url);
   const geometry = new Geometry(manifest);
-  return new ManifestIndex({ content, publishedAt, geometry, base, hasher: file.hasher, serves });
+  return new ManifestIndex({
+    content,
+    publishedAt,
+    geometry,
+    base,
+    hasher: file.hasher,
+    live: manifest.live,
+    serves,
+  });
 }
 
 function baseOf(manifest: Manifest, manifestUrl: string): string {
@@ -202,13 +217,13 @@ interface LookupParts extends LiveManifestParts {
 /** Finds the resource that a request is for. */
 export class Lookup {
   readonly #parts: LookupParts;
-  readonly #live: LiveManifest | undefined;
+  readonly live: LiveManifest | undefined;
   /** Unreadable origins that were tried once more. */
   readonly #retried = new Set<string>();
 
   constructor(parts: LookupParts) {
     this.#parts = parts;
-    if (parts.manifest.geometry.live) this.#live = new LiveManifest(parts, (url) => this.#findMedia(url));
+    if (parts.manifest.geometry.live) this.live = new LiveManifest(parts, (url) => this.#findMedia(url));
   }
 
   /**
@@ -220,11 +235,11 @@ export class Lookup {
     this.#retryOrigin(url);
     if (!playback) {
       const index = manifest.find(url) ?? guess(url, false);
-      return index !== undefined && this.#live?.isCurrent(index) === false ? undefined : index;
+      return index !== undefined && this.live?.isCurrent(index) === false ? undefined : index;
     }
-    if (!this.#live) return this.#findMedia(url);
+    if (!this.live) return this.#findMedia(url);
     const lookupMs = Math.min(LONGEST_LOOKUP_MS, playback.dueInMs * LOOKUP_SHARE);
-    return this.#live.find(url, now() + lookupMs, signal);
+    return this.live.find(url, now() + lookupMs, signal);
   }
 
   /** True when the manifest itself does not say that the URL names the resource which was found. */
@@ -274,6 +289,8 @@ const SEGMENT_KEPT_MS = 8 * second;
 
 /** Keeps a live manifest up to date: a segment that it does not list yet is looked for in later ones. */
 export class LiveManifest {
+  /** Once its script is there, it is asked before the manifest. */
+  chain: ChainRunner | undefined;
   readonly #file: ManifestFile;
   readonly #manifest: ManifestIndex;
   readonly #find: (url: string) => number | undefined;
@@ -309,6 +326,7 @@ export class LiveManifest {
     const requestedAt = this.#now();
     const known = this.#find(url);
     const outdated = known === undefined || this.isCurrent(known) ? undefined : known;
+    const sought = { until, known, find: () => this.#find(url), load: () => this.#load() };
     for (;;) {
       // No later manifest changes that.
       if (this.#manifest.isLeftToBrowser(url)) return undefined;
@@ -320,7 +338,7 @@ export class LiveManifest {
       if (this.#isReplaced) return undefined;
       const leftMs = until - this.#now();
       // Also for a request that cannot wait: the next one finds the manifest up to date.
-      const loading = this.#load();
+      const loading = this.chain?.find(sought) ?? this.#load();
       if (leftMs <= 0) return undefined;
       await within(leftMs, abortable(loading, signal));
     }
@@ -332,7 +350,7 @@ export class LiveManifest {
    */
   isCurrent(index: number): boolean {
     const back = this.#lastRequest.index - index;
-    const idleMs = this.#now() - Math.max(this.#lastRequest.at, this.#loadedAt);
+    const idleMs = this.#now() - Math.max(this.#lastRequest.at, this.#loadedAt, this.chain?.freshAt ?? 0);
     return !this.#isReplaced && idleMs < SEGMENT_KEPT_MS && back < (this.#manifest.size - 1) / 2;
   }
 
@@ -357,6 +375,7 @@ export class LiveManifest {
         this.#loadedAt = this.#now();
         this.#newestPieces = new Set(manifest.resources.map(({ firstPiece }) => firstPiece));
         this.#input({ type: "content-grew", content });
+        this.chain?.loaded();
       } else if (!this.#isReplaced) {
         this.#isReplaced = true;
         const message = `The live manifest ${this.#file.url} is now of another stream: what is new comes from the origin until the page is loaded again.`;

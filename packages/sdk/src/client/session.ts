@@ -160,6 +160,11 @@ export class Session {
     const have = geometry.emptyBitfield();
     for (const piece of parts.stored) have.add(piece);
     input({ type: "content-added", content, geometry, have });
+    const { live } = this.#lookup;
+    if (live && manifest.live?.chain)
+      parts.extension("chain").then(({ ChainRunner }) => {
+        if (!this.#isClosed) live.chain = new ChainRunner(parts, this, input);
+      }, parts.problem);
   }
 
   /**
@@ -326,6 +331,7 @@ export class Session {
     this.#stopWatching();
     this.#streams.failAll(new RivuletError("destroyed", "Rivulet was destroyed."));
     this.#runner.stop();
+    this.#lookup.live?.chain?.close();
     this.#connections.leave();
     this.#parts.signaling.tracker.close();
     this.#origin.close();
@@ -374,6 +380,7 @@ export class Session {
   /** Turns the engine's events into the page's events and figures. */
   #onEvent(event: EngineEvent): void {
     const { emitter, problem, unreached } = this.#parts;
+    this.#lookup.live?.chain?.onEvent(event);
     switch (event.type) {
       case "piece": {
         const { path } = this.manifest.resource(event.resource);

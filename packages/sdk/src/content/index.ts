@@ -1,5 +1,7 @@
 // `@rivulet/sdk/content`: what other packages need to write manifests.
 export { MIB } from "../base/bytes.ts";
+export { LINKS_TYPE } from "./chain-link.ts";
+export { ChainWriter } from "./chain-writer.ts";
 export { type HlsPlaylist, readHlsPlaylist, type Variables } from "./hls-playlist.ts";
 export {
   HASH_BYTES,

@@ -101,10 +101,14 @@ export class LiveListing {
   }
 
   format(): string {
+    return formatManifest(this.manifest);
+  }
+
+  get manifest(): Manifest {
     const entries = [...this.#entries.values()];
     const resources = entries.map(({ resource }) => resource).sort((a, b) => a.firstPiece - b.firstPiece);
     const live = { stream: this.#stream, nextPiece: this.#nextPiece };
-    return formatManifest({ base: this.#base, live, resources });
+    return { base: this.#base, live, resources };
   }
 
   #append(resource: Resource, fingerprint: string | undefined): void {

@@ -10,6 +10,8 @@ export interface LiveStream {
   readonly stream: string;
   /** The number of the next new piece; when absent, the one after the last piece that is listed. */
   readonly nextPiece?: number | undefined;
+  /** Names the signed chain, if there is one. Unchecked: only who follows the chain reads it. */
+  readonly chain?: unknown;
 }
 
 export const STREAM_ID_BYTES = 16;
@@ -17,18 +19,18 @@ export const STREAM_ID_BYTES = 16;
 /** Frames have 32 bits for the number of a piece, so a stream ends before this one. */
 export const MAX_STREAM_PIECES = 2 ** 32;
 
-export function formatLiveStream({ stream, nextPiece }: LiveStream): string {
-  return JSON.stringify({ stream, next: nextPiece });
+export function formatLiveStream({ stream, nextPiece, chain }: LiveStream): string {
+  return JSON.stringify({ stream, next: nextPiece, chain });
 }
 
 /** @throws RivuletError `manifest-malformed` */
 export function parseLiveStream(value: unknown): LiveStream {
-  const { stream, next } = record(value, `"live"`);
+  const { stream, next, chain } = record(value, `"live"`);
   if (typeof stream !== "string" || fromBase64Url(stream)?.byteLength !== STREAM_ID_BYTES)
     throw malformed(`"live.stream" must be ${STREAM_ID_BYTES} bytes in base64url without padding`);
   if (next === undefined) return { stream };
   if (!isWhole(next) || next > MAX_STREAM_PIECES) throw malformed(`"live.next" must be a piece number`);
-  return { stream, nextPiece: next };
+  return { stream, nextPiece: next, ...(chain !== undefined && { chain }) };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { LINKS_TYPE } from "@rivulet/sdk/content";
 import { PageOriginList } from "../config/page-origin.ts";
 import { type Failure, type FailureCode, failed, statusOf } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
@@ -58,6 +59,16 @@ export function manifestAnswer(
   };
   if (matches(ifNoneMatch, etag)) return { status: 304, headers, body: EMPTY };
   return { status: 200, headers: { ...headers, "content-type": "application/json" }, body: bytes };
+}
+
+/** The links that an Accept header asks for; undefined when it asks for none. */
+export function linksAnswer({ tails }: Served, accept: string | undefined): ManifestAnswer | undefined {
+  if (!accept?.startsWith(LINKS_TYPE)) return undefined;
+  const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");
+  const answer = body
+    ? { status: 200, headers: { "content-type": LINKS_TYPE, "cache-control": "no-store" }, body }
+    : failureAnswer(failed("links-missing", "These links are not kept; load the manifest."));
+  return { ...answer, headers: { ...answer.headers, vary: "accept, origin" } };
 }
 
 /** Whether a client has these bytes. A proxy that compresses them turns the tag into a weak one (RFC 9110 §13.1.2). */

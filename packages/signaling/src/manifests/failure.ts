@@ -10,6 +10,7 @@ const STATUSES = {
   "playlist-not-alone": 400,
   "playlist-unsupported": 400,
   "resource-origin-not-allowed": 403,
+  "links-missing": 404,
   // limits on requests
   "too-many-fetches-from-address": 429,
   "too-many-playlists-from-address": 429,

@@ -20,6 +20,8 @@ export interface Served {
   readonly manifest: SealedManifest;
   /** Resources that are not in it, because the origin does not have them or they exceed a limit. */
   readonly leftOut: number;
+  /** Of a live stream's chain; see `ChainWriter.tails`. */
+  readonly tails?: ReadonlyMap<string, Uint8Array>;
 }
 
 /** A finished manifest, and what it was made of. */

@@ -15,7 +15,7 @@ import {
   type StreamPlaylists,
   segmentsOf,
 } from "./playlists.ts";
-import type { ManifestSigner, SealedManifest } from "./signer.ts";
+import { type ManifestSigner, newChainWriter } from "./signer.ts";
 
 export interface LiveParts {
   readonly reader: PlaylistReader;
@@ -45,13 +45,14 @@ export class LiveFollower {
   readonly #url: URL;
   readonly #segments: LiveSegments;
   readonly #pace = new PollPace();
+  readonly #chain = newChainWriter();
   #state: State = { type: "idle" };
   #requestedAtMs: number;
   /** The stream's media playlists, and when the stream last named them. */
   #urls: readonly URL[] = [];
   #variables: Variables = new Map();
   #namedAtMs = 0;
-  #sealed: { readonly revision: number; readonly manifest: SealedManifest } | undefined;
+  #sealed: { readonly revision: number; readonly served: Served } | undefined;
   #resolveReady: () => void = () => {};
   /** Resolves when a segment is listed, or none is being hashed. */
   readonly #ready = new Promise<void>((resolve) => {
@@ -93,9 +94,15 @@ export class LiveFollower {
     }
     await this.#ready;
     const { revision } = this.#segments;
-    if (this.#sealed?.revision !== revision)
-      this.#sealed = { revision, manifest: this.#parts.signer.seal(this.#segments.format()) };
-    return { type: "served", manifest: this.#sealed.manifest, leftOut: 0 };
+    if (this.#sealed?.revision !== revision) {
+      const { signer, clock } = this.#parts;
+      const manifest = signer.seal(this.#chain.publish(this.#segments.manifest, clock.now()));
+      this.#sealed = {
+        revision,
+        served: { type: "served", manifest, leftOut: 0, tails: this.#chain.tails() },
+      };
+    }
+    return this.#sealed.served;
   }
 
   close(): void {
@@ -194,7 +201,7 @@ class LiveSegments {
     this.#listing = new LiveListing({ base: `${this.#origin}/`, randomBytes: parts.randomBytes });
   }
 
-  /** Changes whenever `format` returns another text. */
+  /** Changes whenever `manifest` does. */
   get revision(): number {
     return this.#listing.revision;
   }
@@ -203,9 +210,8 @@ class LiveSegments {
     return this.#hashing.size > 0;
   }
 
-  /** The current manifest. */
-  format(): string {
-    return this.#listing.format();
+  get manifest(): LiveListing["manifest"] {
+    return this.#listing.manifest;
   }
 
   /** Forgets all playlists but these. */

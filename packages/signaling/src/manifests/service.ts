@@ -7,6 +7,7 @@ import { AllowedOrigins } from "./allowed-origins.ts";
 import {
   failureAnswer,
   keyAnswer,
+  linksAnswer,
   type ManifestAnswer,
   manifestAnswer,
   PageOrigins,
@@ -42,7 +43,7 @@ interface ManifestCall {
   readonly path: string;
   /** As it was sent, without its question mark. */
   readonly query: string;
-  readonly headers: Pick<IncomingHttpHeaders, "origin" | "if-none-match">;
+  readonly headers: Pick<IncomingHttpHeaders, "origin" | "accept" | "if-none-match">;
   /** The name under which the client's address is counted. */
   readonly address: string;
 }
@@ -157,7 +158,8 @@ export class ManifestService {
       return failureAnswer(failed("method-not-allowed", "Manifests are read with GET."));
     if (path === KEY_PATH) return keyAnswer(this.#signer.publicKey);
     const found = await this.#find(call);
-    return found.type === "failed" ? failureAnswer(found) : manifestAnswer(found, headers["if-none-match"]);
+    if (found.type === "failed") return failureAnswer(found);
+    return linksAnswer(found, headers.accept) ?? manifestAnswer(found, headers["if-none-match"]);
   }
 
   async #find({ query, address }: ManifestCall): Promise<Served | Failure> {

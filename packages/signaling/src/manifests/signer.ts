@@ -7,6 +7,7 @@ import {
   sign,
 } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { ChainWriter } from "@rivulet/sdk/content";
 import { RivuletError } from "@rivulet/sdk/protocol";
 import { pemText } from "../files/pem.ts";
 
@@ -74,6 +75,19 @@ export class ManifestSigner {
     const etag = `"${createHash("sha256").update(bytes).digest("base64url")}"`;
     return { bytes, signature: signature.toString("base64url"), etag };
   }
+}
+
+/** Each chain has a key of its own, for which the signed manifest vouches. */
+export function newChainWriter(): ChainWriter {
+  const newSigner = () => {
+    const pair = generateKeyPairSync("ed25519");
+    const raw = pair.publicKey.export({ format: "der", type: "spki" }).subarray(-32);
+    return {
+      key: raw.toString("base64url"),
+      sign: (bytes: Uint8Array) => sign(null, bytes, pair.privateKey),
+    };
+  };
+  return new ChainWriter({ newSigner, sha256: (bytes) => createHash("sha256").update(bytes).digest() });
 }
 
 const HOW_TO_MAKE = "make one with `openssl genpkey -algorithm ed25519`.";

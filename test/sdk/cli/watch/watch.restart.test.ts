@@ -16,13 +16,16 @@ function liveManifest(nextPiece: number): Manifest {
   return { base: undefined, live: { stream: "AAECAwQFBgcICQoLDA0ODw", nextPiece }, resources: [] };
 }
 
+/** Each run has a chain of its own. */
+const withoutChain = (text: string): string => text.replace(/,"chain":\{.*?\}/, "");
+
 test("a new run continues the stream, and files keep their piece numbers", async (context) => {
   const live = stage(context, { files: { ...FILES, "index.m3u8": playlist(FOUR) } });
   await live.look();
-  const before = live.text();
+  const before = withoutChain(live.text());
   live.restart();
   assert.deepEqual(await live.look(), FOUR);
-  assert.equal(live.text(), before);
+  assert.equal(withoutChain(live.text()), before);
 });
 
 test("files that changed between two runs get new numbers", async (context) => {
@@ -57,10 +60,10 @@ test("a changed file of the same size is hashed again, and not listed while inco
 test("unchanged files that no playlist names are listed at once", async (context) => {
   const live = stage(context, { files: { "a.m4s": segment(0), "index.mpd": "<MPD/>" } });
   await live.settle();
-  const before = live.text();
+  const before = withoutChain(live.text());
   live.restart();
   assert.deepEqual(await live.look(), ["a.m4s"]);
-  assert.equal(live.text(), before);
+  assert.equal(withoutChain(live.text()), before);
 });
 
 test("the numbers of an empty manifest are not used again", async (context) => {

@@ -16,7 +16,7 @@ import {
   parseInclusion,
 } from "../../platform/node/list-files.ts";
 import { hashResource } from "../manifest-builder.ts";
-import { writeAtomically } from "../output-file.ts";
+import { ChainFolder, isChainFile } from "./chain-folder.ts";
 import { type Candidate, chooseSegments, type ListLimits } from "./choose-segments.ts";
 import { isPlaylist, type NamedFiles, Playlists } from "./playlists.ts";
 
@@ -43,7 +43,7 @@ export interface SegmentLimits extends ListLimits {
 }
 
 export const DEFAULT_SEGMENT_LIMITS: SegmentLimits = {
-  // Every viewer loads the manifest again with each new segment.
+  // Newcomers load all of it, and viewers without the chain do so for each segment.
   keep: 64,
   // What readers of a manifest accept.
   pieces: MAX_PIECES,
@@ -61,6 +61,7 @@ export class SegmentFolder {
   readonly #limits: SegmentLimits;
   readonly #manifest: LiveListing;
   readonly #warnings: Warnings;
+  readonly #chain: ChainFolder;
   readonly #playlists: Playlists;
   readonly #include: Inclusion;
   readonly #changes = new FileChanges();
@@ -76,6 +77,7 @@ export class SegmentFolder {
     this.#limits = { ...DEFAULT_SEGMENT_LIMITS, ...options.limits };
     this.#manifest = manifest;
     this.#warnings = new Warnings(options.report);
+    this.#chain = new ChainFolder(options.output, (sentence) => this.#warnings.warn("chain", sentence));
     this.#playlists = new Playlists(options.base);
     this.#include = parseInclusion(options.include ?? []);
   }
@@ -105,7 +107,12 @@ export class SegmentFolder {
       if (this.#manifest.standing(candidate.file) !== "current") await this.#add(candidate, signal);
       if (signal.aborted) return;
     }
-    await this.#write();
+    await this.#write(nowMs);
+  }
+
+  /** Removes the chain. The manifest stays, for the next run. */
+  close(): Promise<void> {
+    return this.#chain.remove();
   }
 
   async #list(): Promise<Listing | undefined> {
@@ -139,7 +146,7 @@ export class SegmentFolder {
   /** Undefined for a file that must not be listed, or not yet. */
   #candidate(file: ListedFile, names: NamedFiles, nowMs: number): Candidate | undefined {
     const { path, name, sizeBytes } = file;
-    if (isPlaylist(name) || isDraft(name)) return undefined;
+    if (isPlaylist(name) || isDraft(name) || isChainFile(file.location)) return undefined;
     if (names.isKey(path) && !this.#include.has(name)) return undefined;
     if (sizeBytes === 0 || !this.#isWithinLimits(file)) return undefined;
     if (this.#manifest.standing(file) === "changed") this.#rewritten.add(path);
@@ -183,7 +190,7 @@ export class SegmentFolder {
     }
   }
 
-  async #write(): Promise<void> {
+  async #write(nowMs: number): Promise<void> {
     const { output } = this.#options;
     const { revision } = this.#manifest;
     // A packager that empties its folder at the start also deletes the manifest.
@@ -193,7 +200,7 @@ export class SegmentFolder {
     );
     if (exists && revision === this.#writtenRevision) return;
     try {
-      await writeAtomically(output, this.#manifest.format());
+      await this.#chain.publish(this.#manifest.manifest, nowMs);
       this.#writtenRevision = revision;
       this.#warnings.reset("output");
     } catch (error) {

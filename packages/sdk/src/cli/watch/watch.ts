@@ -127,6 +127,7 @@ export async function watchFolder(
   } finally {
     signal.removeEventListener("abort", onAbort);
     events.close();
+    await folder.close();
   }
 }
 

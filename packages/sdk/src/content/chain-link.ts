@@ -1,0 +1,148 @@
+import { concatBytes, fromBase64Url, KIB, toHex } from "../base/bytes.ts";
+import { HASH_BYTES } from "./limits.ts";
+import { formatManifest, parseManifest, pieceCount, type Resource } from "./manifest.ts";
+import { isWhole, malformed } from "./manifest-fields.ts";
+
+/*
+ * A link lists what one manifest of a live stream has more than the one before. Numbers are big-endian.
+ *
+ *   link       length of all (2) | number (4) | time (4) | before (32) | resource … | signature (64)
+ *   resource   first piece (4) | size (6) | log2 of the piece length (1) | length (2) | path | length (1) | media type |
+ *              root (32) | piece hashes
+ */
+export interface Link {
+  readonly number: number;
+  /** Seconds since the chain began. */
+  readonly time: number;
+  /** The hash of the link before. */
+  readonly before: Uint8Array;
+  readonly resources: readonly Resource[];
+}
+
+/** The field `live.chain` of a manifest: who signs the links, and the newest of them. */
+export interface ChainField {
+  /** Ed25519, as base64url. */
+  readonly key: string;
+  readonly number: number;
+  readonly time: number;
+  /** As base64url. */
+  readonly hash: string;
+  /** Where the links are, relative to the manifest. Absent: the manifest's own URL gives them. */
+  readonly folder?: string | undefined;
+}
+
+/** Asked for with `Accept`, and `; after=` the name of a tail, where the manifest's own URL gives the links. */
+export const LINKS_TYPE = "application/vnd.rivulet.links";
+
+export const SIGNATURE_BYTES = 64;
+export const CHAIN_ID_BYTES = 8;
+/** A link fits into one frame. */
+export const MAX_LINK_BYTES = 60 * KIB;
+/** Publishers and peers keep this many links. Whoever is further behind loads the manifest. */
+export const KEPT_LINKS = 16;
+
+/** Undefined for anything else: the manifest is of use without a chain. */
+export function readChainField(value: unknown): ChainField | undefined {
+  const { key, number, time, hash, folder }: Record<string, unknown> = Object(value);
+  const has32Bytes = (text: unknown): text is string =>
+    typeof text === "string" && fromBase64Url(text)?.length === 32;
+  if (!has32Bytes(key) || !has32Bytes(hash) || !isWhole(number) || !isWhole(time)) return undefined;
+  // One name, so that the manifest's query, which may be a token, goes to no other host.
+  const isBeside = folder === undefined || (typeof folder === "string" && /^[^/\\:?#\s]+\/$/.test(folder));
+  return isBeside ? { key, number, time, hash, folder } : undefined;
+}
+
+/** Names a chain in frames and URLs: the start of its key, in hex. */
+export function chainId(key: string): string {
+  return toHex(fromBase64Url(key)?.subarray(0, CHAIN_ID_BYTES) ?? new Uint8Array());
+}
+
+/** The name under which the origin has all links after this one. */
+export function tailName(chain: string, number: number): string {
+  return `${chain}-${number}`;
+}
+
+/** What is signed, and what a link's hash is the SHA-256 of. */
+export function signedBytes(stream: string, unsigned: Uint8Array): Uint8Array {
+  return concatBytes([new TextEncoder().encode(`rivulet live link 1\n${stream}`), unsigned]);
+}
+
+/** All of a link but its signature. */
+export function writeUnsignedLink({ number, time, before, resources }: Link): Uint8Array {
+  const text = (width: number, value: string) => [uint(width, value.length), new TextEncoder().encode(value)];
+  const listed = resources.flatMap((resource) => [
+    uint(4, resource.firstPiece ?? 0),
+    uint(6, resource.sizeBytes),
+    uint(1, Math.log2(resource.pieceBytes)),
+    ...text(2, resource.path),
+    ...text(1, resource.mediaType ?? ""),
+    resource.root,
+    resource.hashes,
+  ]);
+  const body = concatBytes([uint(4, number), uint(4, time), before, ...listed]);
+  return concatBytes([uint(2, 2 + body.length + SIGNATURE_BYTES), body]);
+}
+
+/**
+ * Reads a link without checking its signature.
+ * @throws RivuletError `manifest-malformed`, also for a resource that no manifest may list.
+ */
+export function readLink(stream: string, bytes: Uint8Array): Link {
+  const fields = new Fields(bytes.subarray(0, -SIGNATURE_BYTES));
+  if (fields.uint(2) !== bytes.length || bytes.length > MAX_LINK_BYTES)
+    throw malformed("a link's length is wrong");
+  const head = { number: fields.uint(4), time: fields.uint(4), before: fields.raw(HASH_BYTES) };
+  const text = (width: number) => new TextDecoder().decode(fields.raw(fields.uint(width)));
+  const resources: Resource[] = [];
+  while (fields.rest.length > 0) {
+    const sizes = { firstPiece: fields.uint(4), sizeBytes: fields.uint(6), pieceBytes: 2 ** fields.uint(1) };
+    resources.push({
+      ...sizes,
+      path: text(2),
+      mediaType: text(1) || undefined,
+      root: fields.raw(HASH_BYTES),
+      hashes: fields.raw(pieceCount(sizes) * HASH_BYTES),
+    });
+  }
+  const checked = parseManifest(formatManifest({ base: undefined, live: { stream }, resources }));
+  return { ...head, resources: checked.resources };
+}
+
+/**
+ * Cuts an answer of the origin into its links.
+ * @throws RivuletError `manifest-malformed`
+ */
+export function splitLinks(tail: Uint8Array): Uint8Array[] {
+  const fields = new Fields(tail);
+  const links: Uint8Array[] = [];
+  while (fields.rest.length > 0) {
+    if (links.length === KEPT_LINKS) throw malformed("there are too many links");
+    links.push(fields.raw(new Fields(fields.rest).uint(2)));
+  }
+  return links;
+}
+
+/** A number as `width` bytes. */
+export function uint(width: number, value: number): Uint8Array {
+  return Uint8Array.from({ length: width }, (_, at) => value / 256 ** (width - 1 - at));
+}
+
+/** Reads bytes in order; reading past their end throws `manifest-malformed`. */
+export class Fields {
+  rest: Uint8Array;
+
+  constructor(bytes: Uint8Array) {
+    this.rest = bytes;
+  }
+
+  raw(length: number): Uint8Array {
+    const { rest } = this;
+    if (length > rest.length) throw malformed("a link ends early");
+    this.rest = rest.subarray(length);
+    return rest.subarray(0, length);
+  }
+
+  uint(width: number): number {
+    return this.raw(width).reduce((value, byte) => value * 256 + byte, 0);
+  }
+}

@@ -1,0 +1,98 @@
+import { concatBytes, toBase64Url } from "../base/bytes.ts";
+import { second } from "../base/time.ts";
+import {
+  type ChainField,
+  chainId,
+  KEPT_LINKS,
+  MAX_LINK_BYTES,
+  signedBytes,
+  tailName,
+  writeUnsignedLink,
+} from "./chain-link.ts";
+import { HASH_BYTES } from "./limits.ts";
+import { formatManifest, type Manifest, type Resource } from "./manifest.ts";
+
+export interface ChainWriterParts {
+  /** Makes an Ed25519 key; `key` is its public half as base64url. It is never stored, as each manifest names it. */
+  readonly newSigner: () => { readonly key: string; sign(bytes: Uint8Array): Uint8Array };
+  readonly sha256: (bytes: Uint8Array) => Uint8Array;
+  /** Where the tails are served, relative to the manifest: one name and a slash. Absent: at the manifest's own URL. */
+  readonly folder?: string | undefined;
+}
+
+interface Chain {
+  readonly stream: string;
+  readonly signer: ReturnType<ChainWriterParts["newSigner"]>;
+  readonly beganAtMs: number;
+  head: { readonly number: number; readonly time: number; readonly hash: Uint8Array };
+  /** The newest, oldest first. */
+  links: readonly Uint8Array[];
+}
+
+/** Signs what each manifest of a live stream adds to the one before. */
+export class ChainWriter {
+  readonly #parts: ChainWriterParts;
+  #chain: Chain | undefined;
+  /** Resources up to the one that begins at this piece were published. */
+  #lastPiece = -1;
+
+  constructor(parts: ChainWriterParts) {
+    this.#parts = parts;
+  }
+
+  /** Adds a link if something is new. Returns the manifest's text, which names the chain. `nowMs` never goes back. */
+  publish(manifest: Manifest, nowMs: number): string {
+    const { live, resources } = manifest;
+    if (!live) return formatManifest(manifest);
+    if (this.#chain?.stream === live.stream) {
+      const added = resources.filter(({ firstPiece = 0 }) => firstPiece > this.#lastPiece);
+      if (added.length > 0) this.#append(this.#chain, added, nowMs);
+    } else {
+      const head = { number: 0, time: 0, hash: new Uint8Array(HASH_BYTES) };
+      this.#chain = {
+        stream: live.stream,
+        signer: this.#parts.newSigner(),
+        beganAtMs: nowMs,
+        head,
+        links: [],
+      };
+      this.#lastPiece = -1;
+    }
+    this.#lastPiece = Math.max(this.#lastPiece, resources.at(-1)?.firstPiece ?? -1);
+    const { signer, head } = this.#chain;
+    const chain: ChainField = {
+      key: signer.key,
+      ...head,
+      hash: toBase64Url(head.hash),
+      folder: this.#parts.folder,
+    };
+    return formatManifest({ ...manifest, live: { ...live, chain } });
+  }
+
+  /**
+   * What the origin serves, by name: for each recent link all that follow it. The first is that of the newest link. It is
+   * empty, so that whoever asks early gets no 404, which caches keep and consoles show.
+   */
+  tails(): Map<string, Uint8Array> {
+    const tails = new Map<string, Uint8Array>();
+    if (!this.#chain) return tails;
+    const { signer, head, links } = this.#chain;
+    const all = concatBytes(links);
+    for (let behind = 0, start = all.length; behind <= links.length; behind++) {
+      tails.set(tailName(chainId(signer.key), head.number - behind), all.subarray(start));
+      start -= links.at(-1 - behind)?.length ?? 0;
+    }
+    return tails;
+  }
+
+  #append(chain: Chain, resources: readonly Resource[], nowMs: number): void {
+    const number = chain.head.number + 1;
+    const time = Math.floor((nowMs - chain.beganAtMs) / second);
+    const unsigned = writeUnsignedLink({ number, time, before: chain.head.hash, resources });
+    const signed = signedBytes(chain.stream, unsigned);
+    const link = concatBytes([unsigned, chain.signer.sign(signed)]);
+    chain.head = { number, time, hash: this.#parts.sha256(signed) };
+    // Viewers get past a link that is too large by the manifest.
+    chain.links = link.length > MAX_LINK_BYTES ? [] : [...chain.links, link].slice(-KEPT_LINKS);
+  }
+}
