@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { toHex } from "#sdk/base/bytes.ts";
+import { chainOrigin } from "#test/support/client/chain-origin.ts";
+import { sha256 } from "#test/support/client/sample.ts";
+import { blankPage, openStage, type Viewer } from "#test/support/pages/stage.ts";
+import { assertRight, fetchAll, waitForStats } from "#test/support/pages/visit.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { type Files, fixture } from "./fixture.ts";
+
+/** Notes the types of the frames that a page sends and gets, and which end of its connections it is. */
+const WIRETAP = `<script>
+const seen = (window.seen = { types: new Set(), roles: new Set() });
+const note = (data) => seen.types.add(new Uint8Array(data)[0]);
+const { setLocalDescription } = RTCPeerConnection.prototype;
+const { send } = RTCDataChannel.prototype;
+const onMessage = ({ data }) => note(data);
+RTCDataChannel.prototype.send = function (data) {
+  note(data);
+  this.addEventListener("message", onMessage);
+  return send.call(this, data);
+};
+RTCPeerConnection.prototype.setLocalDescription = function (...given) {
+  this.addEventListener("connectionstatechange", () => this.connectionState === "connected" && seen.roles.add(this.localDescription.type));
+  return setLocalDescription.apply(this, given);
+};
+</script>`;
+const [BYE, CHAIN] = [0x0e, 0x19];
+
+const saw = ({ page }: Viewer, type: number) => page.evaluate(`seen.types.has(${type})`);
+
+/** Three pages come one after the other, so that the released one dials a new one and is dialled by one. */
+async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
+  const stage = await openStage({
+    sizes: { "0.bin": 200_000, "1.bin": 200_000, "2.bin": 200_000, "3.bin": 200_000 },
+  });
+  t.after(() => stage.close());
+  const { files } = stage.origin;
+  for (const [name, bytes] of Object.entries(fixture<Files>("scripts")))
+    files.set(`/released/${name}`, bytes);
+  const stream = chainOrigin(stage.origin);
+  if (isLive) await stream.publish("first.ts");
+  const html = blankPage(stage.signalUrl, 'data-store="memory" data-patience-ms="60000"').replace(
+    "<script",
+    `${WIRETAP}<script`,
+  );
+  const viewers: Viewer[] = [];
+  for (const build of ["sdk", "released", "sdk"]) {
+    files.set(`/${build}.html`, Buffer.from(html.replace("/sdk/", `/${build}/`)));
+    const viewer = await stage.open(`/${build}.html`);
+    await fetchAll(viewer, [isLive ? "first.ts" : `${viewers.length}.bin`]);
+    await waitForStats(viewer, ({ tracker, peers }) => tracker === "up" && peers.length === viewers.length);
+    viewers.push(viewer);
+  }
+  const [first, released, last] = viewers as [Viewer, Viewer, Viewer];
+  const assertPeaceful = async () => {
+    await waitForStats(
+      released,
+      ({ peers }) => peers.filter((one) => one.uploadedBytes > 0 && one.downloadedBytes > 0).length === 2,
+    );
+    assert.deepEqual(await released.page.evaluate("[...seen.roles].sort()"), ["answer", "offer"]);
+    assert.equal(await saw(released, CHAIN), false);
+    for (const viewer of viewers) assert.equal(await saw(viewer, BYE), false);
+  };
+  return { stage, stream, first, released, last, assertPeaceful };
+}
+
+test("released and new pages dial each other, and files go both ways", async (t) => {
+  const { stage, first, released, last, assertPeaceful } = await mixedSwarm(t, { isLive: false });
+  assertRight(stage, await fetchAll(released, ["0.bin", "2.bin", "3.bin"]));
+  assertRight(stage, await fetchAll(first, ["1.bin"]));
+  assertRight(stage, await fetchAll(last, ["3.bin"]));
+  await assertPeaceful();
+  assert.deepEqual(stage.origin.log.requests("/sdk/rivulet-chain.js"), []);
+});
+
+test("a released page shares a live stream with new ones that follow its chain", async (t) => {
+  const { stream, first, released, last, assertPeaceful } = await mixedSwarm(t, { isLive: true });
+  await waitFor(() => saw(last, CHAIN));
+  const pairs = [
+    [first, released],
+    [released, first],
+    [last, released],
+    [released, last],
+  ];
+  for (const [n, pair] of pairs.entries()) {
+    const hash = toHex(await sha256(await stream.publish(`${n}.ts`)));
+    for (const { page } of pair) {
+      const got =
+        await page.evaluate(`Rivulet.current.fetch("/assets/${n}.ts", { playback: { dueInMs: 60000 } })
+        .then(async (response) => [...new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer()))])`);
+      assert.equal(toHex(Uint8Array.from(got as number[])), hash);
+    }
+  }
+  assert.ok(stream.links().length > 0, "the chain was in use");
+  await assertPeaceful();
+});
