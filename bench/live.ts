@@ -1,4 +1,4 @@
-// Copies of a live stream's segments that leave the origin, and how far behind the live edge its viewers are.
+// Copies of a live stream's segments and bytes of its listing that leave the origin, and how far behind its viewers are.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,21 +7,29 @@ import { type BenchOptions, benchOptions } from "./support/bench-options.ts";
 import { fieldName, figure, mean, medianAndRange, printTable, sum } from "./support/figures.ts";
 import { type Arrival, type LiveRound, liveRound } from "./support/live-round.ts";
 import { type Media, openMedia } from "./support/media-library.ts";
-import { brisk, film } from "./support/media-recipes.ts";
+import { brisk, broadcast, film } from "./support/media-recipes.ts";
 import { HOME_LINE, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 /** The window of the playlist: segments × seconds. */
 const WINDOWS = {
   "6x4": { recipe: film, windowSegments: 6, countedSegments: 12 },
   "10x1": { recipe: brisk, windowSegments: 10, countedSegments: 30 },
+  "64x4": { recipe: broadcast, windowSegments: 64, countedSegments: 12 },
 } as const;
 
 type Window = keyof typeof WINDOWS;
-const NAMES: readonly Window[] = ["6x4", "10x1"];
+const NAMES: readonly Window[] = ["6x4", "10x1", "64x4"];
 const ARRIVALS: readonly Arrival[] = ["together", "spread"];
 
+/** `unchained`: Rivulet without the chain. */
+type Variant = Engine | "unchained";
+
+function variantsOf(engines: readonly Engine[]): Variant[] {
+  return engines.flatMap((engine): Variant[] => (engine === "rivulet" ? [engine, "unchained"] : [engine]));
+}
+
 interface Measured {
-  readonly engine: Engine;
+  readonly engine: Variant;
   readonly window: Window;
   readonly arrival: Arrival;
   readonly round: LiveRound;
@@ -49,13 +57,17 @@ async function main(): Promise<void> {
     await rm(root, { recursive: true, force: true });
   }
   const groups = windows.flatMap((window) =>
-    engines.flatMap((engine) => ARRIVALS.map((arrival) => groupOf(measured, { window, engine, arrival }))),
+    variantsOf(engines).flatMap((engine) =>
+      ARRIVALS.map((arrival) => groupOf(measured, { window, engine, arrival })),
+    ),
   );
   printTable(
-    ["Live", "copies per segment", "behind, s", "wished, s", "stalls", "hung"],
+    ["Live", "copies per segment", "listing, kB", "joining, kB", "behind, s", "wished, s", "stalls", "hung"],
     groups.map(({ window, engine, arrival, rounds }) => [
       `${window}, ${viewers} viewers, ${arrival}, ${engine}`,
       medianAndRange(rounds.map(({ copies }) => copies)),
+      medianAndRange(rounds.map(({ listingBytes }) => listingBytes / 1000)),
+      medianAndRange(rounds.map(({ joiningBytes }) => joiningBytes / 1000)),
       medianAndRange(rounds.map((round) => latencyOf(round) / 1000)),
       medianAndRange(
         rounds.map((round) => mean(round.reports.map((one) => (one.targetLatencyMs ?? 0) / 1000))),
@@ -65,7 +77,7 @@ async function main(): Promise<void> {
     ]),
   );
   const figures = windows.flatMap((window) =>
-    engines.map((engine) =>
+    variantsOf(engines).map((engine) =>
       figuresOf(groups.filter((group) => group.window === window && group.engine === engine)),
     ),
   );
@@ -90,17 +102,16 @@ function figuresOf(groups: readonly Group[]): Record<string, unknown> {
   const [first] = groups;
   if (!first) return {};
   const { engine, window } = first;
-  const name = fieldName(engine, `copiesPerSegment${window}`);
-  const each = groups.map(({ rounds }) =>
-    figure(
-      name,
-      rounds.map(({ copies }) => copies),
-    ),
-  );
-  const [worst = {}] = [...each].sort((a, b) => Number(b[name]) - Number(a[name]));
+  const worst = (field: string, of: (round: LiveRound) => number) => {
+    const name = fieldName(engine, field + window);
+    const each = groups.map(({ rounds }) => figure(name, rounds.map(of)));
+    return each.sort((a, b) => Number(b[name]) - Number(a[name]))[0];
+  };
   const all = groups.flatMap(({ rounds }) => rounds);
   return {
-    ...worst,
+    ...worst("copiesPerSegment", ({ copies }) => copies),
+    ...worst("listingBytes", ({ listingBytes }) => listingBytes),
+    ...worst("joiningBytes", ({ joiningBytes }) => joiningBytes),
     ...figure(fieldName(engine, `latencyMs${window}`), all.map(latencyOf)),
     ...figure(fieldName(engine, `stalls${window}`), all.map(stallsOf)),
   };
@@ -119,14 +130,15 @@ async function measure(given: {
   const [viewers = 3] = options.viewers;
   for (let run = 0; run < options.runs; run++)
     for (const arrival of ARRIVALS)
-      for (const engine of options.engines) {
+      for (const engine of variantsOf(options.engines)) {
         // Without peers every viewer gets everything from the origin; one run shows that.
         if (engine === "plain" && run > 0) continue;
         const round = await liveRound({
           stage,
           root,
           media,
-          engine,
+          engine: engine === "unchained" ? "rivulet" : engine,
+          chain: engine !== "unchained",
           viewers,
           arrival,
           windowSegments,
@@ -139,9 +151,10 @@ async function measure(given: {
 
 function printRound(label: string, round: LiveRound, verbose: boolean): void {
   const behind = round.reports.map(({ latencyMs }) => ((latencyMs ?? 0) / 1000).toFixed(1)).join(" ");
+  const listing = `${round.listingBytes.toFixed(0)} B of listing in ${round.listingRequests.toFixed(1)} requests`;
   const hung = round.hung > 0 ? `, ${round.hung} hung` : "";
   console.log(
-    `${label}: ${round.copies.toFixed(2)} copies, ${stallsOf(round)} stalls, behind ${behind} s${hung}`,
+    `${label}: ${round.copies.toFixed(2)} copies, ${listing}, ${stallsOf(round)} stalls, behind ${behind} s${hung}`,
   );
   if (!verbose) return;
   console.log(`  by segment: ${round.bySegment.map((copies) => copies.toFixed(1)).join(" ")}`);

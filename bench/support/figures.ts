@@ -1,5 +1,4 @@
 import { median } from "../../test/support/median.ts";
-import type { Engine } from "../../test/support/video/engines.ts";
 
 /** A figure and its range, for the last line of a bench. */
 export function figure(name: string, values: readonly number[]): Record<string, unknown> {
@@ -47,6 +46,6 @@ export function medianAndRange(values: readonly number[], digits = 2): string {
 }
 
 /** Rivulet's figures have the bare name; the others' begin with the engine's. */
-export function fieldName(engine: Engine, name: string): string {
+export function fieldName(engine: string, name: string): string {
   return engine === "rivulet" ? name : `${engine}${name[0]?.toUpperCase()}${name.slice(1)}`;
 }

@@ -32,6 +32,12 @@ export function brisk(container: Container): MediaRecipe {
   return { name: "brisk", segments: 120, segmentSeconds: 1, container, renditions: [MAIN] };
 }
 
+/** 2 MB a segment, and enough of them for a live manifest of the full length. */
+export function broadcast(container: Container): MediaRecipe {
+  const renditions = [{ ...MAIN, videoBitsPerSecond: 3_940_000 }];
+  return { name: "broadcast", segments: 96, segmentSeconds: 4, container, renditions };
+}
+
 /** Three renditions to choose from. */
 export function ladder(container: Container): MediaRecipe {
   return {
