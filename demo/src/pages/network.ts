@@ -15,7 +15,8 @@ async function deliver(panel: Panel): Promise<void> {
     superPeers: superPeer.kind === "running" ? [superPeer.address] : [],
     searchable: true,
     manifest: `${GALLERY}rivulet.json`,
-    patienceMs: Number(document.body.dataset.patienceMs),
+    // A newcomer dials the super peer, looks the others up, and only then dials them.
+    patienceMs: 3 * Number(document.body.dataset.patienceMs),
     // Each tab is a newcomer, and goes on giving when the next one hides it.
     store: "memory",
     battery: "ignore",
