@@ -9,7 +9,7 @@ import { plainGet } from "./http.ts";
 import type { Ipfs } from "./ipfs/index.ts";
 import { type ListedFiles, listedFiles } from "./listed-files.ts";
 import { checkOptions } from "./option-checks.ts";
-import type { GivenOptions, SearchOptions } from "./options.ts";
+import { DEFAULTS, type GivenOptions, type SearchOptions } from "./options.ts";
 import { setupWaitMs } from "./patience.ts";
 import type { Line, RivuletRequestInit } from "./playback.ts";
 import type { Session } from "./session.ts";
@@ -70,7 +70,10 @@ export class Rivulet {
     if (isIpfs(this.#options?.manifest) && !isIpfs(request.url)) return undefined;
     const settled = abortable(this.ready.catch(Boolean), signal);
     // Media that is needed soon does not wait for a manifest that loads slowly.
-    await (playback ? within(setupWaitMs(playback), settled) : settled);
+    if (playback) await within(setupWaitMs(playback), settled);
+    // Nor does one file wait for the listing of a whole CID.
+    else if (isIpfs(request.url)) await within(this.#options.patienceMs ?? DEFAULTS.patienceMs, settled);
+    else await settled;
     return this.#session?.fetch(request);
   }
 

@@ -24,7 +24,12 @@ async function stage(
     visit: (gateways: readonly { url: string }[], given: Given = {}) =>
       site.visit({
         ...given,
-        options: { manifest: root, gateways: gateways.map(({ url }) => url), ...given.options },
+        options: {
+          manifest: root,
+          patienceMs: 60_000,
+          gateways: gateways.map(({ url }) => url),
+          ...given.options,
+        },
       }),
   };
 }
@@ -126,6 +131,15 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
       message: RegExp(`${down.url} cannot be reached`),
     });
     await assert.rejects(rivulet.ready, RegExp(`${liar.url} sent bytes that do not match`));
+  });
+
+  test("gets a file while the listing still waits for another", async (t) => {
+    const { root, gateway, visit } = await stage(t, { film: FILM, small: bytesOf(10) });
+    const slow = await gateway();
+    slow.faults.set(`/ipfs/${(await importToIpfs(FILM)).cid}`, { silent: true });
+    const { rivulet } = visit([slow], { options: { patienceMs: 10 } });
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/small`)), bytesOf(10));
+    assert.equal(rivulet.state, "starting");
   });
 
   test("asks nobody without gateways", async (t) => {
