@@ -60,6 +60,33 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
     await viewer.close();
   });
 
+  await t.test(
+    "shows a stranger's SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
+    async (t) => {
+      const foreign = await importToIpfs(
+        { "a.svg": FILES["dot.svg"], "a.html": Buffer.from("<p>"), "big.png": new Uint8Array(65 * 2 ** 20) },
+        {},
+      );
+      const viewer = await open(`${good} ${(await startGateway(t, foreign)).url}`);
+      await viewer.page.evaluate((cid) => {
+        const create = URL.createObjectURL;
+        URL.createObjectURL = (blob) => {
+          document.title += (blob as Blob).type;
+          return create(blob);
+        };
+        document.body.innerHTML = ["a.svg", "a.html", "big.png"]
+          .map((name) => `<img data-rivulet="ipfs://${cid}/${name}">`)
+          .join("");
+      }, foreign.cid);
+      await picture(viewer.page);
+      await viewer.page.waitForFunction(
+        () => document.querySelectorAll("[data-rivulet-state=origin]").length === 2,
+      );
+      assert.equal(await viewer.page.title(), "application/octet-stream");
+      await viewer.close();
+    },
+  );
+
   await t.test("gets nothing from a lying gateway, and everything once `rivulet seed` runs", async (t) => {
     const viewer = await open(liar);
     await assert.rejects(film(viewer.page), /No gateway gives/);

@@ -1,6 +1,6 @@
 import { minute } from "../../base/time.ts";
 import { partsOf } from "./choice.ts";
-import { type AssetSource, Files } from "./files.ts";
+import { type AssetSource, Files, urlOf } from "./files.ts";
 import { MarkedElement } from "./marked.ts";
 
 export type { AssetSource };
@@ -102,7 +102,7 @@ async function saveOnClick(files: Files, event: MouseEvent): Promise<void> {
   save.href = url;
   await files.whenReady();
   const blob = files.lists(url) && (await files.fetch(url));
-  if (blob) save.href = URL.createObjectURL(blob);
+  if (blob) save.href = urlOf(blob);
   link.dataset.rivuletState = blob ? "done" : "origin";
   save.click();
   if (blob) setTimeout(() => URL.revokeObjectURL(save.href), minute);

@@ -2,6 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { warnInConsole } from "../../client/console.ts";
+import { lengthOf } from "../../client/http.ts";
 import { isIpfs } from "../../client/urls.ts";
 import { within } from "../../client/waiting.ts";
 
@@ -25,6 +26,9 @@ const START_TIMEOUT_MS = second;
 
 /** Larger media is left to the origin: a Blob can only be played once it is complete. */
 const MAX_BLOB_BYTES = 64 * MIB;
+
+/** The parameter tells these URLs from the page's own. */
+export const SVG_DATA = "data:image/svg+xml;rivulet,";
 
 /** The files of a page's marked elements, and who loads each. All URLs are absolute. */
 export class Files {
@@ -86,15 +90,22 @@ export class Files {
     await this.#marking;
   }
 
-  /** Undefined for what only the browser can load. */
-  async fetch(url: string): Promise<Blob | undefined> {
+  /** The file, or a `data:` URL of it; undefined for what only the browser can load. */
+  async fetch(url: string): Promise<Blob | string | undefined> {
     const origin = otherOrigin(url);
     const readable = this.#readable.get(origin) ?? this.#checkReadable(origin, url);
     this.#readable.set(origin, readable);
     try {
       if (!(await readable)) return undefined;
       const response = await this.#source.fetch(url);
-      return response.ok ? await response.blob() : undefined;
+      if (!response.ok) return undefined;
+      if (!isIpfs(url)) return await response.blob();
+      // Anybody can make a CID, and a Blob that is opened in a tab runs its scripts as this site.
+      if (!this.#source.sizeOf(url) && lengthOf(response) > MAX_BLOB_BYTES) return undefined;
+      const blob = await response.blob();
+      if (blob.type.startsWith("image/svg")) return SVG_DATA + encodeURIComponent(await blob.text());
+      const type = /^(video|audio)/.test(blob.type) ? blob.type : "application/octet-stream";
+      return new Blob([blob], { type });
     } catch {
       // A host may let scripts read some of its files only.
       if (origin !== "") this.#readable.set(origin, Promise.resolve(false));
@@ -116,6 +127,10 @@ export class Files {
       return false;
     }
   }
+}
+
+export function urlOf(file: Blob | string): string {
+  return typeof file === "string" ? file : URL.createObjectURL(file);
 }
 
 /** The origin of a URL if it is not the page's own; empty for the page's own, and for URLs such as `data:`. */

@@ -1,6 +1,6 @@
 import { parseUrl } from "../../client/urls.ts";
 import { askBrowser, type BrowserChoice, type Candidate, candidatesOf, partsOf, srcsetOf } from "./choice.ts";
-import type { Files } from "./files.ts";
+import { type Files, SVG_DATA, urlOf } from "./files.ts";
 
 /**
  * How far from the visible area a lazy picture is loaded. For the window browsers add the two margins, which makes Chromium's
@@ -96,7 +96,7 @@ export class MarkedElement {
     const blob = await Promise.race([played, this.#files.fetch(chosen.url)]);
     if (chosen !== this.#chosen) return;
     if (!blob) return this.#leaveToBrowser("origin");
-    const blobUrl = URL.createObjectURL(blob);
+    const blobUrl = urlOf(blob);
     keepBlob(element, blobUrl);
     const url = blobUrl + new URL(chosen.url).hash;
     if (!(element instanceof HTMLMediaElement))
@@ -178,7 +178,8 @@ function takesBlob(element: HTMLElement): boolean {
 /** Keeps a `srcset` of the page's own. */
 function setSrcset(part: HTMLElement, srcset: string): void {
   if (srcset) part.setAttribute("srcset", srcset);
-  else if (part.getAttribute("srcset")?.startsWith("blob:")) part.removeAttribute("srcset");
+  else if (["blob:", SVG_DATA].some((ours) => part.getAttribute("srcset")?.startsWith(ours)))
+    part.removeAttribute("srcset");
 }
 
 /**
