@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Page } from "puppeteer-core";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
+import { deferred } from "#sdk/client/waiting.ts";
 import type { SearchHit } from "#sdk/index.ts";
 import { plant } from "../support/cli/run-cli.ts";
 import { launchFirefox } from "../support/firefox.ts";
@@ -134,6 +135,27 @@ test("without super peers the network's script is loaded only for a search, whic
       assert.equal(await search(page, ...bad), "bad-option");
   }
   assert.ok(stage.origin.log.bytes("/sdk/rivulet-network.js") > 0);
+});
+
+test("a page whose network script stalls uses its server meanwhile, and passes over a bad address", async (t) => {
+  const { stage, superPeer } = await site(t);
+  stage.origin.files.set(
+    "/late.html",
+    serverlessPage(["nonsense", superPeer.address], `data-signal="${stage.signalUrl}" data-gateway="x"`),
+  );
+  const held = deferred();
+  const viewer = await stage.open("/blank.html");
+  await viewer.page.setRequestInterception(true);
+  viewer.page.on("request", async (request) => {
+    if (request.url().includes("rivulet-network.js")) await held.promise;
+    await request.continue();
+  });
+  await viewer.page.goto(`${stage.origin.url}/late.html`, { waitUntil: "domcontentloaded" });
+  await waitForStats(viewer, ({ tracker }) => tracker === "up");
+  held.resolve();
+  await waitForStats(viewer, ({ peers }) => peers.length === 1);
+  for (const word of ["nonsense", "data-gateways"])
+    assert.equal(viewer.console.filter((line) => line.includes(word)).length, 1);
 });
 
 test("a site that lacks the network's script is told so once, and goes on with what it has", async (t) => {

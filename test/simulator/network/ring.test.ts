@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseDialId } from "#sdk/base/ids.ts";
 import { minute, second } from "#sdk/base/time.ts";
+import { toBytes } from "#sdk/engine/signals.ts";
 import { around, spotOf } from "#sdk/network/places.ts";
 import type { Place } from "#sdk/network/ports.ts";
 import { MOST_RECORDS, Records } from "#sdk/network/records.ts";
@@ -160,6 +162,26 @@ test("a content that all hold burdens no page with all its notes", () => {
   assert.ok(seek(world, world.pick(pages), keys).length >= 12);
 });
 
+test("shortcuts take a frame across a ring of 200 in a few steps", () => {
+  const world = newWorld();
+  const pages = world.gather(200);
+  world.pick(world.superPeers).leave();
+  world.run(5 * second);
+  const steps: number[] = [];
+  for (const page of pages) {
+    page.intercept = (frame) =>
+      void (
+        frame.type === "carry" &&
+        frame.purpose === "swarm" &&
+        frame.to === page.place &&
+        steps.push(frame.path.length)
+      );
+    world.pick(pages).offer({ place: page.place, via: page.place }, () => {});
+  }
+  world.run(3 * second);
+  assert.ok(steps.length >= 390 && Math.max(...steps) <= 8, `${steps.length}, at most ${Math.max(...steps)}`);
+});
+
 test("a super peer keeps 400 links", () => {
   const world = newWorld();
   for (let count = 0; count < 420; count++) world.add();
@@ -226,4 +248,50 @@ test("one neighbour cannot replace another's records of a key, and all records a
   for (let count = 0; count < 5000; count++)
     records.add(world.newPlace(), { holder: holderAt(liar), link: liar }, 0);
   assert.equal(records.size, MOST_RECORDS);
+});
+
+test("pages that an outage has left alone together find the others again", () => {
+  const world = newWorld();
+  const pages = world.gather(30);
+  const [one, superPeer] = [world.pick(pages), world.pick(world.superPeers)];
+  const island = [one, pages.find(({ place }) => one.node.links.all.has(place)) as SimPeer];
+  for (const { node } of island) node.links.hangUp(superPeer.place, "full");
+  const isOnIsland = (place: Place) => island.some((page) => page.place === place);
+  for (const peer of world.peers.values())
+    peer.intercept = (_, from) => isOnIsland(from) !== isOnIsland(peer.place);
+  world.run(15 * second);
+  assert.equal(one.node.links.members.length, 1);
+  for (const peer of world.peers.values()) peer.intercept = undefined;
+  world.run(2 * minute);
+  assertRing(world);
+});
+
+test("a super peer of another version is dialled ever more seldom", () => {
+  const { world, page } = pair();
+  page.intercept = (frame) => void Object.assign(frame, { version: 3 });
+  world.run(10 * minute);
+  assert.ok(page.connectionsMade < 25, `${page.connectionsMade}`);
+});
+
+test("strangers' offers make a page begin 16 connections at once, and no more", () => {
+  const { world, superPeer, page } = pair();
+  world.run(20 * second);
+  const before = page.connectionsMade;
+  const offer = {
+    type: "carry",
+    handle: 0,
+    request: 0,
+    to: page.place,
+    route: [],
+    purpose: "near",
+    dial: parseDialId("d1".repeat(8)),
+  } as const;
+  for (let count = 0; count < 100; count++)
+    superPeer.send(page.place, {
+      ...offer,
+      path: [world.newPlace(), superPeer.place],
+      signal: toBytes({ type: "offer" }),
+    });
+  world.run(second / 2);
+  assert.equal(page.connectionsMade - before, 16);
 });

@@ -66,3 +66,23 @@ test("a hit's URLs have no query and no password", () => {
     { ...file, url: "https://a.example/alps", manifest: undefined },
   ]);
 });
+
+test("a peer looks through its names for 20 queries at once, and no more", () => {
+  const { world, asker, others } = stage(["alps"]);
+  const [superPeer, { place }] = [world.pick(world.superPeers), others[0] as SimPeer];
+  let answers = 0;
+  asker.intercept = (frame) => void (frame.type === "hits" && frame.hits.length > 0 && answers++);
+  const query = {
+    type: "query",
+    handle: 0,
+    to: place,
+    route: [],
+    budget: 1,
+    most: 1,
+    words: "alps",
+  } as const;
+  for (let request = 1; request <= 100; request++)
+    superPeer.send(place, { ...query, request, path: [asker.place, superPeer.place] });
+  world.run(second);
+  assert.equal(answers, 20);
+});

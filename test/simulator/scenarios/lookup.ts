@@ -84,6 +84,9 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
   const usual = pass(20, "lookups", anybody);
   pass(5, "lookups");
   const pages = world.pages.length;
+  const outside = world.pages.filter(
+    (page) => page.cameAt <= page.now() - NOTED_MS && !page.node.isInside,
+  ).length;
   const upkeep = percentile(load.slice(20, 40), 0.5);
   const visitMs = crowd.metered.reduce(
     (sum, page) => sum + Math.min(page.leftAt, page.now()) - page.cameAt,
@@ -146,6 +149,7 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
         value: pages,
         meaning: `at once, of ${crowd.visits} visits; ${world.superPeers.length} super peers`,
       },
+      { name: "outside", value: outside, meaning: "of them had no link, and took no part in lookups" },
       { name: "mostLinks", value: mostLinks, goal: "≤ 12", meaning: "of one page" },
       { name: "upkeepBytesPerSecond", value: upkeep, meaning: "frames that a page sends, on average" },
       {

@@ -1,11 +1,12 @@
 import { realpath } from "node:fs/promises";
-import { BlockList, isIPv6 } from "node:net";
+import { isIPv6 } from "node:net";
 import { homedir, networkInterfaces } from "node:os";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { RivuletError } from "../base/errors.ts";
 import { formatAddress, isHost, MAX_PORT } from "../network/address.ts";
 import { keptCertificate, makeCertificate } from "../platform/direct/certificate.ts";
 import type { ListenerOptions, UdpListener } from "../platform/direct/listener.ts";
+import { isPrivate } from "../platform/direct/private-hosts.ts";
 import type { readArguments } from "./command.ts";
 import type { NodeWorld } from "./node-client.ts";
 import type { Output } from "./output.ts";
@@ -91,24 +92,6 @@ function ownHost(): string {
     .filter(({ internal, address }) => !internal && !/^(fe80:|169\.254\.)/.test(address))
     .map(({ address }) => address);
   return hosts.sort((one, other) => rank(one) - rank(other))[0] ?? "127.0.0.1";
-}
-
-const PRIVATE_NETWORKS = {
-  "10.0.0.0": 8,
-  "100.64.0.0": 10,
-  "127.0.0.0": 8,
-  "172.16.0.0": 12,
-  "192.168.0.0": 16,
-  "::1": 128,
-  "fc00::": 7,
-};
-
-function isPrivate(host: string): boolean {
-  const family = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");
-  const networks = new BlockList();
-  for (const [first, bits] of Object.entries(PRIVATE_NETWORKS))
-    networks.addSubnet(first, bits, family(first));
-  return networks.check(host, family(host));
 }
 
 /**

@@ -51,7 +51,7 @@ export interface SessionParts {
   readonly peer: PeerId;
   readonly signaling: PausableTracker;
   /** Undefined without super peers. */
-  readonly network: PageNetwork | undefined;
+  readonly network: Promise<PageNetwork | undefined>;
   /** Undefined where nothing may be kept for the next page. */
   readonly unreached: Unreached | undefined;
   /** How long the tracker may take to be reached before no peers are expected from it, ms. 0: none are. */
@@ -155,7 +155,7 @@ export class Session {
       problem: parts.problem,
     });
 
-    parts.network?.attach(this, this.#engine);
+    void parts.network.then((network) => this.#isClosed || network?.attach(this, this.#engine, signaling));
     this.#stopWatching = this.#watch();
     const have = geometry.emptyBitfield();
     for (const piece of parts.stored) have.add(piece);

@@ -1,5 +1,4 @@
 import { MIB } from "../base/bytes.ts";
-import type { RivuletError } from "../base/errors.ts";
 import type { PieceStore, TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
@@ -10,9 +9,12 @@ import type { PageNetwork } from "./network/index.ts";
 import { Session, type SessionParts } from "./session.ts";
 import { isIpfs } from "./urls.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
+import { within } from "./waiting.ts";
 
 /** How much is held in memory while a busy page waits for bytes, before it is written to disk. */
 const MOST_HELD_BYTES = 64 * MIB;
+/** The network's script was asked for with the engine's, and is smaller. */
+const NETWORK_SCRIPT_MS = 100;
 
 /**
  * Loads the manifest while the signaling server is dialled and the store opens, then starts the engine.
@@ -45,17 +47,17 @@ export async function startSession(
     const { peer, secret } = await createIdentity(hasher, environment.randomBytes);
     const { signal: url, token } = options;
     const server = (events: TrackerEvents) => environment.tracker({ url, token, peer, secret, events });
-    let network: PageNetwork | undefined;
-    try {
+    let loaded: PageNetwork | undefined;
+    const loadNetwork = async () => {
       if (options.superPeers.length > 0)
-        network = new (await extension("network")).PageNetwork({ ...parts, conditions, peer });
-    } catch (error) {
-      // The signaling server does alone, if there is one.
-      if (!url) throw error;
-      problem(error as RivuletError);
-    }
+        loaded = new (await extension("network")).PageNetwork({ ...parts, conditions, peer });
+      return loaded;
+    };
+    // A signaling server does alone while the network's script is late, or missing.
+    const network = url ? loadNetwork().catch((error) => void problem(error)) : loadNetwork();
+    await (url ? within(NETWORK_SCRIPT_MS, network) : network);
     signaling = openTracker(
-      (events) => network?.tracker(events, server) ?? server(events),
+      (events) => loaded?.tracker(events, server) ?? server(events),
       conditions.restraint !== "no-peers",
     );
     const dialledAt = environment.dialledAt ?? environment.now();

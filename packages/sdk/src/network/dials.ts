@@ -62,7 +62,7 @@ export class Dials {
     } = frame;
     const signal = fromBytes(frame.signal);
     if (!signal || !from) {
-      for (const [place, known] of this.all) if (known.dial === dial) this.#links.end(place, "full");
+      for (const [place, known] of this.all) if (known.dial === dial) this.#links.end(place);
       return;
     }
     const known = this.all.get(from);
@@ -78,7 +78,7 @@ export class Dials {
   }
 
   tick(now: number): void {
-    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#links.end(place, "full");
+    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#links.end(place);
   }
 
   #begin(place: Place, dial: Omit<Dial, "since">): void {

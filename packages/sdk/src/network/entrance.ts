@@ -10,17 +10,14 @@ const ENTRIES = 2;
 const NEXT_MS = second;
 const FIRST_PAUSE_MS = 2 * second;
 const LONGEST_PAUSE_MS = minute;
-/** A super peer that is full, or no longer needed, is left alone for about this time, and longer each time it is dialled again. */
+/** A super peer that is full, or no longer needed, is left alone for about this time. */
 const FULL_PAUSE_MS = 30 * second;
+const WATCH_EVERY_MS = 5 * second;
 
 interface SuperPeer {
   isDialled: boolean;
-  /** It may come back without any link. Unless we dial it again, its newcomers start a ring of their own. */
-  isMissed: boolean;
   notBefore: number;
   pauseMs: number;
-  /** How often we have come to it from outside. */
-  entries: number;
 }
 
 /** Decides when to dial which super peer. */
@@ -29,18 +26,13 @@ export class Entrance {
   readonly #links: Links;
   readonly #superPeers = new Map<Place, SuperPeer>();
   #nextAt = 0;
+  #watchAt = 0;
 
   constructor(wire: Wire, links: Links, places: readonly Place[]) {
     this.#wire = wire;
     this.#links = links;
     for (const place of shuffle([...places], wire.random))
-      this.#superPeers.set(place, {
-        isDialled: false,
-        isMissed: false,
-        notBefore: 0,
-        entries: 0,
-        pauseMs: FIRST_PAUSE_MS,
-      });
+      this.#superPeers.set(place, { isDialled: false, notBefore: 0, pauseMs: FIRST_PAUSE_MS });
   }
 
   has(place: Place): boolean {
@@ -56,39 +48,49 @@ export class Entrance {
     return [...this.#superPeers.values()].every(({ notBefore }) => notBefore > 0);
   }
 
-  opened(place: Place): void {
+  /** A link is open, and its peer has shown that it speaks our protocol. */
+  linked(place: Place): void {
     const one = this.#superPeers.get(place);
-    if (one) Object.assign(one, { isDialled: false, isMissed: false, pauseMs: FIRST_PAUSE_MS });
+    if (one) Object.assign(one, { isDialled: false, pauseMs: FIRST_PAUSE_MS });
   }
 
   ended(place: Place, reason: ByeReason | undefined): void {
     const one = this.#superPeers.get(place);
     if (!one) return;
+    const pauseMs = reason === "full" ? FULL_PAUSE_MS : one.pauseMs;
     one.isDialled = false;
-    one.isMissed = reason !== "full";
-    const pauseMs = one.isMissed ? one.pauseMs : FULL_PAUSE_MS * Math.max(1, one.entries) ** 2;
     one.notBefore = this.#wire.now() + pauseMs * (0.5 + this.#wire.random.next());
     one.pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * one.pauseMs);
   }
 
-  /** `isOutside`: there is no link by which this peer could ask anything. */
-  tick(now: number, isOutside: boolean): void {
-    let wanted = isOutside && now >= this.#nextAt ? (this.#nextAt === 0 ? ENTRIES : 1) : 0;
-    for (const [place, one] of this.#superPeers) {
-      if (
-        (wanted === 0 && !one.isMissed) ||
-        one.isDialled ||
-        now < one.notBefore ||
-        this.#links.all.has(place)
-      )
-        continue;
-      if (!one.isMissed) {
-        wanted--;
-        one.entries = Math.min(4, one.entries + 1);
-        this.#nextAt = now + NEXT_MS;
-      }
-      one.isDialled = true;
-      this.#wire.enter(place);
+  /** For a peer without any link by which it could ask. */
+  enter(now: number): void {
+    if (now < this.#nextAt) return;
+    for (const place of this.#free(now).slice(0, this.#nextAt === 0 ? ENTRIES : 1)) {
+      this.#nextAt = now + NEXT_MS;
+      this.#dial(place);
     }
+  }
+
+  /**
+   * For a member. A super peer that is missing from our ring may have another one, after a restart or an outage. The
+   * member nearest to its place dials it, and so joins the two.
+   */
+  watch(now: number, isNearest: (place: Place) => boolean): void {
+    if (now < this.#watchAt) return;
+    this.#watchAt = now + WATCH_EVERY_MS;
+    for (const place of this.#free(now).filter(isNearest)) this.#dial(place);
+  }
+
+  #free(now: number): Place[] {
+    const free: Place[] = [];
+    for (const [place, { isDialled, notBefore }] of this.#superPeers)
+      if (!isDialled && now >= notBefore && !this.#links.all.has(place)) free.push(place);
+    return free;
+  }
+
+  #dial(place: Place): void {
+    (this.#superPeers.get(place) as SuperPeer).isDialled = true;
+    this.#wire.enter(place);
   }
 }

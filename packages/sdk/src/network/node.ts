@@ -48,6 +48,7 @@ export class NetworkNode {
       onHello: (link) => ring.tell(link),
       onNeighbours: (link, isFirst) => {
         if (!isFirst || !link.isMember) return;
+        entrance.linked(link.place);
         this.lookup.note(wire.now(), entrance.has(link.place));
         parts.onLinked(entrance.has(link.place));
       },
@@ -82,11 +83,11 @@ export class NetworkNode {
 
   /** Whether there is anybody to ask. */
   get isInside(): boolean {
-    return this.links.members.length > 0;
+    for (const { isMember } of this.links.all.values()) if (isMember) return true;
+    return false;
   }
 
   opened(place: Place): void {
-    this.entrance.opened(place);
     this.ring.opened(place);
     this.links.opened(place);
   }
@@ -95,7 +96,9 @@ export class NetworkNode {
     const now = this.#wire.now();
     this.links.tick(now);
     this.dials.tick(now);
-    this.entrance.tick(now, !this.isInside);
+    if (!this.isInside) this.entrance.enter(now);
+    else if (this.ring.isMember)
+      this.entrance.watch(now, (place) => this.router.isNearest(place) && !this.dials.all.has(place));
     this.ring.tick(now, now >= this.#settledAt && this.#parts.mayServe());
     this.lookup.tick(now);
     this.search.tick(now);

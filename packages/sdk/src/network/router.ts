@@ -88,6 +88,10 @@ export class Router {
       this.#onEnd(frame);
   }
 
+  isNearest(goal: Place): boolean {
+    return !this.nearest(goal, [], distance(this.#point, pointOf(goal)));
+  }
+
   /** The member by which a frame gets nearest to its goal, if that is nearer than `limit`. */
   nearest(goal: Place, except: readonly Place[], limit = Number.POSITIVE_INFINITY): Link | undefined {
     const point = pointOf(goal);

@@ -1,4 +1,5 @@
 import { shuffle } from "../base/random.ts";
+import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
 import { second } from "../base/time.ts";
 import { dropOldest } from "../engine/swarm/membership.ts";
 import {
@@ -16,6 +17,11 @@ import type { Router } from "./router.ts";
 export const SEARCH_BUDGET = 128;
 export const SEARCH_MS = 3 * second;
 const MOST_REMEMBERED = 256;
+/** A query costs a pass over all names, and up to 16 KiB: so many are answered at once, then one in this time. */
+const BURST_ANSWERS = 20;
+const ANSWER_EVERY_MS = second / 3;
+/** More branches than this share the answer limit, since a super peer's many guests tend to have the same files. */
+const FULL_BRANCHES = 12;
 
 /** The first `most` of a peer's files whose names have all the words. */
 export type FindFiles = (words: string, most: number) => SearchHit[];
@@ -46,9 +52,11 @@ export class Search {
   readonly #parts: SearchParts;
   readonly #queries = new Map<number, Query>();
   readonly #answered = new Set<string>();
+  readonly #answers: TokenBucket;
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
+    this.#answers = limiter(BURST_ANSWERS, ANSWER_EVERY_MS, parts.wire.now());
   }
 
   ask(words: string, most: number, onEnd: Query["onEnd"]): void {
@@ -61,9 +69,10 @@ export class Search {
   }
 
   onQuery(frame: Routed<"query">): void {
-    const { router, ring, findFiles } = this.#parts;
+    const { wire, router, ring, findFiles } = this.#parts;
     const name = `${frame.path[0]}${frame.request}`;
-    const hits = this.#answered.has(name) ? [] : fitting(findFiles(frame.words, frame.most));
+    const mayAnswer = !this.#answered.has(name) && tryTake(this.#answers, 1, wire.now());
+    const hits = mayAnswer ? fitting(findFiles(frame.words, frame.most)) : [];
     this.#answered.add(name);
     dropOldest(this.#answered, MOST_REMEMBERED);
     const most = frame.most - hits.length;
@@ -99,11 +108,12 @@ export class Search {
     );
     const chosen = shuffle(able, wire.random).slice(0, frame.budget);
     let members = chosen.filter(({ isMember }) => isMember).length;
+    const most = Math.ceil(frame.most * Math.min(1, FULL_BRANCHES / chosen.length));
     let rest = frame.budget - chosen.length;
     for (const link of chosen) {
       const share = link.isMember ? Math.ceil(rest / members--) : 0;
       rest -= share;
-      links.pass(link, { ...frame, to: link.place, budget: 1 + share });
+      links.pass(link, { ...frame, to: link.place, most, budget: 1 + share });
     }
     return frame.budget - rest;
   }

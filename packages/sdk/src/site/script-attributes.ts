@@ -58,11 +58,14 @@ export function readScriptTag(dataset: DOMStringMap): GivenOptions {
     if (read) options[name === "ice" ? "iceServers" : name] = read(text);
     else if (!SITE_NAMES.includes(name)) {
       const nearest = nearestName(name, LONG_NAMES);
-      if (nearest)
-        throw new RivuletError(
-          "bad-option",
-          `There is no attribute ${attributeName(name)}. Did you mean ${attributeName(nearest)}?`,
-        );
+      if (!nearest) continue;
+      const error = new RivuletError(
+        "bad-option",
+        `There is no attribute ${attributeName(name)}. Did you mean ${attributeName(nearest)}?`,
+      );
+      // Tags that were written for 0.1.0 may have other scripts' attributes close to these.
+      if (["superPeers", "searchable", "gateways"].includes(nearest)) warnInConsole(error);
+      else throw error;
     }
   }
   return options as unknown as GivenOptions;

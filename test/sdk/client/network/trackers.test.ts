@@ -132,3 +132,34 @@ test("a browser that makes no certificate says so, and the server does alone", a
   await log.until("up");
   assert.deepEqual(log.received, [{ on: "refused", code: "unsupported-browser" }, { on: "up" }]);
 });
+
+test("beside a server the network names two peers, none as complete, and all when the server is gone", async (t) => {
+  const { world } = stage(t);
+  for (let count = 0; count < 5; count++) {
+    const { tracker, log } = world.join();
+    tracker.announce(content, { want: 1, complete: true });
+    await log.until("peers");
+  }
+  const signaling = new MemoryNetwork();
+  const { tracker, log } = world.join({ signaling });
+  const named = new Map<string, boolean>();
+  log.onPeers = (_, candidates) => {
+    for (const { peer, complete } of candidates) named.set(peer, complete);
+  };
+  tracker.announce(content, { want: 20, complete: false });
+  await waitFor(() => named.size);
+  assert.deepEqual([...named.values()], [false, false]);
+  signaling.vanish();
+  await waitFor(() => named.size === 5);
+});
+
+test("an offer that is not answered ends its dial, and its holder is forgotten", async (t) => {
+  const { join } = stage(t);
+  let skippedMs = 0;
+  const [far, near] = [await join(), await join({ now: () => performance.now() + skippedMs })];
+  near.tracker.introduce({ to: far.peer, content, dial, signal });
+  await far.log.until("introduction");
+  skippedMs = 5000;
+  await near.log.until("unknown-peer");
+  assert.ok(!near.tracker.network.knows(far.peer));
+});

@@ -25,6 +25,14 @@ test("one address or IPv6 network begins 20, and another for each that opens", (
   }
 });
 
+test("one address gets half of all dials at most, however fast they open", () => {
+  const admission = new Admission();
+  const counts = [0, 1, 2, 3].map(
+    (now) => rush(admission, now, () => "203.0.113.7").map((name) => admission.opened(name)).length,
+  );
+  assert.deepEqual(counts, [20, 20, 10, 0]);
+});
+
 test("a name begins one connection, until it is forgotten or 4,096 others have come", () => {
   const admission = new Admission();
   let seconds = 0;

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Place } from "#sdk/network/ports.ts";
+import { makeCertificate } from "#sdk/platform/direct/certificate.ts";
 import { writeDescription } from "#sdk/platform/direct/description.ts";
+import { openListener } from "#sdk/platform/direct/listener.ts";
 import { loadWebRtc, type NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
 import { GARBAGE } from "#test/contracts/transport-ends.ts";
 import { endSoon } from "#test/support/end-soon.ts";
@@ -46,6 +49,28 @@ test("two listeners have several connections with each other at once", async (co
     });
     assert.deepEqual([here.log, there.log], [[`open ${to.place}`], [`open ${from.place}`]]);
   }
+});
+
+test("only a private super peer sends to a private address that another one names", async (context) => {
+  const reached = new Set<string>();
+  // The public address is only what the super peer calls itself: nothing is sent there.
+  for (const publicHost of ["203.0.113.7", "127.0.0.1"]) {
+    const listener = await openListener(webRtc, {
+      certificate: await makeCertificate(),
+      port: 0,
+      publicHost,
+    });
+    const socket = createSocket("udp4", () => reached.add(publicHost));
+    await once(socket.bind(0, "127.0.0.1"), "listening");
+    const connection = listener.connect({ peer, initiator: false, events: echoing().events });
+    for (const one of [connection, listener, socket]) context.after(() => one.close());
+    connection.signal({ type: "offer", sdp: `${writeDescription(OFFER)}a=rivulet-listens\r\n` });
+    const candidate = `candidate:1 1 UDP 1 127.0.0.1 ${socket.address().port} typ host`;
+    connection.signal({ type: "candidate", candidate: { candidate, sdpMid: "0" } });
+  }
+  await waitFor(() => reached.has("127.0.0.1"));
+  await sleep(200);
+  assert.deepEqual([...reached], ["127.0.0.1"]);
 });
 
 test("a malformed signal ends its connection with an error, and nothing else", async (context) => {

@@ -1,7 +1,8 @@
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
-import type { Announcement } from "../../engine/io.ts";
+import type { Announcement, Candidate } from "../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
 import { dropOldest } from "../../engine/swarm/membership.ts";
+import { deferred } from "../waiting.ts";
 import { NetworkTracker, type NetworkTrackerParts } from "./network-tracker.ts";
 
 export type OpenTracker = (events: TrackerEvents) => Tracker;
@@ -11,11 +12,24 @@ interface BothParts extends NetworkTrackerParts {
   readonly server: OpenTracker | undefined;
   /** How long files may wait for a super peer to answer while there is no server, ms. */
   readonly waitMs: number;
+  /** Nobody is reached without the TURN servers that the signaling server may still name. */
+  readonly isRelayed?: boolean;
 }
 
 type Way = "server" | "network";
 type State = "connecting" | "up" | "down";
 
+/** The last one of a content. */
+interface Announce {
+  readonly announcement: Announcement;
+  /** How many more of the network's candidates the engine may get. */
+  room: number;
+  /** When the server wants the next one, by `now`. */
+  dueAt?: number;
+}
+
+/** Anybody can invent holders. Beside a server they get no more than this many of the engine's six dials. */
+const BESIDE_SERVER = 2;
 const MOST_KEPT = 512;
 /** The engine waits half a second after each `onReached`. */
 const REACHED_LASTS_MS = 500;
@@ -32,8 +46,8 @@ export class BothTrackers implements Tracker {
   /** Peers that the server has named, and by which way each has last sent a signal. */
   readonly #knownBy = new Map<PeerId, Way>();
   readonly #timer: ReturnType<typeof setInterval>;
-  /** When the server wants the next announce of each content, by `now`. */
-  readonly #dueAt = new Map<ContentId, number>();
+  readonly #announces = new Map<ContentId, Announce>();
+  readonly #serverHeard = deferred();
   readonly #now: () => number;
 
   constructor(parts: BothParts, events: TrackerEvents) {
@@ -41,7 +55,9 @@ export class BothTrackers implements Tracker {
     this.#now = parts.now;
     this.#states = { server: parts.server ? "connecting" : "down", network: "connecting" };
     this.#server = parts.server?.(this.#listen("server"));
-    this.network = new NetworkTracker(parts, this.#listen("network"));
+    if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
+    const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
+    this.network = new NetworkTracker({ ...parts, endpoint }, this.#listen("network"));
     // A dial gives no sign of life before it is done, and takes more round trips than a server's welcome.
     const until = parts.now() + parts.waitMs - REACHED_LASTS_MS;
     const hope = () => {
@@ -58,13 +74,13 @@ export class BothTrackers implements Tracker {
   }
 
   announce(content: ContentId, announcement: Announcement): void {
-    this.#dueAt.delete(content);
+    this.#announces.set(content, { announcement, room: BESIDE_SERVER });
     this.#server?.announce(content, announcement);
     this.network.announce(content, announcement);
   }
 
   leave(content: ContentId): void {
-    this.#dueAt.delete(content);
+    this.#announces.delete(content);
     this.#server?.leave(content);
     this.network.leave(content);
   }
@@ -93,6 +109,17 @@ export class BothTrackers implements Tracker {
     return server === "up" || network === "down" ? server : network;
   }
 
+  /** The network only adds to a server that may answer: it neither ends the wait for it in vain, nor sets its pace. */
+  #onFound(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void {
+    const announce = this.#announces.get(content);
+    if (!announce || this.#states.server === "down")
+      return this.#events.onPeers(content, candidates, intervalMs);
+    const added = candidates.filter(({ peer }) => !this.#knownBy.has(peer)).slice(0, announce.room);
+    announce.room -= added.length;
+    if (added.length > 0)
+      this.#events.onPeers(content, added, announce.dueAt ? announce.dueAt - this.#now() : intervalMs);
+  }
+
   #listen(way: Way): TrackerEvents {
     const events = this.#events;
     const become = (state: State) => {
@@ -103,18 +130,20 @@ export class BothTrackers implements Tracker {
     return {
       ...events,
       onUp: () => become("up"),
-      onDown: () => become("down"),
+      onDown: () => {
+        this.#serverHeard.resolve();
+        become("down");
+        if (way === "server" && this.#states.network === "up")
+          for (const [content, { announcement }] of this.#announces)
+            this.network.announce(content, announcement);
+      },
       onPeers: (content, candidates, intervalMs) => {
-        if (way === "server") {
-          for (const { peer } of candidates) keep(this.#knownBy, peer, way);
-          this.#dueAt.set(content, this.#now() + intervalMs);
-        }
-        if (way === "server" || this.#states.server !== "up")
-          return events.onPeers(content, candidates, intervalMs);
-        // The network only adds to a server that is up: it neither ends the wait for it, nor sets its pace.
-        const dueAt = this.#dueAt.get(content);
-        if (candidates.length > 0)
-          events.onPeers(content, candidates, dueAt ? dueAt - this.#now() : intervalMs);
+        if (way === "network") return this.#onFound(content, candidates, intervalMs);
+        this.#serverHeard.resolve();
+        for (const { peer } of candidates) keep(this.#knownBy, peer, way);
+        const announce = this.#announces.get(content);
+        if (announce) announce.dueAt = this.#now() + intervalMs;
+        events.onPeers(content, candidates, intervalMs);
       },
       onIntroduction: (introduction) => {
         const { from, dial } = introduction;

@@ -10,10 +10,12 @@ import { parseAddress } from "../../network/address.ts";
 import type { Dialler, SuperPeerAddress } from "../../network/ports.ts";
 import { distinct, type FindFiles, MOST_WORDS, SEARCH_MS, wordsOf } from "../../network/search.ts";
 import { openDialler } from "../../platform/direct/dialler.ts";
+import type { PausableTracker } from "../../platform/tracker/pausable.ts";
 import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../protocol/network-frame.ts";
 import type { ManifestIndex } from "../manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../options.ts";
 import type { Sharing } from "../sharing.ts";
+import type { Unreached } from "../unreached.ts";
 import { within } from "../waiting.ts";
 import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
 import { fileFinder, filesOf } from "./files.ts";
@@ -31,10 +33,12 @@ interface PageNetworkParts {
   readonly environment: {
     readonly now: () => number;
     readonly random: Random;
+    readonly unreached?: Unreached | undefined;
     readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
   };
   readonly conditions: { readonly relayOnly: boolean };
   readonly peer: PeerId;
+  readonly problem: (error: RivuletError) => void;
 }
 
 /** Files wait this share of `patienceMs` for a super peer: by default a second, as for any peer that is dialled. */
@@ -51,17 +55,21 @@ export class PageNetwork {
   #trackers: BothTrackers | undefined;
   #findOwn: FindFiles | undefined;
 
-  /** @throws RivuletError `bad-option` for what is no super peer's address. */
+  /** @throws RivuletError `bad-option` when no address is right. */
   constructor(parts: PageNetworkParts) {
     this.#parts = parts;
-    this.#addresses = parts.options.superPeers.map(parseAddress);
+    this.#addresses = addressesOf(parts);
     this.#isRelayed = parts.conditions.relayOnly || parts.options.iceTransportPolicy === "relay";
   }
 
   /** The network is entered while the manifest loads; this follows when the engine runs. */
-  attach(swarm: Swarm, engine: Engine): void {
+  attach(swarm: Swarm, engine: Engine, signaling: PausableTracker): void {
     this.#swarm = swarm;
     this.#engine = engine;
+    if (this.#trackers || signaling.state === "off") return;
+    // This script came late, and the server was dialled without it.
+    signaling.allow(false);
+    signaling.allow(true);
   }
 
   tracker(events: TrackerEvents, server: OpenTracker): Tracker {
@@ -72,12 +80,22 @@ export class PageNetwork {
       iceServers: () => this.#iceServers(),
       iceTransportPolicy: this.#isRelayed ? "relay" : "all",
     });
+    const waitMs = options.patienceMs * WAIT_SHARE;
+    let inTimeBy = now() + waitMs;
+    const onUp = () => {
+      events.onUp();
+      // A super peer that is too far to be waited for counts as out of reach, so that the next page does not wait.
+      if (!options.signal && now() > inTimeBy && options.store === "indexeddb")
+        environment.unreached?.set("tracker", true);
+      inTimeBy = Number.POSITIVE_INFINITY;
+    };
     this.#trackers = new BothTrackers(
       {
         endpoint: this.#dialler,
+        isRelayed: this.#isRelayed,
         addresses: this.#addresses,
         server: options.signal ? server : undefined,
-        waitMs: options.patienceMs * WAIT_SHARE,
+        waitMs,
         now,
         random,
         peer,
@@ -85,7 +103,7 @@ export class PageNetwork {
         isConnected: (other) => this.#engine?.peers(now()).some((one) => one.peer === other) ?? false,
         findFiles: (words, most) => this.#answer(words, most),
       },
-      events,
+      { ...events, onUp },
     );
     return this.#trackers;
   }
@@ -118,9 +136,25 @@ export class PageNetwork {
   }
 }
 
+/** Those of IPv4 first: where a super peer has both kinds, more viewers reach these. */
+function addressesOf({ options, problem }: PageNetworkParts): SuperPeerAddress[] {
+  const addresses: SuperPeerAddress[] = [];
+  const errors: RivuletError[] = [];
+  for (const text of options.superPeers) {
+    try {
+      addresses.push(parseAddress(text));
+    } catch (error) {
+      errors.push(error as RivuletError);
+    }
+  }
+  if (addresses.length === 0) throw errors[0];
+  for (const error of errors) problem(error);
+  return addresses.sort((a, b) => Number(a.host.includes(":")) - Number(b.host.includes(":")));
+}
+
 interface Searcher {
   readonly engine: Engine;
-  readonly network: PageNetwork | undefined;
+  readonly network: Promise<PageNetwork | undefined>;
   readonly manifest: ManifestIndex;
   readonly file: { readonly url: string };
 }
@@ -154,7 +188,7 @@ export async function search(
       `The one option of \`search\` is \`limit\`, from 1 to ${MAX_HITS}: { limit: 10 }.`,
     );
   if (wordsOf(words).length === 0) return [];
-  const far = (await network?.ask(words, limit)) ?? [];
+  const far = (await (await network)?.ask(words, limit)) ?? [];
   const findNear = fileFinder(() =>
     filesOf(manifest, file.url, (content, piece) => engine.copies(content, piece) > 0),
   );

@@ -30,6 +30,16 @@ interface Announced {
   intervalMs: number;
 }
 
+interface CarriedDial {
+  readonly peer: PeerId;
+  readonly place: Place;
+  readonly route: readonly Place[];
+  /** `Infinity` once the other end was heard. */
+  answerBy: number;
+}
+
+/** An offer to a holder that somebody invented must not take one of the engine's few dials for long. */
+const ANSWER_MS = 5 * second;
 const FIRST_INTERVAL_MS = 5 * second;
 const LAST_INTERVAL_MS = minute;
 /** Holders and dials that are remembered, and signals that wait. */
@@ -41,10 +51,7 @@ export class NetworkTracker implements Tracker {
   readonly #events: TrackerEvents;
   readonly #announced = new Map<ContentId, Announced>();
   readonly #holders = new Map<PeerId, Holder>();
-  readonly #dials = new Map<
-    DialId,
-    { readonly peer: PeerId; readonly place: Place; readonly route: Place[] }
-  >();
+  readonly #dials = new Map<DialId, CarriedDial>();
   /** Signals for peers whose places are being looked up. */
   readonly #unplaced: Outgoing[] = [];
   readonly #unwatch = watchPageEnd({ onEnd: () => this.node?.leave() });
@@ -64,6 +71,7 @@ export class NetworkTracker implements Tracker {
       (endpoint) => this.#start(endpoint),
       (cause) => {
         if (this.#state === "closed") return;
+        this.#settled.resolve();
         events.onDown();
         events.onRefused(
           asRivuletError(cause, "unsupported-browser", "This browser cannot dial super peers."),
@@ -122,6 +130,7 @@ export class NetworkTracker implements Tracker {
 
   close(): void {
     this.#state = "closed";
+    this.#settled.resolve();
     this.#unwatch();
     this.#runner?.close();
     this.#runner = undefined;
@@ -159,6 +168,9 @@ export class NetworkTracker implements Tracker {
   #update(mayFindMore: boolean): void {
     const { node } = this;
     if (!node) return;
+    for (const [dial, known] of this.#dials)
+      if (this.#parts.now() >= known.answerBy) this.#giveUp(dial, known);
+    if (this.#state === "closed") return;
     const before = this.#state;
     if (node.isInside || node.ring.isMember) this.#state = "up";
     else if (before === "up" || node.entrance.hasFailed) this.#state = "down";
@@ -192,7 +204,8 @@ export class NetworkTracker implements Tracker {
       if ((this.#holders.get(peer)?.place ?? place) !== place) continue;
       this.#holders.set(peer, holder);
       dropOldest(this.#holders, MOST_KEPT);
-      taken.push({ peer, complete });
+      // The engine dials complete peers first, which any invented one would claim to be.
+      taken.push({ peer, complete: complete && this.node?.entrance.has(place) === true });
     }
     for (const one of this.#unplaced.splice(0)) {
       if (this.knows(one.to)) this.#carry(one);
@@ -222,26 +235,35 @@ export class NetworkTracker implements Tracker {
       path: [place],
     } = frame;
     const known = this.#dials.get(dial);
-    if (frame.signal.byteLength === 0 || !place) {
-      if (!known) return;
-      this.#holders.delete(known.peer);
-      return this.#events.onUnknownPeer(known.peer, dial);
-    }
+    if (frame.signal.byteLength === 0 || !place) return known && this.#giveUp(dial, known);
     for (const [content, { derived }] of this.#announced) {
       const opened = await derived?.open({ to: this.#parts.peer, dial }, frame.signal);
       if (!opened || this.#state === "closed") continue;
       const { from, signal } = opened;
       // An offer never touches a connection that exists: its sender may pretend to be somebody else.
       if (isOffer(signal) && (from === this.#parts.peer || this.#parts.isConnected(from))) break;
-      this.#remember(dial, { peer: from, place, via: place });
+      this.#remember(dial, { peer: from, place, via: place }).answerBy = Number.POSITIVE_INFINITY;
       router.remember(frame);
       return this.#events.onIntroduction({ from, content, dial, signal });
     }
     router.refuse(frame);
   }
 
-  #remember(dial: DialId, { peer, place, via }: Omit<Holder, "complete">): void {
-    if (!this.#dials.has(dial)) this.#dials.set(dial, { peer, place, route: via === place ? [] : [via] });
+  #remember(dial: DialId, { peer, place, via }: Omit<Holder, "complete">): CarriedDial {
+    const known = this.#dials.get(dial) ?? {
+      peer,
+      place,
+      route: via === place ? [] : [via],
+      answerBy: this.#parts.now() + ANSWER_MS,
+    };
+    this.#dials.set(dial, known);
     dropOldest(this.#dials, MOST_KEPT);
+    return known;
+  }
+
+  #giveUp(dial: DialId, known: CarriedDial): void {
+    known.answerBy = Number.POSITIVE_INFINITY;
+    this.#holders.delete(known.peer);
+    this.#events.onUnknownPeer(known.peer, dial);
   }
 }

@@ -3,14 +3,21 @@ import { second } from "../../base/time.ts";
 /** 20 dials a second, 4 of one address. A crowd may come at once, because Firefox repeats a request only a few times. */
 const WINDOW_MS = 5 * second;
 const MAX_DIALS = 100;
-const MAX_DIALS_OF_ONE = 20;
+const MAX_UNOPENED_OF_ONE = 20;
+/** With those that have opened, so that one host leaves room for others. */
+const MAX_DIALS_OF_ONE = 50;
 /** At the highest rate these are the dials of more than three minutes. */
 const MAX_NAMES = 4096;
 
 /** Decides which STUN requests begin a connection. A page that is passed over repeats its request. */
 export class Admission {
-  /** Within the window, the oldest first. One that has opened no longer counts for its sender. */
-  readonly #dials: { readonly name: string; readonly at: number; sender: string | undefined }[] = [];
+  /** Within the window, the oldest first. */
+  readonly #dials: {
+    readonly name: string;
+    readonly at: number;
+    readonly sender: string;
+    isOpen: boolean;
+  }[] = [];
   /** A page goes on sending for a connection that has ended here. With answers it would take it for alive. */
   readonly #names = new Set<string>();
 
@@ -19,8 +26,10 @@ export class Admission {
     while (dials[0] && dials[0].at <= now - WINDOW_MS) dials.shift();
     if (dials.length >= MAX_DIALS || this.#names.has(name)) return false;
     const sender = senderOf(host);
-    if (dials.filter((dial) => dial.sender === sender).length >= MAX_DIALS_OF_ONE) return false;
-    dials.push({ name, at: now, sender });
+    const own = dials.filter((dial) => dial.sender === sender);
+    if (own.length >= MAX_DIALS_OF_ONE || own.filter(({ isOpen }) => !isOpen).length >= MAX_UNOPENED_OF_ONE)
+      return false;
+    dials.push({ name, at: now, sender, isOpen: false });
     const [oldest = ""] = this.#names.add(name);
     if (this.#names.size > MAX_NAMES) this.#names.delete(oldest);
     return true;
@@ -28,7 +37,7 @@ export class Admission {
 
   /** Makes room for the next one from its address, which a whole office may share. */
   opened(name: string): void {
-    for (const dial of this.#dials) if (dial.name === name) dial.sender = undefined;
+    for (const dial of this.#dials) if (dial.name === name) dial.isOpen = true;
   }
 
   /** Lets this dial begin again. */

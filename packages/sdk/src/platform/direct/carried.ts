@@ -1,9 +1,11 @@
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
+import { isHost, MAX_PORT } from "../../network/address.ts";
 import type { Place, SuperPeerAddress } from "../../network/ports.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
 import type { ConnectOptions, Wrtc } from "../webrtc/transport.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { candidateAt, readDescription, writeDescription } from "./description.ts";
+import { isPrivate } from "./private-hosts.ts";
 
 interface CarriedOptions extends ConnectOptions {
   /** Whose certificate the other end must have; any when undefined. */
@@ -18,6 +20,7 @@ interface CarriedOptions extends ConnectOptions {
  * ports could have only one between them. The super peer that answers takes another port, as a page does.
  */
 const LISTENS = "a=rivulet-listens\r\n";
+const MAX_CANDIDATES = 8;
 
 /**
  * A super peer's connection that is made by signals. On the listening port it sends to no address that a signal names:
@@ -30,6 +33,7 @@ export class CarriedConnection implements Connection {
   #hasDescription = false;
   #waits = true;
   #isOver = false;
+  #candidates = 0;
 
   constructor(options: CarriedOptions) {
     this.peer = options.peer;
@@ -74,7 +78,7 @@ export class CarriedConnection implements Connection {
   }
 
   #screen(signal: PeerSignal): PeerSignal | undefined {
-    if (signal.type === "candidate") return this.#waits ? undefined : signal;
+    if (signal.type === "candidate") return this.#waits ? undefined : this.#screenCandidate(signal.candidate);
     if (this.#hasDescription || this.#isOver) return undefined;
     const { initiator, place, onOwnPort } = this.#options;
     // Written anew, so that native code parses no stranger's text.
@@ -90,6 +94,19 @@ export class CarriedConnection implements Connection {
     // Not before the answer is set: a handshake that begins earlier fails for good.
     if (initiator) setImmediate(() => this.#nameAddress());
     return { type: signal.type, sdp };
+  }
+
+  /** Anybody can claim to listen, and must not make a public super peer send into the network behind it. */
+  #screenCandidate({ candidate = "" }: RTCIceCandidateInit): PeerSignal | undefined {
+    const [, host = "", digits] = / UDP \d+ (\S+) ([1-9]\d*) typ /i.exec(candidate) ?? [];
+    const port = Number(digits);
+    if (!isHost(host) || port > MAX_PORT || (isPrivate(host) && !isPrivate(this.#options.address.host)))
+      return undefined;
+    if (++this.#candidates > MAX_CANDIDATES) return undefined;
+    return {
+      type: "candidate",
+      candidate: { candidate: candidateAt({ host, port }), sdpMid: "0", sdpMLineIndex: 0 },
+    };
   }
 
   /** The binding knows only this machine's own addresses, not a router's. */

@@ -62,7 +62,7 @@ export function writeDescription({ name, password, certificate, setup }: Descrip
   ].join("\r\n");
 }
 
-export function candidateAt({ host, port }: SuperPeerAddress): string {
+export function candidateAt({ host, port }: Pick<SuperPeerAddress, "host" | "port">): string {
   return `candidate:0 1 UDP 2130706431 ${host} ${port} typ host`;
 }
 
