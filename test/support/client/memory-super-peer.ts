@@ -36,7 +36,6 @@ export class MemorySuperPeer {
       endpoint: Promise.resolve(this.#dialler()),
       addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#place.repeat(2) }],
       server: signaling && ((events: TrackerEvents) => signaling.tracker({ peer, events })),
-      waitMs: 0,
       now: () => performance.now(),
       random: mathRandom,
       mayServe: () => true,

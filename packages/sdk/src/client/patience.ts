@@ -80,3 +80,6 @@ export class PeerWaitTuner {
     this.#share = Math.min(1, Math.max(LEAST_SHARE, this.#share * factor));
   }
 }
+
+/** Files wait this share of `patienceMs` for a super peer, and for a lookup: by default a second. */
+export const SUPER_PEER_SHARE = 0.4;

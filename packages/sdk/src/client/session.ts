@@ -21,7 +21,7 @@ import type { PageNetwork } from "./network/index.ts";
 import type { CheckedOptions, SearchOptions } from "./options.ts";
 import { OriginDownloads } from "./origin-downloads.ts";
 import { watchPageEnd } from "./page-end.ts";
-import { PeerWaitTuner, patienceOf } from "./patience.ts";
+import { PeerWaitTuner, patienceOf, SUPER_PEER_SHARE } from "./patience.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import type { Line, Playback } from "./playback.ts";
 import { answerFor, type ByteRange, OpenStreams, respond, unsatisfiable, WantStream } from "./response.ts";
@@ -106,6 +106,7 @@ export class Session {
         uploadBytesPerSecond,
         maxUploadBytes,
         uplinkFreeBytesPerSecond: UNPACED_UPLINK,
+        ...(options.superPeers.length > 0 && { announceGraceMs: options.patienceMs * SUPER_PEER_SHARE }),
         dialledInVain: unreached?.has("peers") ?? false,
       },
     });

@@ -10,8 +10,6 @@ export type OpenTracker = (events: TrackerEvents) => Tracker;
 interface BothParts extends NetworkTrackerParts {
   /** Undefined: there is no signaling server. */
   readonly server: OpenTracker | undefined;
-  /** How long files may wait for a super peer to answer while there is no server, ms. */
-  readonly waitMs: number;
   /** Nobody is reached without the TURN servers that the signaling server may still name. */
   readonly isRelayed?: boolean;
 }
@@ -31,9 +29,6 @@ interface Announce {
 /** Anybody can invent holders. Beside a server they get no more than this many of the engine's six dials. */
 const BESIDE_SERVER = 2;
 const MOST_KEPT = 512;
-/** The engine waits half a second after each `onReached`. */
-const REACHED_LASTS_MS = 500;
-const REACHED_EVERY_MS = 100;
 
 /** The signaling server and the network as one tracker, which is up while either is. The server goes first. */
 export class BothTrackers implements Tracker {
@@ -45,7 +40,6 @@ export class BothTrackers implements Tracker {
   readonly #ways = new Map<DialId, Way>();
   /** Peers that the server has named, and by which way each has last sent a signal. */
   readonly #knownBy = new Map<PeerId, Way>();
-  readonly #timer: ReturnType<typeof setInterval>;
   readonly #announces = new Map<ContentId, Announce>();
   readonly #serverHeard = deferred();
   readonly #now: () => number;
@@ -58,14 +52,7 @@ export class BothTrackers implements Tracker {
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
     const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
     this.network = new NetworkTracker({ ...parts, endpoint }, this.#listen("network"));
-    // A dial gives no sign of life before it is done, and takes more round trips than a server's welcome.
-    const until = parts.now() + parts.waitMs - REACHED_LASTS_MS;
-    const hope = () => {
-      if (this.#state !== "connecting" || parts.now() > until) clearInterval(this.#timer);
-      else if (this.#states.server === "down") events.onReached();
-    };
-    this.#timer = setInterval(hope, REACHED_EVERY_MS);
-    queueMicrotask(hope);
+    if (!parts.server) queueMicrotask(() => this.#hope());
   }
 
   /** Whether the network brought this peer's last offer. */
@@ -99,7 +86,6 @@ export class BothTrackers implements Tracker {
   }
 
   close(): void {
-    clearInterval(this.#timer);
     this.#server?.close();
     this.network.close();
   }
@@ -107,6 +93,11 @@ export class BothTrackers implements Tracker {
   get #state(): State {
     const { server, network } = this.#states;
     return server === "up" || network === "down" ? server : network;
+  }
+
+  /** Without a server, files wait for a super peer as if it had been reached: its dial gives no sign before it is done. */
+  #hope(): void {
+    if (this.#state === "connecting") this.#events.onReached();
   }
 
   /** The network only adds to a server that may answer: it neither ends the wait for it in vain, nor sets its pace. */
@@ -133,6 +124,7 @@ export class BothTrackers implements Tracker {
       onDown: () => {
         this.#serverHeard.resolve();
         become("down");
+        if (way === "server") this.#hope();
         if (way === "server" && this.#states.network === "up")
           for (const [content, { announcement }] of this.#announces)
             this.network.announce(content, announcement);

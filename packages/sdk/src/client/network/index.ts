@@ -14,6 +14,7 @@ import type { PausableTracker } from "../../platform/tracker/pausable.ts";
 import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../protocol/network-frame.ts";
 import type { ManifestIndex } from "../manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../options.ts";
+import { SUPER_PEER_SHARE } from "../patience.ts";
 import type { Sharing } from "../sharing.ts";
 import type { Unreached } from "../unreached.ts";
 import { within } from "../waiting.ts";
@@ -40,9 +41,6 @@ interface PageNetworkParts {
   readonly peer: PeerId;
   readonly problem: (error: RivuletError) => void;
 }
-
-/** Files wait this share of `patienceMs` for a super peer: by default a second, as for any peer that is dialled. */
-const WAIT_SHARE = 0.4;
 
 /** A page's part in the network. */
 export class PageNetwork {
@@ -80,8 +78,7 @@ export class PageNetwork {
       iceServers: () => this.#iceServers(),
       iceTransportPolicy: this.#isRelayed ? "relay" : "all",
     });
-    const waitMs = options.patienceMs * WAIT_SHARE;
-    let inTimeBy = now() + waitMs;
+    let inTimeBy = now() + options.patienceMs * SUPER_PEER_SHARE;
     const onUp = () => {
       events.onUp();
       // A super peer that is too far to be waited for counts as out of reach, so that the next page does not wait.
@@ -95,7 +92,6 @@ export class PageNetwork {
         isRelayed: this.#isRelayed,
         addresses: this.#addresses,
         server: options.signal ? server : undefined,
-        waitMs,
         now,
         random,
         peer,

@@ -28,7 +28,7 @@ export function openSuperPeer(parts: SuperPeerParts): {
   let trackers: BothTrackers | undefined;
   return {
     tracker(events) {
-      const role = { addresses: [], mayServe: () => true, waitMs: 0 };
+      const role = { addresses: [], mayServe: () => true };
       trackers = new BothTrackers(
         { ...role, endpoint, now, random, peer, isConnected, server, findFiles },
         events,
