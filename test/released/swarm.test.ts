@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { chainOrigin } from "#test/support/client/chain-origin.ts";
-import { sha256 } from "#test/support/client/sample.ts";
+import { deferred, sha256 } from "#test/support/client/sample.ts";
 import { blankPage, openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -44,6 +44,9 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
     "<script",
     `${WIRETAP}<script`,
   );
+  // A chain that starts late greets every connected peer, so the engine has to hold its frames back.
+  const connected = deferred();
+  stage.origin.faults.set("/sdk/rivulet-chain.js", { until: connected.promise });
   const viewers: Viewer[] = [];
   for (const build of ["sdk", "released", "sdk"]) {
     files.set(`/${build}.html`, Buffer.from(html.replace("/sdk/", `/${build}/`)));
@@ -52,6 +55,7 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
     await waitForStats(viewer, ({ tracker, peers }) => tracker === "up" && peers.length === viewers.length);
     viewers.push(viewer);
   }
+  connected.resolve();
   const [first, released, last] = viewers as [Viewer, Viewer, Viewer];
   const assertPeaceful = async () => {
     await waitForStats(
