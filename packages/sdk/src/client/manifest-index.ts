@@ -301,6 +301,8 @@ export class LiveManifest {
   /** When a manifest was last asked for, and when one last came. */
   #triedAt = Number.NEGATIVE_INFINITY;
   #loadedAt: number;
+  /** Resources from this index on came by links since then. */
+  #loadedEnd: number;
   /** The first piece of each segment that the newest manifest lists. */
   #newestPieces = new Set<number | undefined>();
   #lastRequest = { index: -1, at: 0 };
@@ -318,6 +320,7 @@ export class LiveManifest {
     this.#input = parts.input;
     this.#now = parts.now;
     this.#loadedAt = parts.now();
+    this.#loadedEnd = parts.manifest.geometry.indices.end;
     this.#problem = parts.problem;
   }
 
@@ -349,8 +352,10 @@ export class LiveManifest {
    * after a time without requests, and when a player that takes the names in turn is back at the first.
    */
   isCurrent(index: number): boolean {
-    const back = this.#lastRequest.index - index;
-    const idleMs = this.#now() - Math.max(this.#lastRequest.at, this.#loadedAt, this.chain?.freshAt ?? 0);
+    // Links go on coming while the player pauses, so what they listed is judged by its distance from the newest.
+    const chain = index >= this.#loadedEnd ? this.chain : undefined;
+    const back = (chain ? this.#manifest.geometry.indices.end - 1 : this.#lastRequest.index) - index;
+    const idleMs = this.#now() - Math.max(this.#lastRequest.at, this.#loadedAt, chain?.freshAt ?? 0);
     return !this.#isReplaced && idleMs < SEGMENT_KEPT_MS && back < (this.#manifest.size - 1) / 2;
   }
 
@@ -373,6 +378,7 @@ export class LiveManifest {
       if (content === this.#manifest.content) {
         this.#manifest.grow(manifest);
         this.#loadedAt = this.#now();
+        this.#loadedEnd = this.#manifest.geometry.indices.end;
         this.#newestPieces = new Set(manifest.resources.map(({ firstPiece }) => firstPiece));
         this.#input({ type: "content-grew", content });
         this.chain?.loaded();

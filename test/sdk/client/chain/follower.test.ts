@@ -98,9 +98,13 @@ test("a silent neighbour gets half of the player's time, twice, and then none fo
 });
 
 test("a neighbour that always says not yet cannot keep the manifest away", () => {
-  const { need, says, pass } = between();
+  const { need, says, pass, fetched } = between();
   need();
-  for (let i = 0; i < 6; i++) assert.deepEqual([says("not-yet"), pass(PAUSE_MS)], [[], ["ask 5 up"]]);
+  for (let i = 0; i < 6; i++) {
+    assert.deepEqual(says("not-yet"), i === 2 ? ["fetch"] : [], "its word is checked once");
+    if (i === 2) fetched(5, []);
+    assert.deepEqual(pass(PAUSE_MS), ["ask 5 up"]);
+  }
   assert.deepEqual(pass(GIVE_UP_MS - 6 * PAUSE_MS), ["give-up"]);
 });
 
@@ -167,4 +171,30 @@ test("who got a link from the origin goes on at once; the others at different ti
     holdMs(() => fetched(9, [linkNo(10)])),
     0,
   );
+});
+
+test("a neighbour that says not yet of links that the origin has is found out in time, and avoided", () => {
+  const { head, need, step, pass, fetched, listed } = between();
+  for (const number of [5, 6]) {
+    const notYet = () => step({ type: "message", peer: UP, message: { kind: "not-yet", ...headNo(number) } });
+    need();
+    assert.deepEqual([notYet(), pass(200), notYet()], [[], [`ask ${number} up`], ["fetch"]]);
+    listed();
+    fetched(number, [linkNo(number + 1)]);
+    head(number + 1);
+  }
+  assert.deepEqual(need(), ["fetch"]);
+});
+
+test("for neighbours alone the origin is asked ever more rarely, which does not delay our own player", () => {
+  const { step, says, fetched, pass, need } = between();
+  step({ type: "left", peer: UP });
+  let fetches = 0;
+  for (let ms = 0; ms < 60_000; ms += 50) {
+    if (![...says("ask", DOWN), ...pass(50)].includes("fetch")) continue;
+    fetches++;
+    fetched(5, []);
+  }
+  assert.ok(fetches <= 36, `${fetches}`);
+  assert.deepEqual(need(), ["fetch"]);
 });

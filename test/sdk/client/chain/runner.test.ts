@@ -5,7 +5,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { ChainRunner } from "#sdk/client/chain/runner.ts";
 import type { Environment } from "#sdk/client/environment.ts";
-import type { Input } from "#sdk/engine/io.ts";
+import type { EngineEvent, Input } from "#sdk/engine/io.ts";
 import { chainOrigin } from "#test/support/client/chain-origin.ts";
 import { BASE, manifestIndexOf, peerId, settled, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, type Visitor } from "#test/support/client/site.ts";
@@ -28,17 +28,17 @@ async function watching(t: TestContext, count: number, environment: Partial<Envi
   await settled();
   site.origin.log.reset();
   /** Publishes a segment, which all get through Rivulet at the same moment. */
-  const play = async (name: string, sizeBytes?: number) => {
+  const play = async (name: string, sizeBytes?: number, who = viewers) => {
     const bytes = await stream.publish(name, sizeBytes);
     const get = async ({ rivulet, plain }: Visitor) => {
       assert.ok(equalBytes(await bytesIn(await rivulet.fetch(`/assets/${name}`, SOON)), bytes), name);
-      assert.ok(!plain.includes(`/assets/${name}`));
+      assert.ok(!plain.includes(`/assets/${name}`), `${name} of ${bytes.length} bytes went past Rivulet`);
     };
-    await Promise.all(viewers.map(get));
+    await Promise.all(who.map(get));
   };
   const ends = () => viewers.flatMap(({ of }) => of("peer-disconnected").map(({ reason }) => reason));
   const problems = () => viewers.flatMap(({ of }) => of("problem").map(({ code }) => code));
-  return { ...site, ...stream, play, ends, problems };
+  return { ...site, ...stream, viewers, play, ends, problems };
 }
 
 test("four viewers who want a segment of 2 MB at the same moment cost the origin one link", async (t) => {
@@ -138,4 +138,27 @@ test("a peer of which more than 4 MiB wait to be checked is cut", async () => {
     inputs.map(({ type }) => type),
     ["malformed"],
   );
+});
+
+test("a viewer that paused while links went on coming gets no old segment for a name that is used again", async (t) => {
+  const { play, viewers } = await watching(t, 2);
+  const [playing, paused] = [viewers.slice(0, 1), viewers.slice(1)];
+  for (const n of [1, 2, 3, 0]) await play(`${n}.ts`);
+  for (const n of [1, 2, 3, 0, "last"]) await play(`${n}.ts`, undefined, playing);
+  await waitFor(() => paused[0]?.rivulet.sizeOf("/assets/last.ts"));
+  await play("1.ts", undefined, paused);
+});
+
+test("no signature is checked for a link that a peer repeats, or that is of another chain", async (t) => {
+  const { play, ends } = await watching(t, 2);
+  const verify = t.mock.method(crypto.subtle, "verify");
+  const { onEvent } = ChainRunner.prototype;
+  t.mock.method(ChainRunner.prototype, "onEvent", function (this: ChainRunner, event: EngineEvent) {
+    if (event.type === "chain" && event.data && event.data.length > HEAD_BYTES)
+      for (const flip of [0, 1, 0, 1])
+        onEvent.call(this, { ...event, data: event.data.map((byte, at) => (at === 1 ? byte ^ flip : byte)) });
+    onEvent.call(this, event);
+  });
+  await play("1.ts");
+  assert.deepEqual([verify.mock.callCount(), ends()], [2, []]);
 });

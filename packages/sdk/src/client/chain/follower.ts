@@ -7,16 +7,19 @@ import { isAt, type Neighbour, through, upstream } from "./neighbours.ts";
 
 /** Between an answer without a link and the next question, however many neighbours ask. */
 export const PAUSE_MS = 150;
+/** For neighbours alone it doubles after this many such answers: they must not make us poll the origin. */
+const QUICK_SEARCHES = 3;
+const MOST_PAUSE_MS = 2000;
 /** Better routes that are passed on for one link. Honest swarms need about the logarithm of their size. */
 const MOST_REROUTES = 16;
 
 /** The search for the link after our head. */
 type Search =
-  | { readonly type: "idle"; readonly notBefore: number }
+  | { readonly type: "idle"; readonly since: number }
   | { readonly type: "asking"; readonly whom: Neighbour; readonly since: number }
   | { readonly type: "fetching"; readonly insteadOf: Neighbour | undefined };
 
-const IDLE: Search = { type: "idle", notBefore: 0 };
+const IDLE: Search = { type: "idle", since: Number.NEGATIVE_INFINITY };
 
 /**
  * Decides all about a live stream's chain, and does nothing itself, like the engine.
@@ -34,7 +37,10 @@ export class Follower {
   /** `absent`: the last manifest named no chain. */
   #standing: "followed" | "absent" | "forked" = "followed";
   #route: Route;
+  /** Since our head last moved. */
   #reroutes = 0;
+  #vainSearches = 0;
+  #hasFetched = false;
   #search = IDLE;
   #uploads = true;
   #now: number;
@@ -118,7 +124,9 @@ export class Follower {
     const search = this.#search;
     if (search.type === "asking") return search.since + Math.min(GIVE_UP_MS, this.#needs.least("patienceMs"));
     const isWanted = this.#needs.size > 0 || [...this.#neighbours.values()].some(({ isAsking }) => isAsking);
-    return search.type === "idle" && isWanted ? search.notBefore : Number.POSITIVE_INFINITY;
+    if (search.type !== "idle" || !isWanted) return Number.POSITIVE_INFINITY;
+    const doublings = this.#needs.size > 0 ? 0 : Math.max(0, this.#vainSearches - QUICK_SEARCHES);
+    return search.since + Math.min(MOST_PAUSE_MS, PAUSE_MS * 2 ** doublings);
   }
 
   #doWithout(neighbour: Neighbour): void {
@@ -128,6 +136,7 @@ export class Follower {
 
   #fetch(insteadOf: Neighbour | undefined): void {
     this.#search = { type: "fetching", insteadOf };
+    this.#hasFetched = true;
     this.#effects.push({ type: "fetch", after: this.#at });
   }
 
@@ -143,7 +152,8 @@ export class Follower {
   }
 
   #endSearch(result: "not-yet" | "cannot"): void {
-    this.#search = { type: "idle", notBefore: this.#now + PAUSE_MS };
+    this.#search = { type: "idle", since: this.#now };
+    this.#vainSearches++;
     this.#answer(result);
     // Only a manifest can say that a name still means what it meant.
     this.#giveUp(({ isDoubt }) => isDoubt || result === "cannot");
@@ -177,9 +187,11 @@ export class Follower {
     const neighbour = this.#neighbours.get(peer);
     // It crossed our newer head, which says all.
     if (!neighbour || !isAt(message, this.#at)) return;
+    // "Not yet" may be a lie, so the origin is asked once while the player can still wait.
+    const isBelieved = this.#hasFetched || this.#now < this.#needs.least("impatientAt");
     if (message.kind === "ask") neighbour.isAsking = true;
     else if (this.#search.type !== "asking" || this.#search.whom !== neighbour) return;
-    else if (message.kind === "not-yet") this.#endSearch("not-yet");
+    else if (message.kind === "not-yet" && isBelieved) this.#endSearch("not-yet");
     else this.#doWithout(neighbour);
   }
 
@@ -240,6 +252,8 @@ export class Follower {
   #moved(route: Route): void {
     this.#route = route;
     this.#reroutes = 0;
+    this.#vainSearches = 0;
+    this.#hasFetched = false;
     this.#search = IDLE;
     for (const neighbour of this.#neighbours.values()) {
       neighbour.isAsking = false;

@@ -17,6 +17,7 @@ export interface Need {
   readonly until: number;
   readonly giveUpAt: number;
   readonly patienceMs: number;
+  readonly impatientAt: number;
   readonly isDoubt: boolean;
 }
 
@@ -32,7 +33,7 @@ export class Needs {
   }
 
   /** Of all needs; `Infinity` without any. */
-  least(field: "giveUpAt" | "patienceMs"): number {
+  least(field: "giveUpAt" | "patienceMs" | "impatientAt"): number {
     return Math.min(...Array.from(this.#needs.values(), (need) => need[field]));
   }
 
@@ -45,7 +46,13 @@ export class Needs {
     if (now < this.#restUntil || this.size === MOST_NEEDS) return false;
     // A player that cannot wait has gone to the origin already; the link is for its next segment.
     const patienceMs = until > now ? Math.min(MOST_PATIENCE_MS, (until - now) / 2) : MOST_PATIENCE_MS;
-    this.#needs.set(id, { until, giveUpAt: now + GIVE_UP_MS, patienceMs, isDoubt });
+    this.#needs.set(id, {
+      until,
+      giveUpAt: now + GIVE_UP_MS,
+      patienceMs,
+      impatientAt: now + patienceMs,
+      isDoubt,
+    });
     return true;
   }
 

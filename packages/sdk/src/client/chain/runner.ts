@@ -9,8 +9,8 @@ import type { Manifest } from "../../content/manifest.ts";
 import type { EngineEvent, Input } from "../../engine/io.ts";
 import { deferred, sleep } from "../waiting.ts";
 import { Follower } from "./follower.ts";
-import type { ChainEffect, ChainInput } from "./io.ts";
-import { readMessage, writeMessage } from "./messages.ts";
+import type { ChainEffect, ChainInput, SignedLink } from "./io.ts";
+import { type Position, readMessage, writeMessage } from "./messages.ts";
 import { Publisher, type Source } from "./publisher.ts";
 
 interface ChainParts {
@@ -44,6 +44,12 @@ export interface Sought {
   load(): Promise<void>;
 }
 
+interface Connection {
+  waitingBytes: number;
+  /** Its last link that was checked. */
+  checked?: Position;
+}
+
 /** Of one peer's frames that wait to be checked, each counted 1 KiB larger. A page that wakes gets far less at once. */
 const MOST_WAITING_BYTES = 4 * MIB;
 /** With an older listing, a name may have been used more than once since. */
@@ -54,7 +60,7 @@ export class ChainRunner {
   readonly #parts: ChainParts;
   readonly #session: ChainSession;
   readonly #input: (input: Input) => void;
-  readonly #connections = new Map<PeerId, { waitingBytes: number }>();
+  readonly #connections = new Map<PeerId, Connection>();
   readonly #needs = new Map<number, { readonly sought: Sought; readonly resolve: () => void }>();
   /** Undefined for a request with which the chain is done. */
   readonly #answers = new WeakMap<Sought, Promise<void> | undefined>();
@@ -142,7 +148,9 @@ export class ChainRunner {
     this.#checks = this.#checks.then(async () => {
       if (!isOpen()) return;
       const link =
-        message.kind === "head" && message.link ? await this.#publisher?.check(message.link) : undefined;
+        message.kind === "head" && message.link
+          ? await this.#check(connection, message, message.link)
+          : undefined;
       connection.waitingBytes -= data.length + KIB;
       if (isOpen())
         this.#step({
@@ -151,6 +159,18 @@ export class ChainRunner {
           message: message.kind === "head" ? { ...message, link } : message,
         });
     });
+  }
+
+  /** All peers share one queue, so none may fill it with checks that can neither bring a link nor end its connection. */
+  async #check(
+    connection: Connection,
+    { chain, number }: Position,
+    link: Uint8Array,
+  ): Promise<SignedLink | "wrong" | undefined> {
+    if (chain !== this.#publisher?.head.chain) return "wrong";
+    if (chain === connection.checked?.chain && number <= connection.checked.number) return undefined;
+    connection.checked = { chain, number };
+    return this.#publisher.check(link);
   }
 
   /** An input that an effect causes waits until all effects of the present one are performed. */
