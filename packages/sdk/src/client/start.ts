@@ -6,6 +6,7 @@ import { loadExtension } from "./extensions.ts";
 import type { Ipfs } from "./ipfs/index.ts";
 import { loadManifestIndex, servedResources } from "./manifest-index.ts";
 import type { PageNetwork } from "./network/index.ts";
+import { SUPER_PEER_SHARE } from "./patience.ts";
 import { Session, type SessionParts } from "./session.ts";
 import { isIpfs } from "./urls.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
@@ -13,8 +14,6 @@ import { within } from "./waiting.ts";
 
 /** How much is held in memory while a busy page waits for bytes, before it is written to disk. */
 const MOST_HELD_BYTES = 64 * MIB;
-/** The network's script was asked for with the engine's, and is smaller. */
-const NETWORK_SCRIPT_MS = 100;
 
 /**
  * Loads the manifest while the signaling server is dialled and the store opens, then starts the engine.
@@ -55,7 +54,7 @@ export async function startSession(
     };
     // A signaling server does alone while the network's script is late, or missing.
     const network = url ? loadNetwork().catch((error) => void problem(error)) : loadNetwork();
-    await (url ? within(NETWORK_SCRIPT_MS, network) : network);
+    await (url ? within(options.patienceMs * SUPER_PEER_SHARE, network) : network);
     signaling = openTracker(
       (events) => loaded?.tracker(events, server) ?? server(events),
       conditions.restraint !== "no-peers",

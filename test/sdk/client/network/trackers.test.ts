@@ -163,3 +163,10 @@ test("an offer that is not answered ends its dial, and its holder is forgotten",
   await near.log.until("unknown-peer");
   assert.ok(!near.tracker.network.knows(far.peer));
 });
+
+test("beside a silent server files wait for the super peer, and no longer than for its answer", async (t) => {
+  const signaling = new MemoryNetwork();
+  signaling.trackerAnswers = false;
+  const { log, named } = await stage(t).join({ signaling });
+  assert.deepEqual([log.reached, log.names, named], [1, ["up", "peers"], []]);
+});

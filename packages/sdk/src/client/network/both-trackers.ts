@@ -52,7 +52,8 @@ export class BothTrackers implements Tracker {
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
     const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
     this.network = new NetworkTracker({ ...parts, endpoint }, this.#listen("network"));
-    if (!parts.server) queueMicrotask(() => this.#hope());
+    // Files wait for a super peer as if it had been reached: its dial gives no sign before it is done.
+    queueMicrotask(() => events.onReached());
   }
 
   /** Whether the network brought this peer's last offer. */
@@ -95,19 +96,15 @@ export class BothTrackers implements Tracker {
     return server === "up" || network === "down" ? server : network;
   }
 
-  /** Without a server, files wait for a super peer as if it had been reached: its dial gives no sign before it is done. */
-  #hope(): void {
-    if (this.#state === "connecting") this.#events.onReached();
-  }
-
-  /** The network only adds to a server that may answer: it neither ends the wait for it in vain, nor sets its pace. */
+  /** The network only adds to a server that may answer: it does not set the pace of announces. */
   #onFound(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void {
     const announce = this.#announces.get(content);
     if (!announce || this.#states.server === "down")
       return this.#events.onPeers(content, candidates, intervalMs);
     const added = candidates.filter(({ peer }) => !this.#knownBy.has(peer)).slice(0, announce.room);
     announce.room -= added.length;
-    if (added.length > 0)
+    // A server that is slower than a dial and a lookup is not worth waiting for.
+    if (added.length > 0 || this.#states.server === "connecting")
       this.#events.onPeers(content, added, announce.dueAt ? announce.dueAt - this.#now() : intervalMs);
   }
 
@@ -124,7 +121,6 @@ export class BothTrackers implements Tracker {
       onDown: () => {
         this.#serverHeard.resolve();
         become("down");
-        if (way === "server") this.#hope();
         if (way === "server" && this.#states.network === "up")
           for (const [content, { announcement }] of this.#announces)
             this.network.announce(content, announcement);
