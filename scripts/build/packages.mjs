@@ -41,13 +41,19 @@ const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 /** What the engine asks `rivulet.js` for; see client/extensions.ts. */
 const EXTENSIONS = ["chain", "ipfs", "network"];
 
-const WITHOUT_EXTENSIONS = {
-  name: "without-extensions",
-  setup: (bundler) =>
-    bundler.onResolve({ filter: /\/extensions\.ts$/ }, () => ({
-      path: join(root, SDK, "site/no-extensions.ts"),
-    })),
-};
+/** A plugin that puts another file in the place of that one. */
+function extensionsFrom(file) {
+  return {
+    name: "extensions",
+    setup: (bundler) =>
+      bundler.onResolve({ filter: /\/extensions\.ts$/ }, () => ({ path: join(root, SDK, file) })),
+  };
+}
+
+const lazyOptions = (browser = browserOptions()) => ({
+  ...browser,
+  plugins: [...browser.plugins, extensionsFrom("client/lazy-extensions.ts")],
+});
 
 /** The scripts that a site serves. One that loads another knows it by a name that changes with its contents. */
 export async function buildScripts(outDir) {
@@ -58,7 +64,7 @@ export async function buildScripts(outDir) {
       name: "rivulet-engine.js",
       entry: `${SDK}/site/engine-script.ts`,
       format: "esm",
-      plugins: [WITHOUT_EXTENSIONS],
+      plugins: [extensionsFrom("site/no-extensions.ts")],
     }),
     ...EXTENSIONS.map((name) =>
       writeSmall(outDir, {
@@ -119,7 +125,11 @@ export async function buildModules(outDir) {
     write: false,
   });
   const define = { ...browser.define, SHARE_WORKER_CODE: JSON.stringify(worker.outputFiles[0].text) };
-  return bundle({ ...browser, ...SHARED_CHUNKS, define, entryPoints: present(SDK_MODULES), outdir: outDir });
+  const common = { ...SHARED_CHUNKS, outdir: outDir };
+  return [
+    ...(await bundle({ ...browser, ...common, define, entryPoints: present(SDK_MODULES) })),
+    ...(await bundle({ ...lazyOptions(), ...common, entryPoints: { lazy: SDK_MODULES.index } })),
+  ];
 }
 
 export async function buildSdkCli(outDir) {
@@ -149,7 +159,7 @@ export async function buildDemo(outDir) {
   const pages = readdirSync(folder).filter((name) => name.endsWith(".ts"));
   const entries = Object.fromEntries(pages.map((name) => [basename(name, ".ts"), `demo/src/pages/${name}`]));
   return bundle({
-    ...browserOptions(),
+    ...lazyOptions(),
     ...SHARED_CHUNKS,
     entryPoints: entries,
     minify: true,
@@ -206,7 +216,7 @@ async function bundle(options) {
   // What is not minified reads like its source, and names each source file.
   const { metafile } = await build({ ...options, sourcemap: options.minify === true, metafile: true });
   return Object.entries(metafile.outputs)
-    .filter(([, output]) => output.entryPoint)
+    .filter(([file, output]) => output.entryPoint && !file.includes("/chunks/"))
     .map(([file]) => ({ file, parts: withImports(metafile, file).map((part) => resolve(root, part)) }));
 }
 

@@ -70,3 +70,36 @@ test("the script names those that it loads by their contents, so that no cache m
     assert.ok(code.includes(`"${name}?${version}"`), name);
   }
 });
+
+test("a bundle of @rivulet/sdk/lazy leaves the extensions to later, and has the same exports", async (t) => {
+  const bundled = async (name: string) => {
+    const { outputFiles, metafile } = await build({
+      stdin: { contents: `export * from "${name}";`, resolveDir: root },
+      bundle: true,
+      minify: true,
+      format: "esm",
+      write: false,
+      metafile: true,
+      logLevel: "error",
+      plugins: [
+        {
+          name: "later",
+          setup: (one) =>
+            one.onResolve({ filter: /./ }, ({ kind }) =>
+              kind === "dynamic-import" ? { external: true } : null,
+            ),
+        },
+      ],
+    });
+    const [output] = Object.values(metafile.outputs);
+    return {
+      bytes: gzipSync(outputFiles[0]?.contents ?? "", { level: 9 }).length,
+      exports: output?.exports,
+      later: output?.imports.length,
+    };
+  };
+  const [whole, lazy] = [await bundled("@rivulet/sdk"), await bundled("@rivulet/sdk/lazy")];
+  t.diagnostic(`${lazy.bytes} instead of ${whole.bytes} bytes compressed`);
+  assert.deepEqual([whole.later, lazy.later, lazy.exports], [0, EXTENSIONS.length, whole.exports]);
+  assert.ok(lazy.bytes < 0.8 * whole.bytes);
+});
