@@ -50,10 +50,10 @@ function extensionsFrom(file) {
   };
 }
 
-const lazyOptions = (browser = browserOptions()) => ({
-  ...browser,
-  plugins: [...browser.plugins, extensionsFrom("client/lazy-extensions.ts")],
-});
+function lazyOptions() {
+  const browser = browserOptions();
+  return { ...browser, plugins: [...browser.plugins, extensionsFrom("client/lazy-extensions.ts")] };
+}
 
 /** The scripts that a site serves. One that loads another knows it by a name that changes with its contents. */
 export async function buildScripts(outDir) {

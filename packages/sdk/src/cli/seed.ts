@@ -150,7 +150,6 @@ async function seed(
         session.has(content, piece),
       );
     };
-    const searchable = listening?.searchable ? [...files()] : [];
     const network =
       listener &&
       openSuperPeer({
@@ -160,7 +159,7 @@ async function seed(
         peer: self.peer,
         isConnected: (peer) => session.peers().some((connected) => connected.peer === peer),
         server: signal ? server : undefined,
-        files: () => searchable,
+        files: listening?.searchable ? [...files()] : [],
       });
     let uploadedBytes = 0;
     const reportViewers = (sentence?: string) =>

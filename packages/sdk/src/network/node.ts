@@ -12,7 +12,7 @@ import { type FindFiles, Search } from "./search.ts";
 export const TICK_MS = second / 2;
 
 /** A page is a guest for this time: it is busy loading, and many visits end sooner. */
-export const SETTLE_MS = 10 * second;
+const SETTLE_MS = 10 * second;
 
 export interface NodeParts {
   /** The places of those that a page enters by. None: this is a super peer. */

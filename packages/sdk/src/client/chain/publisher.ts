@@ -15,6 +15,7 @@ import {
 } from "../../content/chain-link.ts";
 import type { LiveStream } from "../../content/live-stream.ts";
 import type { Hasher } from "../../engine/ports.ts";
+import { bodyOf } from "../http.ts";
 import type { Head, SignedLink } from "./io.ts";
 
 /** The manifest's. */
@@ -88,7 +89,7 @@ export class Publisher {
       const response = await (this.#folder
         ? fetch(new URL(this.#folder + name + query, url).href, init)
         : fetch(url, { ...init, headers: { accept: `${LINKS_TYPE}; after=${name}` } }));
-      const tail = await bodyOf(response);
+      const tail = await tailOf(response);
       if (!tail) return undefined;
       const links = await Promise.all(splitLinks(tail).map((link) => this.check(link)));
       return links.every((link) => link !== "wrong") ? links : undefined;
@@ -99,15 +100,17 @@ export class Publisher {
 }
 
 /** Undefined for a refusal, and for more than links can be. */
-async function bodyOf({ ok, body }: Response): Promise<Uint8Array | undefined> {
-  const reader = body?.getReader();
-  const parts: Uint8Array[] = [];
-  for (let length = 0; ok && length <= KEPT_LINKS * MAX_LINK_BYTES; ) {
-    const part = (await reader?.read())?.value;
-    if (!part) return concatBytes(parts);
-    parts.push(part);
-    length += part.length;
+async function tailOf(response: Response): Promise<Uint8Array | undefined> {
+  if (!response.ok) {
+    await response.body?.cancel();
+    return undefined;
   }
-  await reader?.cancel();
-  return undefined;
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const part of bodyOf(response)) {
+    length += part.length;
+    if (length > KEPT_LINKS * MAX_LINK_BYTES) return undefined;
+    parts.push(part);
+  }
+  return concatBytes(parts);
 }

@@ -168,8 +168,8 @@ export class NetworkTracker implements Tracker {
   #update(mayFindMore: boolean): void {
     const { node } = this;
     if (!node) return;
-    for (const [dial, known] of this.#dials)
-      if (this.#parts.now() >= known.answerBy) this.#giveUp(dial, known);
+    const now = this.#parts.now();
+    for (const [dial, known] of this.#dials) if (now >= known.answerBy) this.#giveUp(dial, known);
     if (this.#state === "closed") return;
     const before = this.#state;
     if (node.isInside || node.ring.isMember) this.#state = "up";

@@ -1,8 +1,7 @@
 import type { Transport } from "../../engine/ports.ts";
 import type { Listener } from "../../network/ports.ts";
-import type { SearchHit } from "../../protocol/network-frame.ts";
 import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
-import { fileFinder } from "./files.ts";
+import { fileFinder, type NamedFile } from "./files.ts";
 import type { NetworkTrackerParts } from "./network-tracker.ts";
 
 interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected"> {
@@ -12,8 +11,8 @@ interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected
   readonly server?: OpenTracker | undefined;
   /** For the peers that the signaling server or a neighbour introduces. */
   readonly transport: Transport;
-  /** What searches may find; undefined: nothing. */
-  readonly files?: (() => Iterable<SearchHit>) | undefined;
+  /** What searches may find. */
+  readonly files: readonly NamedFile[];
 }
 
 /** The tracker and the transport of an engine by which pages enter the network. */
@@ -21,10 +20,10 @@ export function openSuperPeer(parts: SuperPeerParts): {
   readonly tracker: OpenTracker;
   readonly transport: Transport;
 } {
-  const { listener, world, peer, isConnected, server, transport, files = () => [] } = parts;
+  const { listener, world, peer, isConnected, server, transport, files } = parts;
   const { now, random } = world;
   const endpoint = Promise.resolve(listener);
-  const findFiles = fileFinder(files);
+  const findFiles = fileFinder(() => files);
   let trackers: BothTrackers | undefined;
   return {
     tracker(events) {

@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { dropOldest } from "../../engine/swarm/membership.ts";
 
 /** 20 dials a second, 4 of one address. A crowd may come at once, because Firefox repeats a request only a few times. */
 const WINDOW_MS = 5 * second;
@@ -30,8 +31,8 @@ export class Admission {
     if (own.length >= MAX_DIALS_OF_ONE || own.filter(({ isOpen }) => !isOpen).length >= MAX_UNOPENED_OF_ONE)
       return false;
     dials.push({ name, at: now, sender, isOpen: false });
-    const [oldest = ""] = this.#names.add(name);
-    if (this.#names.size > MAX_NAMES) this.#names.delete(oldest);
+    this.#names.add(name);
+    dropOldest(this.#names, MAX_NAMES);
     return true;
   }
 

@@ -14,11 +14,13 @@ const PRIVATE_NETWORKS = {
   "ff00::": 8,
 };
 
+const familyOf = (address: string): "ipv4" | "ipv6" => (isIPv6(address) ? "ipv6" : "ipv4");
+
+const networks = new BlockList();
+for (const [first, bits] of Object.entries(PRIVATE_NETWORKS))
+  networks.addSubnet(first, bits, familyOf(first));
+
 /** Whether an IP address means nothing to the Internet. */
 export function isPrivate(host: string): boolean {
-  const family = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");
-  const networks = new BlockList();
-  for (const [first, bits] of Object.entries(PRIVATE_NETWORKS))
-    networks.addSubnet(first, bits, family(first));
-  return networks.check(host, family(host));
+  return networks.check(host, familyOf(host));
 }
