@@ -1,125 +1,92 @@
-// Goodput and long tasks of one pair of browsers, 64 MB, against a bare RTCDataChannel between two pages in the same run.
-import { MIB } from "#sdk/base/bytes.ts";
-import { median } from "../test/support/median.ts";
-import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.ts";
-import { fetchAll, stats, waitForStats } from "../test/support/pages/visit.ts";
+// Goodput and processor time of one pair of browsers, against a bare RTCDataChannel between the same two.
+import { setTimeout as pause } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
 import { bareTransfer, WARM_UP_BYTES } from "./support/bare-channel.ts";
-import { rounded } from "./support/figures.ts";
-import { type LongTasks, longTaskFigures, watchLongTasks } from "./support/long-tasks.ts";
+import { fieldName, figure, medianAndRange, printTable } from "./support/figures.ts";
+import { goBehindLine } from "./support/limited-line.ts";
+import { inTurn, PairStage, type Place, SETTLE_MS } from "./support/pair-stage.ts";
+import { type Cost, costFigures, countCost, describeCost } from "./support/transfer-cost.ts";
 
-const SIZE = 64 * 1000 * 1000;
-const ROUNDS = Number(process.argv[2] ?? 5);
+const BYTES = 64_000_000;
+const KINDS = ["bare", "rivulet", "inPage"] as const;
+const USAGE = `npm run bench -- pair [ROUNDS] [OPTIONS]: five rounds, unless another number is given.
+Options:
+  --only NAME,…  beside the bare channel only rivulet or inPage
+  --line MBIT    behind a line of so many Mbit/s, in a network namespace of its own (Linux, as root)`;
 
 interface Round {
-  readonly bytesPerSecond: number;
-  /** The sending page's, then the receiving one's. */
-  readonly longTasks: readonly LongTasks[];
+  readonly mbPerSecond: number;
+  readonly cost: Cost;
 }
+
+const { rounds, kinds, lineMbit } = readArguments(() => {
+  const options = { only: { type: "string" }, line: { type: "string" } } as const;
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  return {
+    rounds: wholeNumber(positionals[0] ?? "5"),
+    kinds: someOf(values.only && `bare,${values.only}`, KINDS),
+    lineMbit: values.line === undefined ? undefined : wholeNumber(values.line),
+  };
+}, USAGE);
 
 async function main(): Promise<void> {
-  const stage = await openStage({ sizes: { "film.bin": SIZE, "warm-up.bin": WARM_UP_BYTES } });
+  if (lineMbit !== undefined) goBehindLine(lineMbit);
+  const pair = await PairStage.open(BYTES);
+  const results = { bare: [] as Round[], rivulet: [] as Round[], inPage: [] as Round[] };
   try {
-    const seeder = await openQuiet(stage);
-    await fetchAll(seeder, ["film.bin", "warm-up.bin"]);
-    const bare: Round[] = [];
-    const rivulet: Round[] = [];
-    // In turns, so that other load on the machine affects both alike.
-    for (let round = 0; round < ROUNDS; round++) {
-      bare.push(await bareRound(stage));
-      rivulet.push(await rivuletRound(stage, seeder));
-      console.log(
-        `round ${round + 1}: bare ${describeRound(bare.at(-1))}; rivulet ${describeRound(rivulet.at(-1))}`,
-      );
+    for (let round = 0; round < rounds; round++) {
+      for (const kind of inTurn(kinds, round)) {
+        const result = await (kind === "bare" ? bareRound(pair) : rivuletRound(pair, kind));
+        results[kind].push(result);
+        console.log(
+          `round ${round + 1}, ${kind}: ${result.mbPerSecond.toFixed(1)} MB/s, ${describeCost(result.cost)}`,
+        );
+      }
     }
-    const bareRate = rateOf(bare);
-    const rivuletRate = rateOf(rivulet);
-    const bareTasks = longTaskFigures("Bare", tasksOf(bare));
-    const rivuletTasks = longTaskFigures("Rivulet", tasksOf(rivulet));
-    console.log(
-      JSON.stringify({
-        bench: "pair",
-        bytes: SIZE,
-        rounds: ROUNDS,
-        bareBytesPerSecond: Math.round(bareRate),
-        rivuletBytesPerSecond: Math.round(rivuletRate),
-        goodputRatio: rounded(rivuletRate / bareRate),
-        ...bareTasks,
-        ...rivuletTasks,
-        // No ratio to zero.
-        longTaskRatio: bareTasks.longTaskMsBare
-          ? rounded((rivuletTasks.longTaskMsRivulet ?? 0) / bareTasks.longTaskMsBare)
-          : null,
-      }),
-    );
   } finally {
-    await stage.close();
+    await pair.close();
   }
-}
-
-/** A page that keeps pieces in memory, as the bare channel's does, and waits for peers as long as it takes. */
-function openQuiet(stage: Stage): Promise<Viewer> {
-  return stage.open("/bench.html");
-}
-
-/** From the first request to the last byte, over a connection that is already open. */
-async function rivuletRound(stage: Stage, seeder: Viewer): Promise<Round> {
-  const viewer = await openQuiet(stage);
-  await waitForStats(viewer, ({ peers }) => peers.length === 1);
-  const before = stage.originBytes();
-  // As with the bare channel, the first bytes are not counted, because of the slow start.
-  await fetchAll(viewer, ["warm-up.bin"]);
-  await quiet();
-  const tasks = await watchLongTasks(seeder.page, viewer.page);
-  const elapsedMs = await viewer.page.evaluate(async () => {
-    const rivulet = Reflect.get(window, "Rivulet").current;
-    const startedAt = performance.now();
-    const response: Response = await rivulet.fetch("/assets/film.bin");
-    const reader = response.body?.getReader();
-    let bytes = 0;
-    for (let part = await reader?.read(); part && !part.done; part = await reader?.read())
-      bytes += part.value.byteLength;
-    if (bytes !== 64_000_000) throw new Error(`Got ${bytes} bytes.`);
-    return performance.now() - startedAt;
+  const figures = { bench: "pair", bytes: BYTES, rounds, lineMbit };
+  const rows = kinds.map((kind) => {
+    const rates = results[kind].map(({ mbPerSecond }) => mbPerSecond);
+    const ratios = rates.map((rate, round) => rate / (results.bare[round]?.mbPerSecond ?? 0));
+    const costs = results[kind].map(({ cost }) => cost);
+    Object.assign(figures, figure(fieldName(kind, "mbPerSecond"), rates), costFigures(kind, costs));
+    if (kind !== "bare") Object.assign(figures, figure(fieldName(kind, "goodputRatio"), ratios));
+    const ends = [costs.map(({ sending }) => sending), costs.map(({ receiving }) => receiving)];
+    return [
+      kind,
+      medianAndRange(rates, 1),
+      medianAndRange(ratios),
+      ...ends.map((end) => medianAndRange(end, 0)),
+    ];
   });
-  const longTasks = await tasks();
-  if (stage.originBytes() !== before) {
-    const { tracker, peers } = await stats(viewer);
-    throw new Error(
-      `The origin was asked: this was no transfer between two peers (tracker ${tracker}, ${peers.length} peers).`,
-    );
-  }
+  printTable(["", "MB/s", "÷ bare", "sender, s/GB", "receiver, s/GB"], rows);
+  console.log(JSON.stringify(figures));
+}
+
+/** Pieces are kept in memory, as the bare channel writes nothing either. */
+async function rivuletRound(pair: PairStage, place: Place): Promise<Round> {
+  const { seeder, viewer } = await pair.connect(place, "memory");
+  const counted = countCost(pair.sender, pair.receiver);
+  const elapsedMs = await pair.fetchFromPeer(viewer);
+  const cost = counted(BYTES);
   await viewer.close();
-  return { bytesPerSecond: (SIZE * 1000) / elapsedMs, longTasks };
+  await seeder.close();
+  return { mbPerSecond: BYTES / 1000 / elapsedMs, cost };
 }
 
-/** Pages that have just been opened keep the browser busy for a while. */
-function quiet(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 700));
-}
-
-async function bareRound(stage: Stage): Promise<Round> {
-  const sender = await stage.open("/blank.html");
-  const receiver = await stage.open("/blank.html");
-  await quiet();
-  const tasks = await watchLongTasks(sender.page, receiver.page);
-  const elapsedMs = await bareTransfer({ sender: sender.page, receiver: receiver.page, bytes: SIZE });
-  const longTasks = await tasks();
+async function bareRound(pair: PairStage): Promise<Round> {
+  const sender = await pair.page(pair.sender);
+  const receiver = await pair.page(pair.receiver);
+  await pause(SETTLE_MS);
+  const counted = countCost(pair.sender, pair.receiver);
+  const elapsedMs = await bareTransfer({ sender, receiver, bytes: BYTES });
+  const cost = counted(BYTES + WARM_UP_BYTES);
   await sender.close();
   await receiver.close();
-  return { bytesPerSecond: (SIZE * 1000) / elapsedMs, longTasks };
-}
-
-function rateOf(rounds: readonly Round[]): number {
-  return median(rounds.map(({ bytesPerSecond }) => bytesPerSecond));
-}
-
-function tasksOf(rounds: readonly Round[]): readonly (readonly LongTasks[])[] {
-  return rounds.map(({ longTasks }) => longTasks);
-}
-
-function describeRound(round: Round | undefined): string {
-  const tasks = round?.longTasks.map(({ count, totalMs }) => `${count} (${Math.round(totalMs)} ms)`);
-  return `${((round?.bytesPerSecond ?? 0) / MIB).toFixed(1)} MiB/s, long tasks ${tasks?.join(" and ")}`;
+  return { mbPerSecond: BYTES / 1000 / elapsedMs, cost };
 }
 
 await main();

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { CDPSession, Page } from "puppeteer-core";
 import { median } from "../../../test/support/median.ts";
+import { browserMemory, type ProcessMemory } from "../browser-processes.ts";
 import type { Side } from "./bench-page.ts";
-import { browserMemory, type ProcessMemory } from "./process-memory.ts";
 
 /** What one end holds at one moment, bytes. */
 export interface Held extends ProcessMemory {

@@ -60,7 +60,7 @@ export function assertRight(stage: Stage, got: readonly Got[]): void {
 
 /** Waits until the page's figures are as wanted; fails with the last ones after `seconds`. */
 export function waitForStats(
-  viewer: Viewer,
+  viewer: Pick<Viewer, "page">,
   until: (stats: RivuletStats) => boolean,
   seconds = 20,
 ): Promise<RivuletStats> {

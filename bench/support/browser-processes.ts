@@ -17,14 +17,31 @@ export function browserMemory(browserPid: number): ProcessMemory {
   return memory;
 }
 
+/** The kernel counts in hundredths of a second, on every architecture that Chromium runs on. */
+const TICKS_PER_SECOND = 100;
+
+/** The processor time that all processes of a browser have used so far, s. Linux only. */
+export function browserSeconds(browserPid: number): number {
+  let ticks = 0;
+  for (const pid of family(browserPid)) {
+    // proc(5): utime, stime, and the same of the children that have ended.
+    for (const field of statOf(pid).slice(11, 15)) ticks += Number(field);
+  }
+  return ticks / TICKS_PER_SECOND;
+}
+
+/** The fields of `/proc/PID/stat` from the state on; the name before it may contain spaces. */
+function statOf(pid: number | string): string[] {
+  const stat = read(`/proc/${pid}/stat`);
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
 /** A process and all that come of it: renderers are children of a helper that Chromium forks them from. */
 function family(first: number): number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {
     if (!/^\d+$/.test(name)) continue;
-    // proc(5): the parent follows the name, in parentheses, and the state.
-    const stat = read(`/proc/${name}/stat`);
-    const parent = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
+    const parent = Number(statOf(name)[1]);
     children.set(parent, [...(children.get(parent) ?? []), Number(name)]);
   }
   const found = [first];

@@ -1,0 +1,100 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Browser, Page } from "puppeteer-core";
+import { IN_PARALLEL, launchChromium } from "../../test/support/chromium.ts";
+import { blankPage, openStage, type Stage, type StageOptions } from "../../test/support/pages/stage.ts";
+import { waitForStats } from "../../test/support/pages/visit.ts";
+import { watchedPage } from "../../test/support/pages/watched-page.ts";
+import { WARM_UP_BYTES } from "./bare-channel.ts";
+
+/** Where Rivulet's engine runs: where it chooses, or in the page, as where there can be no worker. */
+export const PLACES = { rivulet: "", inPage: 'data-engine-worker="off"' } as const;
+export type Place = keyof typeof PLACES;
+
+/** Pages that have just been opened keep the browser busy for a while, ms. */
+export const SETTLE_MS = 700;
+
+/** Two browsers with profiles on disk, and a site with one large file. */
+export class PairStage {
+  readonly stage: Stage;
+  readonly sender: Browser;
+  readonly receiver: Browser;
+  readonly #bytes: number;
+  readonly close: () => Promise<void>;
+
+  private constructor(parts: Pick<PairStage, "stage" | "sender" | "receiver" | "close">, bytes: number) {
+    this.stage = parts.stage;
+    this.sender = parts.sender;
+    this.receiver = parts.receiver;
+    this.close = parts.close;
+    this.#bytes = bytes;
+  }
+
+  static async open(bytes: number, options: Omit<StageOptions, "sizes"> = {}): Promise<PairStage> {
+    const stage = await openStage({ ...options, sizes: { "film.bin": bytes, "warm-up.bin": WARM_UP_BYTES } });
+    const sender = await launchChromium({ args: IN_PARALLEL });
+    const receiver = await launchChromium({ args: IN_PARALLEL });
+    const close = async () => {
+      await sender.close();
+      await receiver.close();
+      await stage.close();
+    };
+    return new PairStage({ stage, sender: sender.browser, receiver: receiver.browser, close }, bytes);
+  }
+
+  /** A page of a browser that has nothing of the site stored. */
+  async page(browser: Browser, path = "/blank.html"): Promise<Page> {
+    const { url: origin } = this.stage.origin;
+    const { page } = await watchedPage(browser.defaultBrowserContext());
+    const session = await page.createCDPSession();
+    await session.send("Storage.clearDataForOrigin", { origin, storageTypes: "all" });
+    await session.send("Network.clearBrowserCache");
+    await session.detach();
+    await page.goto(origin + path);
+    return page;
+  }
+
+  /** A page that has the file, and one that is connected to it and past the connection's slow start. */
+  async connect(place: Place, store: "memory" | "indexeddb"): Promise<{ seeder: Page; viewer: Page }> {
+    const { origin, signalUrl } = this.stage;
+    const attributes = `data-store="${store}" data-patience-ms="60000" ${PLACES[place]}`;
+    origin.files.set("/pair.html", new TextEncoder().encode(blankPage(signalUrl, attributes)));
+    const seeder = await this.page(this.sender, "/pair.html");
+    await readFile(seeder, "warm-up.bin");
+    await readFile(seeder, "film.bin");
+    const viewer = await this.page(this.receiver, "/pair.html");
+    await waitForStats({ page: viewer }, ({ peers }) => peers.length === 1);
+    await readFile(viewer, "warm-up.bin");
+    await pause(SETTLE_MS);
+    return { seeder, viewer };
+  }
+
+  /** From the request to the last byte, ms. Throws unless all came from the peer. */
+  async fetchFromPeer(viewer: Page): Promise<number> {
+    const before = this.stage.originBytes();
+    const { elapsedMs, bytes } = await readFile(viewer, "film.bin");
+    if (bytes !== this.#bytes) throw new Error(`The page got ${bytes} bytes of ${this.#bytes}.`);
+    if (this.stage.originBytes() !== before)
+      throw new Error("The origin was asked: this was no transfer between two peers.");
+    return elapsedMs;
+  }
+}
+
+/** Reads a file to its end and keeps nothing: by Rivulet where the page has it, or else by the page's own `fetch`. */
+export function readFile(page: Page, name: string): Promise<{ elapsedMs: number; bytes: number }> {
+  return page.evaluate(async (url) => {
+    const source = Reflect.get(window, "Rivulet")?.current ?? window;
+    const startedAt = performance.now();
+    const response: Response = await source.fetch(url);
+    const reader = response.body?.getReader();
+    let bytes = 0;
+    for (let part = await reader?.read(); part && !part.done; part = await reader?.read())
+      bytes += part.value.byteLength;
+    return { elapsedMs: performance.now() - startedAt, bytes };
+  }, `/assets/${name}`);
+}
+
+/** The kinds in the order of a round: each round begins with another one, so that none profits from its place. */
+export function inTurn<Kind>(kinds: readonly Kind[], round: number): Kind[] {
+  const first = round % kinds.length;
+  return [...kinds.slice(first), ...kinds.slice(0, first)];
+}
