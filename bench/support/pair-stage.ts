@@ -31,8 +31,8 @@ export class PairStage {
 
   static async open(bytes: number, options: Omit<StageOptions, "sizes"> = {}): Promise<PairStage> {
     const stage = await openStage({ ...options, sizes: { "film.bin": bytes, "warm-up.bin": WARM_UP_BYTES } });
-    const sender = await launchChromium({ args: IN_PARALLEL });
-    const receiver = await launchChromium({ args: IN_PARALLEL });
+    const sender = await launchChromium({ args: IN_PARALLEL, networkEnabled: false });
+    const receiver = await launchChromium({ args: IN_PARALLEL, networkEnabled: false });
     const close = async () => {
       await sender.close();
       await receiver.close();

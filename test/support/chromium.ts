@@ -28,6 +28,8 @@ export interface ChromiumOptions {
   readonly headless?: boolean | "shell";
   /** An existing profile folder, which is kept; by default a temporary one is made. */
   readonly profile?: string;
+  /** False: pages do not report their requests, which costs their main thread time for each part of a body. */
+  readonly networkEnabled?: boolean;
 }
 
 export interface Chromium {
@@ -41,12 +43,14 @@ export async function launchChromium({
   args = [],
   headless = "shell",
   profile: given,
+  networkEnabled = true,
 }: ChromiumOptions = {}): Promise<Chromium> {
   const profile = given ?? (await mkdtemp(join(tmpdir(), "rivulet-chromium-")));
   const browser = await launch({
     executablePath: headless === "shell" ? program("chromium-headless-shell") : program("chromium"),
     headless,
     userDataDir: profile,
+    networkEnabled,
     args: [...CHROMIUM_ARGS, ...args],
   });
   return {

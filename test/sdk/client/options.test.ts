@@ -47,6 +47,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   token: [null, 5, {}, true, ["token"]],
   iceServers: badIce,
   iceTransportPolicy: ["", "none", "ALL", true, null],
+  engineWorker: [true, "", "on", 1],
   store: ["", "disk", "IndexedDB", null, 1, true],
   quotaBytes: badNumber,
   memoryBytes: [...badNumber, 0, LEAST_MEMORY_BYTES - 1],

@@ -103,11 +103,32 @@ export class EngineRunner {
 
 type EffectOf<Type extends Effect["type"]> = Extract<Effect, { readonly type: Type }>;
 
-/** What performs the engine's effects. */
-interface Performers {
+/** Bytes for a want. `parts`: the bytes themselves, where they were read ahead. */
+export type Delivery = EffectOf<"deliver"> & { readonly parts?: readonly Uint8Array[] };
+
+/** The effects that need the page, wherever the engine runs. */
+export type PageEffect =
+  | Delivery
+  | EffectOf<
+      | "announce"
+      | "leave"
+      | "introduce"
+      | "check-tracker"
+      | "fetch-origin"
+      | "cancel-origin"
+      | "want-failed"
+      | "event"
+    >;
+
+/** What performs the effects that handle bytes, on the engine's own thread. */
+interface BesideEngine {
   readonly input: (input: Input) => void;
   readonly verified: Pick<VerifiedPieces, "verify" | "keep" | "read">;
   readonly connections: PeerConnections;
+}
+
+/** What performs the others. */
+interface InPage {
   /** Undefined where no content has an origin. */
   readonly origin?: {
     start(effect: EffectOf<"fetch-origin">): void;
@@ -115,14 +136,20 @@ interface Performers {
   };
   readonly tracker: Tracker;
   readonly streams: {
-    get(want: WantId): { deliver(ready: EffectOf<"deliver">): void; fail(error: unknown): void } | undefined;
+    get(want: WantId): { deliver(ready: Delivery): void; fail(error: unknown): void } | undefined;
   };
   readonly onEvent: (event: EngineEvent) => void;
 }
 
 /** Hands each effect to what performs it; results come back as inputs. */
-export function performEffects(performers: Performers): (effect: Effect) => void {
-  const { input, verified, connections, origin, tracker, streams, onEvent } = performers;
+export function performEffects(performers: BesideEngine & InPage): (effect: Effect) => void {
+  return performBesideEngine(performers, performInPage(performers));
+}
+
+export function performBesideEngine(
+  { input, verified, connections }: BesideEngine,
+  inPage: (effect: PageEffect) => void,
+): (effect: Effect) => void {
   const verify = async ({ content, piece, parts }: EffectOf<"verify">) => {
     const data = await verified.verify(piece, parts);
     input(data ? { type: "verified", content, piece, data } : { type: "corrupt", content, piece });
@@ -134,14 +161,6 @@ export function performEffects(performers: Performers): (effect: Effect) => void
   };
   return (effect) => {
     switch (effect.type) {
-      case "announce":
-        return tracker.announce(effect.content, effect);
-      case "leave":
-        return tracker.leave(effect.content);
-      case "introduce":
-        return tracker.introduce(effect);
-      case "check-tracker":
-        return tracker.check?.();
       case "introduced":
         return connections.introduced(effect);
       case "dial":
@@ -161,6 +180,23 @@ export function performEffects(performers: Performers): (effect: Effect) => void
         return;
       case "read":
         return void read(effect);
+      default:
+        return inPage(effect);
+    }
+  };
+}
+
+export function performInPage({ origin, tracker, streams, onEvent }: InPage): (effect: PageEffect) => void {
+  return (effect) => {
+    switch (effect.type) {
+      case "announce":
+        return tracker.announce(effect.content, effect);
+      case "leave":
+        return tracker.leave(effect.content);
+      case "introduce":
+        return tracker.introduce(effect);
+      case "check-tracker":
+        return tracker.check?.();
       case "fetch-origin":
         return origin?.start(effect);
       case "cancel-origin":
@@ -178,7 +214,7 @@ export function performEffects(performers: Performers): (effect: Effect) => void
 /** Turns the tracker's events into inputs of the engine. */
 export function trackerInputs(parts: {
   readonly input: (input: Input) => void;
-  readonly connections: PeerConnections;
+  readonly connections: Pick<PeerConnections, "dialFailed">;
   readonly onState: (state: TrackerStatus) => void;
   readonly onRefused: (error: RivuletError) => void;
   /** How long the tracker may take to be reached before no peers are expected from it, ms. */

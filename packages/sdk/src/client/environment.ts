@@ -13,6 +13,7 @@ import type { LoadExtension } from "./extensions.ts";
 import type { CheckedOptions } from "./options.ts";
 import { storedUnreached, type Unreached } from "./unreached.ts";
 import { pageUrl } from "./urls.ts";
+import { type StartedWorker, startWorker } from "./worker/start-worker.ts";
 
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
 export interface Environment {
@@ -30,6 +31,8 @@ export interface Environment {
   readonly unreached?: Unreached | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
+  /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
+  worker?(url: string | undefined): StartedWorker | undefined;
   conditions(policy: ConditionPolicy): Conditions;
   /** The page's own ICE servers, and those that the signaling server named last. */
   iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
@@ -58,6 +61,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     randomBytes,
     dialledAt,
     unreached: storedUnreached,
+    worker: (url) => (url ? startWorker(url) : undefined),
     conditions: (policy) => browserConditions(policy),
     iceServers: ice.after,
     hasher: webCryptoSha256,

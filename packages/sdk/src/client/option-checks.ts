@@ -59,6 +59,11 @@ const clientRules = (): readonly Rule[] => [
   ],
   ...CONNECTION_RULES,
   oneOf("store", ["indexeddb", "memory"]),
+  [
+    "engineWorker",
+    (given) => given === undefined || given === false || (typeof given === "string" && /[./]/.test(given)),
+    'the URL of rivulet-engine.js, such as "/rivulet-engine.js", or false (in a script tag: off)',
+  ],
   oneOf("mediaQuery", ["ignore", "match"]),
   globs("include"),
   globs("exclude"),

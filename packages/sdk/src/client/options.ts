@@ -29,6 +29,11 @@ export interface RivuletOptions {
   readonly iceTransportPolicy?: "all" | "relay";
   /** Where verified pieces are kept: `indexeddb` outlives the page, `memory` does not. */
   readonly store?: "indexeddb" | "memory";
+  /**
+   * The URL of `rivulet-engine.js` on the page's own origin: engine, data channels, hashing and store then run in a worker.
+   * False: they run in the page. By default a script tag uses its own engine's script where it can; a module has none.
+   */
+  readonly engineWorker?: string | false | undefined;
   /** How many bytes of pieces the persistent store keeps; the least recently used are dropped first. */
   readonly quotaBytes?: number;
   /** How many bytes of pieces are held in memory; at least 48 MiB. */
@@ -90,6 +95,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   iceServers: [],
   iceTransportPolicy: "all",
   store: "indexeddb",
+  engineWorker: undefined,
   quotaBytes: 512 * MIB,
   memoryBytes: 96 * MIB,
   patienceMs: 2.5 * second,

@@ -93,6 +93,8 @@ interface ReadyRange {
   readonly start: number;
   readonly end: number;
   readonly source: PieceSource;
+  /** The bytes, where they were read ahead. */
+  readonly parts?: readonly Uint8Array[];
 }
 
 interface WantStreamParts {
@@ -210,11 +212,11 @@ export class WantStream {
   /** False when the store no longer has the piece: the engine is then asked again, from there on. */
   async #enqueue(
     controller: ReadableStreamDefaultController<Uint8Array>,
-    { piece, start, end, source }: ReadyRange,
+    { piece, start, end, source, parts: readAhead }: ReadyRange,
   ): Promise<boolean> {
     const { manifest, resource, range, verified, input } = this.#parts;
     const { offset } = manifest.geometry.place(piece);
-    const parts = await verified.readForPage(piece, start - offset, end - offset);
+    const parts = readAhead ?? (await verified.readForPage(piece, start - offset, end - offset));
     if (this.#ended) return false;
     if (!parts) {
       this.#ready.length = 0;

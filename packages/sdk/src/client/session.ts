@@ -1,15 +1,14 @@
 import type { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { PeerId } from "../base/ids.ts";
-import { Engine } from "../engine/engine.ts";
-import type { EngineEvent, Input, Patience } from "../engine/io.ts";
-import type { Origin, Transport } from "../engine/ports.ts";
+import type { EngineEvent, Patience } from "../engine/io.ts";
+import type { Origin } from "../engine/ports.ts";
 import type { Conditions, Restraint } from "../platform/conditions.ts";
 import type { PausableTracker } from "../platform/tracker/pausable.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { Adoption } from "./adoption.ts";
 import { Aliases } from "./aliases.ts";
-import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
+import { performInPage, trackerInputs } from "./engine-runner.ts";
 import type { Environment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { LoadExtension } from "./extensions.ts";
@@ -22,14 +21,13 @@ import type { CheckedOptions, SearchOptions } from "./options.ts";
 import { OriginDownloads } from "./origin-downloads.ts";
 import { watchPageEnd } from "./page-end.ts";
 import { PeerWaitTuner, patienceOf, SUPER_PEER_SHARE } from "./patience.ts";
-import { PeerConnections } from "./peer-connections.ts";
 import type { Line, Playback } from "./playback.ts";
 import { answerFor, type ByteRange, OpenStreams, respond, unsatisfiable, WantStream } from "./response.ts";
+import type { CreateEngine, RunningEngine } from "./running-engine.ts";
 import { type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, Statistics } from "./statistics.ts";
 import { SilenceWatch, type Unreached } from "./unreached.ts";
 import { keyOf, parseUrl, versionless } from "./urls.ts";
-import type { VerifiedPieces } from "./verified-pieces.ts";
 import { abortable } from "./waiting.ts";
 
 /** What a session is made of, once its manifest is loaded; see `startSession`. */
@@ -41,13 +39,10 @@ export interface SessionParts {
   readonly problem: (error: RivuletError) => void;
   readonly extension: LoadExtension;
   readonly conditions: Conditions;
-  readonly transport: Transport;
   readonly origin: Origin;
   readonly file: ManifestFile;
   readonly manifest: ManifestIndex;
-  readonly verified: VerifiedPieces;
-  /** The pieces that an earlier visit stored. */
-  readonly stored: readonly number[];
+  readonly createEngine: CreateEngine;
   readonly peer: PeerId;
   readonly signaling: PausableTracker;
   /** Undefined without super peers. */
@@ -79,9 +74,7 @@ export class Session {
   readonly #waitTuner = new PeerWaitTuner();
   readonly #meter: LineMeter;
   readonly #origin: OriginDownloads;
-  readonly #connections: PeerConnections;
-  readonly #engine: Engine;
-  readonly #runner: EngineRunner;
+  readonly #engine: RunningEngine;
   /** Problems of a whole server are reported once, not for each of its files. */
   readonly #reportedProblems = new Set<string>();
   readonly #stopWatching: () => void;
@@ -89,27 +82,27 @@ export class Session {
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
-    const { options, environment, file, manifest, verified, signaling, unreached } = parts;
-    const { now, random, randomBytes } = environment;
+    const { options, environment, file, manifest, signaling, unreached } = parts;
+    const { now } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
-    const { content, geometry } = manifest;
-    const input = (one: Input) => this.#runner.input(one);
     this.manifest = manifest;
 
-    this.#engine = new Engine({
-      self: parts.peer,
-      random,
-      options: {
-        maxConnections,
-        targetConnections: Math.min(8, maxConnections),
-        uploadSlots,
-        uploadBytesPerSecond,
-        maxUploadBytes,
-        uplinkFreeBytesPerSecond: UNPACED_UPLINK,
-        ...(options.superPeers.length > 0 && { announceGraceMs: options.patienceMs * SUPER_PEER_SHARE }),
-        dialledInVain: unreached?.has("peers") ?? false,
-      },
-    });
+    const engineOptions = {
+      maxConnections,
+      targetConnections: Math.min(8, maxConnections),
+      uploadSlots,
+      uploadBytesPerSecond,
+      maxUploadBytes,
+      uplinkFreeBytesPerSecond: UNPACED_UPLINK,
+      ...(options.superPeers.length > 0 && { announceGraceMs: options.patienceMs * SUPER_PEER_SHARE }),
+      dialledInVain: unreached?.has("peers") ?? false,
+    };
+    const engine = parts.createEngine(
+      { self: parts.peer, options: engineOptions },
+      { perform: (effect) => perform(effect), onChunk: (bytes) => this.#meter.peersSent(bytes) },
+    );
+    const { input } = engine;
+    this.#engine = engine;
     this.#meter = new LineMeter(now);
     this.#origin = new OriginDownloads({
       origin: parts.origin,
@@ -118,33 +111,21 @@ export class Session {
       meter: this.#meter,
       now,
     });
-    this.#connections = new PeerConnections({
-      transport: parts.transport,
-      input,
-      randomBytes,
-      onChunk: (bytes) => this.#meter.peersSent(bytes),
-    });
-    this.#streams = new OpenStreams(verified.unsaved, () => this.#runner.isBusy);
-    const perform = performEffects({
-      input,
-      verified,
-      connections: this.#connections,
+    this.#streams = new OpenStreams(engine.unsaved, () => engine.isBusy);
+    const perform = performInPage({
       origin: this.#origin,
       tracker: signaling.tracker,
       streams: this.#streams,
       onEvent: (event) => this.#onEvent(event),
     });
-    this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
 
     this.adoption = new Adoption({
       manifest,
-      verified,
+      engine,
       statistics: this.#statistics,
-      input,
-      has: (piece) => this.#engine.have(content)?.has(piece) ?? false,
       find: (url) => this.#find(url),
     });
-    const aliases = new Aliases({ manifest, fetch: file.fetch, verified });
+    const aliases = new Aliases({ manifest, fetch: file.fetch, verified: engine.pieces });
     this.#aliases = aliases;
     this.#lookup = new Lookup({
       file,
@@ -158,9 +139,7 @@ export class Session {
 
     void parts.network.then((network) => this.#isClosed || network?.attach(this, this.#engine, signaling));
     this.#stopWatching = this.#watch();
-    const have = geometry.emptyBitfield();
-    for (const piece of parts.stored) have.add(piece);
-    input({ type: "content-added", content, geometry, have });
+    engine.start();
     const { live } = this.#lookup;
     if (live && manifest.live?.chain)
       parts.extension("chain").then(({ ChainRunner }) => {
@@ -213,7 +192,7 @@ export class Session {
 
   /** Asks the engine for a byte range of a resource. */
   #open(resource: number, range: ByteRange, { signal, playback }: PlainGet): WantStream {
-    const { environment, verified } = this.#parts;
+    const { environment } = this.#parts;
     const patience = this.#patienceFor(range, playback);
     if (playback?.report) this.#origin.reports.set(this.manifest.resource(resource), playback.report);
     const openedAt = environment.now();
@@ -225,8 +204,8 @@ export class Session {
       patience,
       playing: playback !== undefined,
       signal,
-      input: this.#runner.input,
-      verified,
+      input: this.#engine.input,
+      verified: this.#engine.pieces,
       streams: this.#streams,
       onDelivered: (delivered) => {
         if (delivered.source.from === "peer") peerBytes += delivered.bytes;
@@ -274,11 +253,9 @@ export class Session {
 
   /** How many pieces of a resource are here. */
   #countPieces(index: number): number {
-    const { geometry, content } = this.manifest;
-    const have = this.#engine.have(content);
-    const { first, count } = geometry.piecesOf(index);
+    const { first, count } = this.manifest.geometry.piecesOf(index);
     let available = 0;
-    for (let piece = first; piece < first + count; piece++) if (have?.has(piece)) available++;
+    for (let piece = first; piece < first + count; piece++) if (this.#engine.has(piece)) available++;
     return available;
   }
 
@@ -297,7 +274,7 @@ export class Session {
 
   /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
   get company(): boolean | undefined {
-    return this.#engine.hasPeers(this.manifest.content, this.#parts.environment.now());
+    return this.#engine.company;
   }
 
   get sharing(): Sharing {
@@ -305,11 +282,11 @@ export class Session {
   }
 
   get stats(): RivuletStats {
-    const { peer, signaling, environment } = this.#parts;
+    const { peer, signaling } = this.#parts;
     return this.#statistics.report({
       peer,
       tracker: signaling.state,
-      peers: this.#engine.peers(environment.now()),
+      peers: this.#engine.peers(),
       manifest: this.manifest,
     });
   }
@@ -331,22 +308,22 @@ export class Session {
     this.#isClosed = true;
     this.#stopWatching();
     this.#streams.failAll(new RivuletError("destroyed", "Rivulet was destroyed."));
-    this.#runner.stop();
+    const closing = this.#engine.close();
     this.#lookup.live?.chain?.close();
-    this.#connections.leave();
     this.#parts.signaling.tracker.close();
     this.#origin.close();
-    await this.#parts.verified.close();
+    await closing;
   }
 
   /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
   #watch(): () => void {
-    const { conditions, emitter, problem, signaling, trackerGraceMs, unreached, verified } = this.#parts;
+    const { conditions, emitter, problem, signaling, trackerGraceMs, unreached } = this.#parts;
+    const { input, connections, unsaved } = this.#engine;
     const silence = new SilenceWatch(unreached);
     signaling.listen(
       trackerInputs({
-        input: this.#runner.input,
-        connections: this.#connections,
+        input,
+        connections,
         onState: (state) => {
           silence.onState(state);
           emitter.emit("tracker", { state });
@@ -356,8 +333,8 @@ export class Session {
       }),
     );
     const unwatchPage = watchPageEnd({
-      onEnd: () => this.#connections.leave(),
-      onHidden: () => void verified.unsaved.flush(),
+      onEnd: () => connections.leave(),
+      onHidden: () => void unsaved.flush(),
     });
     this.#restrain(conditions.restraint);
     const unwatchConditions = conditions.onChange((restraint) => this.#restrain(restraint));
@@ -371,11 +348,11 @@ export class Session {
   /** Does what the visitor's conditions ask for, such as data-saver mode. */
   #restrain(restraint: Restraint): void {
     const { options, signaling } = this.#parts;
-    this.#runner.input({ type: "upload-allowed", allowed: restraint === "none" && options.upload });
+    this.#engine.input({ type: "upload-allowed", allowed: restraint === "none" && options.upload });
     const mayHavePeers = restraint !== "no-peers";
     // The tracker first, or the engine would ask it for others when its peers are gone.
     signaling.allow(mayHavePeers);
-    this.#connections.allow(mayHavePeers);
+    this.#engine.connections.allow(mayHavePeers);
   }
 
   /** Turns the engine's events into the page's events and figures. */

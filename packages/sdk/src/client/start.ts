@@ -1,7 +1,7 @@
-import { MIB } from "../base/bytes.ts";
-import type { PieceStore, TrackerEvents } from "../engine/ports.ts";
+import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
+import { placeEngine } from "./engine-place.ts";
 import { loadExtension } from "./extensions.ts";
 import type { Ipfs } from "./ipfs/index.ts";
 import { loadManifestIndex, servedResources } from "./manifest-index.ts";
@@ -9,11 +9,7 @@ import type { PageNetwork } from "./network/index.ts";
 import { SUPER_PEER_SHARE } from "./patience.ts";
 import { Session, type SessionParts } from "./session.ts";
 import { isIpfs } from "./urls.ts";
-import { VerifiedPieces } from "./verified-pieces.ts";
 import { within } from "./waiting.ts";
-
-/** How much is held in memory while a busy page waits for bytes, before it is written to disk. */
-const MOST_HELD_BYTES = 64 * MIB;
 
 /**
  * Loads the manifest while the signaling server is dialled and the store opens, then starts the engine.
@@ -39,8 +35,7 @@ export async function startSession(
     () => environment.now() - startedAt,
     () => 0,
   );
-  const openStore = (kind = options.store) => environment.store({ ...options, store: kind }, problem);
-  const opening = openStore();
+  const place = placeEngine({ options, environment, problem, transport, hasher });
   let signaling: PausableTracker | undefined;
   try {
     const { peer, secret } = await createIdentity(hasher, environment.randomBytes);
@@ -64,17 +59,7 @@ export async function startSession(
     const origin = isIpfs(manifest.base) ? (await ipfs()).origin(manifest) : environment.origin();
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = Math.max(await loadingMs, networkMs(options.manifest));
-    const { geometry } = manifest;
-    const onDisk = options.store === "indexeddb" && !geometry.live;
-    // Nobody comes back to what a live channel showed the last time.
-    const store = geometry.live ? await inMemory(opening, openStore) : await opening;
-    const verified = new VerifiedPieces({
-      geometry,
-      store,
-      hasher,
-      mostHeldBytes: onDisk ? MOST_HELD_BYTES : 0,
-    });
-    const stored = geometry.live ? [] : await verified.stored();
+    const createEngine = await place.load(manifest);
     const unreached = options.store === "indexeddb" ? environment.unreached : undefined;
     const trackerGraceMs = unreached?.has("tracker")
       ? 0
@@ -83,12 +68,10 @@ export async function startSession(
       ...parts,
       extension,
       conditions,
-      transport,
       origin,
       file,
       manifest,
-      verified,
-      stored,
+      createEngine,
       peer,
       signaling,
       network,
@@ -97,18 +80,9 @@ export async function startSession(
     });
   } catch (error) {
     signaling?.tracker.close();
-    void opening.then((store) => store.close());
+    place.close();
     throw error;
   }
-}
-
-/** Closes the store that was opened, for one in memory. */
-async function inMemory(
-  opening: Promise<PieceStore>,
-  open: (kind: "memory") => Promise<PieceStore>,
-): Promise<PieceStore> {
-  await (await opening).close();
-  return open("memory");
 }
 
 /** How long the network took for a file that the page had loaded before; 0 when the browser does not say. */

@@ -1,10 +1,12 @@
 /*
- * `rivulet-engine.js`: the engine and everything else that only the leading tab needs. `rivulet.js` loads it there.
+ * `rivulet-engine.js`: the engine and everything else that only the leading tab needs. `rivulet.js` loads it there,
+ * and starts the same file as the engine's worker.
  *
  * After a deployment a browser may still have the `rivulet.js` of an earlier release in its cache. These exports, what they
  * take and the members that `rivulet.js` uses must therefore keep their names.
  */
 import { warnOfOtherVersion } from "../client/console.ts";
+import { hostEngineInWorker } from "../client/worker/engine-host.ts";
 
 export { VERSION as version } from "../base/version.ts";
 export { browserEnvironment } from "../client/environment.ts";
@@ -15,3 +17,5 @@ export { LeaderTab } from "./tabs/leader-tab.ts";
 // `rivulet.js` compares the versions, except that of 0.1.0.
 const loader = (globalThis as { readonly Rivulet?: { readonly version?: string } }).Rivulet;
 if (loader && !loader.version) warnOfOtherVersion("rivulet.js");
+
+hostEngineInWorker();

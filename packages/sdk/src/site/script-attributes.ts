@@ -43,6 +43,7 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
   ["gateways", addresses],
   ["searchable", (text) => text === "" || flag(text)],
   ["upload", flag],
+  ["engineWorker", (text) => text !== "off" && text],
 ]);
 
 /**
@@ -64,7 +65,7 @@ export function readScriptTag(dataset: DOMStringMap): GivenOptions {
         `There is no attribute ${attributeName(name)}. Did you mean ${attributeName(nearest)}?`,
       );
       // Tags that were written for 0.1.0 may have other scripts' attributes close to these.
-      if (["superPeers", "searchable", "gateways"].includes(nearest)) warnInConsole(error);
+      if (["superPeers", "searchable", "gateways", "engineWorker"].includes(nearest)) warnInConsole(error);
       else throw error;
     }
   }

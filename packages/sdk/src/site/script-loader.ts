@@ -38,6 +38,15 @@ export class ScriptLoader {
     this.#isChecked = Boolean(tag?.integrity);
   }
 
+  /**
+   * The engine's script, where a worker may run it without the site's saying so. Browsers start no worker from another
+   * origin, and check none against a hash. A policy with nonces would report it as a violation.
+   */
+  get workerUrl(): string | undefined {
+    const mayRun = this.#engineUrl.startsWith(`${origin}/`) && !this.#isChecked && !this.#nonce;
+    return mayRun ? this.#engineUrl : undefined;
+  }
+
   /** Has the browser fetch something that is needed soon. */
   preload(link: Partial<HTMLLinkElement>): void {
     document.head.append(Object.assign(document.createElement("link"), { nonce: this.#nonce, ...link }));

@@ -4,6 +4,7 @@ import type { GivenOptions } from "../client/options.ts";
 import { storedUnreached } from "../client/unreached.ts";
 import { isIpfs, pageUrl, parseUrl } from "../client/urls.ts";
 import { deferred, within } from "../client/waiting.ts";
+import { startWorker } from "../client/worker/start-worker.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";
 import { type Beacon, startBeacon } from "./beacon.ts";
 import { watchCompany } from "./company-watch.ts";
@@ -63,10 +64,24 @@ export class Site {
         else scripts.preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
         const socket = dialEarly(this.#options);
         const dialledAt = performance.now();
-        module = await scripts.load("engine");
+        const url = this.#options.engineWorker ?? scripts.workerUrl;
+        const start = () => (url ? startWorker(url) : undefined);
+        // The worker starts while the page loads the same script, and is ended unless an engine takes it then.
+        let early = start();
+        const endEarly = () => {
+          early?.worker?.terminate();
+          early = undefined;
+        };
+        module = await scripts.load("engine").finally(() => setTimeout(endEarly, UNUSED_WORKER_MS));
+        const worker = () => {
+          const started = early ?? start();
+          early = undefined;
+          return started;
+        };
         const { LeaderTab, Rivulet, browserEnvironment } = module;
         const environment = Object.assign(browserEnvironment(socket, socket && dialledAt), {
           extension: scripts.load.bind(scripts),
+          worker,
         });
         return (options, parts) => new LeaderTab({ ...parts, engine: new Rivulet(options, environment) });
       },
@@ -140,6 +155,8 @@ export class Site {
     return parseUrl(this.#options.manifest, this.#base)?.href ?? "";
   }
 }
+
+const UNUSED_WORKER_MS = 5 * second;
 
 /** The engine does not wait longer than this for a page to load. */
 const PAGE_LOAD_TIMEOUT_MS = 5 * second;

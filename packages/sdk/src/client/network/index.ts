@@ -4,7 +4,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
-import type { Engine } from "../../engine/engine.ts";
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
 import { parseAddress } from "../../network/address.ts";
 import type { Dialler, SuperPeerAddress } from "../../network/ports.ts";
@@ -15,6 +14,7 @@ import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../proto
 import type { ManifestIndex } from "../manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../options.ts";
 import { SUPER_PEER_SHARE } from "../patience.ts";
+import type { RunningEngine } from "../running-engine.ts";
 import type { Sharing } from "../sharing.ts";
 import type { Unreached } from "../unreached.ts";
 import { within } from "../waiting.ts";
@@ -48,7 +48,7 @@ export class PageNetwork {
   readonly #addresses: readonly SuperPeerAddress[];
   readonly #isRelayed: boolean;
   #swarm: Swarm | undefined;
-  #engine: Engine | undefined;
+  #engine: RunningEngine | undefined;
   #dialler: Promise<Dialler> | undefined;
   #trackers: BothTrackers | undefined;
   #findOwn: FindFiles | undefined;
@@ -61,7 +61,7 @@ export class PageNetwork {
   }
 
   /** The network is entered while the manifest loads; this follows when the engine runs. */
-  attach(swarm: Swarm, engine: Engine, signaling: PausableTracker): void {
+  attach(swarm: Swarm, engine: RunningEngine, signaling: PausableTracker): void {
     this.#swarm = swarm;
     this.#engine = engine;
     if (this.#trackers || signaling.state === "off") return;
@@ -96,7 +96,7 @@ export class PageNetwork {
         random,
         peer,
         mayServe: () => !this.#isRelayed && this.#swarm?.sharing.uploads === true,
-        isConnected: (other) => this.#engine?.peers(now()).some((one) => one.peer === other) ?? false,
+        isConnected: (other) => this.#engine?.peers().some((one) => one.peer === other) ?? false,
         findFiles: (words, most) => this.#answer(words, most),
       },
       { ...events, onUp },
@@ -117,7 +117,7 @@ export class PageNetwork {
     const { searchable, manifest } = this.#parts.options;
     if (!searchable || !swarm?.sharing.uploads) return [];
     this.#findOwn ??= fileFinder(() =>
-      filesOf(swarm.manifest, manifest, (content, piece) => this.#engine?.have(content)?.has(piece) ?? false),
+      filesOf(swarm.manifest, manifest, (_, piece) => this.#engine?.has(piece) ?? false),
     );
     return this.#findOwn(words, most);
   }
@@ -149,7 +149,7 @@ function addressesOf({ options, problem }: PageNetworkParts): SuperPeerAddress[]
 }
 
 interface Searcher {
-  readonly engine: Engine;
+  readonly engine: Pick<RunningEngine, "offered">;
   readonly network: Promise<PageNetwork | undefined>;
   readonly manifest: ManifestIndex;
   readonly file: { readonly url: string };
@@ -185,8 +185,7 @@ export async function search(
     );
   if (wordsOf(words).length === 0) return [];
   const far = (await (await network)?.ask(words, limit)) ?? [];
-  const findNear = fileFinder(() =>
-    filesOf(manifest, file.url, (content, piece) => engine.copies(content, piece) > 0),
-  );
+  const offered = await engine.offered();
+  const findNear = fileFinder(() => filesOf(manifest, file.url, (_, piece) => offered.has(piece)));
   return distinct([...findNear(words, limit), ...far], limit);
 }

@@ -17,6 +17,16 @@ export interface ConnectionLimits {
   readonly maxFrameBytes: number;
 }
 
+/** What a connection needs of simple-peer. */
+export interface PeerLink extends Partial<Internals> {
+  on(event: "signal", listener: (signal: object) => void): unknown;
+  on(event: "data" | "error", listener: (value: unknown) => void): unknown;
+  on(event: "connect" | "close", listener: () => void): unknown;
+  signal(signal: Parameters<Instance["signal"]>[0]): void;
+  send(frame: Uint8Array): void;
+  destroy(error?: Error): unknown;
+}
+
 type Timer = ReturnType<typeof setTimeout>;
 
 type State =
@@ -47,7 +57,7 @@ export class SimplePeerConnection implements Connection {
   readonly #initiator: boolean;
   readonly #events: ConnectionEvents;
   readonly #limits: ConnectionLimits;
-  readonly #simplePeer: Instance;
+  readonly #simplePeer: PeerLink;
   #state: State;
   /** `send` returned false, and `onWritable` is still to come. */
   #isFull = false;
@@ -59,7 +69,7 @@ export class SimplePeerConnection implements Connection {
     readonly initiator: boolean;
     readonly events: ConnectionEvents;
     readonly limits: ConnectionLimits;
-    readonly simplePeer: Instance;
+    readonly simplePeer: PeerLink;
   }) {
     this.peer = options.peer;
     this.#initiator = options.initiator;
@@ -77,7 +87,7 @@ export class SimplePeerConnection implements Connection {
     this.#simplePeer.on("data", (data: unknown) => this.#receive(data));
     this.#simplePeer.on("error", (error) => this.#end(asRivuletError(error)));
     this.#simplePeer.on("close", () => this.#end(undefined));
-    this.#refuseMoreChannels();
+    refuseMoreChannels(this.#simplePeer, this.#initiator);
   }
 
   get bufferedBytes(): number {
@@ -189,18 +199,17 @@ export class SimplePeerConnection implements Connection {
     this.#hasDescription = true;
     return isFirst;
   }
+}
 
-  /** In simple-peer a second channel would replace the first one and, as published, leave a timer running for ever. */
-  #refuseMoreChannels(): void {
-    const connection = connectionOf(this.#simplePeer);
-    let expected = this.#initiator ? 0 : 1;
-    connection?.addEventListener("datachannel", () => {
-      connection.ondatachannel = null;
-      if (--expected >= 0) return;
-      const error = new RivuletError("protocol-violation", "The other side opened another channel.");
-      this.#simplePeer.destroy(error);
-    });
-  }
+/** In simple-peer a second channel would replace the first one and, as published, leave a timer running for ever. */
+export function refuseMoreChannels(peer: PeerLink, initiator: boolean): void {
+  const connection = connectionOf(peer);
+  let expected = initiator ? 0 : 1;
+  connection?.addEventListener("datachannel", () => {
+    connection.ondatachannel = null;
+    if (--expected >= 0) return;
+    peer.destroy(new RivuletError("protocol-violation", "The other side opened another channel."));
+  });
 }
 
 /** Wraps what simple-peer or the browser threw. */
@@ -226,10 +235,10 @@ interface Internals {
   readonly _pc: RTCPeerConnection | null | undefined;
 }
 
-function channelOf(peer: Instance & Partial<Internals>): RTCDataChannel | undefined {
+export function channelOf(peer: PeerLink): RTCDataChannel | undefined {
   return peer._channel ?? undefined;
 }
 
-export function connectionOf(peer: Instance & Partial<Internals>): RTCPeerConnection | undefined {
+export function connectionOf(peer: PeerLink): RTCPeerConnection | undefined {
   return peer._pc ?? undefined;
 }

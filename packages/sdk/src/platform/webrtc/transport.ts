@@ -47,6 +47,12 @@ export class SimplePeerTransport implements Transport {
 
   /** Never throws, and no event comes before it has returned. */
   connect({ peer, initiator, events }: ConnectOptions): SimplePeerConnection {
+    const simplePeer = this.createPeer(initiator);
+    return new SimplePeerConnection({ peer, initiator, events, simplePeer, limits: this.#options });
+  }
+
+  /** The WebRTC side of a connection alone, for one whose channel goes to a worker. */
+  createPeer(initiator: boolean): SimplePeer.Instance {
     const { iceServers, iceTransportPolicy, wrtc } = this.#options;
     const simplePeer = new SimplePeer({
       initiator,
@@ -58,7 +64,7 @@ export class SimplePeerTransport implements Transport {
       ...(wrtc && { wrtc }),
     });
     if (!wrtc) endWithoutAddress(simplePeer);
-    return new SimplePeerConnection({ peer, initiator, events, simplePeer, limits: this.#options });
+    return simplePeer;
   }
 }
 

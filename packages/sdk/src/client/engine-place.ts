@@ -1,0 +1,60 @@
+import { MIB } from "../base/bytes.ts";
+import type { Hasher, Transport } from "../engine/ports.ts";
+import { SimplePeerTransport } from "../platform/webrtc/transport.ts";
+import type { ManifestIndex } from "./manifest-index.ts";
+import { type CreateEngine, LocalEngine, openPieces, storeFor } from "./running-engine.ts";
+import type { SessionParts } from "./session.ts";
+import { WorkerEngine } from "./worker/worker-engine.ts";
+
+/** How much an engine in the page holds in memory while the page is busy and waits for bytes, before it is written. */
+const MOST_HELD_BYTES = 64 * MIB;
+
+/** Once the manifest is there, a worker that has not started is waited for this share of the page's patience. */
+const WORKER_SHARE = 1 / 8;
+const LEAST_WORKER_WAIT_MS = 100;
+
+interface PlaceParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
+  readonly transport: Transport;
+  readonly hasher: Hasher;
+}
+
+/** Where an engine is going to run. Its store opens while the manifest loads. */
+interface EnginePlace {
+  load(manifest: ManifestIndex): Promise<CreateEngine>;
+  /** No engine is going to run. */
+  close(): void;
+}
+
+/** Chooses once: a worker where one starts in time and has data channels, or else the page. */
+export function placeEngine(parts: PlaceParts): EnginePlace {
+  const { options, environment, problem, transport } = parts;
+  if (options.engineWorker === false || !(transport instanceof SimplePeerTransport)) return inPage(parts);
+  const started = environment.worker?.(options.engineWorker);
+  if (!started) return inPage(parts);
+  const { store, quotaBytes, memoryBytes, patienceMs } = options;
+  const worker = new WorkerEngine({ started, transport, store: { store, quotaBytes, memoryBytes }, problem });
+  const waiting = {
+    waitMs: Math.max(LEAST_WORKER_WAIT_MS, patienceMs * WORKER_SHARE),
+    // A site that did not ask for a worker has nothing to mend.
+    onUnusable: options.engineWorker ? problem : () => undefined,
+  };
+  return {
+    load: async (manifest) => (await worker.load(manifest, waiting)) ?? inPage(parts).load(manifest),
+    close: () => worker.end(),
+  };
+}
+
+function inPage({ options, environment, problem, transport, hasher }: PlaceParts): EnginePlace {
+  const open = (store = options.store) => environment.store({ ...options, store }, problem);
+  const opening = open();
+  return {
+    async load({ content, geometry }) {
+      const store = await storeFor(geometry, opening, open);
+      const mostHeldBytes = options.store === "indexeddb" && !geometry.live ? MOST_HELD_BYTES : 0;
+      const pieces = await openPieces({ geometry, store, hasher, mostHeldBytes });
+      const parts = { ...pieces, content, geometry, world: environment, transport };
+      return (settings, listener) => new LocalEngine(parts, settings, listener);
+    },
+    close: () => void opening.then((store) => store.close()),
+  };
+}

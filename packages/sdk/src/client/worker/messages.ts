@@ -1,0 +1,89 @@
+import { type ErrorCode, RivuletError } from "../../base/errors.ts";
+import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import type { Resource } from "../../content/manifest.ts";
+import type { PeerReport } from "../../engine/engine.ts";
+import type { Input } from "../../engine/io.ts";
+import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
+import type { PageEffect } from "../engine-runner.ts";
+import type { CheckedOptions } from "../options.ts";
+import type { EngineSettings } from "../running-engine.ts";
+
+/*
+ * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
+ * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
+ */
+
+export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
+
+/** What the page waits for an answer to. */
+export interface Questions {
+  /** Answered with the pieces that an earlier visit stored. */
+  load(content: ContentId, resources: readonly Resource[], isLive: boolean): Promise<readonly number[]>;
+  read(piece: number): Promise<Uint8Array | undefined>;
+  adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
+  offered(): Promise<ReadonlySet<number>>;
+  close(): Promise<void>;
+}
+
+export type ToWorker =
+  /** The store opens while the page loads the manifest. */
+  | { readonly type: "open"; readonly settings: StoreSettings }
+  | { readonly type: "create"; readonly settings: EngineSettings }
+  | { readonly type: "start" | "leave" }
+  | { readonly type: "input"; readonly input: Input }
+  /** A live content has these resources more. */
+  | { readonly type: "grew"; readonly resources: readonly Resource[] }
+  | { readonly type: "dial-failed"; readonly peer: PeerId; readonly dial: DialId }
+  | { readonly type: "allow"; readonly isAllowed: boolean }
+  | { readonly type: "used"; readonly pieces: readonly number[] }
+  | { readonly type: "peers"; readonly message: FromPagePeers }
+  | { readonly type: "ask"; readonly id: number; readonly name: keyof Questions; readonly args: unknown[] };
+
+export type FromWorker =
+  | { readonly type: "effect"; readonly effect: PageEffect }
+  | { readonly type: "peers"; readonly message: ToPagePeers }
+  | { readonly type: "problem"; readonly error: RivuletError }
+  | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
+  /** A live content's pieces before `first` are forgotten. `have`: all that the engine has, when it has lost some. */
+  | { readonly type: "pieces"; readonly first: number; readonly have: readonly number[] };
+
+/** The worker sends several messages at once: each time that it wakes the page costs more than a message does. */
+export interface Batch {
+  /** What the page may be asked at any time, as of the end of this batch. */
+  readonly status: { readonly peers: readonly PeerReport[]; readonly company: boolean | undefined };
+  /** Bytes of chunks that came since the last batch. */
+  readonly chunkBytes: number;
+  readonly messages: readonly FromWorker[];
+}
+
+/** Where messages have errors. A cloned error would lose its class and its code. */
+const ERROR_PATH = ["input", "effect", "event", "failure", "error"];
+
+interface PlainError {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly cause: unknown;
+}
+
+/** The message with its error, if it has one, as plain data. */
+export function packed<Message extends object>(message: Message): Message {
+  return withError(message, ({ code, message, cause }) => ({
+    code,
+    message,
+    cause: cause instanceof Object ? String(cause) : cause,
+  }));
+}
+
+export function unpacked<Message extends object>(message: Message): Message {
+  return withError(message, ({ code, message, cause }) => new RivuletError(code, message, { cause }));
+}
+
+function withError<Value extends object>(value: Value, convert: (error: PlainError) => object): Value {
+  for (const key of ERROR_PATH) {
+    const inner = (value as Record<string, PlainError | undefined>)[key];
+    if (!inner) continue;
+    const converted = key === "error" ? convert(inner) : withError(inner, convert);
+    return converted === inner ? value : { ...value, [key]: converted };
+  }
+  return value;
+}

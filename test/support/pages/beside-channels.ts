@@ -1,0 +1,28 @@
+import type { Page } from "puppeteer-core";
+import { WORKER_NAME } from "#sdk/client/worker/start-worker.ts";
+
+/**
+ * Runs a function wherever the page's data channels may be: in the page, and in the engine's worker, before either has a
+ * channel. Must be called before the page is opened.
+ */
+export async function besideChannels<Args extends readonly (number | string)[]>(
+  page: Page,
+  run: (...args: Args) => void,
+  ...args: Args
+): Promise<void> {
+  const code = `globalThis.__name = (named) => named; (${run})(...${JSON.stringify(args)});`;
+  await page.evaluateOnNewDocument(code);
+  await page.evaluateOnNewDocument(
+    (code, name) => {
+      globalThis.Worker = class extends Worker {
+        constructor(url: string | URL, options?: WorkerOptions) {
+          const script = `import ${JSON.stringify(new URL(url, location.href))}; ${code}`;
+          const wrapped = () => URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+          super(options?.name === name ? wrapped() : url, options);
+        }
+      };
+    },
+    code,
+    WORKER_NAME,
+  );
+}
