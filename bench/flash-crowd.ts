@@ -1,15 +1,39 @@
-// Copies of a 16 MB file that a seeder sends when 4 and when 8 pages want it at once, without an origin.
-
-import { median } from "../test/support/median.ts";
+// Copies of a 16 MB file that a seeder sends when 4 and 8 pages want it at once, and their time ÷ what the lines allow.
+import { parseArgs } from "node:util";
 import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.ts";
+import { limitUplink } from "../test/support/pages/uplink.ts";
 import { fetchAll, stats } from "../test/support/pages/visit.ts";
+import { readArguments, wholeNumber, wholeNumbers } from "./support/arguments.ts";
 import { CROWD_PAGE, visit } from "./support/crowd-page.ts";
-import { range, rounded } from "./support/figures.ts";
+import { figure } from "./support/figures.ts";
 
 const FILE = "film.bin";
 const SIZE = 16 * 1000 * 1000;
-const ROUNDS = Number(process.argv[2] ?? 5);
-const CROWDS = [1, 4, 8] as const;
+const USAGE = `npm run bench -- flash-crowd [ROUNDS] [OPTIONS]: three rounds, unless another number is given.
+Options:
+  --crowds N,…   how many come at once (4,8)
+  --uplink MBIT  what each page can send, the seeder too (4); "off": what the machine does`;
+
+const {
+  rounds: ROUNDS,
+  crowds,
+  uplink,
+} = readArguments(() => {
+  const options = {
+    crowds: { type: "string", default: "4,8" },
+    uplink: { type: "string", default: "4" },
+  } as const;
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  return {
+    rounds: wholeNumber(positionals[0] ?? "3"),
+    crowds: wholeNumbers(values.crowds),
+    /** Bytes per second. */
+    uplink: values.uplink === "off" ? undefined : wholeNumber(values.uplink) * 125_000,
+  };
+}, USAGE);
+
+const openPage = (stage: Stage, path: string) =>
+  stage.open(path, uplink === undefined ? undefined : (page) => limitUplink(page, uplink));
 
 /** One crowd's visit: what left the seeder, and how long each page took. */
 interface Round {
@@ -22,26 +46,37 @@ async function main(): Promise<void> {
   const stage = await openStage({ sizes: { [FILE]: SIZE } });
   try {
     stage.origin.files.set("/crowd.html", new TextEncoder().encode(CROWD_PAGE));
-    const seeder = await stage.open("/bench.html");
+    const seeder = await openPage(stage, "/bench.html");
     await fetchAll(seeder, [FILE]);
     stage.origin.faults.set(`/assets/${FILE}`, { status: 503 });
     const before = stage.originBytes();
-    const rounds = CROWDS.map((size) => ({ size, rounds: [] as Round[] }));
+    const rounds = crowds.map((size) => ({ size, rounds: [] as Round[] }));
     // In turns, so that other load on the machine affects all of them alike.
     for (let turn = 0; turn < ROUNDS; turn++)
       for (const crowd of rounds) crowd.rounds.push(await crowdRound(stage, seeder, crowd.size));
     const originBytes = stage.originBytes() - before;
     if (originBytes > 0) throw new Error(`The origin sent ${originBytes} bytes.`);
-    const aloneMs = median(rounds[0]?.rounds.flatMap(({ elapsedMs }) => elapsedMs) ?? []);
-    const figures = rounds.flatMap(({ size, rounds }) => [
-      [`seederCopies${size}`, rounded(median(rounds.map(({ seederCopies }) => seederCopies)))],
-      [`seederCopies${size}Range`, range(rounds.map(({ seederCopies }) => seederCopies))],
-      [`refusals${size}`, rounds.reduce((sum, { refusals }) => sum + refusals, 0)],
-      // First to last page, each the median of the rounds.
-      [`times${size}`, inOrder(rounds.map(({ elapsedMs }) => elapsedMs)).map((ms) => rounded(ms / aloneMs))],
-    ]);
-    const all = { bench: "flash-crowd", bytes: SIZE, rounds: ROUNDS, originBytes, aloneMs: rounded(aloneMs) };
-    console.log(JSON.stringify({ ...all, ...Object.fromEntries(figures) }));
+    // With equal uplinks nothing is faster than the seeder sending the file once.
+    const boundMs = uplink && (SIZE * 1000) / uplink;
+    const figures = { bench: "flash-crowd", bytes: SIZE, rounds: ROUNDS, boundMs };
+    for (const { size, rounds: all } of rounds) {
+      const slowestMs = all.map(({ elapsedMs }) => Math.max(...elapsedMs));
+      Object.assign(
+        figures,
+        figure(
+          `seederCopies${size}`,
+          all.map(({ seederCopies }) => seederCopies),
+        ),
+        figure(`slowestMs${size}`, slowestMs),
+        boundMs &&
+          figure(
+            `timeOverBound${size}`,
+            slowestMs.map((ms) => ms / boundMs),
+          ),
+        { [`refusals${size}`]: all.reduce((sum, { refusals }) => sum + refusals, 0) },
+      );
+    }
+    console.log(JSON.stringify(figures));
   } finally {
     await stage.close();
   }
@@ -49,7 +84,7 @@ async function main(): Promise<void> {
 
 async function crowdRound(stage: Stage, seeder: Viewer, size: number): Promise<Round> {
   const viewers: Viewer[] = [];
-  for (let i = 0; i < size; i++) viewers.push(await stage.open("/crowd.html"));
+  for (let i = 0; i < size; i++) viewers.push(await openPage(stage, "/crowd.html"));
   const before = await stats(seeder);
   const visits = await Promise.all(
     viewers.map((viewer) => visit(viewer, stage.signalUrl, `/assets/${FILE}`)),
@@ -81,11 +116,6 @@ async function crowdRound(stage: Stage, seeder: Viewer, size: number): Promise<R
 function checkSent(sent: number, received: number): void {
   if (received > sent || received < 0.95 * sent)
     throw new Error(`The seeder says it sent ${sent} bytes, the pages that they received ${received}.`);
-}
-
-/** Of lists of the same length, each in rising order: the median of the first items, of the second, and so on. */
-function inOrder(lists: readonly (readonly number[])[]): number[] {
-  return (lists[0] ?? []).map((_, at) => median(lists.map((list) => list[at] ?? 0)));
 }
 
 await main();

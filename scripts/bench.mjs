@@ -35,7 +35,7 @@ function bench() {
       ensureProgram("redis-server");
       ensureTestPackages("third-party");
     }
-    if (name === "room" || (name === "share" && mayRunCrowd())) ensureTestPackages("third-party");
+    if (name === "room" || (name === "share" && mayRunWebTorrent())) ensureTestPackages("third-party");
     if (name === "whole-page") ensureProgram("ffmpeg");
     if (VIDEO_BENCHES.includes(name)) {
       ensureProgram("ffmpeg");
@@ -56,9 +56,9 @@ function bench() {
   return status ?? 1;
 }
 
-/** A crowd has WebTorrent beside it. A case is named by a word; with none of them named all run. */
-function mayRunCrowd() {
-  return args.includes("crowd") || !/^[a-z]/.test(args[0] ?? "");
+/** A pair and a crowd have WebTorrent beside them. A case is named by a word; with none of them named all run. */
+function mayRunWebTorrent() {
+  return args.includes("pair") || args.includes("crowd") || !/^[a-z]/.test(args[0] ?? "");
 }
 
 function describe(file) {

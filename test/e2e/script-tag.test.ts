@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { deflateSync } from "node:zlib";
 import type { BeaconBody } from "#sdk/site/beacon.ts";
+import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { casesOf } from "../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../support/pages/stage.ts";
 
@@ -201,7 +202,7 @@ describe("the script tag", () => {
   it("with IndexedDB forbidden works, keeps pieces in memory and says so", async () => {
     stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/assets/a.bin" alt="">')));
     const viewer = await stage.open("/tag.html", async (page) => {
-      await page.evaluateOnNewDocument(() => {
+      await besideEngine(page, () => {
         IDBFactory.prototype.open = () => {
           throw new DOMException("Storage is forbidden here.", "SecurityError");
         };

@@ -3,31 +3,40 @@ import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import { chainOrigin } from "#test/support/client/chain-origin.ts";
 import { deferred, sha256 } from "#test/support/client/sample.ts";
+import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { blankPage, openStage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, waitForStats } from "#test/support/pages/visit.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 import { type Files, fixture } from "./fixture.ts";
 
-/** Notes the types of the frames that a page sends and gets, and which end of its connections it is. */
+/** Notes the types of the frames that a page sends and gets, in the page or in its engine's worker. */
+function tapFrames(): void {
+  const [from, to] = [new BroadcastChannel("frames"), new BroadcastChannel("frames")];
+  const types = new Set<number>();
+  Object.assign(globalThis, { types });
+  to.onmessage = ({ data }) => types.add(data);
+  const note = (data: ArrayBuffer) => from.postMessage(new Uint8Array(data)[0]);
+  const onMessage = ({ data }: MessageEvent) => note(data);
+  const { send } = RTCDataChannel.prototype;
+  RTCDataChannel.prototype.send = function (this: RTCDataChannel, data: ArrayBuffer) {
+    note(data);
+    this.addEventListener("message", onMessage);
+    return send.call(this, data as never);
+  } as typeof send;
+}
+
+/** Notes which end of its connections a page is. */
 const WIRETAP = `<script>
-const seen = (window.seen = { types: new Set(), roles: new Set() });
-const note = (data) => seen.types.add(new Uint8Array(data)[0]);
+const roles = (window.roles = new Set());
 const { setLocalDescription } = RTCPeerConnection.prototype;
-const { send } = RTCDataChannel.prototype;
-const onMessage = ({ data }) => note(data);
-RTCDataChannel.prototype.send = function (data) {
-  note(data);
-  this.addEventListener("message", onMessage);
-  return send.call(this, data);
-};
 RTCPeerConnection.prototype.setLocalDescription = function (...given) {
-  this.addEventListener("connectionstatechange", () => this.connectionState === "connected" && seen.roles.add(this.localDescription.type));
+  this.addEventListener("connectionstatechange", () => this.connectionState === "connected" && roles.add(this.localDescription.type));
   return setLocalDescription.apply(this, given);
 };
 </script>`;
 const [BYE, CHAIN] = [0x0e, 0x19];
 
-const saw = ({ page }: Viewer, type: number) => page.evaluate(`seen.types.has(${type})`);
+const saw = ({ page }: Viewer, type: number) => page.evaluate(`types.has(${type})`);
 
 /** Three pages come one after the other, so that the released one dials a new one and is dialled by one. */
 async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
@@ -50,7 +59,7 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
   const viewers: Viewer[] = [];
   for (const build of ["sdk", "released", "sdk"]) {
     files.set(`/${build}.html`, Buffer.from(html.replace("/sdk/", `/${build}/`)));
-    const viewer = await stage.open(`/${build}.html`);
+    const viewer = await stage.open(`/${build}.html`, (page) => besideEngine(page, tapFrames));
     await fetchAll(viewer, [isLive ? "first.ts" : `${viewers.length}.bin`]);
     await waitForStats(viewer, ({ tracker, peers }) => tracker === "up" && peers.length === viewers.length);
     viewers.push(viewer);
@@ -62,7 +71,7 @@ async function mixedSwarm(t: TestContext, { isLive }: { isLive: boolean }) {
       released,
       ({ peers }) => peers.filter((one) => one.uploadedBytes > 0 && one.downloadedBytes > 0).length === 2,
     );
-    assert.deepEqual(await released.page.evaluate("[...seen.roles].sort()"), ["answer", "offer"]);
+    assert.deepEqual(await released.page.evaluate("[...roles].sort()"), ["answer", "offer"]);
     assert.equal(await saw(released, CHAIN), false);
     for (const viewer of viewers) assert.equal(await saw(viewer, BYE), false);
   };

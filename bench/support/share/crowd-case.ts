@@ -2,7 +2,6 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import { median } from "../../../test/support/median.ts";
 import type { SharePage, ShareStage } from "../../../test/support/pages/share-stage.ts";
-import { watchedPage } from "../../../test/support/pages/watched-page.ts";
 import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
 import { figure, rounded } from "../figures.ts";
@@ -10,7 +9,14 @@ import { arrived, openLink } from "./arrival.ts";
 import { makeUp, shareMade, untilHashed, uploadedBytes } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { checkContent } from "./same-content.ts";
-import { openMagnet, seedMade, torrentDownloaded, torrentMs, torrentUploaded } from "./torrent-crowd.ts";
+import {
+  openMagnet,
+  seedMade,
+  torrentDownloaded,
+  torrentMs,
+  torrentPage,
+  torrentUploaded,
+} from "./torrent-crowd.ts";
 
 const WITHIN_SECONDS = 300;
 /** Chunks that were cancelled too late still arrive, and the sender has counted them. */
@@ -92,7 +98,8 @@ async function shareRound({ stage, size, bytes }: CrowdGiven): Promise<CrowdRoun
 
 async function torrentRound({ stage, size, bytes, torrentWithinMs }: CrowdGiven): Promise<CrowdRound> {
   const pages: Page[] = [];
-  for (let at = 0; at <= size; at++) pages.push(await torrentPage(stage));
+  for (let at = 0; at <= size; at++)
+    pages.push(await torrentPage(stage, await stage.browser.createBrowserContext()));
   const [seeder, ...leechers] = pages;
   if (!seeder) throw new Error("There is no seeder.");
   const magnet = await seedMade(
@@ -119,13 +126,6 @@ async function torrentRound({ stage, size, bytes, torrentWithinMs }: CrowdGiven)
   const copies = (await torrentUploaded(seeder)) / bytes;
   for (const page of pages) await page.browserContext().close();
   return { copies, slowestMs: Math.max(...times.map((ms) => ms ?? torrentWithinMs)), unfinished };
-}
-
-async function torrentPage({ browser, origin }: ShareStage): Promise<Page> {
-  const { page } = await watchedPage(await browser.createBrowserContext());
-  await page.goto(`${origin.url}/webtorrent.html`);
-  await page.waitForFunction(() => "WebTorrent" in window);
-  return page;
 }
 
 function medianAndRange(round: CrowdRound | undefined): string {

@@ -1,7 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
+import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
+import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
+import { waitFor } from "../../../test/support/wait-for.ts";
 import { bareTransfer, WARM_UP_BYTES } from "../bare-channel.ts";
-import { figure, rounded } from "../figures.ts";
+import { figure } from "../figures.ts";
+import { inTurn, SETTLE_MS } from "../pair-stage.ts";
+import { type Cost, costFigures, countCost, describeCost } from "../transfer-cost.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { openSide, type Side } from "./bench-page.ts";
 import { fileChannelTransfer } from "./file-channel.ts";
@@ -9,91 +14,137 @@ import { makeUp, shareMade, untilHashed } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { checkContent, endShare } from "./same-content.ts";
 import { warmRate } from "./share-figures.ts";
+import { openMagnet, seedMade, torrentMs, torrentPage } from "./torrent-crowd.ts";
 
 const WITHIN_SECONDS = 600;
 
-interface SharedRound {
+const KINDS = ["bare", "file", "share", "webtorrent"] as const;
+
+interface PairRound {
+  /** After the warm-up; WebTorrent's from opening the link on. */
   readonly bytesPerSecond: number;
-  readonly wholeMs: number;
+  /** Of a share: from opening the link to the last byte. */
+  readonly wholeMs?: number;
+  readonly cost: Cost;
+}
+
+interface PairGiven {
+  readonly stage: ShareStage;
+  readonly sender: Side;
+  readonly receiver: Side;
+  /** Without the warm-up. */
+  readonly bytes: number;
 }
 
 /**
- * One share against a bare data channel, and against one that only reads, hashes and writes, with the same number of bytes
- * after the same warm-up, in turns.
+ * One share against a bare data channel, against one that only reads, hashes and writes, and against WebTorrent, with the
+ * same number of bytes, in turns.
  */
 export async function pairCase(
   stage: ShareStage,
   { rounds, sizes }: ShareBenchOptions,
 ): Promise<Record<string, unknown>> {
+  serveWebTorrent(stage.origin, new URL("webtorrent/", THIRD_PARTY));
   const bytes = sizes.pairBytes;
-  const sender = await openSide(stage);
-  const receiver = await openSide(stage);
-  const bare: number[] = [];
-  const file: number[] = [];
-  const shared: SharedRound[] = [];
+  const given = { stage, bytes, sender: await openSide(stage), receiver: await openSide(stage) };
+  const runs = { bare: bareRound, file: fileRound, share: sharedRound, webtorrent: torrentRound };
+  const results: Record<(typeof KINDS)[number], PairRound[]> = {
+    bare: [],
+    file: [],
+    share: [],
+    webtorrent: [],
+  };
   try {
     for (let round = 0; round < rounds; round++) {
-      bare.push(await bareRate(sender, receiver, bytes));
-      file.push(await fileRate(sender, receiver, bytes));
-      shared.push(await sharedRound({ stage, sender, receiver, bytes }));
-      const { bytesPerSecond = 0, wholeMs = 0 } = shared.at(-1) ?? {};
-      console.log(
-        `pair, round ${round + 1}: bare ${mb(bare.at(-1) ?? 0)} MB/s; file channel ${mb(file.at(-1) ?? 0)} MB/s; share ${mb(bytesPerSecond)} MB/s, whole ${Math.round(wholeMs)} ms`,
-      );
+      for (const kind of inTurn(KINDS, round)) {
+        const result = await runs[kind](given);
+        results[kind].push(result);
+        const rate = toMb(result.bytesPerSecond).toFixed(1);
+        console.log(`pair, round ${round + 1}, ${kind}: ${rate} MB/s, ${describeCost(result.cost)}`);
+      }
     }
   } finally {
-    await sender.close();
-    await receiver.close();
+    await given.sender.close();
+    await given.receiver.close();
   }
-  const over = (reference: readonly number[]) =>
-    shared.map(({ bytesPerSecond }, round) => bytesPerSecond / (reference[round] ?? 0));
-  const rateOfWhole = ({ wholeMs }: SharedRound) => ((bytes + WARM_UP_BYTES) * 1000) / wholeMs;
-  return {
+  const ratesOf = (kind: keyof typeof results) => results[kind].map(({ bytesPerSecond }) => bytesPerSecond);
+  const over = (rates: readonly number[], kind: keyof typeof results) =>
+    rates.map((rate, round) => rate / (ratesOf(kind)[round] ?? 0));
+  const wholeMs = results.share.map((round) => round.wholeMs ?? Number.NaN);
+  const wholeRates = wholeMs.map((ms) => ((bytes + WARM_UP_BYTES) * 1000) / ms);
+  const figures = {
     pairBytes: bytes,
-    ...figure("pairGoodputRatio", over(bare)),
-    ...figure("pairFileChannelRatio", over(file)),
-    ...figure(
-      "pairWholeRatio",
-      shared.map((round, at) => rateOfWhole(round) / (bare[at] ?? 0)),
-    ),
-    ...figure("pairBareMbPerSecond", bare.map(toMb)),
-    ...figure("pairFileChannelMbPerSecond", file.map(toMb)),
-    ...figure(
-      "pairShareMbPerSecond",
-      shared.map(({ bytesPerSecond }) => toMb(bytesPerSecond)),
-    ),
-    ...figure(
-      "pairWholeMs",
-      shared.map(({ wholeMs }) => wholeMs),
-    ),
+    ...figure("pairGoodputRatio", over(ratesOf("share"), "bare")),
+    ...figure("pairFileChannelRatio", over(ratesOf("share"), "file")),
+    ...figure("pairWholeRatio", over(wholeRates, "bare")),
+    ...figure("pairWebtorrentRatio", over(wholeRates, "webtorrent")),
+    ...figure("pairWholeMs", wholeMs),
   };
+  const names = {
+    bare: "pairBare",
+    file: "pairFileChannel",
+    share: "pairShare",
+    webtorrent: "pairWebtorrent",
+  };
+  for (const kind of KINDS) {
+    const costs = results[kind].map(({ cost }) => cost);
+    Object.assign(
+      figures,
+      figure(`${names[kind]}MbPerSecond`, ratesOf(kind).map(toMb)),
+      costFigures(names[kind], costs),
+    );
+  }
+  return figures;
 }
 
-async function bareRate(sender: Side, receiver: Side, bytes: number): Promise<number> {
+/** Begins to count the processor time of both ends; the returned function ends that. */
+function counting({ sender, receiver, bytes }: PairGiven): () => Cost {
+  const counted = countCost(sender.chromium.browser, receiver.chromium.browser);
+  return () => counted(bytes + WARM_UP_BYTES);
+}
+
+async function bareRound(given: PairGiven): Promise<PairRound> {
+  const { sender, receiver, bytes } = given;
   const pages = { sender: await sender.openShare(), receiver: await receiver.openShare() };
-  await pause(700);
+  await pause(SETTLE_MS);
+  const counted = counting(given);
   const elapsedMs = await bareTransfer({ ...pages, bytes });
+  const cost = counted();
   await pages.sender.close();
   await pages.receiver.close();
-  return (bytes * 1000) / elapsedMs;
+  return { bytesPerSecond: (bytes * 1000) / elapsedMs, cost };
 }
 
-async function fileRate(sender: Side, receiver: Side, bytes: number): Promise<number> {
+async function fileRound(given: PairGiven): Promise<PairRound> {
+  const { sender, receiver, bytes } = given;
   const pages = { sender: await sender.openShare(), receiver: await receiver.openShare() };
   await makeUp(pages.sender, [{ path: "film.bin", sizeBytes: bytes + WARM_UP_BYTES }]);
-  await pause(700);
+  await pause(SETTLE_MS);
+  const counted = counting(given);
   const elapsedMs = await fileChannelTransfer(pages);
+  const cost = counted();
   await pages.sender.close();
   await pages.receiver.close();
-  return (bytes * 1000) / elapsedMs;
+  return { bytesPerSecond: (bytes * 1000) / elapsedMs, cost };
 }
 
-async function sharedRound(given: {
-  readonly stage: ShareStage;
-  readonly sender: Side;
-  readonly receiver: Side;
-  readonly bytes: number;
-}): Promise<SharedRound> {
+async function torrentRound(given: PairGiven): Promise<PairRound> {
+  const { stage } = given;
+  const sizeBytes = given.bytes + WARM_UP_BYTES;
+  const sender = await torrentPage(stage, given.sender.chromium.browser.defaultBrowserContext());
+  const receiver = await torrentPage(stage, given.receiver.chromium.browser.defaultBrowserContext());
+  const magnet = await seedMade(sender, { path: "film.bin", sizeBytes }, `${stage.signalUrl}/announce`);
+  await pause(SETTLE_MS);
+  const counted = counting(given);
+  await openMagnet(receiver, magnet);
+  const wholeMs = await waitFor(() => torrentMs(receiver), { until: Boolean, seconds: WITHIN_SECONDS });
+  const cost = counted();
+  await sender.close();
+  await receiver.close();
+  return { bytesPerSecond: (sizeBytes * 1000) / Number(wholeMs), cost };
+}
+
+async function sharedRound(given: PairGiven): Promise<PairRound> {
   const { stage, bytes } = given;
   const files = [{ path: "film.bin", sizeBytes: bytes + WARM_UP_BYTES }];
   const sender = await given.sender.openShare();
@@ -101,22 +152,21 @@ async function sharedRound(given: {
   await makeUp(sender, files);
   const { link } = await shareMade(sender, stage.signalUrl);
   await untilHashed(sender);
-  await pause(700);
+  await pause(SETTLE_MS);
+  const counted = counting(given);
   await openLink(receiver, link, { signal: stage.signalUrl });
   const arrival = await arrived(receiver, WITHIN_SECONDS);
+  const cost = counted();
   await checkContent(sender, receiver, files);
   await endShare(receiver);
   await endShare(sender);
   return {
     bytesPerSecond: warmRate({ ...arrival, totalBytes: bytes + WARM_UP_BYTES }),
     wholeMs: arrival.doneAt - arrival.openedAt,
+    cost,
   };
 }
 
 function toMb(bytes: number): number {
   return bytes / 1_000_000;
-}
-
-function mb(bytes: number): number {
-  return rounded(toMb(bytes));
 }

@@ -1,4 +1,6 @@
-import type { Page } from "puppeteer-core";
+import type { BrowserContext, Page } from "puppeteer-core";
+import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
+import { watchedPage } from "../../../test/support/pages/watched-page.ts";
 import type { BenchPage } from "./bench-page.ts";
 import { makeUp } from "./made-up-files.ts";
 import type { FileShape } from "./share-figures.ts";
@@ -26,6 +28,13 @@ interface TorrentPage extends BenchPage {
 }
 
 declare const window: TorrentPage;
+
+export async function torrentPage({ origin }: ShareStage, context: BrowserContext): Promise<Page> {
+  const { page } = await watchedPage(context);
+  await page.goto(`${origin.url}/webtorrent.html`);
+  await page.waitForFunction(() => "WebTorrent" in window);
+  return page;
+}
 
 /** Has a page seed a file that it makes up; returns the magnet link once it is hashed. */
 export async function seedMade(page: Page, file: FileShape, tracker: string): Promise<string> {

@@ -1,12 +1,12 @@
 import type { Page } from "puppeteer-core";
-import { besideChannels } from "./beside-channels.ts";
+import { besideEngine } from "./beside-engine.ts";
 
 /** Larger messages carry files, whichever program sends them. */
 const DATA_FROM_BYTES = 4096;
 
 /** From now on the page flips a bit in every message of data that it sends. Must be called before the page is opened. */
 export async function flipBits(page: Page): Promise<void> {
-  await besideChannels(
+  await besideEngine(
     page,
     (dataFromBytes) => {
       const { send } = RTCDataChannel.prototype;
@@ -31,7 +31,7 @@ export async function flipBits(page: Page): Promise<void> {
  * before the page is opened.
  */
 export async function fallSilentAfter(page: Page, messages: number): Promise<void> {
-  await besideChannels(
+  await besideEngine(
     page,
     (dataFromBytes, limit) => {
       const { send } = RTCDataChannel.prototype;

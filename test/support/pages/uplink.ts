@@ -1,5 +1,5 @@
 import type { Page } from "puppeteer-core";
-import { besideChannels } from "./beside-channels.ts";
+import { besideEngine } from "./beside-engine.ts";
 
 /**
  * From now on all data channels of the page together send at most this many bytes a second, whichever engine's they are.
@@ -7,7 +7,7 @@ import { besideChannels } from "./beside-channels.ts";
  * of up to 1 KiB costs nothing on an idle channel. Must be called before the page is opened.
  */
 export async function limitUplink(page: Page, bytesPerSecond: number): Promise<void> {
-  await besideChannels(
+  await besideEngine(
     page,
     (rate) => {
       const { prototype } = RTCDataChannel;

@@ -22,11 +22,15 @@ const THROTTLED_MS = 500;
 /** How long a page counts as busy after a late timer. */
 const BUSY_MS = second;
 
+/** For an engine in a worker: calls back once the page has had a turn, so that a timer is as late as the page is. */
+export type AfterPage = (then: () => void) => void;
+
 /** Runs an engine: one input at a time, then its effects in order, and a tick whenever the engine asks for one. */
 export class EngineRunner {
   readonly #engine: Engine;
   readonly #perform: (effect: Effect) => void;
   readonly #now: () => number;
+  readonly #afterPage: AfterPage;
   readonly #queue: Input[] = [];
   readonly #wakeWatch = new WakeWatch(() => this.input({ type: "woke" }));
   #isRunning = false;
@@ -39,7 +43,9 @@ export class EngineRunner {
     readonly engine: Engine;
     readonly perform: (effect: Effect) => void;
     readonly now: () => number;
+    readonly afterPage?: AfterPage | undefined;
   }) {
+    this.#afterPage = parts.afterPage ?? ((then) => then());
     this.#engine = parts.engine;
     this.#perform = parts.perform;
     this.#now = parts.now;
@@ -89,7 +95,9 @@ export class EngineRunner {
   #setTimer(delayMs: number, toleratedMs: number): void {
     clearTimeout(this.#timer);
     this.#timerAt = this.#now() + delayMs;
-    this.#timer = setTimeout(() => {
+    const onTime = () => {
+      // Stopped, or set again, while the page had its turn.
+      if (this.#isStopped || timer !== this.#timer) return;
       const lateMs = this.#now() - this.#timerAt;
       if (lateMs > LATE_MS && lateMs < THROTTLED_MS) this.#busyUntil = this.#now() + BUSY_MS;
       if (lateMs > toleratedMs && lateMs < THROTTLED_MS)
@@ -97,7 +105,9 @@ export class EngineRunner {
       this.#timerAt = Number.POSITIVE_INFINITY;
       if (this.#engine.wakeAt <= this.#now()) this.input({ type: "tick" });
       else this.#schedule();
-    }, delayMs);
+    };
+    const timer = setTimeout(() => this.#afterPage(onTime), delayMs);
+    this.#timer = timer;
   }
 }
 

@@ -5,7 +5,7 @@ import { Engine, type PeerReport } from "../engine/engine.ts";
 import type { Input } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
 import type { Hasher, PieceStore, Transport } from "../engine/ports.ts";
-import { EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
+import { type AfterPage, EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import type { PeerWorld } from "./peer-world.ts";
 import { type SaveQueue, VerifiedPieces } from "./verified-pieces.ts";
@@ -59,6 +59,7 @@ interface LocalEngineParts {
   readonly verified: VerifiedPieces;
   /** The pieces that an earlier visit stored. */
   readonly stored: readonly number[];
+  readonly afterPage?: AfterPage;
 }
 
 /** The store that was opened, or for a live stream one in memory: nobody comes back to what it showed the last time. */
@@ -103,7 +104,7 @@ export class LocalEngine implements RunningEngine {
     const connections = new PeerConnections({ transport, input, randomBytes, onChunk: listener.onChunk });
     this.connections = connections;
     const perform = performBesideEngine({ input, verified, connections }, listener.perform);
-    this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
+    this.#runner = new EngineRunner({ engine: this.#engine, perform, now, afterPage: parts.afterPage });
   }
 
   readonly input = (input: Input): void => this.#runner.input(input);

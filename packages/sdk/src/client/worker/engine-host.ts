@@ -10,7 +10,7 @@ import type { Hasher, PieceStore } from "../../engine/ports.ts";
 import { mathRandom, webCryptoSha256 } from "../../platform/crypto.ts";
 import { openStore } from "../../platform/store/open.ts";
 import { WorkerTransport } from "../../platform/webrtc/handed-over.ts";
-import type { Delivery, PageEffect } from "../engine-runner.ts";
+import type { AfterPage, Delivery, PageEffect } from "../engine-runner.ts";
 import type { PeerWorld } from "../peer-world.ts";
 import { type CreateEngine, LocalEngine, openPieces, storeFor } from "../running-engine.ts";
 import {
@@ -69,6 +69,7 @@ class EngineHost implements Questions {
   #create!: (...parts: Parameters<CreateEngine>) => LocalEngine;
   #engine: LocalEngine | undefined;
 
+  readonly #pings: (() => void)[] = [];
   #messages: FromWorker[] = [];
   #buffers = new Set<ArrayBuffer>();
   #bytes = 0;
@@ -110,6 +111,8 @@ class EngineHost implements Questions {
         return engine?.connections.allow(message.isAllowed);
       case "leave":
         return engine?.connections.leave();
+      case "pong":
+        return this.#pings.shift()?.();
       case "used":
         return engine?.pieces.used(message.pieces.filter((piece) => this.#geometry.has(piece)));
       case "peers":
@@ -130,7 +133,14 @@ class EngineHost implements Questions {
     const store = await this.#store(geometry);
     // Nothing is held back from the store: a worker ends with its page, and gets no time to write it then.
     const pieces = await openPieces({ geometry, store, hasher: this.#world.hasher(), mostHeldBytes: 0 });
-    const parts = { ...pieces, content, geometry, world: this.#world, transport: this.#transport };
+    const parts = {
+      ...pieces,
+      content,
+      geometry,
+      world: this.#world,
+      transport: this.#transport,
+      afterPage: this.#afterPage,
+    };
     this.#content = content;
     this.#geometry = geometry;
     this.#create = (settings, listener) => new LocalEngine(parts, settings, listener);
@@ -154,6 +164,16 @@ class EngineHost implements Questions {
   async close(): Promise<void> {
     await this.#engine?.close();
   }
+
+  /**
+   * The tracker's answers and the signals of dials come through the page. While the first peer is looked for, no deadline
+   * may pass because they wait for a page that is busy.
+   */
+  readonly #afterPage: AfterPage = (then) => {
+    if (this.#engine?.peers().length !== 0 || this.#engine.company === false) return then();
+    this.#pings.push(then);
+    this.#send({ type: "ping" }, true);
+  };
 
   #open(settings: StoreSettings): void {
     const open = (store = settings.store) =>

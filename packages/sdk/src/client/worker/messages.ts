@@ -29,7 +29,7 @@ export type ToWorker =
   /** The store opens while the page loads the manifest. */
   | { readonly type: "open"; readonly settings: StoreSettings }
   | { readonly type: "create"; readonly settings: EngineSettings }
-  | { readonly type: "start" | "leave" }
+  | { readonly type: "start" | "leave" | "pong" }
   | { readonly type: "input"; readonly input: Input }
   /** A live content has these resources more. */
   | { readonly type: "grew"; readonly resources: readonly Resource[] }
@@ -42,6 +42,7 @@ export type ToWorker =
 export type FromWorker =
   | { readonly type: "effect"; readonly effect: PageEffect }
   | { readonly type: "peers"; readonly message: ToPagePeers }
+  | { readonly type: "ping" }
   | { readonly type: "problem"; readonly error: RivuletError }
   | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
   /** A live content's pieces before `first` are forgotten. `have`: all that the engine has, when it has lost some. */

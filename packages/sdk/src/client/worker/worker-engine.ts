@@ -230,6 +230,8 @@ export class WorkerEngine implements RunningEngine {
         if (this.#worker) this.#peers.receive(message.message);
         if (this.#peers.size === 0) this.#onPeersGone();
         return;
+      case "ping":
+        return this.#send({ type: "pong" });
       case "problem":
         return this.#parts.problem(message.error);
       case "answer":

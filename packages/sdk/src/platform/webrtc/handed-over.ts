@@ -134,6 +134,9 @@ export class WorkerTransport implements Transport {
   }
 }
 
+/** A peer sends a hello and a few frames for each content before it hears from us. */
+const MOST_EARLY_FRAMES = 256;
+
 interface LinkEvents {
   signal: object;
   connect: undefined;
@@ -156,9 +159,18 @@ class ChannelLink extends Emitter<LinkEvents> implements PeerLink {
   use(channel: RTCDataChannel): void {
     this._channel = channel;
     channel.binaryType = "arraybuffer";
-    channel.onmessage = ({ data }) =>
+    // Chromium delivers what came during the transfer before it calls the channel open, and refuses an answer until then.
+    const early: unknown[] = [];
+    const receive = (data: unknown) =>
       this.emit("data", data instanceof ArrayBuffer ? new Uint8Array(data) : data);
-    channel.onopen = () => this.emit("connect", undefined);
+    channel.onmessage = ({ data }) => {
+      if (channel.readyState !== "connecting") receive(data);
+      else if (early.push(data) > MOST_EARLY_FRAMES) this.destroy(new Error("The channel does not open."));
+    };
+    channel.onopen = () => {
+      this.emit("connect", undefined);
+      for (const data of early.splice(0)) receive(data);
+    };
     channel.onerror = () => this.destroy(new Error("The channel failed."));
     channel.onclose = () => this.destroy();
     if (channel.readyState === "open") this.emit("connect", undefined);

@@ -2,10 +2,10 @@ import type { Page } from "puppeteer-core";
 import { WORKER_NAME } from "#sdk/client/worker/start-worker.ts";
 
 /**
- * Runs a function wherever the page's data channels may be: in the page, and in the engine's worker, before either has a
+ * Runs a function wherever the engine may be: in the page, and in its worker, before either has a store or a
  * channel. Must be called before the page is opened.
  */
-export async function besideChannels<Args extends readonly (number | string)[]>(
+export async function besideEngine<Args extends readonly (number | string)[]>(
   page: Page,
   run: (...args: Args) => void,
   ...args: Args
