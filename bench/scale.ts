@@ -75,7 +75,7 @@ async function measureCase(one: Case): Promise<Round[][]> {
   const pair = await PairStage.open(1, { files });
   try {
     const { origin, signalUrl } = pair.stage;
-    const listed = parseManifest(origin.files.get("/rivulet.json") as Uint8Array);
+    const listed = parseManifest(new TextDecoder().decode(origin.files.get("/rivulet.json")));
     const real = listed.resources.filter(({ path }) => names.includes(path));
     const manifests = one.counts.map((count) =>
       formatManifest({ ...listed, resources: padded(real, count) }),

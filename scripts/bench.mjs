@@ -29,8 +29,10 @@ else {
 function bench() {
   try {
     ensureInstalled();
-    ensureBuilt();
-    ensureProgram("chromium");
+    if (name !== "chart") {
+      ensureBuilt();
+      ensureProgram("chromium");
+    }
     if (name === "signaling") {
       ensureProgram("redis-server");
       ensureTestPackages("third-party");

@@ -11,7 +11,7 @@
  * - `engine/`: every decision, as a function from inputs to effects that knows no browser, no clock and no network
  * - `network/`: the ring of peers that stands in for the signaling server; as pure as the engine
  * - `platform/`: WebRTC, the signaling server, the origin and the store, each behind a port of the engine
- * - `client/`: `Rivulet`, which runs the engine in a page and performs its effects
+ * - `client/`: `Rivulet`, which runs the engine, in a worker or in the page, and performs its effects
  * - `players/` (hls.js, Shaka Player, dash.js), `site/` (the script tag), `share/` (sending files), `room/` (rooms and
  *   calls): they never import each other
  * - `cli/`: the `rivulet` command

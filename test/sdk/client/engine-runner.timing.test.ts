@@ -110,3 +110,29 @@ test("a tick that comes late because the page was busy lets the engine have firs
     mock.timers.reset();
   }
 });
+
+test("in a worker a tick waits for a busy page, and then for what the page may still have to pass on", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const engine = new ScriptedEngine();
+  const turns: (() => void)[] = [];
+  let now = 0;
+  const runner = new EngineRunner({
+    engine,
+    now: () => now,
+    perform: () => undefined,
+    afterPage: (then) => turns.push(then),
+  });
+  const pass = (ms: number) => {
+    now += ms;
+    t.mock.timers.tick(ms);
+  };
+  engine.wakes = [100, Number.POSITIVE_INFINITY];
+  runner.input(UP);
+  pass(100);
+  pass(200);
+  turns.shift()?.();
+  assert.deepEqual(engine.types, ["tracker"]);
+  pass(50);
+  turns.shift()?.();
+  assert.deepEqual(engine.types, ["tracker", "tick"]);
+});

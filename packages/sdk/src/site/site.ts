@@ -65,7 +65,7 @@ export class Site {
         const socket = dialEarly(this.#options);
         const dialledAt = performance.now();
         const url = this.#options.engineWorker ?? scripts.workerUrl;
-        const start = () => (url ? startWorker(url) : undefined);
+        const start = () => (typeof url === "string" && url ? startWorker(url) : undefined);
         // The worker starts while the page loads the same script, and is ended unless an engine takes it then.
         let early = start();
         const endEarly = () => {

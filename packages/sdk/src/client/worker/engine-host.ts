@@ -77,8 +77,8 @@ class EngineHost implements Questions {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isDue = false;
   #sentAt = Number.NEGATIVE_INFINITY;
-  /** What the page knows: the status as text, how many pieces the engine has, and the first one. */
-  readonly #known = { status: "", count: 0, first: 0 };
+  /** What the page knows: the status as text, the pieces that the engine has, and the first one of the content. */
+  readonly #known = { status: "", have: new Set<number>(), first: 0 };
 
   constructor(world: HostWorld) {
     this.#world = world;
@@ -144,7 +144,7 @@ class EngineHost implements Questions {
     this.#content = content;
     this.#geometry = geometry;
     this.#create = (settings, listener) => new LocalEngine(parts, settings, listener);
-    this.#known.count = pieces.stored.length;
+    this.#known.have = new Set(pieces.stored);
     this.#known.first = geometry.first;
     return pieces.stored;
   }
@@ -202,9 +202,9 @@ class EngineHost implements Questions {
 
   #perform(effect: PageEffect): void {
     if (effect.type === "deliver") return this.#readAhead.deliver(effect);
-    const event = effect.type === "event" ? effect.event.type : undefined;
-    if (event === "piece") this.#known.count++;
-    this.#send({ type: "effect", effect }, event !== "piece" && event !== "uploaded");
+    const event = effect.type === "event" ? effect.event : undefined;
+    if (event?.type === "piece") this.#known.have.add(event.piece);
+    this.#send({ type: "effect", effect }, event?.type !== "piece" && event?.type !== "uploaded");
   }
 
   async #readForPage({ piece, start, end }: Delivery): Promise<readonly Uint8Array[] | undefined> {
@@ -254,10 +254,11 @@ class EngineHost implements Questions {
   #noteLostPieces(): void {
     const have = this.#engine?.have;
     const known = this.#known;
-    if (!have || (have.count === known.count && this.#geometry.first === known.first)) return;
-    known.count = have.count;
+    if (!have || (have.count === known.have.size && this.#geometry.first === known.first)) return;
+    const lost = [...known.have].filter((piece) => !have.has(piece));
+    for (const piece of lost) known.have.delete(piece);
     known.first = this.#geometry.first;
-    this.#messages.push({ type: "pieces", first: known.first, have: [...have] });
+    this.#messages.push({ type: "pieces", first: known.first, lost });
   }
 }
 

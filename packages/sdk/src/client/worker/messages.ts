@@ -45,8 +45,8 @@ export type FromWorker =
   | { readonly type: "ping" }
   | { readonly type: "problem"; readonly error: RivuletError }
   | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
-  /** A live content's pieces before `first` are forgotten. `have`: all that the engine has, when it has lost some. */
-  | { readonly type: "pieces"; readonly first: number; readonly have: readonly number[] };
+  /** A live content's pieces before `first` are forgotten. `lost`: pieces that the engine has no more. */
+  | { readonly type: "pieces"; readonly first: number; readonly lost: readonly number[] };
 
 /** The worker sends several messages at once: each time that it wakes the page costs more than a message does. */
 export interface Batch {

@@ -134,7 +134,6 @@ export class WorkerEngine implements RunningEngine {
     if (input.type === "wanted")
       this.#wants.set(input.want.want, { delivered: 0, consumed: input.want.start });
     else if (input.type === "want-cancelled") this.#wants.delete(input.want);
-    else if (input.type === "lost") this.#have.delete(input.piece);
     else if (input.type === "consumed") {
       const want = this.#wants.get(input.want);
       if (!want || input.position < Math.min(want.delivered, want.consumed + CONSUMED_STEP_BYTES)) return;
@@ -239,7 +238,7 @@ export class WorkerEngine implements RunningEngine {
         return void this.#answers.delete(message.id);
       case "pieces":
         this.#geometry.forget(message.first);
-        this.#have = new Set(message.have);
+        for (const piece of message.lost) this.#have.delete(piece);
         return;
       default:
         return message satisfies never;

@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { RivuletError } from "#sdk/base/errors.ts";
+import { packed, unpacked } from "#sdk/client/worker/messages.ts";
+
+const crossed = <Message extends object>(message: Message) => unpacked(structuredClone(packed(message)));
+
+test("an error keeps its class, code and status wherever a message has it", () => {
+  const error = new RivuletError("origin-failed", "It answered 404.", { cause: 404 });
+  const found = [
+    crossed({ error }).error,
+    crossed({ input: { error } }).input.error,
+    crossed({ input: { failure: { error } } }).input.failure.error,
+    crossed({ effect: { error } }).effect.error,
+    crossed({ effect: { event: { error } } }).effect.event.error,
+  ];
+  for (const one of found) {
+    assert.ok(one instanceof RivuletError);
+    assert.deepEqual([one.code, one.message, one.cause], ["origin-failed", "It answered 404.", 404]);
+  }
+});
+
+test("a cause that cannot be cloned crosses as text", () => {
+  const cause = new TypeError("Failed to fetch", { cause: () => undefined });
+  const error = new RivuletError("origin-failed", "No answer.", { cause });
+  assert.equal(crossed({ error }).error.cause, "TypeError: Failed to fetch");
+});
