@@ -16,16 +16,21 @@ const SIZE = 3_000_000;
 const PATIENT = 'data-patience-ms="60000"';
 const built = (name: string) => readFileSync(join(root, "packages/sdk/dist", name), "utf8");
 
-/** Counts what the page's own thread sends to peers, hashes and stores. */
+/** Counts the pieces that the page's own thread sends to peers, hashes and stores, and the workers that it has. */
 const COUNTER = `<script>
 window.work = { send: 0, digest: 0, put: 0 };
 for (const [type, name] of [[RTCDataChannel, "send"], [SubtleCrypto, "digest"], [IDBObjectStore, "put"]]) {
   const method = type.prototype[name];
   type.prototype[name] = function (...given) {
-    if (given.some((one) => one?.byteLength > 10000)) work[name]++;
+    if (given.some((one) => one?.byteLength > 10000 && one.byteLength < 100000)) work[name]++;
     return method.apply(this, given);
   };
 }
+window.workers = 0;
+window.Worker = class extends Worker {
+  constructor(...given) { super(...given); workers++; }
+  terminate() { super.terminate(); workers--; }
+};
 </script><link rel="icon" href="data:,">`;
 const NO_WORK = { send: 0, digest: 0, put: 0 };
 const workOf = ({ page }: Viewer) => page.evaluate("work") as Promise<typeof NO_WORK>;
@@ -68,7 +73,7 @@ describe("the engine's worker", () => {
     const complaints = viewer.console.filter((line) => line.startsWith("[rivulet]"));
     assert.equal(complaints.length, complaint ? 1 : 0, complaints.join());
     if (complaint) assert.match(complaints.join(), complaint);
-    await waitFor(() => viewer.page.workers().length === 0);
+    assert.equal(await viewer.page.evaluate("workers"), 0);
   }
 
   it("sends, hashes and stores in place of the page, in Chromium and in Firefox", async (t) => {
@@ -87,7 +92,7 @@ describe("the engine's worker", () => {
     await exchange(inWorker, inPage);
     assert.deepEqual(await workOf(inWorker), NO_WORK);
     assert.ok(Object.values(await workOf(inPage)).every((count) => count > 0));
-    assert.deepEqual(inPage.page.workers(), []);
+    assert.equal(await inPage.page.evaluate("workers"), 0);
   });
 
   it("uploads while its page is blocked", async () => {
@@ -124,9 +129,9 @@ describe("the engine's worker", () => {
     const [leaving, staying] = [await open(), await open()];
     await exchange(leaving, staying);
     const heard = await listen(staying, "peer-disconnected");
-    assert.equal(leaving.page.workers().length, 1);
+    assert.equal(await leaving.page.evaluate("workers"), 1);
     await leaving.page.evaluate("Rivulet.current.destroy()");
-    await waitFor(() => leaving.page.workers().length === 0);
+    await waitFor(() => leaving.page.evaluate("workers === 0"));
     assert.match(JSON.stringify(await waitFor(heard, { until: (all) => all.length > 0 })), /leaving/);
   });
 

@@ -1,5 +1,10 @@
+const HEX = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
 export function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  // Joined, because a text that grows by `+=` is kept as a chain of its parts, at ten times the size.
+  const digits: string[] = [];
+  for (const byte of bytes) digits.push(HEX[byte] as string);
+  return digits.join("");
 }
 
 /** Reads an even number of hex digits, without checks: ids were checked when they were parsed. */
@@ -16,15 +21,14 @@ export function toBase64Url(bytes: Uint8Array): string {
 
 /** Reads base64url without padding; undefined for another alphabet, an impossible length or stray bits. */
 export function fromBase64Url(text: string): Uint8Array | undefined {
-  try {
-    const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
-    // `Uint8Array.from` would take seconds for the megabytes of a large manifest.
-    const bytes = new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
-    // `atob` also accepts other ways to write the same bytes.
-    return toBase64Url(bytes) === text ? bytes : undefined;
-  } catch {
-    return undefined;
-  }
+  // `atob` also accepts other ways to write the same bytes. The last character must have no bits left over.
+  const last = ["", "!", "AQgw", "AEIMQUYcgkosw048"][text.length % 4];
+  if (/[^\w-]/.test(text) || (last && !last.includes(text.slice(-1)))) return undefined;
+  const binary = atob(text.replaceAll("-", "+").replaceAll("_", "/"));
+  // `Uint8Array.from` would take seconds for the megabytes of a large manifest.
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+  return bytes;
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {

@@ -1,5 +1,4 @@
 import type { ManifestIndex } from "./manifest-index.ts";
-import { keyOf } from "./urls.ts";
 
 /** A listed resource, as a site's tabs and its Service Worker know it. A tuple, because there may be many thousands. */
 export type ListedFileEntry = readonly [
@@ -27,14 +26,9 @@ export interface ListedFiles {
 /** Nothing is listed of a live stream: its segments are gone soon, and its player asks for them by `fetch`. */
 export function listedFiles(manifest: ManifestIndex | undefined): ListedFiles {
   if (!manifest || manifest.geometry.live) return { content: "", entries: [] };
-  const { first, end } = manifest.geometry.indices;
-  const entries: ListedFileEntry[] = [];
-  for (let index = first; index < end; index++) {
-    const url = manifest.listedUrl(index);
-    // The owner leaves it to the browser, or a later resource has the same URL.
-    if (manifest.find(url) !== index) continue;
+  const entries = manifest.served().map(([url, index]): ListedFileEntry => {
     const { sizeBytes, pieceBytes, mediaType, root, hashes } = manifest.resource(index);
-    entries.push([keyOf(url), sizeBytes, pieceBytes, mediaType, root, hashes]);
-  }
+    return [url, sizeBytes, pieceBytes, mediaType, root, hashes];
+  });
   return { content: manifest.content, publishedAt: manifest.publishedAt, entries };
 }

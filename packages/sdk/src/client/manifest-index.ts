@@ -130,6 +130,13 @@ export class ManifestIndex {
     this.#addUrls(end);
   }
 
+  /** The resources that come through Rivulet, each with its URL as `keyOf` has it. */
+  served(): [key: string, index: number][] {
+    return [...this.#byUrl].filter(
+      ([key, index]) => this.geometry.hasResource(index) && this.#isServed(key, index),
+    );
+  }
+
   /** How many URLs are listed. */
   get size(): number {
     return this.#byUrl.size;
@@ -147,7 +154,8 @@ export class ManifestIndex {
 
   #isServed(url: string, index: number | undefined): boolean {
     const sizeBytes = index === undefined ? index : this.resource(index).sizeBytes;
-    return !this.unreadableOrigins.has(new URL(url).origin) && this.#serves(url, sizeBytes);
+    const isUnreadable = this.unreadableOrigins.size > 0 && this.unreadableOrigins.has(new URL(url).origin);
+    return !isUnreadable && this.#serves(url, sizeBytes);
   }
 }
 
@@ -199,8 +207,10 @@ export function servedResources({
     globMatcher(globs.map((glob) => decoded(glob).replace(/\/$/, "/**")));
   const [isIncluded, isExcluded] = [matcher(include), matcher(exclude)];
   return (url, sizeBytes = minBytes) => {
+    if (sizeBytes < minBytes) return false;
+    if (include.length + exclude.length === 0) return true;
     const path = decoded(new URL(url).pathname).slice(1);
-    return sizeBytes >= minBytes && (include.length === 0 || isIncluded(path)) && !isExcluded(path);
+    return (include.length === 0 || isIncluded(path)) && !isExcluded(path);
   };
 }
 

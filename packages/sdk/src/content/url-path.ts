@@ -14,6 +14,7 @@ export function encodePath(segments: readonly string[]): string {
 
 /** The same path whichever characters its writer percent-encoded. Segments that cannot be decoded stay as they are. */
 export function normalizePath(path: string): string {
+  if (/^[\w./-]*$/.test(path)) return path;
   return path
     .split("/")
     .map((segment) => {

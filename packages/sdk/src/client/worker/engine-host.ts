@@ -4,7 +4,6 @@ import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { VERSION } from "../../base/version.ts";
 import { Geometry } from "../../content/geometry.ts";
-import type { Manifest, Resource } from "../../content/manifest.ts";
 import type { Input } from "../../engine/io.ts";
 import type { Hasher, PieceStore } from "../../engine/ports.ts";
 import { mathRandom, webCryptoSha256 } from "../../platform/crypto.ts";
@@ -16,8 +15,10 @@ import { type CreateEngine, LocalEngine, openPieces, storeFor } from "../running
 import {
   type Batch,
   type FromWorker,
+  manifestOf,
   packed,
   type Questions,
+  type ResourceColumns,
   type StoreSettings,
   type ToWorker,
   unpacked,
@@ -124,11 +125,7 @@ class EngineHost implements Questions {
     }
   }
 
-  async load(
-    content: ContentId,
-    resources: readonly Resource[],
-    isLive: boolean,
-  ): Promise<readonly number[]> {
+  async load(content: ContentId, resources: ResourceColumns, isLive: boolean): Promise<readonly number[]> {
     const geometry = new Geometry(manifestOf(resources, isLive));
     const store = await this.#store(geometry);
     // Nothing is held back from the store: a worker ends with its page, and gets no time to write it then.
@@ -260,9 +257,4 @@ class EngineHost implements Questions {
     known.first = this.#geometry.first;
     this.#messages.push({ type: "pieces", first: known.first, lost });
   }
-}
-
-/** As much of a manifest as a geometry needs. */
-function manifestOf(resources: readonly Resource[], isLive: boolean): Manifest {
-  return { base: undefined, resources, live: isLive ? ({} as Manifest["live"]) : undefined };
 }

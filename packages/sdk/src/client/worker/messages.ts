@@ -1,6 +1,8 @@
+import { concatBytes } from "../../base/bytes.ts";
 import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
-import type { Resource } from "../../content/manifest.ts";
+import { HASH_BYTES } from "../../content/limits.ts";
+import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { Input } from "../../engine/io.ts";
 import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
@@ -18,7 +20,7 @@ export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memor
 /** What the page waits for an answer to. */
 export interface Questions {
   /** Answered with the pieces that an earlier visit stored. */
-  load(content: ContentId, resources: readonly Resource[], isLive: boolean): Promise<readonly number[]>;
+  load(content: ContentId, resources: ResourceColumns, isLive: boolean): Promise<readonly number[]>;
   read(piece: number): Promise<Uint8Array | undefined>;
   adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
   offered(): Promise<ReadonlySet<number>>;
@@ -32,7 +34,7 @@ export type ToWorker =
   | { readonly type: "start" | "leave" | "pong" }
   | { readonly type: "input"; readonly input: Input }
   /** A live content has these resources more. */
-  | { readonly type: "grew"; readonly resources: readonly Resource[] }
+  | { readonly type: "grew"; readonly resources: ResourceColumns }
   | { readonly type: "dial-failed"; readonly peer: PeerId; readonly dial: DialId }
   | { readonly type: "allow"; readonly isAllowed: boolean }
   | { readonly type: "used"; readonly pieces: readonly number[] }
@@ -55,6 +57,39 @@ export interface Batch {
   /** Bytes of chunks that came since the last batch. */
   readonly chunkBytes: number;
   readonly messages: readonly FromWorker[];
+}
+
+/** What the engine needs of resources. Cloning 100,000 objects with two buffers each would block the page for a second. */
+export interface ResourceColumns {
+  readonly paths: readonly string[];
+  readonly sizes: readonly number[];
+  readonly pieceSizes: readonly number[];
+  readonly firstPieces: readonly (number | undefined)[];
+  readonly hashes: Uint8Array;
+}
+
+export function columnsOf(resources: readonly Resource[]): ResourceColumns {
+  return {
+    paths: resources.map(({ path }) => path),
+    sizes: resources.map(({ sizeBytes }) => sizeBytes),
+    pieceSizes: resources.map(({ pieceBytes }) => pieceBytes),
+    firstPieces: resources.map(({ firstPiece }) => firstPiece),
+    hashes: concatBytes(resources.map(({ hashes }) => hashes)),
+  };
+}
+
+/** As much of a manifest as a geometry needs. The page checks the hashes against their roots. */
+export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest {
+  const root = new Uint8Array(HASH_BYTES);
+  let end = 0;
+  const resources = columns.paths.map((path, at): Resource => {
+    const sizes = { sizeBytes: columns.sizes[at] as number, pieceBytes: columns.pieceSizes[at] as number };
+    const start = end;
+    end += pieceCount(sizes) * HASH_BYTES;
+    const hashes = columns.hashes.subarray(start, end);
+    return { path, ...sizes, mediaType: undefined, root, hashes, firstPiece: columns.firstPieces[at] };
+  });
+  return { base: undefined, resources, live: isLive ? ({} as Manifest["live"]) : undefined };
 }
 
 /** Where messages have errors. A cloned error would lose its class and its code. */

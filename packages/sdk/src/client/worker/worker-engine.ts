@@ -3,7 +3,6 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { VERSION } from "../../base/version.ts";
 import type { Geometry } from "../../content/geometry.ts";
-import type { Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { Input, WantId } from "../../engine/io.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
@@ -15,9 +14,11 @@ import type { CreateEngine, EngineListener, RunningEngine } from "../running-eng
 import { within } from "../waiting.ts";
 import {
   type Batch,
+  columnsOf,
   type FromWorker,
   packed,
   type Questions,
+  type ResourceColumns,
   type StoreSettings,
   type ToWorker,
   unpacked,
@@ -182,11 +183,11 @@ export class WorkerEngine implements RunningEngine {
     this.#answers.clear();
   }
 
-  #newResources(): Resource[] {
+  #newResources(): ResourceColumns {
     const { first, end } = this.#geometry.indices;
     const from = Math.max(first, this.#resourcesEnd);
     this.#resourcesEnd = end;
-    return Array.from({ length: end - from }, (_, at) => this.#geometry.resource(from + at));
+    return columnsOf(Array.from({ length: end - from }, (_, at) => this.#geometry.resource(from + at)));
   }
 
   #ask<Name extends keyof Questions>(

@@ -59,7 +59,9 @@ export class LeaderTab implements Tab {
     this.#onOutdated = parts.onOutdated;
     this.#channel = parts.room;
     this.started = parts.engine.ready.then(
-      () => this.#sendToAll(this.#listed),
+      () => {
+        if (this.#followers.size > 0) this.#sendToAll(this.#listed);
+      },
       () => undefined,
     );
     this.#adopt(parts.unsaved);
