@@ -2,8 +2,7 @@ import type { Page } from "puppeteer-core";
 import { WORKER_NAME } from "#sdk/client/worker/start-worker.ts";
 
 /**
- * Runs a function wherever the engine may be: in the page, and in its worker, before either has a store or a
- * channel. Must be called before the page is opened.
+ * Runs a function wherever the engine may be: in the page, and in its worker, before anything else. Must be called before the page is opened.
  */
 export async function besideEngine<Args extends readonly (number | string)[]>(
   page: Page,
@@ -16,8 +15,8 @@ export async function besideEngine<Args extends readonly (number | string)[]>(
     (code, name) => {
       globalThis.Worker = class extends Worker {
         constructor(url: string | URL, options?: WorkerOptions) {
-          const script = `import ${JSON.stringify(new URL(url, location.href))}; ${code}`;
-          const wrapped = () => URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+          const urlOf = (text: string) => URL.createObjectURL(new Blob([text], { type: "text/javascript" }));
+          const wrapped = () => urlOf(`import "${urlOf(code)}"; import "${new URL(url, location.href)}";`);
           super(options?.name === name ? wrapped() : url, options);
         }
       };
