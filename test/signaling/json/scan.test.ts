@@ -152,6 +152,13 @@ test("members and items are visited once each, in order, with their names and va
   );
 });
 
+test("line ends are read at every offset, whole or cut, and so is what follows them", () => {
+  for (let at = 0; at < 9; at++)
+    for (const end of ["\\r\\n", "\\r\\n\\r\\n", "\\r\\", "\\r", "\\\\r\\n"])
+      for (const next of ["", '"', "\n", "\\", "\\x", "abcde"])
+        for (const close of ['"', ""]) assert.ok(agrees(`"${"x".repeat(at)}${end}${next}${close}`));
+});
+
 test("bytes at every offset of every length are looked at: no quote, escape or control character is missed", () => {
   for (let length = 0; length < 24; length++) {
     for (let at = 0; at < length; at++) {

@@ -14,25 +14,27 @@ const CLOSE_BRACE = 0x7d;
 const MINUS = 0x2d;
 const LOWER_U = 0x75;
 
-/** Bytes that a string cannot contain unescaped: control characters, the quote, the backslash. */
-const SPECIAL = tableOf([...Array(0x20).keys(), QUOTE, BACKSLASH]);
 /** The characters that make a whole escape after a backslash: `"\/bfnrt`. */
 const SIMPLE_ESCAPES = tableOf([0x22, 0x5c, 0x2f, 0x62, 0x66, 0x6e, 0x72, 0x74]);
 const LITERALS: ReadonlyMap<number, Buffer> = new Map(
   ["true", "false", "null"].map((word) => [word.charCodeAt(0), Buffer.from(word)] as const),
 );
 
+/** `\r\n` as it is written in a string, read as a little-endian word. It ends every line of a session description. */
+const LINE_END = 0x6e5c725c;
+
 /**
- * Not 0 when one of four bytes is below 0x20, a quote or a backslash. It may also be another number than 0 when none
- * is (Anderson, "Bit Twiddling Hacks", determine if a word has a byte less than n, or a zero byte).
+ * 0 when a string may contain all four bytes unescaped. Otherwise the lowest bit that is set belongs to the first
+ * control character, quote or backslash (Anderson, "Bit Twiddling Hacks", determine if a word has a byte less than n).
+ * Flipping bit 1 turns the quote into 0x20, so one comparison finds it together with the control characters.
  */
 function specialIn(word: number): number {
-  const quotes = word ^ 0x22222222;
-  const backslashes = word ^ 0x5c5c5c5c;
-  const control = (word - 0x20202020) & ~word;
-  return (
-    (control | ((quotes - 0x01010101) & ~quotes) | ((backslashes - 0x01010101) & ~backslashes)) & 0x80808080
-  );
+  return (((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)) & ~word & 0x80808080;
+}
+
+/** Which byte of a word, 0 to 3, has the lowest bit that is set. */
+function firstByteOf(bits: number): number {
+  return (31 - Math.clz32(bits & (~bits + 1))) >> 3;
 }
 
 function isDigit(byte: number | undefined): boolean {
@@ -70,6 +72,8 @@ export interface JsonVisitor<Place> {
  */
 export class JsonScanner<Place> {
   readonly #bytes: Uint8Array;
+  /** Asking `bytes` for it is a call into the engine. */
+  readonly #memory: ArrayBufferLike;
   readonly #words: DataView;
   readonly #visitor: JsonVisitor<Place>;
   /** The name of the member that is being visited, without its quotes. */
@@ -78,17 +82,25 @@ export class JsonScanner<Place> {
 
   constructor(bytes: Uint8Array, visitor: JsonVisitor<Place>) {
     this.#bytes = bytes;
-    this.#words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#memory = bytes.buffer;
+    this.#words = new DataView(this.#memory, bytes.byteOffset, bytes.byteLength);
     this.#visitor = visitor;
   }
 
+  /** These bytes of the message, without a copy. */
+  part(start: number, end: number): Uint8Array {
+    return new Uint8Array(this.#memory, this.#bytes.byteOffset + start, end - start);
+  }
+
   skipSpace(start: number): number {
+    const bytes = this.#bytes;
     let at = start;
-    for (;;) {
-      const byte = this.#bytes[at];
-      if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) return at;
-      at += 1;
+    // One read beyond the end would make V8 compile all reads here for `undefined` too.
+    for (; at < bytes.length; at++) {
+      const byte = bytes[at];
+      if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) break;
     }
+    return at;
   }
 
   isObject(at: number): boolean {
@@ -156,37 +168,30 @@ export class JsonScanner<Place> {
     }
   }
 
+  /** Nearly all bytes of a message pass through here, four at a time. */
   #string(start: number): number {
     const bytes = this.#bytes;
+    const words = this.#words;
     if (bytes[start] !== QUOTE) return MALFORMED;
+    const lastWord = bytes.length - 4;
     let at = start + 1;
     for (;;) {
-      at = this.#plainEnd(at);
-      // Line ends are several escapes in a row.
-      while (bytes[at] === BACKSLASH) {
-        const escaped = bytes[at + 1] ?? 0;
-        if (SIMPLE_ESCAPES[escaped] === 1) at += 2;
-        else if (escaped === LOWER_U && this.#areHexDigits(at + 2, 4)) at += 6;
-        else return MALFORMED;
+      while (at <= lastWord) {
+        const special = specialIn(words.getInt32(at, true));
+        if (special !== 0) {
+          at += firstByteOf(special);
+          if (at > lastWord || words.getInt32(at, true) !== LINE_END) break;
+        }
+        at += 4;
       }
       const byte = bytes[at] ?? 0;
       if (byte === QUOTE) return at + 1;
-      if (SPECIAL[byte] === 1) return MALFORMED;
+      if (byte < 0x20) return MALFORMED;
+      if (byte !== BACKSLASH) at += 1;
+      else if (SIMPLE_ESCAPES[bytes[at + 1] ?? 0] === 1) at += 2;
+      else if (bytes[at + 1] === LOWER_U && this.#areHexDigits(at + 2, 4)) at += 6;
+      else return MALFORMED;
     }
-  }
-
-  /** The next byte that a string cannot contain unescaped. Compares eight bytes at a time. */
-  #plainEnd(start: number): number {
-    const [bytes, words] = [this.#bytes, this.#words];
-    const last = bytes.length - 8;
-    let at = start;
-    while (
-      at <= last &&
-      (specialIn(words.getInt32(at, true)) | specialIn(words.getInt32(at + 4, true))) === 0
-    )
-      at += 8;
-    while (SPECIAL[bytes[at] ?? 0] === 0) at += 1;
-    return at;
   }
 
   #areHexDigits(start: number, count: number): boolean {
