@@ -109,3 +109,20 @@ test("a member elsewhere is found by its process and number, and no other by tha
   swarm.remove(there);
   assert.equal(swarm.atElsewhere({ kind: "elsewhere", home: "other", number: 2 }), undefined);
 });
+
+test("a peer id leads to the other processes that have members with it, for as long as they are members", () => {
+  const at = (home: string, number: number, peer: number): SwarmMember => ({
+    ...memberOf(number, false, peer),
+    place: { kind: "elsewhere", home, number },
+  });
+  const members = [at("a", 1, 7), at("a", 2, 7), at("b", 1, 7)];
+  const swarm = swarmOf(...members, at("c", 1, 8), memberOf(0, false, 7));
+  const homes = () => [...swarm.homesOf(peerIdNo(7))];
+  assert.deepEqual(homes(), ["a", "b"]);
+  const afterEach = members.map((member) => {
+    swarm.remove(member);
+    return homes();
+  });
+  assert.deepEqual(afterEach, [["a", "b"], ["b"], []]);
+  assert.deepEqual([...swarm.homesOf(peerIdNo(8))], ["c"]);
+});

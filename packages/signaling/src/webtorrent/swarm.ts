@@ -30,6 +30,8 @@ export class Swarm {
   readonly #seeders = new RandomSet<SwarmMember>();
   /** Members that are connected to other processes, by process and number. */
   readonly #elsewhere = new Map<string, SwarmMember>();
+  /** The same by peer id, so that an answer finds its way without a search. Most swarms never need it. */
+  #elsewhereById: Map<BinaryId, readonly SwarmMember[]> | undefined;
   /** How many members have reported a completed download since the swarm was created. */
   downloaded = 0;
 
@@ -73,19 +75,26 @@ export class Swarm {
   /** The other processes to which members with this peer id are connected. */
   homesOf(peerId: BinaryId): ReadonlySet<ProcessId> {
     const homes = new Set<ProcessId>();
-    for (const member of this.#elsewhere.values())
-      if (member.peerId === peerId && member.place.kind === "elsewhere") homes.add(member.place.home);
+    for (const { place } of this.#elsewhereById?.get(peerId) ?? [])
+      if (place.kind === "elsewhere") homes.add(place.home);
     return homes;
   }
 
   add(member: SwarmMember): void {
     this.#setOf(member).add(member);
-    if (member.place.kind === "elsewhere") this.#elsewhere.set(placeKey(member.place), member);
+    if (member.place.kind === "here") return;
+    this.#elsewhere.set(placeKey(member.place), member);
+    this.#elsewhereById ??= new Map();
+    this.#elsewhereById.set(member.peerId, [...(this.#elsewhereById.get(member.peerId) ?? []), member]);
   }
 
   remove(member: SwarmMember): void {
     this.#setOf(member).delete(member);
-    if (member.place.kind === "elsewhere") this.#elsewhere.delete(placeKey(member.place));
+    if (member.place.kind === "here") return;
+    this.#elsewhere.delete(placeKey(member.place));
+    const others = this.#elsewhereById?.get(member.peerId)?.filter((other) => other !== member) ?? [];
+    if (others.length > 0) this.#elsewhereById?.set(member.peerId, others);
+    else this.#elsewhereById?.delete(member.peerId);
   }
 
   /**
@@ -95,7 +104,8 @@ export class Swarm {
   draw(asker: SwarmMember, count: number, random: Random): SwarmMember[] {
     const drawn: SwarmMember[] = [];
     const leechers = this.#leechers.size;
-    let [drawnLeechers, drawnSeeders] = [0, 0];
+    let drawnLeechers = 0;
+    let drawnSeeders = 0;
     // Members with the asker's peer id are drawn and skipped. There are few of them, as `PeerIds` sees to.
     for (let left = this.size; left > 0 && drawn.length < count; left--) {
       const leechersLeft = leechers - drawnLeechers;
