@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { textFrame } from "#signaling/http/websocket-client.ts";
 import { wireText } from "#signaling/outgoing.ts";
 import { anyCharacter } from "../support/signaling/any-character.ts";
 import { contentNo, dialNo, identity } from "../support/signaling/identities.ts";
@@ -23,21 +22,6 @@ test("any text goes on the wire as its UTF-8, one byte a character", () => {
       assert.deepEqual(Buffer.from(wireText(text), "latin1"), Buffer.from(text, "utf8"));
     }),
   );
-});
-
-test("a frame's length takes one byte, three or nine, as RFC 6455 has it", () => {
-  const head = (length: number, bytes: number) =>
-    Buffer.from(textFrame(wireText("x".repeat(length))), "latin1").toString("hex", 0, bytes);
-  assert.deepEqual([head(0, 2), head(125, 2)], ["8100", "817d"]);
-  assert.deepEqual([head(126, 4), head(65_535, 4)], ["817e007e", "817effff"]);
-  assert.deepEqual([head(65_536, 10), head(0x123456, 10)], ["817f0000000000010000", "817f0000000000123456"]);
-  for (const [length, total] of [
-    [125, 127],
-    [126, 130],
-    [65_535, 65_539],
-    [65_536, 65_546],
-  ] as const)
-    assert.equal(textFrame(wireText("x".repeat(length))).length, total);
 });
 
 test("ids of every byte and descriptions of any text arrive as they were sent, whoever sends them", async (t) => {

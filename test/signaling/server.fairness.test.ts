@@ -17,7 +17,7 @@ function connected() {
     connection: 1 as ConnectionId,
     address: "192.0.2.1",
     socket: { ...socket, pause: () => done.push("pause"), resume: () => done.push("resume") },
-    raw: { write: () => {} },
+    raw: { writableLength: 0, write: () => {} },
     options: { maxBufferedBytes: 1, closeTimeoutMs: 1 },
     host,
   });

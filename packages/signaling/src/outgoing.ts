@@ -12,7 +12,7 @@ export type ConnectionId = number & { readonly [connectionBrand]: "ConnectionId"
 
 /** What a decision leads to. The server performs it in order; see `http/links.ts`. */
 export type Outgoing =
-  | { readonly type: "send"; readonly to: ConnectionId; readonly text: WireText }
+  | { readonly type: "send"; readonly to: ConnectionId; readonly text: WireMessage }
   | { readonly type: "close"; readonly to: ConnectionId; readonly reason: SignalCloseReason };
 
 /** A message of Rivulet's own protocol. */
@@ -34,10 +34,43 @@ export function refuse(to: ConnectionId, refusal: Refusal): Outgoing[] {
 
 declare const wireTextBrand: unique symbol;
 /**
- * A message's UTF-8 with one character a byte, which Node calls `latin1`. Node writes such a string to a socket
- * without a buffer, and several of them can be joined and written at once.
+ * A message's UTF-8 with one character a byte, which Node calls `latin1`. Its length is its number of
+ * bytes, and it is copied to a socket as it is.
  */
 export type WireText = string & { readonly [wireTextBrand]: "WireText" };
+
+/** Wire text, or UTF-8 that is never changed: usually a part of a received message. */
+export type WirePart = WireText | Uint8Array;
+
+/**
+ * What is passed on for a client stays in the bytes that it came in, as one of several parts. As a string it would be
+ * copied three times more, and be most of what the garbage collector has to move.
+ */
+export type WireMessage = WireText | readonly WirePart[];
+
+/** In bytes. */
+export function lengthOf(message: WireMessage): number {
+  if (typeof message === "string") return message.length;
+  let length = 0;
+  for (const part of message) length += part.length;
+  return length;
+}
+
+/** A message as one string, in which it goes to other processes. */
+export function joined(message: WireMessage): WireText {
+  if (typeof message === "string") return message;
+  const texts = message.map((part) =>
+    typeof part === "string"
+      ? part
+      : Buffer.from(part.buffer, part.byteOffset, part.length).toString("latin1"),
+  );
+  return asWireText(texts.join(""));
+}
+
+/** For a part of many messages: bytes are copied faster than a string. */
+export function wireBytes(text: string): Uint8Array {
+  return Buffer.from(text, "latin1");
+}
 
 /** ASCII, as most messages are, is wire text already. */
 export function wireText(text: string): WireText {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { Link, type LinkSocket, type RawSocket } from "#signaling/http/websocket-client.ts";
+import type { RawSocket } from "#signaling/http/frames.ts";
+import { Link, type LinkSocket } from "#signaling/http/websocket-client.ts";
 import { type ConnectionId, wireText } from "#signaling/outgoing.ts";
 
 const LIMITS = { maxBufferedBytes: 100, closeTimeoutMs: 1000 };
@@ -12,7 +13,11 @@ class NotedSocket implements LinkSocket, RawSocket {
   bufferedAmount = 0;
   readonly done: string[] = [];
 
-  write(frames: string, encoding: string): void {
+  get writableLength(): number {
+    return this.bufferedAmount;
+  }
+
+  write(frames: Uint8Array | string, encoding = "bytes"): void {
     this.bufferedAmount += frames.length;
     this.done.push(`write ${frames.length} ${encoding}`);
   }
@@ -61,7 +66,7 @@ test("a client that does not read is cut off as soon as more waits than may", ()
   assert.equal(link.send(text(1)), false);
   assert.equal(link.hasPending, false);
   link.flush();
-  assert.deepEqual(socket.done, ["write 62 latin1", "write 62 latin1", "terminate"]);
+  assert.deepEqual(socket.done, ["write 62 bytes", "write 62 latin1", "terminate"]);
 });
 
 test("what has not been written yet counts as what waits", () => {
@@ -81,7 +86,7 @@ test("messages of one turn leave in one write, in order, and no later than at 16
   link.send(text(2));
   assert.deepEqual([link.hasPending, socket.done], [true, []]);
   link.flush();
-  assert.deepEqual([link.hasPending, socket.done], [false, ["write 7 latin1"]]);
+  assert.deepEqual([link.hasPending, socket.done], [false, ["write 7 bytes"]]);
   for (let n = 0; n < 16; n++) link.send(text(1021));
   assert.deepEqual(socket.done.slice(1), ["write 16400 latin1"]);
   link.flush();
@@ -104,7 +109,7 @@ test("messages that were sent before a close frame arrive before it", () => {
   link.send(text(1));
   link.close("draining");
   link.closed();
-  assert.deepEqual(socket.done, ["write 3 latin1", "close 1001 draining"]);
+  assert.deepEqual(socket.done, ["write 3 bytes", "close 1001 draining"]);
 });
 
 test("a client that answers pings lives, and one that misses one is cut off at the next", () => {

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { decodeClientMessage, MAX_SIGNAL_BYTES, MAX_SIGNAL_DEPTH, RivuletError } from "@rivulet/sdk/protocol";
 import fc from "fast-check";
 import { stepOf } from "#signaling/monitoring/counts.ts";
+import { joined } from "#signaling/outgoing.ts";
 import { scanIntroduction } from "#signaling/rivulet/introductions.ts";
 import { isFull } from "../../support/full.ts";
 import { anyCharacter } from "../../support/signaling/any-character.ts";
@@ -27,9 +28,10 @@ function agrees(text: string): void {
   if (!scanned || !/^[0-9a-f]{32}$/.test(scanned.to) || !/^[0-9a-f]{64}$/.test(scanned.content)) return;
   const message = decodeClientMessage(Buffer.from(text).toString());
   assert.ok(message.type === "introduce");
-  const { to, content, dial, signal, step } = scanned;
+  const { to, content, dial, rest, step } = scanned;
   assert.deepEqual([to, content, dial], [message.to, message.content, message.dial]);
-  assert.deepEqual(JSON.parse(Buffer.from(signal, "latin1").toString()), message.signal);
+  const passedOn: unknown = JSON.parse(`{"from":"${Buffer.from(joined([rest]), "latin1").toString()}`);
+  assert.deepEqual(passedOn, { from: "", content, dial, signal: message.signal });
   assert.equal(step, stepOf(message.signal));
 }
 
@@ -77,7 +79,9 @@ test("an introduction is read with its signal as it was written", () => {
     to: identity(1).peer,
     content: contentNo(1),
     dial: dialNo(1),
-    signal: Buffer.from(written).toString("latin1"),
+    rest: new TextEncoder().encode(
+      `","content":"${contentNo(1)}","dial":"${dialNo(1)}","signal":${written}}`,
+    ),
     step: "offer",
   });
 });
@@ -90,6 +94,13 @@ test("whatever a signal and the fields beside it hold, the scanner takes nothing
     fc.property(signal, others, (json, more) => agrees(withSignal(json, more))),
     { numRuns: RUNS },
   );
+});
+
+test("with any one byte of an introduction changed, the scanner takes nothing that the decoder refuses", () => {
+  const text = withSignal('{"type":"offer"}');
+  for (let at = 0; at < text.length; at++)
+    for (const put of ["", "0", "00", "g", "A", " ", '"', "\\", "}", "\n", "é"])
+      agrees(text.slice(0, at) + put + text.slice(at + 1));
 });
 
 test("whatever a hostile peer sends, the scanner throws nothing and takes nothing that the decoder refuses", () => {

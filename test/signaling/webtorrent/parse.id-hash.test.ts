@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { isBinaryId } from "#signaling/webtorrent/messages.ts";
-import { idHash, idHashIn, NO_ID } from "#signaling/webtorrent/parse.ts";
+import { idHash, idHashIn, idIn, NO_ID } from "#signaling/webtorrent/parse.ts";
 import { escaped } from "../../support/signaling/tracker-texts.ts";
 
 const code = fc.oneof(
@@ -44,6 +44,10 @@ test("whatever else is written there is no id, exactly as when it is parsed", ()
     fc.property(written, (json) => {
       const value: unknown = JSON.parse(json);
       assert.equal(hashIn(json), isBinaryId(value) ? idHash(value) : NO_ID, json);
+      assert.equal(
+        idIn(Buffer.from(json), 0, Buffer.byteLength(json)),
+        isBinaryId(value) ? value : undefined,
+      );
     }),
     { numRuns: 1000 },
   );

@@ -16,6 +16,8 @@ import {
   offers,
 } from "../../support/signaling/tracker-texts.ts";
 
+const textOf = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
+
 const ABOUT = { action: "announce", infoHash: hashNo(1) };
 
 test("offers are a list of descriptions with ids; null and a missing list mean no offers", () => {
@@ -58,9 +60,9 @@ test("an offer with anything wrong in it makes the announce malformed", () => {
 test("descriptions in offers and answers are not parsed", () => {
   for (const said of [7, "v=0", [], {}, { type: "offer" }, { sdp: 1 }]) {
     const [read] = goodAnnounce(announceText({ offers: [{ ...offers(1)[0], offer: said }] })).offers;
-    assert.equal(read?.offer, JSON.stringify(said));
+    assert.equal(textOf(read?.offer), JSON.stringify(said));
     const answer = goodMessage(answerText({ answer: said }));
-    assert.equal(answer.type === "answer" && answer.answer, JSON.stringify(said));
+    assert.equal(answer.type === "answer" && textOf(answer.answer), JSON.stringify(said));
   }
 });
 
@@ -70,7 +72,7 @@ test("an answer that is null is none, as with offers", () => {
 
 test("offers beyond the most are left out, whatever they are, as long as they are JSON", () => {
   const read = goodAnnounce(announceText({ offers: [...offers(5), null, 7] })).offers;
-  const sdps = read.map(({ offer }) => JSON.parse(offer).sdp);
+  const sdps = read.map(({ offer }) => JSON.parse(textOf(offer)).sdp);
   assert.deepEqual(sdps, ["o0", "o1", "o2"]);
   const text = announceText({ offers: offers(5) });
   assert.deepEqual(refusalOf(text.replace('"o4"', "o4")), { code: "malformed" });
@@ -81,9 +83,9 @@ test("descriptions are handed on byte for byte, with escapes, spaces and fields 
   const id = escaped(offerIdNo(1));
   const list = `[ { "x": 1, "offer_id" : ${id} , "offer" : ${offer} } ]`;
   const [read] = goodAnnounce(withField(announceText(), "offers", list)).offers;
-  assert.equal(Buffer.from(read?.offer ?? "", "latin1").toString(), offer);
-  assert.deepEqual([read?.idHash, read?.idText], [idHash(offerIdNo(1)), id]);
+  assert.equal(textOf(read?.offer), offer);
+  assert.deepEqual([read?.idHash, textOf(read?.idText)], [idHash(offerIdNo(1)), id]);
   const answer = goodMessage(withField(answerText(), "answer", offer));
   assert.ok(answer.type === "answer");
-  assert.equal(Buffer.from(answer.answer, "latin1").toString(), offer);
+  assert.equal(textOf(answer.answer), offer);
 });

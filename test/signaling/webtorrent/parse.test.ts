@@ -36,6 +36,8 @@ const NO_IDS = [
   `"${"x".repeat(5000)}"`,
 ];
 
+const bytesOf = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
+
 test("an announce is read with what it says", () => {
   assert.deepEqual(goodAnnounce(announceText({ event: "started", left: 5, offers: offers(1) })), {
     type: "announce",
@@ -45,8 +47,8 @@ test("an announce is read with what it says", () => {
     isSeeder: false,
     offers: [
       {
-        offer: '{"type":"offer","sdp":"o0"}',
-        idText: Buffer.from(JSON.stringify(offerIdNo(0))).toString("latin1"),
+        offer: bytesOf({ type: "offer", sdp: "o0" }),
+        idText: bytesOf(offerIdNo(0)),
         idHash: idHash(offerIdNo(0)),
       },
     ],
@@ -61,8 +63,8 @@ test("an answer is read with what it says", () => {
     peerId: peerIdNo(2),
     toPeerId: peerIdNo(1),
     offerId: offerIdNo(0),
-    offerIdText: Buffer.from(JSON.stringify(offerIdNo(0))).toString("latin1"),
-    answer: JSON.stringify(answer),
+    offerIdText: bytesOf(offerIdNo(0)),
+    answer: bytesOf(answer),
   });
 });
 

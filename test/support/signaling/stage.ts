@@ -10,7 +10,7 @@ import { EVERYTHING, type Permissions } from "#signaling/admission/permissions.t
 import { DEFAULTS, type SignalingOptions } from "#signaling/config/assemble.ts";
 import { SignalingService } from "#signaling/connections.ts";
 import { Counts, type Protocol } from "#signaling/monitoring/counts.ts";
-import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
+import { type ConnectionId, joined, type Outgoing } from "#signaling/outgoing.ts";
 import { NO_CLUSTER, nodeRuntime } from "#signaling/ports.ts";
 import { createRivulet, createWebTorrent } from "#signaling/server.ts";
 import { contentNo, dialNo, type Identity, identity } from "./identities.ts";
@@ -115,7 +115,7 @@ export class Stage {
 
 /** The text of a message, as a client receives it. */
 export function readText(delivery: Outgoing | undefined): string {
-  return delivery?.type === "send" ? Buffer.from(delivery.text, "latin1").toString("utf8") : "";
+  return delivery?.type === "send" ? Buffer.from(joined(delivery.text), "latin1").toString("utf8") : "";
 }
 
 /** A message of Rivulet's own protocol; undefined when the delivery is none. */

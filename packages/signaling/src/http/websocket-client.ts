@@ -2,8 +2,9 @@ import type { Duplex } from "node:stream";
 import { SIGNAL_CLOSE_CODES, type SignalCloseReason } from "@rivulet/sdk/protocol";
 import { type RawData, WebSocket } from "ws";
 import type { SignalingOptions } from "../config/options.ts";
-import type { ConnectionId, WireText } from "../outgoing.ts";
+import type { ConnectionId, WireMessage } from "../outgoing.ts";
 import type { Incoming } from "../ports.ts";
+import { Frames, type RawSocket } from "./frames.ts";
 
 /** What receives the messages of all clients. */
 interface LinkHost {
@@ -24,11 +25,6 @@ export interface LinkSocket {
   close(code: number, reason: string): void;
   /** Cuts the connection without a close frame, and frees what waits to be sent. */
   terminate(): void;
-}
-
-/** The TCP or TLS socket beneath the WebSocket. */
-export interface RawSocket {
-  write(text: string, encoding: "latin1"): unknown;
 }
 
 export type LinkOptions = Pick<SignalingOptions, "maxBufferedBytes" | "closeTimeoutMs">;
@@ -52,7 +48,7 @@ const TURN_BYTES = 8 * 1024;
 const MESSAGE_BYTES = 256;
 /** `WebSocket.OPEN` of the standard. */
 const OPEN = 1;
-/** Node writes texts of up to 16 KiB without allocating a buffer. */
+/** Frames leave before the end of the turn when there are this many bytes of them. */
 const WRITE_BYTES = 16 * 1024;
 
 /**
@@ -63,19 +59,34 @@ const WRITE_BYTES = 16 * 1024;
  * overtake these, and compression stays off.
  */
 export class Link {
-  readonly #parts: LinkParts;
+  // Not one object of parts, which every connection would pay for in memory, and every message in time.
+  readonly #connection: ConnectionId;
+  readonly #address: string;
+  readonly #socket: LinkSocket;
+  readonly #raw: RawSocket;
+  readonly #options: LinkOptions;
+  readonly #host: LinkHost;
   #turn = 0;
   #turnBytes = 0;
   /** Messages that wait for the next turn. The socket is paused meanwhile, which bounds them. */
   #waiting: Incoming[] | undefined;
-  /** Whole frames, one character a byte, that leave at the end of the turn. */
-  #pending = "";
+  /** What leaves at the end of the turn. */
+  #pending: Frames | undefined;
+  /** How much may be pending, beside what waits in the socket. */
+  #roomBytes = 0;
+  /** Whether the socket has ever held on to a write: that of a slow client, and every TLS socket. */
+  #holdsWrites = false;
   /** Whether anything has arrived since the last ping. */
   #isAlive = true;
   #closeDeadline: NodeJS.Timeout | undefined;
 
   constructor(parts: LinkParts) {
-    this.#parts = parts;
+    this.#connection = parts.connection;
+    this.#address = parts.address;
+    this.#socket = parts.socket;
+    this.#raw = parts.raw;
+    this.#options = parts.options;
+    this.#host = parts.host;
   }
 
   message(data: Buffer, isBinary: boolean): void {
@@ -91,17 +102,17 @@ export class Link {
 
   /** Handles one message; returns true when the client's turn is over. */
   #receive(incoming: Incoming): boolean {
-    const { host, connection } = this.#parts;
-    host.receive(connection, incoming);
-    if (host.turn !== this.#turn) this.#turnBytes = 0;
-    this.#turn = host.turn;
+    this.#host.receive(this.#connection, incoming);
+    const { turn } = this.#host;
+    if (turn !== this.#turn) this.#turnBytes = 0;
+    this.#turn = turn;
     this.#turnBytes += incoming.data.length + MESSAGE_BYTES;
     return this.#turnBytes >= TURN_BYTES;
   }
 
   #wait(waiting: Incoming[]): void {
     this.#waiting = waiting;
-    this.#parts.socket.pause();
+    this.#socket.pause();
     setImmediate(() => this.#nextTurn(waiting));
   }
 
@@ -110,39 +121,44 @@ export class Link {
     for (const [at, incoming] of waiting.entries())
       if (this.#receive(incoming)) return this.#wait(waiting.slice(at + 1));
     this.#waiting = undefined;
-    this.#parts.socket.resume();
+    this.#socket.resume();
   }
 
   /** Whether `flush` has something to write. */
   get hasPending(): boolean {
-    return this.#pending !== "";
+    return this.#pending !== undefined;
   }
 
   /** Returns false when the client reads too slowly, and was cut off for it. */
-  send(text: WireText): boolean {
-    const { socket, options } = this.#parts;
-    if (socket.readyState !== OPEN) return true;
-    if (socket.bufferedAmount + this.#pending.length > options.maxBufferedBytes) {
+  send(message: WireMessage): boolean {
+    // A socket passes nothing on during a turn, so it is asked once; asking reads four objects far apart in memory.
+    if (!this.#pending) {
+      if (this.#socket.readyState !== OPEN) return true;
+      this.#roomBytes = this.#options.maxBufferedBytes - this.#socket.bufferedAmount;
+    }
+    if ((this.#pending?.bytes ?? 0) > this.#roomBytes) {
       // Without a close frame, which would wait behind everything that the client does not read.
-      this.#pending = "";
-      socket.terminate();
+      this.#pending = undefined;
+      this.#socket.terminate();
       return false;
     }
-    this.#pending += textFrame(text);
-    if (this.#pending.length >= WRITE_BYTES) this.flush();
+    if (this.#pending) this.#pending.add(message);
+    else this.#pending = new Frames(message);
+    if (this.#pending.bytes >= WRITE_BYTES) this.flush();
     return true;
   }
 
   flush(): void {
-    if (this.#pending === "") return;
     const frames = this.#pending;
-    this.#pending = "";
-    if (this.#parts.socket.readyState === OPEN) this.#parts.raw.write(frames, "latin1");
+    this.#pending = undefined;
+    if (!frames || this.#socket.readyState !== OPEN) return;
+    if (this.#holdsWrites) frames.copyTo(this.#raw);
+    else this.#holdsWrites = frames.lendTo(this.#raw);
   }
 
   /** Sends a ping; returns false when nothing has arrived since the last one, and the client was cut off for it. */
   beat(): boolean {
-    const { socket } = this.#parts;
+    const socket = this.#socket;
     if (!this.#isAlive) {
       socket.terminate();
       return false;
@@ -154,19 +170,18 @@ export class Link {
 
   /** Says goodbye. A client that does not answer is cut off after `closeTimeoutMs`. */
   close(reason: SignalCloseReason): void {
-    const { socket, options } = this.#parts;
+    const socket = this.#socket;
     this.flush();
     socket.close(SIGNAL_CLOSE_CODES[reason], reason);
-    this.#closeDeadline ??= setTimeout(() => socket.terminate(), options.closeTimeoutMs);
+    this.#closeDeadline ??= setTimeout(() => socket.terminate(), this.#options.closeTimeoutMs);
   }
 
   /** The socket is closed. */
   closed(): void {
-    const { host, connection, address } = this.#parts;
     if (this.#waiting) this.#waiting.length = 0;
-    this.#pending = "";
+    this.#pending = undefined;
     clearTimeout(this.#closeDeadline);
-    host.closed(connection, address);
+    this.#host.closed(this.#connection, this.#address);
   }
 }
 
@@ -204,27 +219,4 @@ function ignore(): void {}
 /** An error without a listener would end the process. A named function, so that it can be removed again. */
 export function destroyOnError(this: Duplex): void {
   this.destroy();
-}
-
-/*
- * RFC 6455 §5.2, a final text frame from a server, which is not masked:
- *
- *   0x81 | length < 126 ...................... | payload
- *   0x81 | 126 | length, 16 bits, big-endian   | payload
- *   0x81 | 127 | length, 64 bits, big-endian   | payload
- */
-const FINAL_TEXT = "\x81";
-/** The headers of most messages, by their length. */
-const HEADERS = Array.from({ length: 4096 }, (_, length) => headerOf(length));
-
-/** A whole frame, one character a byte, so that frames can be joined. `ws` writes each by itself. */
-export function textFrame(text: WireText): string {
-  return (HEADERS[text.length] ?? headerOf(text.length)) + text;
-}
-
-function headerOf(length: number): string {
-  if (length < 126) return FINAL_TEXT + String.fromCharCode(length);
-  if (length < 0x10000) return FINAL_TEXT + String.fromCharCode(126, length >>> 8, length & 0xff);
-  const bytes = [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff);
-  return FINAL_TEXT + String.fromCharCode(127, 0, 0, 0, 0, ...bytes);
 }

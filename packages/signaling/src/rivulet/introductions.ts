@@ -1,5 +1,4 @@
 import {
-  type DialId,
   type IntroduceMessage,
   MAX_SIGNAL_BYTES,
   MAX_SIGNAL_DEPTH,
@@ -7,22 +6,31 @@ import {
   parseContentId,
   parseDialId,
   parsePeerId,
-  RivuletError,
 } from "@rivulet/sdk/protocol";
 import { JsonScanner, type JsonVisitor, MALFORMED, NameTable } from "../json/scan.ts";
 import { type Counts, type IntroductionStep, stepOf } from "../monitoring/counts.ts";
-import { asWireText, type Outgoing, type Refusal, refuse, type WireText, wireText } from "../outgoing.ts";
+import {
+  asWireText,
+  joined,
+  type Outgoing,
+  type Refusal,
+  refuse,
+  type WirePart,
+  wireBytes,
+  wireText,
+} from "../outgoing.ts";
 import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
 import type { Directory } from "./directory.ts";
 import type { Sessions } from "./sessions.ts";
 
-/** An introduction whose signal is passed on as it was written. */
+/** An introduction as it is passed on. */
 interface Introduction {
   /** A peer id and a content id. They are not checked: any other text names no swarm and no member. */
   readonly to: string;
   readonly content: string;
-  readonly dial: DialId;
-  readonly signal: WireText;
+  readonly dial: string;
+  /** The text of the message after the id in `to`. It is the same for the receiver, after the id in `from`. */
+  readonly rest: WirePart;
   readonly step: IntroductionStep;
 }
 
@@ -33,6 +41,8 @@ interface IntroductionsParts {
   readonly counts: Counts;
 }
 
+const BEFORE_FROM = wireBytes(`{"type":"introduce","from":"`);
+
 /** Passes offers, answers and candidates on between two members of a swarm, in whichever processes they are. */
 export class Introductions {
   readonly #parts: IntroductionsParts;
@@ -42,15 +52,14 @@ export class Introductions {
   }
 
   /** Undefined when the two are not members of one swarm, or the receiver cannot be reached; see `refusal`. */
-  relay(from: PeerId, { to, content, dial, signal, step }: Introduction): Outgoing[] | undefined {
+  relay(from: PeerId, { to, content, dial, rest, step }: Introduction): Outgoing[] | undefined {
     const { directory, counts, cluster, sessions } = this.#parts;
     const room = directory.room(content);
     const sender = room?.get(from);
     const receiver = room?.get(to);
     if (!sender || sender.home !== undefined || !receiver || receiver === sender) return undefined;
     if (step === "offer") directory.dialled(receiver);
-    const head = `{"type":"introduce","from":"${from}","content":"${content}","dial":"${dial}","signal":`;
-    const text = asWireText(`${head}${signal}}`);
+    const text = [BEFORE_FROM, asWireText(sender.peer), rest];
     const { home } = receiver;
     if (home === undefined) {
       const connection = sessions.connectionOf(receiver.peer);
@@ -58,7 +67,8 @@ export class Introductions {
       counts.rivulet.introduced(step);
       return [{ type: "send", to: connection, text }];
     }
-    if (!cluster.carry(home, { kind: "introduce", from, to, content, dial, text })) return undefined;
+    if (!cluster.carry(home, { kind: "introduce", from, to, content, dial, text: joined(text) }))
+      return undefined;
     counts.rivulet.introduced(step);
     return [];
   }
@@ -96,68 +106,93 @@ function unknown(about: NonNullable<Refusal["about"]>): Refusal {
 
 /** An introduction that the protocol's decoder has read. */
 export function introductionOf({ to, content, dial, signal }: IntroduceMessage): Introduction {
-  return { to, content, dial, signal: wireText(JSON.stringify(signal)), step: stepOf(signal) };
+  const rest = wireText(`","content":"${content}","dial":"${dial}","signal":${JSON.stringify(signal)}}`);
+  return { to, content, dial, rest, step: stepOf(signal) };
 }
 
-/** The length of a content id with its quotes. */
-const LONGEST_ID = 66;
+/*
+ * How the SDK writes an introduction:
+ *
+ *   {"type":"introduce","to":"<32>","content":"<64>","dial":"<16>","signal":{…}}
+ */
+const TO = fieldAt(0, `{"type":"introduce","to":"`, 32);
+const CONTENT = fieldAt(TO.end, `","content":"`, 64);
+const DIAL = fieldAt(CONTENT.end, `","dial":"`, 16);
+const SIGNAL = fieldAt(DIAL.end, `","signal":`, 0);
+const CLOSE_BRACE = 0x7d;
 
-type Place = "message" | "signal" | "within";
+/** Where a value is, and the bytes before it. */
+interface Field {
+  readonly before: Uint8Array;
+  readonly start: number;
+  readonly end: number;
+}
 
-const FIELDS = new NameTable(["type", "to", "content", "dial", "signal"]);
+function fieldAt(at: number, before: string, length: number): Field {
+  return { before: wireBytes(before), start: at + before.length, end: at + before.length + length };
+}
+
+function has(bytes: Uint8Array, { before, start }: Field): boolean {
+  const at = start - before.length;
+  for (let n = 0; n < before.length; n++) if (bytes[at + n] !== before[n]) return false;
+  return true;
+}
+
+function isLowerHex(bytes: Uint8Array, { start, end }: Field): boolean {
+  for (let at = start; at < end; at++) {
+    const byte = bytes[at] ?? 0;
+    if (!(byte >= 0x30 && byte <= 0x39) && !(byte >= 0x61 && byte <= 0x66)) return false;
+  }
+  return true;
+}
+
+type Place = "signal" | "within";
+
 /** Names with which a receiver that merges or clones a signal carelessly would change the prototype of all objects. */
 const POISONED = new NameTable(["__proto__", "constructor", "prototype"]);
 const TYPE = new NameTable(["type"]);
-const INTRODUCE = new NameTable(["introduce"]);
 const STEPS = new NameTable(["offer", "answer", "candidate"]);
 
 /**
  * Reads an introduction without parsing its signal, which is most of its bytes. Undefined for every other message, and
- * for an introduction that is wrong or unusual: the protocol's decoder reads it then, and says what is wrong.
+ * for an introduction that is wrong or laid out otherwise: the protocol's decoder reads it then, and says what is wrong.
  */
 export function scanIntroduction(bytes: Buffer): Introduction | undefined {
-  try {
-    return new IntroductionScan(bytes).result();
-  } catch (error) {
-    // From `parseDialId`.
-    if (error instanceof RivuletError) return undefined;
-    throw error;
-  }
+  const signalEnd = bytes.length - 1;
+  const signalBytes = signalEnd - SIGNAL.start;
+  if (signalBytes <= 0 || signalBytes > MAX_SIGNAL_BYTES || bytes[signalEnd] !== CLOSE_BRACE)
+    return undefined;
+  const isLaidOut = has(bytes, TO) && has(bytes, CONTENT) && has(bytes, DIAL) && has(bytes, SIGNAL);
+  if (!isLaidOut || !isLowerHex(bytes, DIAL)) return undefined;
+  const signal = new SignalScan(bytes);
+  if (signal.scanner.object(SIGNAL.start, "signal", 1) !== signalEnd) return undefined;
+  const head = bytes.toString("latin1", 0, DIAL.end);
+  return {
+    to: head.slice(TO.start, TO.end),
+    content: head.slice(CONTENT.start, CONTENT.end),
+    dial: head.slice(DIAL.start, DIAL.end),
+    rest: signal.scanner.part(TO.end, bytes.length),
+    step: signal.step,
+  };
 }
 
-class IntroductionScan implements JsonVisitor<Place> {
+/** Checks a signal's names and depth, and finds its type. */
+class SignalScan implements JsonVisitor<Place> {
   readonly #bytes: Buffer;
-  readonly #scanner: JsonScanner<Place>;
-  #isIntroduction = false;
-  #to: string | undefined;
-  #content: string | undefined;
-  #dial: DialId | undefined;
-  #signalStart = 0;
-  #signalEnd = 0;
-  #step: IntroductionStep = "other";
+  readonly scanner: JsonScanner<Place>;
+  step: IntroductionStep = "other";
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
-    this.#scanner = new JsonScanner<Place>(bytes, this);
-  }
-
-  result(): Introduction | undefined {
-    const end = this.#scanner.object(0, "message", 0);
-    const signalBytes = this.#signalEnd - this.#signalStart;
-    if (end !== this.#bytes.length || !this.#isIntroduction) return undefined;
-    if (signalBytes <= 0 || signalBytes > MAX_SIGNAL_BYTES) return undefined;
-    const [to, content, dial] = [this.#to, this.#content, this.#dial];
-    if (to === undefined || content === undefined || dial === undefined) return undefined;
-    return { to, content, dial, signal: this.#text(this.#signalStart, this.#signalEnd), step: this.#step };
+    this.scanner = new JsonScanner<Place>(bytes, this);
   }
 
   member(place: Place, start: number, depth: number): number {
-    const { nameStart, nameEnd } = this.#scanner;
-    if (place === "message") return this.#field(FIELDS.find(this.#bytes, nameStart, nameEnd), start, depth);
+    const { nameStart, nameEnd } = this.scanner;
     if (POISONED.find(this.#bytes, nameStart, nameEnd) !== undefined) return MALFORMED;
     const isType = place === "signal" && TYPE.find(this.#bytes, nameStart, nameEnd) !== undefined;
     const end = this.#value(start, depth);
-    if (isType && end !== MALFORMED) this.#step = this.#stepOf(start, end);
+    if (isType && end !== MALFORMED) this.step = this.#stepOf(start, end);
     return end;
   }
 
@@ -165,50 +200,18 @@ class IntroductionScan implements JsonVisitor<Place> {
     return this.#value(start, depth);
   }
 
-  #field(name: ReturnType<typeof FIELDS.find>, start: number, depth: number): number {
-    // Two members of one name, and values of the wrong type, are left to the decoder.
-    if (name === "signal") {
-      if (this.#signalEnd > 0 || !this.#scanner.isObject(start)) return MALFORMED;
-      this.#signalStart = start;
-      this.#signalEnd = this.#scanner.object(start, "signal", depth);
-      return this.#signalEnd;
-    }
-    const end = this.#scanner.skip(start, depth);
-    if (end === MALFORMED || name === undefined) return end;
-    if (!this.#scanner.isString(start)) return MALFORMED;
-    if (name === "type") {
-      this.#isIntroduction = INTRODUCE.find(this.#bytes, start + 1, end - 1) !== undefined;
-      return end;
-    }
-    if (this.#isKnown(name) || end - start > LONGEST_ID) return MALFORMED;
-    const text = this.#text(start + 1, end - 1);
-    if (name === "to") this.#to = text;
-    else if (name === "content") this.#content = text;
-    else this.#dial = parseDialId(text);
-    return end;
-  }
-
-  #isKnown(name: "to" | "content" | "dial"): boolean {
-    const value = name === "to" ? this.#to : name === "content" ? this.#content : this.#dial;
-    return value !== undefined;
-  }
-
   #stepOf(start: number, end: number): IntroductionStep {
-    if (!this.#scanner.isString(start)) return "other";
+    if (!this.scanner.isString(start)) return "other";
     return STEPS.find(this.#bytes, start + 1, end - 1) ?? "other";
   }
 
   /** A value within the signal, which itself is the first of `MAX_SIGNAL_DEPTH` levels. */
   #value(start: number, depth: number): number {
-    const isObject = this.#scanner.isObject(start);
-    if (!isObject && !this.#scanner.isArray(start)) return this.#scanner.skip(start, depth);
+    const isObject = this.scanner.isObject(start);
+    if (!isObject && !this.scanner.isArray(start)) return this.scanner.skip(start, depth);
     if (depth > MAX_SIGNAL_DEPTH) return MALFORMED;
     return isObject
-      ? this.#scanner.object(start, "within", depth)
-      : this.#scanner.array(start, "within", depth);
-  }
-
-  #text(start: number, end: number): WireText {
-    return asWireText(this.#bytes.toString("latin1", start, end));
+      ? this.scanner.object(start, "within", depth)
+      : this.scanner.array(start, "within", depth);
   }
 }

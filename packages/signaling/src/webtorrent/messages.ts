@@ -1,13 +1,12 @@
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
-import type { WireText } from "../outgoing.ts";
 
 /** 20 bytes as the protocol writes them: a string of 20 characters, each a byte's value. */
 export type BinaryId = string;
 
-/** An offer that is passed on as it was written: both texts are the sender's JSON. */
+/** An offer that is passed on as it was written: both texts are the sender's JSON, in the bytes of its message. */
 export interface Offer {
-  readonly offer: WireText;
-  readonly idText: WireText;
+  readonly offer: Uint8Array;
+  readonly idText: Uint8Array;
   /** `idHash` of the id. */
   readonly idHash: number;
 }
@@ -42,8 +41,8 @@ export interface AnswerMessage {
   readonly peerId: BinaryId;
   readonly toPeerId: BinaryId;
   readonly offerId: BinaryId;
-  readonly offerIdText: WireText;
-  readonly answer: WireText;
+  readonly offerIdText: Uint8Array;
+  readonly answer: Uint8Array;
 }
 
 /*

@@ -1,5 +1,5 @@
 import type { Counts } from "../monitoring/counts.ts";
-import { asWireText, type Outgoing, type WireText } from "../outgoing.ts";
+import { asWireText, joined, type Outgoing, type WireMessage } from "../outgoing.ts";
 import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
 import {
   type AnnounceMessage,
@@ -36,7 +36,7 @@ interface Answering {
   readonly offerId: BinaryId;
   /** The place of the peer that answers. */
   readonly from: Place;
-  readonly text: WireText;
+  readonly text: WireMessage;
   readonly now: number;
 }
 
@@ -52,15 +52,19 @@ export class OfferCarrier {
   handOut({ identity, swarm, message, receivers, now }: HandingOut, outgoing: Outgoing[]): void {
     const head = offerHead(swarm.text, identity.peerText);
     const about = { now, swarms: identity.memberships.size };
-    for (const [n, { place }] of receivers.entries()) {
-      const offer = message.offers[n];
+    let n = 0;
+    for (const { place } of receivers) {
+      const offer = message.offers[n++];
       if (!offer) return;
       const text = offerText(head, offer);
       if (place.kind === "here") {
         const receiver = this.#parts.identities.numbered(place.number);
         if (!receiver) continue;
         outgoing.push({ type: "send", to: receiver.connection, text });
-      } else if (!this.#parts.cluster.carry(place.home, { kind: "offer", to: place.number, text })) continue;
+      } else {
+        const payload = { kind: "offer", to: place.number, text: joined(text) };
+        if (!this.#parts.cluster.carry(place.home, payload)) continue;
+      }
       identity.sentOffers.add(offer.idHash, place, about);
       this.#parts.counts.webtorrent.introduced("offer");
     }
@@ -87,7 +91,7 @@ export class OfferCarrier {
     const delivery = this.#toOfferer({ toPeerId, offerId, from: place, text, now });
     if (delivery) return { outgoing: [delivery] };
     const homes = swarm?.homesOf(toPeerId) ?? [];
-    const payload = { kind: "answer", from: identity.number, toPeerId, offerId, text };
+    const payload = { kind: "answer", from: identity.number, toPeerId, offerId, text: joined(text) };
     const carried = [...homes].filter((home) => cluster.carry(home, payload));
     if (carried.length > 0) return { outgoing: [] };
     const refusal = {

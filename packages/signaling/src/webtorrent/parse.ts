@@ -2,7 +2,6 @@ import { isUtf8 } from "node:buffer";
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
 import { JsonScanner, type JsonVisitor, MALFORMED, NameTable } from "../json/scan.ts";
-import { asWireText, type WireText } from "../outgoing.ts";
 import type { Incoming } from "../ports.ts";
 import {
   type AnnounceMessage,
@@ -41,20 +40,20 @@ export function readTrackerMessage({ data, isBinary }: Incoming, limits: ReadLim
   if (isBinary && !isUtf8(data)) return refused("malformed", "The message is not UTF-8.");
   const fields = new MessageFields(data, limits.maxOffersPerAnnounce);
   if (!fields.wellFormed) return refused("malformed", "The message is not a JSON object.");
-  const action = fields.value("action");
+  const { action } = fields;
   if (action === "announce") return readAnnounce(fields);
   if (action === "scrape") return readScrape(fields, limits);
   return refused("unknown-type", `"action" is "announce" or "scrape".`);
 }
 
 function readAnnounce(fields: MessageFields): Read<AnnounceMessage | AnswerMessage> {
-  const infoHash = fields.id("info_hash");
-  const peerId = fields.id("peer_id");
+  const infoHash = fields.id(fields.infoHash);
+  const peerId = fields.id(fields.peerId);
   const about = { action: "announce", infoHash } as const;
   if (infoHash === undefined) return refused("malformed", `"info_hash" is 20 bytes.`, about);
   if (peerId === undefined) return refused("malformed", `"peer_id" is 20 bytes.`, about);
   if (fields.answer !== undefined) return readAnswer(fields, { infoHash, peerId, answer: fields.answer });
-  const event = EVENTS.get(fields.value("event"));
+  const event = EVENTS.get(fields.value(fields.event));
   if (event === undefined) return refused("malformed", `"event" is none of the protocol's.`, about);
   const { offers } = fields;
   if (!offers) return refused("malformed", `"offers" is a list of {offer, offer_id}.`, about);
@@ -64,7 +63,7 @@ function readAnnounce(fields: MessageFields): Read<AnnounceMessage | AnswerMessa
       infoHash,
       peerId,
       event,
-      isSeeder: hasNothingLeft(fields.value("left")),
+      isSeeder: hasNothingLeft(fields.value(fields.left)),
       offers,
     },
   };
@@ -79,19 +78,19 @@ function readAnswer(
   fields: MessageFields,
   about: Pick<AnswerMessage, "infoHash" | "peerId" | "answer">,
 ): Read<AnswerMessage> {
-  const toPeerId = fields.id("to_peer_id");
-  const offerId = fields.id("offer_id");
+  const toPeerId = fields.id(fields.toPeerId);
+  const offerId = fields.id(fields.offerId);
   if (toPeerId === undefined || offerId === undefined) {
     const message = `An answer has "to_peer_id" and "offer_id" of 20 bytes.`;
     return refused("malformed", message, { action: "announce", infoHash: about.infoHash });
   }
-  const offerIdText = fields.text("offer_id");
+  const offerIdText = fields.text(fields.offerId);
   return { message: { type: "answer", ...about, toPeerId, offerId, offerIdText } };
 }
 
 function readScrape(fields: MessageFields, { maxScrapeHashes }: ReadLimits): Read<ScrapeMessage> {
-  const one = fields.id("info_hash");
-  const infoHashes = one === undefined ? fields.ids("info_hash") : [one];
+  const one = fields.id(fields.infoHash);
+  const infoHashes = one === undefined ? fields.ids(fields.infoHash) : [one];
   const about = { action: "scrape" } as const;
   if (!infoHashes) {
     const message = `"info_hash" is 20 bytes, or a list of such; nobody is told of all swarms.`;
@@ -110,7 +109,7 @@ function refused(
   return { refusal: { code, message, ...about } };
 }
 
-/** The longest value that is parsed. A fully escaped id takes 122 bytes. */
+/** The longest event or number that is parsed. */
 const MAX_SHORT_BYTES = 160;
 /** The first byte of `null`, and of no other JSON value. */
 const LOWER_N = 0x6e;
@@ -123,20 +122,29 @@ interface Span {
   readonly end: number;
 }
 
+const MISSING: Span = { start: 0, end: 0 };
+
 /** The fields of a message, found in one pass over its bytes. Of equal names the last counts, as in JSON.parse. */
 class MessageFields implements JsonVisitor<Place> {
   readonly #bytes: Buffer;
   readonly #maxOffers: number;
   readonly #scanner: JsonScanner<Place>;
-  readonly #spans = new Map<FieldName, Span>();
+  /** Undefined when it is missing, or none of the protocol's. */
+  action: "announce" | "scrape" | undefined;
+  infoHash = MISSING;
+  peerId = MISSING;
+  toPeerId = MISSING;
+  offerId = MISSING;
+  event = MISSING;
+  left = MISSING;
   /** Whether the bytes are one JSON object and nothing else. */
   readonly wellFormed: boolean;
   /** Empty when there are none, undefined when they are malformed. Offers beyond the limit are left out. */
   offers: Offer[] | undefined = [];
   /** As its sender wrote it: only the two browsers need to understand it. Undefined when there is none. */
-  answer: WireText | undefined;
+  answer: Uint8Array | undefined;
   /** The offer that is being read, and where its id is. */
-  #offer: WireText | undefined;
+  #offer: Uint8Array | undefined;
   #idStart = 0;
   #idEnd = 0;
 
@@ -149,28 +157,25 @@ class MessageFields implements JsonVisitor<Place> {
   }
 
   /** A short value, parsed; undefined when it is missing or longer than that. */
-  value(name: FieldName): unknown {
-    const span = this.#spans.get(name);
-    return span && this.#parseShort(span.start, span.end);
+  value({ start, end }: Span): unknown {
+    if (end <= start || end - start > MAX_SHORT_BYTES) return undefined;
+    return wholeNumberIn(this.#bytes, start, end) ?? JSON.parse(this.#bytes.toString("utf8", start, end));
   }
 
-  id(name: FieldName): BinaryId | undefined {
-    const value = this.value(name);
-    return isBinaryId(value) ? value : undefined;
+  id({ start, end }: Span): BinaryId | undefined {
+    return idIn(this.#bytes, start, end);
   }
 
   /** A list of ids, bounded by the size of the message; undefined when it is anything else. */
-  ids(name: FieldName): BinaryId[] | undefined {
-    const span = this.#spans.get(name);
-    if (!span || !this.#scanner.isArray(span.start)) return undefined;
-    const values: unknown = JSON.parse(this.#bytes.toString("utf8", span.start, span.end));
+  ids({ start, end }: Span): BinaryId[] | undefined {
+    if (end <= start || !this.#scanner.isArray(start)) return undefined;
+    const values: unknown = JSON.parse(this.#bytes.toString("utf8", start, end));
     return Array.isArray(values) && values.every(isBinaryId) ? values : undefined;
   }
 
   /** The value as its sender wrote it. */
-  text(name: FieldName): WireText {
-    const { start, end } = this.#spans.get(name) ?? { start: 0, end: 0 };
-    return this.#text(start, end);
+  text({ start, end }: Span): Uint8Array {
+    return this.#scanner.part(start, end);
   }
 
   member(place: Place, start: number, depth: number): number {
@@ -189,7 +194,7 @@ class MessageFields implements JsonVisitor<Place> {
     const end = isObject ? this.#scanner.object(start, "offer", depth) : this.#scanner.skip(start, depth);
     const idHash = end === MALFORMED ? NO_ID : idHashIn(this.#bytes, this.#idStart, this.#idEnd);
     if (this.#offer === undefined || idHash === NO_ID) this.offers = undefined;
-    else offers.push({ offer: this.#offer, idText: this.#text(this.#idStart, this.#idEnd), idHash });
+    else offers.push({ offer: this.#offer, idText: this.#scanner.part(this.#idStart, this.#idEnd), idHash });
     return end;
   }
 
@@ -197,8 +202,19 @@ class MessageFields implements JsonVisitor<Place> {
     if (name === "offers") return this.#readOffers(start, depth);
     const end = this.#scanner.skip(start, depth);
     if (name === "answer") this.answer = this.#textUnlessNull(start, end);
-    else this.#spans.set(name, { start, end });
+    else if (name === "action") this.action = this.#actionIn(start, end);
+    else if (name === "info_hash") this.infoHash = { start, end };
+    else if (name === "peer_id") this.peerId = { start, end };
+    else if (name === "to_peer_id") this.toPeerId = { start, end };
+    else if (name === "offer_id") this.offerId = { start, end };
+    else if (name === "event") this.event = { start, end };
+    else if (name === "left") this.left = { start, end };
     return end;
+  }
+
+  #actionIn(start: number, end: number): MessageFields["action"] {
+    if (end === MALFORMED || !this.#scanner.isString(start)) return undefined;
+    return ACTIONS.find(this.#bytes, start + 1, end - 1);
   }
 
   #readOffers(start: number, depth: number): number {
@@ -212,27 +228,31 @@ class MessageFields implements JsonVisitor<Place> {
   #readOffer(name: FieldName, start: number, depth: number): number {
     const end = this.#scanner.skip(start, depth);
     if (name === "offer") this.#offer = this.#textUnlessNull(start, end);
-    if (name === "offer_id") [this.#idStart, this.#idEnd] = [start, end];
+    else if (name === "offer_id") {
+      this.#idStart = start;
+      this.#idEnd = end;
+    }
     return end;
   }
 
-  #textUnlessNull(start: number, end: number): WireText | undefined {
-    return end === MALFORMED || this.#isNull(start) ? undefined : this.#text(start, end);
+  #textUnlessNull(start: number, end: number): Uint8Array | undefined {
+    return end === MALFORMED || this.#isNull(start) ? undefined : this.#scanner.part(start, end);
   }
 
   #isNull(start: number): boolean {
     return this.#bytes[start] === LOWER_N;
   }
+}
 
-  /** Undefined also when the value was malformed. */
-  #parseShort(start: number, end: number): unknown {
-    if (end <= start || end - start > MAX_SHORT_BYTES) return undefined;
-    return JSON.parse(this.#bytes.toString("utf8", start, end));
+/** The value of a well-formed JSON number of digits alone; undefined for any other value. */
+function wholeNumberIn(bytes: Uint8Array, start: number, end: number): number | undefined {
+  let value = 0;
+  for (let at = start; at < end; at++) {
+    const digit = (bytes[at] ?? 0) - 0x30;
+    if (digit < 0 || digit > 9) return undefined;
+    value = value * 10 + digit;
   }
-
-  #text(start: number, end: number): WireText {
-    return asWireText(this.#bytes.toString("latin1", start, end));
-  }
+  return value;
 }
 
 const NAMES = [
@@ -241,6 +261,7 @@ const NAMES = [
 ] as const;
 type FieldName = (typeof NAMES)[number];
 const FIELD_NAMES: NameTable<FieldName> = new NameTable(NAMES);
+const ACTIONS = new NameTable(["announce", "scrape"]);
 
 /** Returned instead of a hash when the bytes are no id of 20 bytes. */
 export const NO_ID = -1;
@@ -268,6 +289,14 @@ export function idHash(id: BinaryId): number {
   return hash >>> 0;
 }
 
+/** The characters of the id that `idHashIn` has read last. */
+const lastId: number[] = Array.from({ length: ID_LENGTH }, () => 0);
+
+/** The id that a well-formed JSON value is; undefined when it is none. Several times faster than `JSON.parse`. */
+export function idIn(bytes: Uint8Array, start: number, end: number): BinaryId | undefined {
+  return idHashIn(bytes, start, end) === NO_ID ? undefined : String.fromCharCode(...lastId);
+}
+
 /** The hash of an id in a message, a well-formed JSON string, without creating that string. */
 export function idHashIn(bytes: Uint8Array, start: number, end: number): number {
   if (bytes[start] !== QUOTE) return NO_ID;
@@ -293,6 +322,7 @@ export function idHashIn(bytes: Uint8Array, start: number, end: number): number 
       at += 2;
     }
     if (character > 0xff || length >= ID_LENGTH) return NO_ID;
+    lastId[length] = character;
     hash = Math.imul(hash ^ character, FNV_PRIME);
   }
   return length === ID_LENGTH ? hash >>> 0 : NO_ID;

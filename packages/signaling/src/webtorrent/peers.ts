@@ -24,6 +24,8 @@ export interface Identity {
  */
 const MAX_IDS_PER_CONNECTION = 32;
 
+const NOBODY: readonly Identity[] = [];
+
 type Claim =
   | { readonly outcome: "known"; readonly identity: Identity }
   /** `replaced` was on the same connection. */
@@ -52,7 +54,7 @@ export class Identities {
   }
 
   open(connection: ConnectionId, caller: Caller): void {
-    this.#byConnection.set(connection, { caller, identities: [] });
+    this.#byConnection.set(connection, { caller, identities: NOBODY });
   }
 
   callerOf(connection: ConnectionId): Caller | undefined {
@@ -186,7 +188,7 @@ export class SmallMap<Key extends string, Value> {
   }
 
   get(key: Key): Value | undefined {
-    return this.#entries.find(([known]) => known === key)?.[1];
+    return this.#entries.find((entry) => entry[0] === key)?.[1];
   }
 
   has(key: Key): boolean {
@@ -229,7 +231,9 @@ export class SentOffers {
 
   /** `swarms` is the number of swarms that the peer is in. */
   add(idHash: number, to: Place, { now, swarms }: { readonly now: number; readonly swarms: number }): void {
-    const [hash, place, at] = [idHash | 0, placeNumber(to), Math.round(now / second)];
+    const hash = idHash | 0;
+    const place = placeNumber(to);
+    const at = Math.round(now / second);
     if (this.#numbers.length < Math.max(LEAST_ROOM, swarms * ROOM_PER_SWARM) * WIDTH) {
       if (this.#next > 0) this.#moveOldestToStart();
       // Not `push`, which would reserve memory for many more.

@@ -1,4 +1,4 @@
-import { asWireText, type WireText, wireText } from "../outgoing.ts";
+import { asWireText, type WireMessage, type WireText, wireBytes, wireText } from "../outgoing.ts";
 import type { BinaryId, Offer, TrackerRefusal } from "./messages.ts";
 import type { Swarm } from "./swarm.ts";
 
@@ -18,33 +18,29 @@ export function announceReply(swarm: Counted, intervalSeconds: number): WireText
   );
 }
 
+const OFFER_ID = wireBytes(`,"offer_id":`);
+const END = wireBytes("}");
+
 /** The part that all offers of one announce have in common. */
-export function offerHead(infoHash: WireText, peerId: WireText): WireText {
-  return flat(`{"action":"announce","info_hash":${infoHash},"peer_id":${peerId},"offer":`);
+export function offerHead(infoHash: WireText, peerId: WireText): Uint8Array {
+  return wireBytes(`{"action":"announce","info_hash":${infoHash},"peer_id":${peerId},"offer":`);
 }
 
 /** server -> client: an offer of another peer. */
-export function offerText(head: WireText, { offer, idText }: Pick<Offer, "offer" | "idText">): WireText {
-  return asWireText(`${head}${offer},"offer_id":${idText}}`);
-}
-
-/** V8 joins strings when a character is read. A text that becomes part of many others is better joined only once. */
-function flat(text: string): WireText {
-  text.charCodeAt(0);
-  return asWireText(text);
+export function offerText(head: Uint8Array, { offer, idText }: Pick<Offer, "offer" | "idText">): WireMessage {
+  return [head, offer, OFFER_ID, idText, END];
 }
 
 /** server -> client: the answer to an offer. */
 export function answerText(parts: {
   readonly infoHash: WireText;
   readonly peerId: WireText;
-  readonly answer: WireText;
-  readonly offerId: WireText;
-}): WireText {
+  readonly answer: Uint8Array;
+  readonly offerId: Uint8Array;
+}): WireMessage {
   const { infoHash, peerId, answer, offerId } = parts;
-  return asWireText(
-    `{"action":"announce","info_hash":${infoHash},"peer_id":${peerId},"answer":${answer},"offer_id":${offerId}}`,
-  );
+  const head = asWireText(`{"action":"announce","info_hash":${infoHash},"peer_id":${peerId},"answer":`);
+  return [head, answer, OFFER_ID, offerId, END];
 }
 
 /** server -> client: the reply to a scrape. All counts of an unknown swarm are 0. */
