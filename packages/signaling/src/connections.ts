@@ -25,8 +25,8 @@ export interface NewConnection {
 interface Connection {
   protocol: Protocol;
   readonly caller: Caller;
-  readonly rate: MessageRate;
-  hasSentMessage: boolean;
+  /** Undefined before its first message. */
+  rate: MessageRate | undefined;
 }
 
 /** An error after which the server closes the connection. */
@@ -79,7 +79,7 @@ export class SignalingService {
           : "The token's holder has too many connections; close one, or wait.";
       return this.refuse(id, protocol, { code, message });
     }
-    this.#connections.set(id, { protocol, caller, rate: new MessageRate(options), hasSentMessage: false });
+    this.#connections.set(id, { protocol, caller, rate: undefined });
     this.#openByProtocol[protocol] += 1;
     this.#greetBy.set(id, now + options.greetingTimeoutMs);
     if (expiresAt !== undefined) this.#expiresAt.set(id, expiresAt);
@@ -99,8 +99,11 @@ export class SignalingService {
   receive(id: ConnectionId, incoming: Incoming, now: number): Outgoing[] {
     const connection = this.#connections.get(id);
     if (!connection) return [];
-    const { counts, admission } = this.#parts;
-    if (!connection.hasSentMessage) this.#detectProtocol(id, connection, incoming);
+    const { counts, admission, options } = this.#parts;
+    if (!connection.rate) {
+      connection.rate = new MessageRate(options);
+      this.#detectProtocol(id, connection, incoming);
+    }
     counts[connection.protocol].messagesReceived += 1;
     // The connection's own rate comes first: a client that exceeds it takes nothing from what its address shares.
     const verdict = connection.rate.judge(now);
@@ -174,7 +177,6 @@ export class SignalingService {
 
   /** WebTorrent clients are often given no path, because other trackers answer on every path. */
   #detectProtocol(id: ConnectionId, connection: Connection, first: Incoming): void {
-    connection.hasSentMessage = true;
     if (connection.protocol === "webtorrent") return;
     if (!this.#parts.protocols.webtorrent.recognizes?.(first)) return;
     this.#handlerOf(connection).close(id);

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { SIGNAL_CLOSE_CODES, type SignalCloseReason } from "@rivulet/sdk/protocol";
-import { type RawData, WebSocket } from "ws";
+import { WebSocket } from "ws";
 import type { SignalingOptions } from "../config/options.ts";
 import type { ConnectionId, WireMessage } from "../outgoing.ts";
 import type { Incoming } from "../ports.ts";
@@ -186,35 +186,19 @@ export class Link {
 }
 
 /**
- * A WebSocket that knows its link. All sockets share the same listeners, as a closure for each would make an idle
- * connection weigh more than its socket.
+ * A WebSocket that gives its events to its link. It has no listeners, whose table every idle connection would pay for.
+ * Errors are dropped: after broken or oversized frames `ws` closes the connection itself, with the code of RFC 6455.
  */
 export class LinkedSocket extends WebSocket {
   link: Link | undefined;
 
-  attach(link: Link): void {
-    this.link = link;
-    this.on("message", onMessage);
-    this.on("pong", onPong);
-    this.on("close", onClose);
-    // After broken or oversized frames `ws` closes the connection itself, with the code of RFC 6455.
-    this.on("error", ignore);
+  override emit(event: string | symbol, data?: unknown, isBinary?: unknown): boolean {
+    if (event === "message" && Buffer.isBuffer(data)) this.link?.message(data, isBinary === true);
+    else if (event === "pong") this.link?.pong();
+    else if (event === "close") this.link?.closed();
+    return true;
   }
 }
-
-function onMessage(this: WebSocket, data: RawData, isBinary: boolean): void {
-  if (this instanceof LinkedSocket && Buffer.isBuffer(data)) this.link?.message(data, isBinary);
-}
-
-function onPong(this: WebSocket): void {
-  if (this instanceof LinkedSocket) this.link?.pong();
-}
-
-function onClose(this: WebSocket): void {
-  if (this instanceof LinkedSocket) this.link?.closed();
-}
-
-function ignore(): void {}
 
 /** An error without a listener would end the process. A named function, so that it can be removed again. */
 export function destroyOnError(this: Duplex): void {

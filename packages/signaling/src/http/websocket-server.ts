@@ -81,14 +81,31 @@ export class WebSockets {
       if (!this.#isOpen) return void socket.destroy();
       // The header may list other protocols too, and `ws` would refuse it.
       request.headers.upgrade = "websocket";
-      this.#server.handleUpgrade(request, socket, head, (webSocket) =>
-        this.#open(webSocket, socket, upgrade),
-      );
+      this.#shakeHands(request, socket, { head, upgrade });
     } catch (error) {
       this.#parts.runtime.logger.error({ error }, "An upgrade failed.");
       socket.destroy();
     } finally {
       this.#unanswered.delete(socket);
+    }
+  }
+
+  /** `ws` either opens the WebSocket before it returns, or refuses the request and closes the socket. */
+  #shakeHands(
+    request: IncomingMessage,
+    socket: Duplex,
+    { head, upgrade }: { readonly head: Buffer; readonly upgrade: Upgrade },
+  ): void {
+    let isOpen = false;
+    // Before `ws` adds its own: with a third listener the list would grow to 19 places, and keep them.
+    socket.off("close", upgrade.onClose);
+    try {
+      this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+        isOpen = true;
+        this.#open(webSocket, socket, upgrade);
+      });
+    } finally {
+      if (!isOpen) socket.on("close", upgrade.onClose);
     }
   }
 
@@ -144,11 +161,10 @@ export class WebSockets {
     const { service, links, options, runtime } = this.#parts;
     const { address } = upgrade;
     const connection = service.nextId();
-    // From now on the WebSocket's own listeners do what these did.
+    // From now on the WebSocket's own listener does what this one did.
     raw.off("error", destroyOnError);
-    raw.off("close", upgrade.onClose);
     const link = new Link({ connection, address, socket, raw, options, host: this });
-    socket.attach(link);
+    socket.link = link;
     links.add(connection, link);
     this.deliver(
       upgrade.outcome === "admitted"
