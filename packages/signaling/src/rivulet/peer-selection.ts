@@ -1,5 +1,4 @@
 import { minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
-import { randomOrder } from "../random-set.ts";
 import { gain, type Member, type Room } from "./room.ts";
 
 /** Chooses up to `want` members for the answer to an announce, all of them of use to the one that asks. */
@@ -10,7 +9,7 @@ export type PeerChoice = (
 
 /** Every candidate is equally likely. The work grows with `want`, not with the room. */
 export function randomPeers(random: Random): PeerChoice {
-  return (room, { member, want }) => firstOf(candidates(room, member, random), want);
+  return (room, { member, want }) => candidates(room, { asker: member, size: want, random });
 }
 
 /** What each reason to prefer a candidate weighs. */
@@ -33,17 +32,29 @@ export function rankedPeers({
 }): PeerChoice {
   return (room, { member, want: wanted, now }) => {
     const want = Math.min(wanted, mostOf(room.size - 1));
-    const byChance = firstOf(candidates(room, member, random), Math.ceil(want * randomShare));
+    const byChance = candidates(room, { asker: member, size: Math.ceil(want * randomShare), random });
     const taken = peersOf(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
-    const ranked = sampled(room, { asker: member, size, random })
-      .filter((other) => !taken.has(other.peer))
-      .map((other) => ({ other, worth: worthOf(other, member, now) }))
-      .sort((a, b) => b.worth - a.worth)
-      .map(({ other }) => other);
+    const sample = sampled(room, { asker: member, size, random }).filter((other) => !taken.has(other.peer));
+    const ranked = bestOf(sample, want - byChance.length, (other) => worthOf(other, member, now));
     // The best come first, as a peer that dials only some of them dials the first.
-    return [...ranked.slice(0, want - byChance.length), ...byChance];
+    return [...ranked, ...byChance];
   };
+}
+
+/** The best first, and of equal ones the earlier. Most of a sample is worse than the last one kept, and is not sorted. */
+function bestOf(sample: readonly Member[], count: number, worthOf: (member: Member) => number): Member[] {
+  const best: { readonly member: Member; readonly worth: number }[] = [];
+  for (const member of sample) {
+    const worth = worthOf(member);
+    let at = best.length;
+    for (let worse = best.at(-1); worse && worse.worth < worth; worse = at > 0 ? best[at - 1] : undefined) {
+      if (at < count) best[at] = worse;
+      at -= 1;
+    }
+    if (at < count) best[at] = { member, worth };
+  }
+  return best.map(({ member }) => member);
 }
 
 const SMALL_SWARM = 16;
@@ -53,20 +64,25 @@ function mostOf(others: number): number {
   return others <= SMALL_SWARM ? others : Math.max(SMALL_SWARM, Math.floor(others / 2));
 }
 
+interface Drawing {
+  readonly asker: Member;
+  /** How many are wanted. */
+  readonly size: number;
+  readonly random: Random;
+}
+
 /** Up to half of the sample are neighbours, which would rarely be drawn from a large swarm. */
-function sampled(
-  room: Room,
-  { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
-): Member[] {
+function sampled(room: Room, { asker, size, random }: Drawing): Member[] {
   const near: Member[] = [];
   if (room.size > size) {
-    for (const other of firstOf(room.drawnFrom(asker.group, random), size)) {
+    let left = size;
+    room.drawFrom(asker.group, random, (other) => {
       if (isCandidate(other, asker)) near.push(other);
-      if (near.length >= size / 2) break;
-    }
+      return near.length < size / 2 && --left > 0;
+    });
   }
   const known = peersOf(near);
-  const far = firstOf(candidates(room, asker, random), size - near.length);
+  const far = candidates(room, { asker, size: size - near.length, random });
   return [...near, ...far.filter((other) => !known.has(other.peer))];
 }
 
@@ -98,30 +114,20 @@ function gainOf(other: Member, asker: Member): number {
 const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */
-function* candidates(room: Room, asker: Member, random: Random): Generator<Member> {
-  const size = asker.complete ? room.incompleteSize : room.size;
+function candidates(room: Room, { asker, size, random }: Drawing): Member[] {
+  const found: Member[] = [];
+  if (size <= 0) return found;
   let left = MAX_DRAWN;
-  for (const position of randomOrder(size, random)) {
-    const other = room.at(position);
-    if (other && isCandidate(other, asker)) yield other;
-    if (--left === 0) return;
-  }
+  room.draw(asker.complete ? "incomplete" : "all", random, (other) => {
+    if (isCandidate(other, asker)) found.push(other);
+    return found.length < size && --left > 0;
+  });
+  return found;
 }
 
 /** A full peer cannot be dialled, and two complete peers have nothing to exchange. */
 function isCandidate(other: Member, asker: Member): boolean {
   return other.peer !== asker.peer && other.free !== 0 && !(asker.complete && other.complete);
-}
-
-function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
-  const first: Item[] = [];
-  if (count > 0) {
-    for (const item of items) {
-      first.push(item);
-      if (first.length >= count) break;
-    }
-  }
-  return first;
 }
 
 function peersOf(members: readonly Member[]): Set<PeerId> {
