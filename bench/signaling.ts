@@ -3,6 +3,7 @@ import { printTable } from "./support/figures.ts";
 import { announceCase } from "./support/signaling/announce-case.ts";
 import { clusterCase } from "./support/signaling/cluster-case.ts";
 import { floodCase } from "./support/signaling/flood-case.ts";
+import { growthCase } from "./support/signaling/growth-case.ts";
 import { hostileCase } from "./support/signaling/hostile-case.ts";
 import { memoryCase } from "./support/signaling/memory-case.ts";
 import type { Outcome } from "./support/signaling/outcome.ts";
@@ -18,6 +19,7 @@ const CASES: Readonly<Record<CaseName, (options: SignalingBenchOptions) => Promi
   announce: announceCase,
   relay: relayCase,
   memory: memoryCase,
+  growth: growthCase,
   flood: floodCase,
   reopen: reopenCase,
   hostile: hostileCase,

@@ -2,7 +2,7 @@ import { EchoPeer } from "./echo-peer.ts";
 import type { Destination } from "./frame-socket.ts";
 import { type Crowd, PATHS, type Protocol } from "./load-commands.ts";
 import type { LoadPeer } from "./load-peer.ts";
-import { RivuletPeer } from "./rivulet-peer.ts";
+import { AnnouncingPeer, RivuletPeer } from "./rivulet-peer.ts";
 import type { Tally } from "./tally.ts";
 import { TrackerPeer } from "./tracker-peer.ts";
 
@@ -27,7 +27,8 @@ export function crowdPeer(crowd: Omit<Crowd, "count" | "idle">, no: number, tall
   const { protocol, port, swarmSize, swarms, perAddress } = crowd;
   const swarm = swarms === undefined ? Math.floor(no / swarmSize) : no % swarms;
   const from = loopbackAddress(Math.floor(no / perAddress));
-  return new CLASSES[protocol](no, swarm, { port, path: PATHS[protocol], from }, tally);
+  const Peer = protocol === "rivulet" && crowd.announces ? AnnouncingPeer : CLASSES[protocol];
+  return new Peer(no, swarm, { port, path: PATHS[protocol], from }, tally);
 }
 
 /** Opens all of a crowd, and lets it join; throws when one cannot. */

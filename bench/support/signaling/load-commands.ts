@@ -23,6 +23,8 @@ export interface Crowd {
   readonly perAddress: number;
   /** Left out: they join their swarms; `idle`: they connect, and say nothing. */
   readonly idle?: boolean;
+  /** Of our own protocol: in a loop they announce, and send no introductions. */
+  readonly announces?: boolean;
 }
 
 /** What a load process can be asked for; it answers each with the type of the same name below. */

@@ -12,7 +12,7 @@ const WANT = 30;
 
 /** A client of our own protocol, which sends introductions to a partner of its swarm. */
 export class RivuletPeer extends LoadPeer {
-  readonly work = "relays";
+  readonly work: LoadPeer["work"] = "relays";
   readonly no: number;
   /** Called with the peers that each answer to an announce lists. Answers are parsed only when it is set, to save time. */
   onListed: ((peers: readonly string[]) => void) | undefined;
@@ -104,6 +104,21 @@ export class RivuletPeer extends LoadPeer {
     this.#introduction = textFrame(encodeClientMessage(message));
     this.#counterAt = this.#introduction.indexOf(dial) + dial.length - COUNTER_DIGITS;
     return this.#introduction;
+  }
+}
+
+/** A client of our own protocol whose requests are announces. */
+export class AnnouncingPeer extends RivuletPeer {
+  override readonly work = "answers";
+  readonly #announce = this.announceFrame();
+
+  /** Its answers are as long as what is relayed. */
+  protected override get readsAll(): boolean {
+    return true;
+  }
+
+  override spin(): void {
+    this.request(this.#announce);
   }
 }
 

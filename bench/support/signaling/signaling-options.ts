@@ -2,7 +2,16 @@ import { parseArgs } from "node:util";
 import { readArguments, someOf, wholeNumber, wholeNumbers } from "../arguments.ts";
 import { SERVERS, type ServerName } from "./servers.ts";
 
-export const CASES = ["announce", "relay", "memory", "flood", "reopen", "hostile", "cluster"] as const;
+export const CASES = [
+  "announce",
+  "relay",
+  "memory",
+  "growth",
+  "flood",
+  "reopen",
+  "hostile",
+  "cluster",
+] as const;
 export type CaseName = (typeof CASES)[number];
 
 export interface SignalingBenchOptions {
@@ -20,6 +29,8 @@ export interface Sizes {
   readonly windowMs: number;
   /** Connections whose memory is measured, and that come back after a restart. */
   readonly connections: number;
+  /** Peers in the smaller of the two swarms that are compared. */
+  readonly swarmPeers: number;
   readonly reconnectWithinMs: number;
   readonly floodClients: number;
   readonly floodWindowMs: number;
@@ -33,6 +44,7 @@ const WHOLE: Sizes = {
   warmupMs: 4000,
   windowMs: 8000,
   connections: 10_000,
+  swarmPeers: 200,
   reconnectWithinMs: 10_000,
   floodClients: 1000,
   floodWindowMs: 6000,
@@ -46,6 +58,7 @@ const QUICK: Sizes = {
   warmupMs: 500,
   windowMs: 1000,
   connections: 1000,
+  swarmPeers: 20,
   reconnectWithinMs: 1000,
   floodClients: 200,
   floodWindowMs: 1500,
