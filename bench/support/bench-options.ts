@@ -3,6 +3,8 @@ import { ENGINES, type Engine } from "../../test/support/video/engines.ts";
 import { oneOf, readArguments, someOf, wholeNumber, wholeNumbers } from "./arguments.ts";
 import type { Container } from "./media-recipes.ts";
 
+const ARRIVALS = ["simultaneous", "staggered"] as const;
+
 /** How a video bench is called; every one takes the same options, and ignores those that mean nothing to it. */
 export interface BenchOptions {
   readonly runs: number;
@@ -13,6 +15,8 @@ export interface BenchOptions {
   readonly container: Container;
   /** The parts of the bench to run. */
   readonly cases: readonly string[];
+  /** How viewers come, in `copies`. */
+  readonly arrivals: readonly (typeof ARRIVALS)[number][];
   /** `media`: the rendition's own playlist, for which hls.js buffers 30 s ahead; `master`: one that has its bit rate. */
   readonly playlist: "media" | "master";
   readonly verbose: boolean;
@@ -24,6 +28,7 @@ const USAGE = `Options:
   --viewers N        sizes of the swarms, separated by commas
   --segments N       play only so many segments
   --cases NAME       run only these parts, separated by commas
+  --arrivals NAME    simultaneous or staggered (both)
   --container NAME   fmp4 or ts (fmp4)
   --playlist NAME    media or master: what the player is given, where there is one rendition (media)
   --verbose          tell of every viewer`;
@@ -41,6 +46,7 @@ export function benchOptions(defaults: {
         viewers: { type: "string" },
         segments: { type: "string" },
         cases: { type: "string" },
+        arrivals: { type: "string" },
         container: { type: "string", default: "fmp4" },
         playlist: { type: "string", default: "media" },
         verbose: { type: "boolean", default: false },
@@ -53,6 +59,7 @@ export function benchOptions(defaults: {
       segments: values.segments === undefined ? undefined : wholeNumber(values.segments),
       container: oneOf(values.container, ["fmp4", "ts"]),
       cases: someOf(values.cases, defaults.cases),
+      arrivals: someOf(values.arrivals, ARRIVALS),
       playlist: oneOf(values.playlist, ["media", "master"]),
       verbose: values.verbose,
     };

@@ -42,7 +42,7 @@ async function measure(stage: VideoStage, site: FilmSite, options: BenchOptions)
   const measured: Measured[] = [];
   for (let run = 0; run < options.runs; run++)
     for (const viewers of options.viewers)
-      for (const arrival of ["simultaneous", "staggered"] as const)
+      for (const arrival of options.arrivals)
         for (const engine of options.engines) {
           // Without peers every viewer gets everything from the origin; one run shows that.
           if (engine === "plain" && run > 0) continue;

@@ -2,12 +2,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import type { Site, Variant } from "../../../test/support/pages/page-with-assets-stage.ts";
 import { figure, medianAndRange, printTable, rounded, sum } from "../figures.ts";
-import type { WholePageOptions } from "./options.ts";
+import type { ArrivalName, Kind, WholePageOptions } from "./options.ts";
 import { type Crowd, HAS_WORKER, newCrowd, visitAll, wrongAssets } from "./visits.ts";
 
 interface FirstVisit {
   /** In the fields' names. */
-  readonly name: "Plain" | "Marked" | "Unmarked" | "InPlace";
+  readonly name: Kind;
   readonly variant: Variant;
   readonly landed: boolean;
 }
@@ -20,7 +20,7 @@ const FIRST_VISITS: readonly FirstVisit[] = [
 ];
 
 interface Arrival {
-  readonly name: "Together" | "Apart";
+  readonly name: ArrivalName;
   readonly staggerMs: number;
 }
 
@@ -59,11 +59,11 @@ interface Compared {
 export async function coldCase(site: Site, options: WholePageOptions): Promise<Record<string, unknown>> {
   const compared: Compared[] = [];
   for (let run = 0; run < options.runs; run++)
-    for (const arrival of ARRIVALS) {
+    for (const arrival of ARRIVALS.filter(({ name }) => options.arrivals.includes(name))) {
       // Whatever else the machine does must not always befall the same side.
       const order = run % 2 === 0 ? [PLAIN, ...FIRST_VISITS] : [...FIRST_VISITS, PLAIN];
       const outcomes: Outcome[] = [];
-      for (const visit of order) {
+      for (const visit of order.filter(({ name }) => options.kinds.includes(name))) {
         const outcome = await measure({ site, visit, arrival, viewers: options.viewers });
         console.log(`run ${run + 1}, ${describe(outcome)}`);
         outcomes.push(outcome);

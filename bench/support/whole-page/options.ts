@@ -5,9 +5,17 @@ import { readArguments, someOf, wholeNumber } from "../arguments.ts";
 export const CASES = ["alone", "cold", "originDown", "video", "mainThread"] as const;
 export type Case = (typeof CASES)[number];
 
+const KINDS = ["Plain", "Marked", "Unmarked", "InPlace"] as const;
+export type Kind = (typeof KINDS)[number];
+const ARRIVALS = ["Together", "Apart"] as const;
+export type ArrivalName = (typeof ARRIVALS)[number];
+
 export interface WholePageOptions {
   readonly runs: number;
   readonly cases: readonly Case[];
+  /** Of first visits in `cold`. */
+  readonly kinds: readonly Kind[];
+  readonly arrivals: readonly ArrivalName[];
   readonly page: AssetOptions;
   readonly viewers: number;
   /** Loads of each kind whose main thread is looked at. */
@@ -15,10 +23,12 @@ export interface WholePageOptions {
 }
 
 const USAGE = `Options:
-  --runs N       how often everything is measured (3)
-  --cases NAME   run only these parts, separated by commas: ${CASES.join(", ")}
-  --viewers N    who come together (5)
-  --quick        a page of 6 MB in 40 files, 3 viewers, one run: a quick look`;
+  --runs N          how often everything is measured (3)
+  --cases NAME      run only these parts, separated by commas: ${CASES.join(", ")}
+  --kinds NAME      of first visits, only these: ${KINDS.join(", ")}
+  --arrivals NAME   only ${ARRIVALS.join(" or ")}
+  --viewers N       who come together (5)
+  --quick           a page of 6 MB in 40 files, 3 viewers, one run: a quick look`;
 
 export function wholePageOptions(): WholePageOptions {
   return readArguments(() => {
@@ -26,6 +36,8 @@ export function wholePageOptions(): WholePageOptions {
       options: {
         runs: { type: "string" },
         cases: { type: "string" },
+        kinds: { type: "string" },
+        arrivals: { type: "string" },
         viewers: { type: "string" },
         quick: { type: "boolean", default: false },
       },
@@ -34,6 +46,8 @@ export function wholePageOptions(): WholePageOptions {
     return {
       runs: wholeNumber(values.runs ?? (quick ? "1" : "3")),
       cases: someOf(values.cases, CASES),
+      kinds: someOf(values.kinds, KINDS),
+      arrivals: someOf(values.arrivals, ARRIVALS),
       page: quick ? SMALL_PAGE : WHOLE_PAGE,
       viewers: wholeNumber(values.viewers ?? (quick ? "3" : "5")),
       loads: quick ? 3 : 11,
