@@ -21,6 +21,7 @@ export async function fetchAll(
   origin: Origin,
   request: {
     readonly url: string;
+    readonly sizeBytes?: number;
     readonly start?: number;
     readonly end?: number;
     readonly signal?: AbortSignal;
@@ -33,6 +34,7 @@ export async function fetchAll(
   await origin
     .fetch({
       url: request.url,
+      sizeBytes: request.sizeBytes,
       start: request.start ?? 0,
       end: request.end,
       signal: request.signal ?? new AbortController().signal,

@@ -66,6 +66,7 @@ export class OriginDownloads {
     try {
       await origin.fetch({
         url,
+        sizeBytes: manifest.resource(resource).sizeBytes,
         start: geometry.place(first).offset,
         end: whole ? undefined : last.offset + last.length,
         signal,

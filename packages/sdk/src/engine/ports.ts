@@ -94,12 +94,14 @@ export interface Origin {
    * Fetches bytes [start, end) of `url`; with `end` undefined everything, without a Range header.
    * @throws RivuletError `origin-failed` (its cause is the response's status, 0 when the page may not read the answers
    * of that server, or the network's error), `stale-manifest` when the resource has another length than in an earlier
-   * answer, `aborted`.
+   * answer, and not `sizeBytes`, `aborted`.
    */
   fetch(request: {
     readonly url: string;
     /** Sent in addition to the adapter's own. */
     readonly headers?: Readonly<Record<string, string>> | undefined;
+    /** The resource's listed length. A live stream may use a URL again for another segment. */
+    readonly sizeBytes?: number | undefined;
     readonly start: number;
     readonly end: number | undefined;
     readonly signal: AbortSignalLike;

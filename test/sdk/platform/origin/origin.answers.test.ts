@@ -151,6 +151,14 @@ test("a resource with another length has changed", async () => {
   assertBytes(await fetchAll(origin, { url, start: 0, end: 10 }), 0, 10);
 });
 
+test("a URL that is used again may have another length, if that is the listed one", async () => {
+  const sized = (bytes: number) => part(0, 10, { "Content-Range": `bytes 0-9/${bytes}` });
+  const { origin } = scripted([sized(100), sized(101), sized(102)]);
+  assertBytes(await fetchAll(origin, { url, sizeBytes: 100, start: 0, end: 10 }), 0, 10);
+  assertBytes(await fetchAll(origin, { url, sizeBytes: 101, start: 0, end: 10 }), 0, 10);
+  assertFailed(await fetchAll(origin, { url, sizeBytes: 101, start: 0, end: 10 }), "stale-manifest");
+});
+
 test("ETag and Last-Modified may differ for the same bytes", async () => {
   const one = { ETag: '"1"', "Last-Modified": "Thu, 01 Jan 2026 00:00:00 GMT" };
   const other = { ETag: 'W/"2"', "Last-Modified": "Thu, 01 Jan 2026 00:00:07 GMT" };

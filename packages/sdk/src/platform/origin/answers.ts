@@ -42,7 +42,7 @@ export function judge(
     readonly now: number;
   },
 ): Verdict {
-  const { url, end } = reader.request;
+  const { url, end, sizeBytes } = reader.request;
   const { known, askedRange, now } = context;
   const { status, headers } = response;
   if (isPassingStatus(status)) {
@@ -65,7 +65,7 @@ export function judge(
   }
   const totalBytes = isPart ? range?.totalBytes : wholeLength(response);
   const difference = known.checkLength(url, totalBytes);
-  if (difference !== undefined) throw staleManifest(url, difference);
+  if (difference !== undefined && totalBytes !== sizeBytes) throw staleManifest(url, difference);
   if (end !== undefined && totalBytes !== undefined && totalBytes < end) {
     throw staleManifest(url, `it has ${totalBytes} bytes, and byte ${end - 1} was asked for`);
   }
