@@ -41,3 +41,20 @@ test("a ban, which is told twice, does not keep later dials from being seen", as
   await waitFor(() => sent.length === 4);
   assert.deepEqual(sent, [false, true, undefined, true]);
 });
+
+test("who is alone at first notices a viewer that dials, but does not look for one for ever", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const reportsAfter = (ms: number) => {
+    const engine = new FakeEngine(new Map(), 1);
+    engine.company = false;
+    const sent: (boolean | undefined)[] = [];
+    const stop = watchCompany(engine, (company) => sent.push(company));
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) t.mock.timers.tick(50);
+    engine.company = true;
+    t.mock.timers.tick(50);
+    stop();
+    return sent;
+  };
+  assert.deepEqual(reportsAfter(2000), [false, true]);
+  assert.deepEqual(reportsAfter(6000), [false]);
+});

@@ -64,7 +64,11 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
     lead(
       client: string,
       fetch: FetchListed = async () => undefined,
-      { manifest = MANIFEST, company = true }: { manifest?: string; company?: boolean | null } = {},
+      {
+        manifest = MANIFEST,
+        company = true,
+        busyUntil,
+      }: { manifest?: string; company?: boolean | null; busyUntil?: Promise<unknown> } = {},
     ): LeadingPage & { reportCompany(company: boolean): void } {
       const { port1, port2 } = new MessageChannel();
       ports.push(port1);
@@ -77,7 +81,8 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         reportCompany: (company: boolean) => post({ type: "company", company }),
       };
       const server = new RemoteFetchServer({ post }, fetch);
-      port1.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
+      port1.onmessage = async ({ data }: MessageEvent<WorkerMessage>) => {
+        if (busyUntil) await busyUntil;
         page.received.push(data);
         if (data.type === "ask") page.asked.push([data.url, data.range]);
         if (data.type === "cancel") page.cancels++;

@@ -3,6 +3,8 @@ import type { Rivulet } from "../client/rivulet.ts";
 
 /** `company` also changes without an event: when a dial fails, and when it becomes known for the first time. */
 const POLL_EVERY_MS = second / 20;
+/** The first of viewers who come together is alone at first, and is then dialled while its files still load. */
+const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
 
 /**
  * Reports whether there are other viewers, as soon as that is known and whenever it changes. `hadCompany`: whether there
@@ -15,6 +17,7 @@ export function watchCompany(
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
   let reported: boolean | undefined;
   let hadCompany = false;
+  let alonePolls = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
@@ -22,7 +25,8 @@ export function watchCompany(
     hadCompany ||= company === true;
     if (company !== reported) onChange(company, hadCompany);
     reported = company;
-    if (company !== false && peers.size === 0) timer = setTimeout(check, POLL_EVERY_MS);
+    const mayChange = company !== false || alonePolls++ < ALONE_POLLS;
+    if (mayChange && peers.size === 0) timer = setTimeout(check, POLL_EVERY_MS);
   };
   check();
   const stops = [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import type { ByteRange } from "#sdk/client/response.ts";
-import { storedPart } from "#sdk/site/worker/answer-body.ts";
+import { gapEnd, storedPart } from "#sdk/site/worker/answer-body.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
 import { bytesOfAnswer } from "../../../support/site/relay.ts";
 import { FILM_BYTES, listedOf } from "../../../support/site/worker-stage.ts";
@@ -100,3 +100,14 @@ test("a store that fails has nothing", async (t) => {
   assert.equal(await read({ start: 0, end: END }), undefined);
   stored.get = before;
 });
+
+for (const [pieces, what, end] of [
+  [[], "nothing more", END],
+  [[2, 3], "its last two pieces", 2 * PIECE_BYTES],
+  [[1, 2], "the next two pieces", PIECE_BYTES],
+  [[1], "a single piece, which is not worth a request", END],
+] as const)
+  test(`a gap at the start of a file ends at byte ${end} when the store has ${what}`, async (t) => {
+    await store(t, pieces);
+    assert.equal(await gapEnd(listed, { start: 10, end: END }), end);
+  });

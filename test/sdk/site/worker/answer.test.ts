@@ -49,6 +49,7 @@ function engine(bytes: Uint8Array, of: ListedFile, { breaksAt = Infinity, waits 
 interface Asking {
   readonly range?: string | undefined;
   readonly isPlayer?: boolean;
+  readonly pageId?: string;
   /** Replaces fields of the listed film. */
   readonly as?: Partial<ListedFile>;
 }
@@ -60,11 +61,11 @@ function stage(t: TestContext) {
   const heads = new OriginHeads();
   const keepAlive = { begin: () => () => undefined, passedOn: () => undefined };
   const { leaders } = worker;
-  const ask = async ({ range: header, isPlayer = false, as }: Asking = {}) => {
+  const ask = async ({ range: header, isPlayer = false, pageId = "another", as }: Asking = {}) => {
     const request = new Request(FILM, header === undefined ? {} : { headers: { range: header } });
     const range = answerFor(listed, header ?? null)?.range ?? assert.fail();
     const parts = { request, range, leaders, heads, keepAlive, isPlayer, listed: { ...listed, ...as } };
-    return new Answer(parts).get();
+    return new Answer({ ...parts, pageId }).get();
   };
   /** The ranges or conditions of the requests to the origin. A request for one byte is a probe. */
   const ranges = () => network.requests.map(({ range, etag }) => etag ?? range);
@@ -221,6 +222,61 @@ test("other viewers who turn up before the network has answered are asked, and t
   assert.equal(network.requests[0]?.signal?.aborted, true);
   assert.deepEqual(ranges(), ["bytes=100-", ONE_BYTE]);
   assert.deepEqual(page.asked, [[FILM, `bytes=100-${LAST}`]]);
+});
+
+test("a player's request is aborted too when other viewers turn up, and has its range", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.delay = new Promise(() => undefined);
+  const asking = ask({ range: "bytes=0-", isPlayer: true });
+  await waitFor(() => network.requests.length === 1);
+  network.delay = Promise.resolve();
+  lead("a", engine(FILM_BYTES, listed));
+  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.equal(network.requests[0]?.signal?.aborted, true);
+  assert.deepEqual(ranges(), ["bytes=0-", ONE_BYTE]);
+});
+
+test("a player's own request follows a redirect to another site", async (t) => {
+  const { network, ask } = stage(t);
+  network.answer = async () => {
+    if (network.requests.length === 1) throw new TypeError("The mode is same-origin.");
+    return new Response("elsewhere");
+  };
+  const { response, isMade } = await ask({ range: "bytes=0-", isPlayer: true });
+  assert.deepEqual([await response.text(), isMade], ["elsewhere", false]);
+});
+
+test("a leader that was too busy to take the request goes on from the network once it replies again", async (t) => {
+  const { lead, leaders, network, ask } = stage(t);
+  const [resume, busy] = [deferred(), deferred()];
+  Object.assign(network, { waitsAt: 80_000, resume: resume.promise });
+  const page = lead("a", engine(FILM_BYTES, listed), { busyUntil: busy.promise });
+  const body = readerOf((await ask()).response);
+  await body.atLeast(80_000);
+  busy.resolve();
+  await waitFor(() => leaders.get(MANIFEST)?.isSilent === false);
+  resume.resolve();
+  assert.deepEqual(await body.rest(), FILM_BYTES);
+  assert.deepEqual(page.asked.at(-1), [FILM, `bytes=${2 * PIECE_BYTES}-${LAST}`]);
+});
+
+test("a busy leader has longer for the files of its own page than for another's or a player's jump", async (t) => {
+  const { lead, leaders, ask } = stage(t);
+  lead("a", engine(FILM_BYTES, listed));
+  const asked = t.mock.method(leaders.get(MANIFEST)?.remote ?? assert.fail(), "fetch");
+  for (const asking of [{ pageId: "a" }, {}, { pageId: "a", range: "bytes=100-", isPlayer: true }])
+    await (await ask(asking)).response.arrayBuffer();
+  assert.deepEqual(
+    asked.mock.calls.map((call) => call.arguments[1]),
+    [2500, 1000, 1000],
+  );
+});
+
+test("a leader that stays silent is not asked again", async (t) => {
+  const { lead, ask, ranges } = stage(t);
+  lead("a", engine(FILM_BYTES, listed), { busyUntil: new Promise(() => undefined) });
+  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+  assert.deepEqual(ranges(), [ONE_BYTE, null]);
 });
 
 test("a page without other viewers does not take over what the network is asked for", async (t) => {

@@ -1,4 +1,4 @@
-import { equalBytes, MIB, toHex } from "../../base/bytes.ts";
+import { equalBytes, KIB, MIB, toHex } from "../../base/bytes.ts";
 import type { ByteRange } from "../../client/response.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { readPieces } from "../../platform/store/listed-files.ts";
@@ -54,6 +54,24 @@ export async function storedPart(
     },
     cancel: reportUsed,
   };
+}
+
+/** How far ahead the store is searched for the end of a gap. */
+const GAP_BYTES = 4 * MIB;
+/** Fewer stored bytes in a row are not worth another request. */
+const WORTH_SKIPPING_BYTES = 128 * KIB;
+
+/** Where the store can go on with a range whose first piece it lacks; the range's end when it cannot soon. */
+export async function gapEnd(listed: ListedFile, { start, end }: ByteRange): Promise<number> {
+  const { pieceBytes } = listed;
+  const first = Math.floor(start / pieceBytes) + 1;
+  const count = Math.ceil(Math.min(end, start + GAP_BYTES) / pieceBytes) - first;
+  if (count <= 0) return end;
+  const keys = Array.from({ length: count }, (_, i) => toHex(hashOf(listed, first + i)));
+  const stored = await readPieces(keys).catch(() => []);
+  const inRow = Math.ceil(WORTH_SKIPPING_BYTES / pieceBytes);
+  const at = stored.findIndex((_, i) => stored.slice(i, i + inRow).every(Boolean));
+  return at < 0 ? end : (first + at) * pieceBytes;
 }
 
 export interface NetworkPart extends BodyPart {

@@ -5,7 +5,7 @@ import { answerFor, type ByteRange } from "../../client/response.ts";
 import { within } from "../../client/waiting.ts";
 import type { RemoteAnswer } from "../tabs/remote-fetch.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../tabs/resumable-body.ts";
-import { type NetworkPart, networkPart, storedPart } from "./answer-body.ts";
+import { gapEnd, type NetworkPart, networkPart, storedPart } from "./answer-body.ts";
 import type { KeepAlive } from "./awake.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
@@ -13,6 +13,8 @@ import { canBeMatched, type Match, type OriginHeads, Validation } from "./valida
 
 /** A leading page that takes longer to react would answer late. While pages load, some are busy for half of it. */
 const TAKEN_WITHIN_MS = second;
+/** A page that is busy cannot use its own files either, so they wait as long as for peers by default. */
+const OWN_TAKEN_WITHIN_MS = 2.5 * second;
 
 /** A page starts its engine within this time. Only a network that fails is a reason to wait for that. */
 const NEXT_LEADER_MS = 3 * second;
@@ -39,6 +41,7 @@ interface PageAnswer {
  */
 export class Answer {
   readonly #request: Request;
+  readonly #pageId: string;
   readonly #range: ByteRange;
   readonly #listed: ListedFile;
   readonly #leaders: Leaders;
@@ -50,10 +53,15 @@ export class Answer {
   /** The leader that answers, and the last one that would not or could not. */
   #answeredBy: Leader | undefined;
   #refusedBy: Leader | undefined;
+  /** How often leaders were asked, and how often the last one had been silent by then. */
+  #asks = 0;
+  #silencesBefore = 0;
   #networkPart: NetworkPart | undefined;
 
   constructor(parts: {
     readonly request: Request;
+    /** The page that sent the request. */
+    readonly pageId: string;
     readonly range: ByteRange;
     readonly listed: ListedFile;
     readonly leaders: Leaders;
@@ -63,6 +71,7 @@ export class Answer {
     readonly isPlayer: boolean;
   }) {
     this.#request = parts.request;
+    this.#pageId = parts.pageId;
     this.#range = parts.range;
     this.#listed = parts.listed;
     this.#leaders = parts.leaders;
@@ -90,7 +99,13 @@ export class Answer {
   /** Whether other viewers may bring the rest. */
   get #hasCompany(): boolean {
     const leader = this.#leaders.get(this.#listed.manifest);
-    return leader?.company === true && leader !== this.#refusedBy;
+    return leader?.company === true && this.#mayAsk(leader);
+  }
+
+  /** A page that was only busy for a while gets a second chance once it replies again. */
+  #mayAsk(leader: Leader): boolean {
+    if (leader !== this.#refusedBy) return true;
+    return this.#asks < 2 && leader.silences > this.#silencesBefore && !leader.isSilent;
   }
 
   /** `validate`: gets the origin's headers, or the response that the page gets instead. */
@@ -110,11 +125,7 @@ export class Answer {
   /** The network's answer, unless other viewers turn up before it. */
   async #fromNetwork(): Promise<PageAnswer> {
     const abort = new AbortController();
-    // `fetch` with a signal copies the request, and the copy of an element's request has no Range header.
-    const cannotAbort = this.#isPlayer && this.#request.headers.has("range");
-    const fetching = fetch(this.#request, cannotAbort ? undefined : { signal: abort.signal }).catch(
-      (error: unknown) => ({ error }),
-    );
+    const fetching = this.#fetchUntil(abort.signal).catch((error: unknown) => ({ error }));
     const answer = await Promise.race([fetching, ...(this.#isWorthProbing ? [this.#companyArrives()] : [])]);
     if (!answer) {
       // Aborted before the engine is asked: browsers allow six requests at once, and the engine's would wait behind it.
@@ -130,6 +141,19 @@ export class Answer {
     part?.cancel();
     if ("error" in answer) throw answer.error;
     return this.#passOn(answer);
+  }
+
+  /** Sends the page's request to the network. */
+  #fetchUntil(signal: AbortSignal): Promise<Response> {
+    const request = this.#request;
+    if (!this.#isPlayer || !request.headers.has("range")) return fetch(request, { signal });
+    // `fetch` with a signal copies the request, and the copy of an element's request has no Range header.
+    const { url, headers, credentials, referrer, referrerPolicy } = request;
+    const init: RequestInit = { headers, credentials, referrer, referrerPolicy, signal, mode: "same-origin" };
+    // Only the element's own request may follow a redirect to another site.
+    return fetch(url, init).catch((error: unknown) =>
+      signal.aborted ? Promise.reject(error) : fetch(request),
+    );
   }
 
   /** The network's response. If it is the listed file, peers may continue it. */
@@ -202,11 +226,15 @@ export class Answer {
 
   async #fromLeader({ start, end }: ByteRange): Promise<RemoteAnswer | undefined> {
     const leader = this.#leaders.get(this.#listed.manifest);
-    if (!leader || leader === this.#refusedBy) return undefined;
+    if (!leader || !this.#mayAsk(leader)) return undefined;
+    this.#asks++;
+    this.#silencesBefore = leader.silences;
     const { listedUrl: url, sizeBytes } = this.#listed;
     const range = start === 0 && end === sizeBytes ? null : `bytes=${start}-${end - 1}`;
     this.#leaders.watchPages();
-    const answer = await leader.remote.fetch({ url, range, playback: this.#playback }, TAKEN_WITHIN_MS);
+    const playback = this.#playback;
+    const withinMs = leader.pageId === this.#pageId && !playback ? OWN_TAKEN_WITHIN_MS : TAKEN_WITHIN_MS;
+    const answer = await leader.remote.fetch({ url, range, playback }, withinMs);
     const etag = answerFor(this.#listed, null)?.headers.get("etag");
     // A page that was opened before the last deployment may have an older version.
     if (answer && answer !== "gone" && answer.headers.get("etag") === etag) {
@@ -218,9 +246,13 @@ export class Answer {
     return undefined;
   }
 
-  /** Whole pieces from the network, since what was sent already has to be followed by verified bytes. */
-  async #restFromNetwork(range: ByteRange): Promise<BodyPart | undefined> {
+  /**
+   * Whole pieces from the network, since what was sent already has to be followed by verified bytes. It ends where the
+   * store has pieces again, as it has of a film in which a player jumped.
+   */
+  async #restFromNetwork(rest: ByteRange): Promise<BodyPart | undefined> {
     const { pieceBytes, sizeBytes } = this.#listed;
+    const range = { start: rest.start, end: await gapEnd(this.#listed, rest) };
     const start = range.start - (range.start % pieceBytes);
     const end = Math.min(sizeBytes, Math.ceil(range.end / pieceBytes) * pieceBytes);
     const init: RequestInit = { headers: { range: `bytes=${start}-${end - 1}` }, cache: "no-store" };

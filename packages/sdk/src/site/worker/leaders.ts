@@ -23,6 +23,9 @@ export interface Leader {
   company: boolean | undefined;
   /** Whether there were any since this page leads. */
   hadCompany: boolean;
+  /** How often it did not reply in time, and whether it has not replied since. */
+  silences: number;
+  isSilent: boolean;
 }
 
 /** How often the worker checks whether a page that owes an answer is still open. */
@@ -71,14 +74,26 @@ export class Leaders {
    */
   lead(manifest: string, pageId: string, port: MessagePort, company: boolean | null = true): void {
     this.#remove(manifest);
-    const remote = new RemoteFetchClient({ post: (message) => port.postMessage(message) });
-    const leader: Leader = { pageId, port, remote, company: undefined, hadCompany: false };
+    const remote = new RemoteFetchClient({ post: (message) => port.postMessage(message) }, () => {
+      leader.silences++;
+      leader.isSilent = true;
+    });
+    const leader: Leader = {
+      pageId,
+      port,
+      remote,
+      company: undefined,
+      hadCompany: false,
+      silences: 0,
+      isSilent: false,
+    };
     const setCompany = (value: boolean | undefined) => {
       leader.company = value;
       leader.hadCompany ||= value === true;
       if (value !== undefined) this.#onCompany(manifest, leader.hadCompany);
     };
     port.onmessage = ({ data }: MessageEvent<PageMessage>) => {
+      if (data.type === "taken") leader.isSilent = false;
       if (data.type !== "company") return remote.receive(data);
       setCompany(data.company);
       this.#announceChange();

@@ -256,7 +256,7 @@ async function responseFor(
   const parts = { request, range, listed, leaders, heads, keepAlive, isPlayer: isPlayer(request) };
   // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
   // response whose event is over.
-  const { response, isMade } = await new Answer(parts).get();
+  const { response, isMade } = await new Answer({ ...parts, pageId: clientId }).get();
   if (parts.isPlayer && !isMade) players.startedByNetwork(clientId, fileRequest);
   return response;
 }
