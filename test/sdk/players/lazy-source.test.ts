@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { lazySource } from "#sdk/players/lazy-source.ts";
 import type { SegmentSource } from "#sdk/players/segment-source.ts";
+import { deferred } from "../../support/client/sample.ts";
 import { timersOpen } from "../../support/players/segment-fakes.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
 const LINE = { bytesPerSecond: 1000, firstByteMs: 10 };
 
@@ -38,7 +40,7 @@ test("a segment waits briefly for a source that is loading, and the next ones us
     }),
   );
   assert.equal(late.line, undefined);
-  const first = late.fetch("/a", { playback: { dueInMs: 0 } });
+  const first = late.fetch("/a", { playback: { dueInMs: 4000 } });
   setTimeout(() => arrive(sourceOf("peers")), 20);
   assert.equal(await (await first).text(), "peers");
   assert.equal(await (await late.fetch("/b")).text(), "peers");
@@ -65,4 +67,56 @@ test("a segment that waits for a source is aborted at once, and leaves no timer 
   await assert.rejects(waiting, /not any more/);
   assert.equal(timersOpen(), timers);
   assert.deepEqual(requests, []);
+});
+
+/** A Rivulet whose script is there, and whose engine starts when it is told to. */
+function starting() {
+  const { promise: ready, resolve: start } = deferred();
+  const adopted: (readonly [url: string, text: string, offset: number])[] = [];
+  const adopt = async (url: string, bytes: Uint8Array, offset: number) =>
+    adopted.push([url, new TextDecoder().decode(bytes), offset]);
+  return { late: lazySource(Promise.resolve({ ...sourceOf("peers"), ready, adopt })), start, adopted };
+}
+
+const AT_ONCE = { playback: { dueInMs: 0 } };
+
+test("what playback waits for is asked of the origin at once while the engine starts, which gets it later", async (t) => {
+  const headers = { "content-range": "bytes 70-74/100" };
+  const plain = t.mock.method(
+    globalThis,
+    "fetch",
+    async () => new Response("plain", { status: 206, headers }),
+  );
+  const { late, start, adopted } = starting();
+  const first = late.fetch("/a", AT_ONCE);
+  assert.equal(plain.mock.callCount(), 1);
+  assert.equal(await (await first).text(), "plain");
+  const second = late.fetch("/b", { playback: { dueInMs: 4000 } });
+  start();
+  assert.equal(await (await second).text(), "peers");
+  await waitFor(() => adopted.length > 0);
+  assert.deepEqual(adopted, [["/a", "plain", 70]]);
+  assert.equal(await (await late.fetch("/c", AT_ONCE)).text(), "peers");
+});
+
+test("no more than six segments are held for an engine that does not run yet", async (t) => {
+  withPlainFetch(t);
+  const clone = t.mock.method(Response.prototype, "clone");
+  const { late, start, adopted } = starting();
+  for (let segment = 0; segment < 9; segment++) await late.fetch(`/${segment}`, AT_ONCE);
+  assert.equal(clone.mock.callCount(), 6);
+  start();
+  await waitFor(() => adopted.length === 6);
+});
+
+test("the time that a segment waited for the engine is taken off its deadline", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const { promise: ready, resolve: start } = deferred();
+  const fetch: SegmentSource["fetch"] = async (_, init) => new Response(`${init?.playback?.dueInMs}`);
+  const late = lazySource(Promise.resolve({ fetch, line: LINE, ready }));
+  const waiting = late.fetch("/a", { playback: { dueInMs: 4000 } });
+  now = 700;
+  start();
+  assert.equal(await (await waiting).text(), "3300");
 });
