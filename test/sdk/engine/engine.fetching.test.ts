@@ -90,11 +90,12 @@ test("when the origin breaks off, fetching ends at once", () => {
   assert.deepEqual(sentRuns(effects), [[]]);
 });
 
-test("a page that does not play sends no fetching frames", () => {
+test("what is fetched of a file is sent too: the peer on duty would fetch it again", () => {
   const { stage, effects, fetch } = playing({ playing: false });
+  assert.deepEqual(sentRuns(effects), [[FIRST_FOUR]]);
   stage.originBrings(fetch, [0, 1, 2, 3]);
   stage.input({ type: "origin-done", fetch });
-  assert.deepEqual(sentRuns([...effects, ...stage.effects, ...stage.wait(100)]), []);
+  assert.deepEqual(sentRuns(stage.wait(100)), [[]]);
 });
 
 test("a new peer is sent what we fetch as soon as it opens the content; the others are not sent it again", () => {

@@ -110,7 +110,8 @@ export function onInterested(state: EngineState, peer: Peer, frame: InterestedFr
 /*
  * Players ask for the same segment at almost the same time. The first one to fetch it from the origin sends `fetching`.
  * The others wait for it until the piece is due, or until it has made no progress for `backupAfterMs`. Taking turns by
- * rank is no use here: the first player would wait for the last.
+ * rank is no use here: the first player would wait for the last. Files go by rank, but a peer may have begun a block
+ * before the one on duty was connected, or wanted it.
  */
 
 export function sendFetching(state: EngineState, peer: Peer, open: OpenContent): void {
@@ -125,15 +126,15 @@ export function onFetching(state: EngineState, peer: Peer, { handle, runs }: Fet
 }
 
 /**
- * What a player is getting from the origin. Runs stay in the list until the peers were sent that we have them, since in
+ * What we are getting from the origin. Runs stay in the list until the peers were sent that we have them, since in
  * between they would fetch them too.
  */
 function fetchingRuns({ transfer, sentFetching, newPieces }: OpenContent): readonly PieceRun[] {
-  const { pieces, origin, wants } = transfer;
+  const { pieces, origin } = transfer;
   const settling = sentFetching.filter(
     (run) => pieces.checking(run) || newPieces.some((piece) => inRun(run, piece)),
   );
-  return mergedRuns([...(wants.playing ? origin.active : []), ...settling]).slice(0, MAX_FETCHING_RUNS);
+  return mergedRuns([...origin.active, ...settling]).slice(0, MAX_FETCHING_RUNS);
 }
 
 function sameRuns(some: readonly PieceRun[], others: readonly PieceRun[]): boolean {
