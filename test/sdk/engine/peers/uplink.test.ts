@@ -161,3 +161,9 @@ test("an uplink that is never full can be used for hours", () => {
   }
   assert.ok(uplink.allowance >= ENGINE_DEFAULTS.uplinkStartBytesPerSecond);
 });
+
+test("a fast line that hardly drains at first, as while a page loads, is used again within ten seconds", () => {
+  const line = (now: number) => (now < 1500 ? 100_000 : 5_000_000);
+  const { rate } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 11_000, { mostChunks: 8 });
+  assert.ok(rate(10_000) > 2_500_000, `${rate(10_000)}`);
+});

@@ -38,7 +38,7 @@ const GAIN = 1.25;
 /** The estimate grows by PROBE in the first epoch without a queue, and by half as much again in each that follows. */
 const PROBE = 0.01;
 const PROBE_GROWTH = 1.5;
-const MOST_PROBE = 0.25;
+const MOST_PROBE = 1;
 /** After a verdict that rests on little, growth continues as if after this many epochs without a queue. */
 const RECOVERY_EPOCHS = 8;
 /** The cause of one bad epoch may be a peer, so the estimate never falls below this share at once. */
@@ -142,8 +142,8 @@ export class UplinkEstimate {
     const enough = this.#samples >= SAMPLES || elapsedMs >= LONG_EPOCH_MS;
     if (this.#starting ? elapsedMs < START_EPOCH_MS : !enough || elapsedMs < EPOCH_MS) return 0;
     const measured = (this.#drainedBytes * second) / elapsedMs;
-    if (this.#limited && above <= limit / 2) this.#probe();
-    else this.#cleanEpochs = 0;
+    if (above > limit / 2) this.#cleanEpochs = 0;
+    else if (this.#limited) this.#probe();
     this.#capacity = Math.max(this.#capacity, measured);
     return this.#startEpoch(now);
   }
