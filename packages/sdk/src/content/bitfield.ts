@@ -67,6 +67,12 @@ export class Bitfield {
     return piece >= this.#first && bit(this.#bytes, piece - this.#first);
   }
 
+  /** The bits of eight pieces from `first` on, which is a multiple of eight; the highest is that of `first`. */
+  eight(first: number): number {
+    const at = (first - this.#first) >> 3;
+    return at >= 0 && at < this.#bytes.length ? (this.#bytes[at] as number) : 0;
+  }
+
   /** Sets a bit; false when it was set already, or lies outside. */
   add(piece: number): boolean {
     if (piece < this.#first || piece >= this.#end || this.has(piece)) return false;

@@ -63,7 +63,7 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
       if (!taken && supplier.have.has(piece)) requestChunks(piece);
     }
     while (requests.length < full) {
-      const piece = unrequested.take(supplier);
+      const piece = unrequested.best(supplier);
       if (piece === undefined) break;
       requestChunks(piece);
     }
@@ -85,77 +85,116 @@ const SUGGESTED_RANK = -1e6;
 /** A peer is slow when another is this many times faster. */
 const MUCH_FASTER = 2;
 
+/** A list of due pieces in groups of eight, as bitfields have them, so that they are compared with one at a time. */
+class DueIndex {
+  static readonly #known = new WeakMap<readonly DuePiece[], DueIndex>();
+  /** The first piece of each group, and which of its pieces are due. */
+  readonly firsts: number[] = [];
+  readonly bits: number[] = [];
+  /** Where each piece of each group is in the list. */
+  readonly places: number[] = [];
+
+  /** A list serves many plans. */
+  static of(due: readonly DuePiece[]): DueIndex {
+    const index = DueIndex.#known.get(due) ?? new DueIndex(due);
+    DueIndex.#known.set(due, index);
+    return index;
+  }
+
+  constructor(due: readonly DuePiece[]) {
+    const { firsts, bits, places } = this;
+    for (let at = 0; at < due.length; at++) {
+      const { piece } = due[at] as DuePiece;
+      const bit = piece % 8;
+      if (firsts[firsts.length - 1] !== piece - bit) {
+        firsts.push(piece - bit);
+        bits.push(0);
+        places.push(0, 0, 0, 0, 0, 0, 0, 0);
+      }
+      const group = firsts.length - 1;
+      bits[group] = (bits[group] as number) | (0x80 >> bit);
+      places[8 * group + bit] = at;
+    }
+  }
+}
+
 /**
- * The missing pieces that were not requested from any peer. There may be thousands in each of fifty plans a second, so
- * their properties are in arrays: objects take twice as long.
+ * The missing pieces that were not requested from any peer. There may be thousands in each of fifty plans a second, and
+ * a peer has few of them, so only those are ranked.
  */
 class UnrequestedPieces {
   readonly #input: PeerPlanInput;
+  readonly #index: DueIndex;
+  /** The groups of the index with a piece that some peer has and nobody was asked for, and those pieces. */
+  readonly #groups: number[] = [];
+  readonly #bits: number[] = [];
   readonly #fastest: number;
-  readonly #pieces: number[] = [];
-  /** The piece of lowest rank is requested first; `Infinity`: it was taken. */
-  readonly #ranks: number[] = [];
-  /** How long until each is due. */
-  readonly #leftMs: number[] = [];
-  /** An urgent piece is requested from any peer, whether that one suggested it or not. */
-  readonly #urgent: boolean[] = [];
 
   constructor(input: PeerPlanInput) {
     this.#input = input;
-    const { transfer, due, windowed } = input;
-    const { now, suppliers } = input.context;
-    const { origin, pieces, picker, availability } = transfer;
-    this.#fastest = Math.max(...suppliers.map(({ bytesPerSecond }) => bytesPerSecond));
-    const started = pieces.have.count >= BEGINNER_PIECES;
-    for (let at = 0; at < due.length; at++) {
-      const one = due[at] as DuePiece;
-      const { piece } = one;
-      const count = availability.of(piece);
-      if (count === 0 || pieces.download(piece) || !pieces.missing(piece) || this.#leftToOrigin(piece))
-        continue;
-      // A window that does not reach the end moves on only when its front arrives.
-      const weighted = windowed ? count * (FRONT_SHARE + at / due.length) : count;
-      let rank = picker.rank(one, { availability: weighted, started, now });
-      const fetch = origin.covering(piece);
-      if (fetch) {
-        if (piece < fetch.next + ORIGIN_LEAD_PIECES) continue;
-        rank = COVERED_RANK - piece / 1e6;
-      }
-      this.#pieces.push(piece);
-      this.#ranks.push(rank);
-      this.#leftMs.push(one.dueAt - now);
-      this.#urgent.push(!fetch && picker.urgent(one, now));
+    this.#index = DueIndex.of(input.due);
+    const { pieces, availability } = input.transfer;
+    const { firsts, bits } = this.#index;
+    for (let group = 0; group < firsts.length; group++) {
+      const first = firsts[group] as number;
+      const open = (bits[group] as number) & availability.any.eight(first) & ~pieces.begun.eight(first);
+      if (open === 0) continue;
+      this.#groups.push(group);
+      this.#bits.push(open);
     }
+    this.#fastest = 0;
+    for (const { bytesPerSecond } of input.context.suppliers) this.#fastest = Math.max(this.#fastest, bytesPerSecond);
   }
 
-  /** Takes the piece of lowest rank that the peer has; undefined: there is none, or no further piece may be started. */
-  take({ have, suggested, bytesPerSecond }: Supplier): number | undefined {
-    const { transfer, context, idle } = this.#input;
+  /** The piece of lowest rank that the peer has; undefined: there is none, or no further piece may be started. */
+  best({ have, suggested, bytesPerSecond }: Supplier): number | undefined {
+    const { transfer, context, idle, due } = this.#input;
+    const { picker, pieces, origin } = transfer;
+    const { firsts, places } = this.#index;
+    const { now } = context;
     // A slow peer gets only what it can deliver in time: a faster one may manage the rest.
     const slow = bytesPerSecond > 0 && bytesPerSecond * MUCH_FASTER < this.#fastest;
     const leastMs = slow
       ? (transfer.geometry.pieceBytes * second) / bytesPerSecond
       : Number.NEGATIVE_INFINITY;
-    let best = -1;
+    let best: number | undefined;
     let bestRank = Number.POSITIVE_INFINITY;
-    for (let i = 0; i < this.#pieces.length; i++) {
-      const piece = this.#pieces[i] as number;
-      let rank = this.#ranks[i] as number;
-      if ((this.#leftMs[i] as number) < leastMs) continue;
-      if (suggested && !this.#urgent[i]) {
-        if (suggested.has(piece)) rank += SUGGESTED_RANK;
-        else if (!idle) continue;
-      }
-      if (rank < bestRank && have.has(piece)) {
-        best = i;
+    for (let i = 0; i < this.#groups.length; i++) {
+      const group = this.#groups[i] as number;
+      const first = firsts[group] as number;
+      let bits = (this.#bits[i] as number) & have.eight(first);
+      if (bits !== 0) bits &= ~pieces.begun.eight(first);
+      while (bits !== 0) {
+        const bit = Math.clz32(bits) - 24;
+        bits ^= 0x80 >> bit;
+        const at = places[8 * group + bit] as number;
+        const one = due[at] as DuePiece;
+        if (one.dueAt - now < leastMs) continue;
+        // An urgent piece is requested from any peer, whether that one suggested it or not.
+        const isChoosy = suggested && !(picker.urgent(one, now) && !origin.covering(one.piece));
+        const isSuggested = isChoosy && suggested.has(one.piece);
+        if (isChoosy && !isSuggested && !idle) continue;
+        const rank = this.#rank(one, at) + (isSuggested ? SUGGESTED_RANK : 0);
+        if (rank >= bestRank || this.#leftToOrigin(one.piece)) continue;
+        best = one.piece;
         bestRank = rank;
       }
     }
-    const piece = this.#pieces[best];
-    if (piece === undefined || !transfer.mayBegin(piece, context.otherContents.unverifiedBytes))
-      return undefined;
-    this.#ranks[best] = Number.POSITIVE_INFINITY;
-    return piece;
+    return best !== undefined && transfer.mayBegin(best, context.otherContents.unverifiedBytes) ? best : undefined;
+  }
+
+  /** `at` is the piece's place among the due ones. `Infinity`: it is not to be requested. */
+  #rank(one: DuePiece, at: number): number {
+    const { transfer, context, due, windowed } = this.#input;
+    const { origin, pieces, picker, availability } = transfer;
+    const { piece } = one;
+    const fetch = origin.count > 0 && origin.covering(piece);
+    if (fetch)
+      return piece < fetch.next + ORIGIN_LEAD_PIECES ? Number.POSITIVE_INFINITY : COVERED_RANK - piece / 1e6;
+    // A window that does not reach the end moves on only when its front arrives.
+    const weighted = availability.of(piece) * (windowed ? FRONT_SHARE + at / due.length : 1);
+    const started = pieces.have.count >= BEGINNER_PIECES;
+    return picker.rank(one, { availability: weighted, started, now: context.now });
   }
 
   /** The origin sends a small resource sooner than a peer, unless it failed lately. */

@@ -55,6 +55,8 @@ export class RarestFirst implements Picker {
 
 /** How many connected peers have each piece of one content. */
 export class Availability {
+  /** The pieces that at least one has. */
+  any: Bitfield;
   readonly #geometry: Geometry;
   #first: number;
   #counts: Uint16Array;
@@ -63,6 +65,7 @@ export class Availability {
     this.#geometry = geometry;
     this.#first = geometry.first;
     this.#counts = new Uint16Array(geometry.pieceCount);
+    this.any = geometry.emptyBitfield();
   }
 
   of(piece: number): number {
@@ -72,6 +75,8 @@ export class Availability {
   /** One more peer has the piece (1), or one fewer (-1). */
   change(piece: number, by: 1 | -1): void {
     this.#counts[piece - this.#first] = this.of(piece) + by;
+    if (this.of(piece) > 0) this.any.add(piece);
+    else this.any.delete(piece);
   }
 
   /** A peer with these pieces came (1) or left (-1). */
@@ -84,6 +89,7 @@ export class Availability {
   slide(haves: readonly Bitfield[]): void {
     this.#first = this.#geometry.first;
     this.#counts = new Uint16Array(this.#geometry.pieceCount);
+    this.any = this.#geometry.emptyBitfield();
     for (const have of haves) this.changeAll(have, 1);
   }
 }

@@ -8,6 +8,8 @@ import type { PieceSource } from "../io.ts";
 /** The state of each piece of one content: missing, being downloaded from peers, being verified, or available. */
 export class Pieces {
   readonly have: Bitfield;
+  /** The pieces that are being downloaded or verified, or are available. */
+  readonly begun: Bitfield;
   readonly #geometry: Geometry;
   readonly #chunkBytes: number;
   readonly #downloads = new Map<number, Download>();
@@ -21,6 +23,7 @@ export class Pieces {
     this.#geometry = geometry;
     this.#chunkBytes = chunkBytes;
     this.have = have;
+    this.begun = have.tail(have.length);
   }
 
   /** Bytes of all pieces that are being downloaded or verified. A download counts with its full length. */
@@ -64,6 +67,7 @@ export class Pieces {
       const { length } = this.#geometry.place(piece);
       download = new Download(length, this.#chunkBytes);
       this.#downloads.set(piece, download);
+      this.begun.add(piece);
       this.#unverifiedBytes += length;
     }
     return download;
@@ -82,6 +86,7 @@ export class Pieces {
     if (!download) return;
     this.#downloads.delete(piece);
     this.#unverifiedBytes -= download.length;
+    this.#update(piece);
   }
 
   /** All bytes of the piece have arrived and are being verified. `senders` is empty for the origin. */
@@ -89,6 +94,7 @@ export class Pieces {
     this.drop(piece);
     const bytes = this.#geometry.place(piece).length;
     this.#claims.set(piece, { senders, bytes });
+    this.begun.add(piece);
     this.#unverifiedBytes += bytes;
   }
 
@@ -99,6 +105,7 @@ export class Pieces {
     const [sender] = claim.senders;
     const source: PieceSource = sender ? { from: "peer", peer: sender } : { from: "origin" };
     this.have.add(piece);
+    this.begun.add(piece);
     this.#sources.set(piece, source);
     this.#solo.delete(piece);
     return source;
@@ -119,6 +126,7 @@ export class Pieces {
     if (this.have.has(piece)) return false;
     this.drop(piece);
     this.have.add(piece);
+    this.begun.add(piece);
     this.#solo.delete(piece);
     return true;
   }
@@ -126,6 +134,7 @@ export class Pieces {
   /** The store no longer has an available piece. */
   lose(piece: number): void {
     this.have.delete(piece);
+    this.#update(piece);
     this.#sources.delete(piece);
   }
 
@@ -138,6 +147,7 @@ export class Pieces {
   slide(): void {
     const { first, end } = this.#geometry;
     this.have.slide(first, end);
+    this.begun.slide(first, end);
     for (const piece of this.#sources.keys()) if (piece < first) this.#sources.delete(piece);
     for (const piece of this.#solo) if (piece < first) this.#solo.delete(piece);
   }
@@ -147,7 +157,12 @@ export class Pieces {
     if (!claim) return undefined;
     this.#claims.delete(piece);
     this.#unverifiedBytes -= claim.bytes;
+    this.#update(piece);
     return claim;
+  }
+
+  #update(piece: number): void {
+    if (this.missing(piece) && !this.#downloads.has(piece)) this.begun.delete(piece);
   }
 }
 
