@@ -60,7 +60,7 @@ export class Engine {
     const state = this.#state;
     state.now = Math.max(now, state.now);
     this.#handle(input);
-    this.#wakeAt = runDueWork(state);
+    this.#wakeAt = runDueWork(state, isRoutine(input));
     return state.effects.splice(0);
   }
 
@@ -187,6 +187,13 @@ export class Engine {
   roster(content: ContentId, now: number): readonly PeerId[] {
     return this.#state.roster.members(content, now);
   }
+}
+
+/** True for the inputs that each chunk or piece brings with it, and that start no dial or announce. */
+function isRoutine(input: Input): boolean {
+  if (input.type !== "frame") return input.type === "read" || input.type === "consumed";
+  const { type } = input.frame;
+  return type === "have" || type === "request" || type === "chunk";
 }
 
 /** What a connected peer has done for us, and we for it. */

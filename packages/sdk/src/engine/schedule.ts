@@ -1,6 +1,6 @@
 import { checkConnections } from "./handlers/connections.ts";
 import { sendGossip } from "./handlers/gossip.ts";
-import { dialCandidates, endOverdueDials } from "./handlers/introductions.ts";
+import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/introductions.ts";
 import { deliver, openingUntil, planContent } from "./handlers/planning.ts";
 import { suggestPieces } from "./handlers/suggestions.ts";
 import { announceDue } from "./handlers/tracker.ts";
@@ -10,24 +10,39 @@ import type { EngineState, OpenContent } from "./state.ts";
 
 /**
  * Does all that is due now, after every input, and returns when something will be due without another input. The order
- * is part of the behaviour: what an earlier line changes, a later one sees.
+ * is part of the behaviour: what an earlier line changes, a later one sees. `isRoutine`: the input was part of moving a
+ * piece.
  */
-export function runDueWork(state: EngineState): number {
+export function runDueWork(state: EngineState, isRoutine: boolean): number {
   checkConnections(state);
-  endOverdueDials(state);
-  announceDue(state);
-  dialCandidates(state);
+  tendSwarm(state, isRoutine);
   return Math.min(
     rechoke(state),
     sendGossip(state),
-    state.membership.wakeAt,
-    state.announcer.wakeAt,
-    state.trial.wakeAt,
+    state.swarmAt,
     workOnContents(state),
     suggestPieces(state),
     serveUploads(state),
     state.checkConnectionsAt,
   );
+}
+
+/** Some changes have no timer, such as the end of a back-off. While pieces flow they are noticed within this time. */
+const TEND_EVERY_MS = 100;
+
+/** Dials and announces. The routine of moving pieces, thousands of steps a second, changes nothing about them. */
+function tendSwarm(state: EngineState, isRoutine: boolean): void {
+  const { now } = state;
+  const isDue = now >= Math.min(state.swarmAt, state.swarmTendedAt + TEND_EVERY_MS);
+  if (isRoutine && !isDue && !state.replan && !state.rechoke) return;
+  endOverdueDials(state);
+  endDialRounds(state);
+  announceDue(state);
+  dialCandidates(state);
+  state.swarmTendedAt = now;
+  state.swarmAt = Math.min(state.membership.wakeAt, state.announcer.wakeAt, state.trial.wakeAt);
+  for (const { widening } of state.contents.values())
+    if (widening) state.swarmAt = Math.min(state.swarmAt, widening.wakeAt);
 }
 
 /** Which parts of all plans are due now: after small news only what is asked of peers. */

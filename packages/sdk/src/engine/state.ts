@@ -18,6 +18,7 @@ import { Gossip } from "./swarm/gossip.ts";
 import { Membership, Routes } from "./swarm/membership.ts";
 import { OriginRoster } from "./swarm/origin-committee.ts";
 import { Trial } from "./swarm/trial.ts";
+import type { Widening } from "./swarm/widening.ts";
 import type { SuggestionPicker } from "./transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "./transfer/transfer.ts";
 
@@ -46,6 +47,9 @@ export interface EngineState {
   checkConnectionsAt: number;
   /** Until then either end may dial again after a lost connection, because this machine has slept. */
   awakeUntil: number;
+  /** When dials and announces are due next, and when they were last looked after. */
+  swarmAt: number;
+  swarmTendedAt: number;
 
   /** Something happened that may change who is asked for what: everything is planned again in this step. */
   replan: boolean;
@@ -91,6 +95,8 @@ export interface OpenContent {
   readonly origin: boolean;
   /** Others are better fit to share the origin's work. */
   unfit: boolean;
+  /** Absent with an origin: there pieces have deadlines, and all peers are needed at once to share its work. */
+  readonly widening: Widening | undefined;
 
   /** Pieces that were verified since the last have frames. */
   newPieces: number[];
@@ -146,6 +152,8 @@ export function initialState(parts: {
     full: false,
     checkConnectionsAt: Number.POSITIVE_INFINITY,
     awakeUntil: 0,
+    swarmAt: 0,
+    swarmTendedAt: 0,
 
     replan: false,
     refill: false,

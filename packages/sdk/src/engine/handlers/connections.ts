@@ -18,6 +18,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
   if (state.peers.has(id)) return;
   state.membership.connected(id);
   state.trial.reset();
+  for (const { widening } of state.contents.values()) widening?.connected(state.now);
   const peer = new Peer(id, state.options, state.now);
   state.peers.set(id, peer);
   checkConnectionsSoon(state);

@@ -39,14 +39,26 @@ export function targetFor(state: EngineState, content: ContentId): number {
   return Math.max(state.options.targetConnections, others + (state.options.targetConnections >> 2));
 }
 
+/** Ends the rounds of dialling that are over. */
+export function endDialRounds(state: EngineState): void {
+  for (const [content, { transfer, widening }] of state.contents) {
+    if (!widening || state.now < widening.wakeAt) continue;
+    const lacks = !transfer.complete && state.membership.engaged < targetFor(state, content);
+    if (widening.endRound(lacks, state.now)) state.announcer.hurry(content, state.now);
+    state.replan = true;
+  }
+}
+
 export function dialCandidates(state: EngineState): void {
   const { now, membership } = state;
-  for (const [content, { transfer }] of state.contents) {
+  for (const [content, { transfer, widening }] of state.contents) {
     // A complete peer waits for newcomers to dial it, unless it has slept: they may not know that it is back.
     if (transfer.complete && now >= state.awakeUntil) continue;
     // Whatever raises the target or brings candidates asks for a new plan too.
-    const target =
+    let target =
       state.replan && transfer.wants.size > 0 ? targetFor(state, content) : state.options.targetConnections;
+    if (widening && widening.limit < target)
+      target = Math.min(target, state.peers.size - degreeFor(state, content) + widening.limit);
     if (state.peers.size >= state.options.maxConnections && target > state.peers.size) makeRoom(state);
     for (const id of membership.dial(content, now, Math.min(target, state.options.maxConnections))) {
       state.effects.push({ type: "dial", peer: id, content });

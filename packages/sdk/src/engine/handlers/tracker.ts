@@ -23,6 +23,7 @@ export function onCandidates(state: EngineState, input: Extract<Input, { type: "
   const intervalMs = isAlone ? Math.min(input.intervalMs, options.announceAloneMs) : input.intervalMs;
   state.announcer.answered(content, intervalMs, state.now);
   if (contents.has(content)) membership.learn(content, candidates);
+  contents.get(content)?.widening?.answered(candidates, state.now);
   state.replan = true;
 }
 
@@ -48,6 +49,7 @@ export function announceDue(state: EngineState): void {
     if (!open) continue;
     const { complete, coverage } = open.transfer.pieces.have;
     const want = complete ? 0 : Math.min(options.announceWant, 2 * room(targetFor(state, content)));
+    if (open.widening) open.widening.asked = want;
     // A seeder that serves nobody must not be handed out as one.
     const seeder = complete && uploadAllowed;
     state.effects.push({ type: "announce", content, want, complete: seeder, have: coverage, free });
