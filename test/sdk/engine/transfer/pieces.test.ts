@@ -120,3 +120,18 @@ test("a lost piece is missing, and its source is forgotten", () => {
   assert.ok(some.missing(1));
   assert.deepEqual(some.source(1), { from: "store" });
 });
+
+test("a piece counts as begun from its first request until it is missing again", () => {
+  const all = pieces();
+  for (const piece of [0, 1, 2, 3]) all.begin(piece).request(0, A, 0);
+  all.receive(1, 0, chunk, A);
+  for (const piece of [0, 1]) all.refused(piece, 0, A);
+  for (const piece of [2, 3]) all.claim(piece, new Set([A]));
+  assert.deepEqual([...all.begun], [1, 2, 3]);
+  all.deny(2);
+  all.accept(3);
+  assert.deepEqual([...all.begun], [1, 3]);
+  all.drop(1);
+  all.lose(3);
+  assert.deepEqual([...all.begun], []);
+});

@@ -89,6 +89,33 @@ test("when a peer leaves, its offers and the pieces that only it had are offered
   assert.ok(all(seeder.offers([B, C], { room: 8 })).includes(0), "A had it");
 });
 
+test("a piece that a peer chose itself is not offered to others", () => {
+  const seeder = new Seeder();
+  seeder.picker.taken(A, 0, 0);
+  assert.deepEqual(all(seeder.offers([A, B], { room: 8 })), [1, 2, 3, 4, 5, 6, 7]);
+});
+
+test("when requests leave no room, each peer still gets a first offer", () => {
+  const seeder = new Seeder();
+  assert.deepEqual([...seeder.offers([A, B], { room: 0 }).keys()], [A, B]);
+  assert.deepEqual([...seeder.offers([A, B, C], { room: 0 }).keys()], [C]);
+});
+
+test("a piece that a busy peer rejects is not requested from a seeder that suggested others", () => {
+  const stage = new Stage({ busyPauseMs: 100 });
+  stage.add();
+  stage.meet(A, { have: ALL });
+  stage.receives(A, { type: "suggest", handle: 1, request: 0, pieces: [13] });
+  stage.meet(B, { have: [5] });
+  stage.want({}, { firstByteMs: 60_000 });
+  const [{ request } = assert.fail("nothing is requested")] = sent(stage.effects, "request", B);
+  stage.receives(B, { type: "reject", handle: 1, request, reason: "busy" });
+  assert.deepEqual(
+    sent(stage.effects, "request", A).map(({ piece }) => piece),
+    [13],
+  );
+});
+
 test("a seeder suggests different pieces to two interested peers, and stops when one is left", () => {
   const stage = new Stage();
   stage.add(CONTENT, ALL);

@@ -106,7 +106,7 @@ export function onReject(state: EngineState, peer: Peer, frame: RejectFrame): vo
   const { content, piece, chunk } = requested;
   const transfer = state.contents.get(content)?.transfer;
   // If we had cancelled the request, the chunk may have been requested again: then only the new request counts.
-  if (isInFlight) transfer?.pieces.download(piece)?.cancelRequest(chunk, peer.id);
+  if (isInFlight) transfer?.pieces.refused(piece, chunk, peer.id);
   if (frame.reason === "busy") peer.pipeline.busy(state.now);
   if (frame.reason === "not-had" && peer.remote(content)?.have.delete(piece))
     transfer?.availability.change(piece, -1);

@@ -154,8 +154,8 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
   return suppliers;
 }
 
-/** More than all peers together deliver in this time would only queue on our own line, ms. */
-const OWED_MS = 800;
+/** More than all peers together deliver in this many times `pipelineMs` would only queue on our own line. */
+const OWED_PIPELINES = 8 / 3;
 /** Peers may always owe us this many chunks. */
 const LEAST_OWED_CHUNKS = 8;
 
@@ -163,12 +163,11 @@ const LEAST_OWED_CHUNKS = 8;
 function isDownlinkFull({ peers, options, now }: EngineState): boolean {
   let owedChunks = 0;
   let bytesPerSecond = 0;
-  for (const { pipeline } of peers.values()) {
-    owedChunks += pipeline.size;
-    bytesPerSecond += pipeline.meter.rate(now);
-  }
-  const flowing = (bytesPerSecond * OWED_MS) / second / options.chunkBytes;
-  return owedChunks >= Math.max(LEAST_OWED_CHUNKS, flowing);
+  for (const { pipeline } of peers.values()) owedChunks += pipeline.size;
+  if (owedChunks < LEAST_OWED_CHUNKS) return false;
+  for (const { pipeline } of peers.values()) bytesPerSecond += pipeline.meter.rate(now);
+  const flowing = (bytesPerSecond * OWED_PIPELINES * options.pipelineMs) / second / options.chunkBytes;
+  return owedChunks >= flowing;
 }
 
 class ConnectedSupplier implements Supplier {

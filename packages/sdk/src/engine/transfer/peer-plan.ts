@@ -33,14 +33,17 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
   const ready = suppliers.filter((supplier) => supplier.serving && supplier.room > 0);
   if (ready.length === 0 || due.length === 0) return [];
   const requests: ChunkRequest[] = [];
-  const serving = new Map<PeerId, Supplier>();
-  for (const supplier of suppliers) if (supplier.serving) serving.set(supplier.peer, supplier);
+  const serving = (peer: PeerId) => suppliers.find((one) => one.peer === peer && one.serving);
   const unrequested = new UnrequestedPieces(input);
   const endgame = new Endgame(input, serving);
-  // If a shared piece turns out to be wrong, it is fetched again from a single peer.
+  const unfinished: number[] = [];
+  pieces.downloads.forEach((download, piece) => {
+    if (download.open) unfinished.push(piece);
+  });
   const shared = new Set<number>();
   for (const one of due) {
     if (!picker.urgent(one, now)) break;
+    // If a shared piece turns out to be wrong, it is fetched again from a single peer.
     if (!pieces.solo(one.piece)) shared.add(one.piece);
   }
   // The fastest peers choose first, because they deliver soonest.
@@ -54,18 +57,19 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
         requests.push({ peer: supplier.peer, piece, chunk });
       }
     };
-    for (const [piece, download] of pieces.downloads) {
+    for (const piece of unfinished) {
       if (requests.length >= full) break;
-      if (!download.open) continue;
+      const download = pieces.download(piece);
+      if (!download?.open || !supplier.have.has(piece)) continue;
       // A piece whose sender no longer serves us is free for others.
-      const taken =
-        !shared.has(piece) && download.takenByAnother(supplier.peer, (other) => serving.has(other));
-      if (!taken && supplier.have.has(piece)) requestChunks(piece);
+      if (shared.has(piece) || !download.takenByAnother(supplier.peer, (other) => !!serving(other)))
+        requestChunks(piece);
     }
     while (requests.length < full) {
       const piece = unrequested.best(supplier);
       if (piece === undefined) break;
       requestChunks(piece);
+      if (pieces.download(piece)?.open) unfinished.push(piece);
     }
     if (requests.length < full) requests.push(...endgame.requests(supplier, full - requests.length));
   }
@@ -143,7 +147,8 @@ class UnrequestedPieces {
       this.#bits.push(open);
     }
     this.#fastest = 0;
-    for (const { bytesPerSecond } of input.context.suppliers) this.#fastest = Math.max(this.#fastest, bytesPerSecond);
+    for (const { bytesPerSecond } of input.context.suppliers)
+      this.#fastest = Math.max(this.#fastest, bytesPerSecond);
   }
 
   /** The piece of lowest rank that the peer has; undefined: there is none, or no further piece may be started. */
@@ -180,7 +185,9 @@ class UnrequestedPieces {
         bestRank = rank;
       }
     }
-    return best !== undefined && transfer.mayBegin(best, context.otherContents.unverifiedBytes) ? best : undefined;
+    return best !== undefined && transfer.mayBegin(best, context.otherContents.unverifiedBytes)
+      ? best
+      : undefined;
   }
 
   /** `at` is the piece's place among the due ones. `Infinity`: it is not to be requested. */
@@ -219,10 +226,10 @@ const RESCUE_MS = 2 * second;
  */
 class Endgame {
   readonly #input: PeerPlanInput;
-  readonly #serving: ReadonlyMap<PeerId, Supplier>;
+  readonly #serving: (peer: PeerId) => Supplier | undefined;
   #answer: boolean | undefined;
 
-  constructor(input: PeerPlanInput, serving: ReadonlyMap<PeerId, Supplier>) {
+  constructor(input: PeerPlanInput, serving: (peer: PeerId) => Supplier | undefined) {
     this.#input = input;
     this.#serving = serving;
   }
@@ -242,7 +249,7 @@ class Endgame {
         const [first] = pending;
         if (download.has(chunk) || pending.length !== 1 || !first) continue;
         if (first.peer === supplier.peer || now - first.at < options.endgameAfterMs) continue;
-        const rate = this.#serving.get(first.peer)?.bytesPerSecond ?? 0;
+        const rate = this.#serving(first.peer)?.bytesPerSecond ?? 0;
         if (supplier.bytesPerSecond < FASTER * rate) continue;
         if (requests.length >= room) return requests;
         download.request(chunk, supplier.peer, now);

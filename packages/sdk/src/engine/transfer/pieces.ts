@@ -80,6 +80,16 @@ export class Pieces {
     return download.complete ? "complete" : "kept";
   }
 
+  /**
+   * A peer will not send a chunk. A piece of which nothing has come or is expected is chosen anew: as a begun one it
+   * would be requested from the first peer that has it, even from a seeder that has suggested others.
+   */
+  refused(piece: number, chunk: number, by: PeerId): void {
+    const download = this.#downloads.get(piece);
+    download?.cancelRequest(chunk, by);
+    if (download?.senders.size === 0 && !download.pending) this.drop(piece);
+  }
+
   /** Ends a download without a result, and discards its chunks. */
   drop(piece: number): void {
     const download = this.#downloads.get(piece);

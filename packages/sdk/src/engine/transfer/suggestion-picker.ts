@@ -44,6 +44,8 @@ export class SuggestionPicker {
   /** How many peers each piece is on offer to, or taken up by. */
   readonly #offered: Uint16Array;
   readonly #offers = new Map<PeerId, Map<number, Offer>>();
+  /** The peers that have had an offer. */
+  readonly #guided = new Set<PeerId>();
   #open = 0;
   /** Whose turn it is. */
   #turn = 0;
@@ -57,9 +59,13 @@ export class SuggestionPicker {
     this.#next = start % Math.max(1, pieces);
   }
 
-  /** The peer requested a piece. */
+  /** The peer requested a piece. One that it chose itself is on its way all the same, and not offered to others. */
   taken(peer: PeerId, piece: number, now: number): void {
     const offer = this.#offers.get(peer)?.get(piece);
+    if (!offer && piece < this.#pieces) {
+      this.#offersTo(peer).set(piece, { state: "taken", until: now + DELIVERY_MS });
+      this.#count(piece, 1);
+    }
     if (offer?.state !== "open") return;
     offer.state = "taken";
     offer.until = now + DELIVERY_MS;
@@ -70,22 +76,21 @@ export class SuggestionPicker {
   offers(audience: readonly Audience[], context: OfferContext): Map<PeerId, number[]> {
     this.#endOffers(audience, context);
     const fresh = new Map<PeerId, number[]>();
-    // The peers take turns, so that neighbouring pieces go to different ones.
-    for (let refused = 0; refused < audience.length && this.#open < context.room; this.#turn++) {
-      const one = audience[this.#turn % audience.length] as Audience;
+    const offerTo = (one: Audience): boolean => {
       const piece = this.#rarest(one, context);
-      if (piece === undefined) {
-        refused++;
-        continue;
-      }
-      refused = 0;
+      if (piece === undefined) return false;
       this.#offersTo(one.peer).set(piece, { state: "open", until: context.now + context.offerMs });
       this.#count(piece, 1);
       this.#open++;
-      const pieces = fresh.get(one.peer);
-      if (pieces) pieces.push(piece);
-      else fresh.set(one.peer, [piece]);
-    }
+      this.#guided.add(one.peer);
+      fresh.set(one.peer, [...(fresh.get(one.peer) ?? []), piece]);
+      return true;
+    };
+    // The peers take turns, so that neighbouring pieces go to different ones.
+    for (let refused = 0; refused < audience.length && this.#open < context.room; this.#turn++)
+      refused = offerTo(audience[this.#turn % audience.length] as Audience) ? 0 : refused + 1;
+    // Until its first offer a peer chooses for itself, and its requests would leave no room for offers ever after.
+    if (context.room <= 0) for (const one of audience) if (!this.#guided.has(one.peer)) offerTo(one);
     return fresh;
   }
 
@@ -102,7 +107,9 @@ export class SuggestionPicker {
           offers.set(piece, { state: "declined", until: now + DECLINED_TIMES * offerMs });
         else offers.delete(piece);
       }
-      if (!one) this.#offers.delete(peer);
+      if (one) continue;
+      this.#offers.delete(peer);
+      this.#guided.delete(peer);
     }
   }
 

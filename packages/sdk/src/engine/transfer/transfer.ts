@@ -88,8 +88,12 @@ export class ContentTransfer implements TransferState {
     if (wants.size === 0 && origin.count === 0) return NOTHING;
     const idle = this.#isIdle(now);
     const windowed = wants.edges().length > 0;
-    const peerPlan = (due: readonly DuePiece[]) =>
-      planPeers({ transfer: this, context, due, idle, windowed });
+    const peerPlan = (due: readonly DuePiece[]) => {
+      const requests = planPeers({ transfer: this, context, due, idle, windowed });
+      // They may be answered before the next plan sees them.
+      if (requests.length > 0) this.#busyAt = now;
+      return requests;
+    };
     if (!context.withOrigin) return { ...NOTHING, requests: peerPlan(wants.roughlyDue(this.#missing)) };
     // Other plans do not know whether peers may come.
     wants.alone = context.suppliers.length === 0 && !context.peersMayCome;
@@ -142,7 +146,11 @@ export class ContentTransfer implements TransferState {
   /** True when nothing has been on its way from peers for a while. */
   #isIdle(now: number): boolean {
     this.#busyAt ??= now;
-    for (const download of this.pieces.downloads.values()) if (download.pending) this.#busyAt = now;
+    for (const download of this.pieces.downloads.values()) {
+      if (!download.pending) continue;
+      this.#busyAt = now;
+      break;
+    }
     return now >= this.#busyAt + this.options.idleAfterMs;
   }
 
