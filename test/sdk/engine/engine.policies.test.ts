@@ -81,6 +81,7 @@ function interested(n: number, gives = 0, rest: Partial<InterestedPeer> = {}): I
     served: false,
     newcomer: false,
     freeRider: false,
+    aloof: false,
     ...rest,
   };
 }

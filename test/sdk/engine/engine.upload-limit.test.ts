@@ -49,3 +49,30 @@ test("a peer that may upload nothing claims no pieces", () => {
   const [open] = sent(seeder(0).meet(A), "open");
   assert.ok(open?.bits.every((byte) => byte === 0));
 });
+
+test("uploads reach their cap, though a chunk takes no whole number of milliseconds", () => {
+  const stage = new Stage({
+    uploadBytesPerSecond: (1000 * CHUNK) / 2.5,
+    uploadBurstBytes: CHUNK,
+    uplinkStartBytesPerSecond: Number.POSITIVE_INFINITY,
+    maxReads: 20,
+    maxReadsPerPeer: 20,
+  });
+  stage.add(CONTENT, ALL);
+  stage.meet(A, { wants: true });
+  for (const piece of ALL) stage.receives(A, ask(piece + 1, piece));
+  stage.wait(40);
+  assert.equal(of(stage.effects, "read").length, 17);
+});
+
+test("a peer that keeps us choked gives its slot to one that serves us", () => {
+  const stage = new Stage({ uploadSlots: 2 });
+  stage.add(CONTENT, [0]);
+  stage.want();
+  const [C, D] = [peerNo(3), peerNo(4)];
+  for (const peer of [A, B, C]) stage.meet(peer, { wants: true, serves: false });
+  stage.meet(D, { wants: true });
+  assert.deepEqual(sent(stage.effects, "unchoke", D), []);
+  stage.wait(2000);
+  assert.equal(sent(stage.effects, "unchoke", D).length, 1);
+});

@@ -10,7 +10,7 @@ function servedPeer(pieces: readonly number[], rest: Partial<ServedPeer> = {}): 
   const uploads = new UploadQueue(64);
   for (const piece of pieces)
     uploads.push({ request: nextRequest++, content, piece, offset: 0, length: CHUNK, at: 0 });
-  return { uploads, congested: false, freeRider: false, lastReadAt: 0, ...rest };
+  return { uploads, congested: false, freeRider: false, aloof: false, lastReadAt: 0, lead: () => 0, ...rest };
 }
 
 const scheduler = new ContributorsFirst({ maxReadsPerPeer: 2, uploadTurnMs: 500 });
@@ -64,6 +64,20 @@ test("equal peers take turns, and none waits long behind rarer pieces", () => {
   const common = servedPeer([9], { lastReadAt: 0 });
   assert.equal(scheduler.next([one, common], held, 499), one);
   assert.equal(scheduler.next([one, common], held, 500), common);
+});
+
+test("a peer that is behind goes before one that asks for a rarer piece", () => {
+  const ahead = servedPeer([1], { lead: () => 30 });
+  const behind = servedPeer([3], { lead: () => 29 });
+  assert.equal(scheduler.next([ahead, behind], held, 0), behind);
+});
+
+test("a peer that has not begun to serve us comes last, but has its turn before it would snub us", () => {
+  const aloof = servedPeer([1], { aloof: true });
+  const contributor = servedPeer([9], { lastReadAt: 1900, lead: () => 1000 });
+  assert.equal(scheduler.next([aloof], held, 0), aloof);
+  assert.equal(scheduler.next([aloof, contributor], held, 1999), contributor);
+  assert.equal(scheduler.next([aloof, contributor], held, 2000), aloof);
 });
 
 test("reads for one peer are limited, and there are none for a full channel or an empty queue", () => {

@@ -56,7 +56,8 @@ function sendHavesAndInterest(state: EngineState, open: OpenContent): void {
 
 export function onHave(state: EngineState, peer: Peer, frame: HaveFrame): void {
   const remote = peer.byHandle(frame.handle);
-  const ours = state.contents.get(remote.content)?.transfer;
+  const open = state.contents.get(remote.content);
+  const ours = open?.transfer;
   const transfer = ours?.geometry.fits(remote.have) ? ours : undefined;
   for (const piece of frame.pieces) {
     // A live content may have grown since we last looked.
@@ -68,7 +69,10 @@ export function onHave(state: EngineState, peer: Peer, frame: HaveFrame): void {
     if (remote.fetching) remote.fetching.at = state.now;
     state.suggestSoon = true;
     // If somebody else is sending the piece already, one more peer that has it changes little.
-    if (transfer?.pieces.missing(piece) && !transfer.pieces.download(piece)) state.replanSoon = true;
+    if (!transfer || transfer.pieces.begun.has(piece)) continue;
+    // A peer that owes all that it may is asked for more when it answers.
+    if (open?.origin || peer.pipeline.size === 0 || peer.pipeline.room(state.now) > 0)
+      state.replanSoon = true;
   }
 }
 
@@ -93,6 +97,7 @@ export function sendInterest(state: EngineState, peer: Peer, content: ContentId)
   const open = state.contents.get(content);
   if (handle === undefined || !open) return;
   const interest = open.transfer.wants.interest(MAX_INTEREST_RUNS / 2);
+  peer.wasAsked ||= interest.runs.length > 0;
   send(state, peer.id, { type: "interested", handle, request: 0, ...interest });
 }
 

@@ -1,3 +1,4 @@
+import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { RejectReason } from "../../protocol/frames/reject.ts";
 import type { RequestFrame } from "../../protocol/frames/request.ts";
@@ -39,6 +40,9 @@ function reject(state: EngineState, peer: Peer, request: UploadRequest, reason: 
   send(state, peer.id, { type: "reject", handle, request: request.request, reason });
 }
 
+/** Timers go off at whole multiples of this. */
+const TIMER_MS = 1;
+
 /** Reads the next requests from the store as far as the bucket has tokens. Returns when it has more. */
 export function serveUploads(state: EngineState): number {
   const { now, options, waiting, bucket, uplink } = state;
@@ -61,9 +65,10 @@ export function serveUploads(state: EngineState): number {
       return now;
     }
     const waitMs = freeRider ? freeRiderWaitMs(state) : bucket.waitMs(bytes, now);
-    if (waitMs > 0) {
+    // Timers cannot wait for less, and a bucket that is full meanwhile loses tokens. The next upload pays for it.
+    if (waitMs >= TIMER_MS) {
       if (!freeRider && uplink.allowance < options.uploadBytesPerSecond) uplink.limited();
-      const at = Math.floor(now) + Math.ceil(waitMs);
+      const at = Math.floor(now + waitMs);
       // A contributor that requests something while a free rider waits does not have to wait as long.
       if (!freeRider) state.serveAt = at;
       return at;
@@ -88,9 +93,11 @@ function shedOldRequests(state: EngineState): void {
   let waiting = 0;
   for (const peer of state.waiting) waiting += peer.uploads.waiting;
   if (waiting <= 2) return;
+  const before = state.now - state.options.shedAfterMs;
+  // What we suggest, nobody else has.
+  const isElsewhere = (content: ContentId) => !state.contents.get(content)?.suggestions.picker;
   for (const peer of state.waiting)
-    for (const request of peer.uploads.shed(state.now - state.options.shedAfterMs))
-      reject(state, peer, request, "busy");
+    for (const request of peer.uploads.shed(before, isElsewhere)) reject(state, peer, request, "busy");
 }
 
 /** A contributor that was served less than this ago will soon request more, ms. */
@@ -187,7 +194,7 @@ export function rechoke(state: EngineState): number {
   return again ? Math.min(state.chokeAt, state.fillAt) : Number.POSITIVE_INFINITY;
 }
 
-/** In a round all slots are given out anew. Between rounds only free ones are, so that no upload is interrupted. */
+/** In a round all slots are given out anew. Between rounds only free ones and those of aloof peers are. */
 function giveOutSlots(state: EngineState, isRound: boolean): void {
   const { now, options } = state;
   const interestedPeers = [...state.peers.values()].filter((peer) => peer.interestedIn(state.contents));
@@ -199,12 +206,13 @@ function giveOutSlots(state: EngineState, isRound: boolean): void {
     served: !peer.choking,
     newcomer: peer.sent.total < options.newcomerBytes,
     freeRider: peer.freeRider,
+    aloof: peer.aloof,
   }));
   // A served peer that has all that we have requests nothing. It must not keep a slot from peers that would.
   const idle = interestedPeers.filter((peer) => isIdle(peer, now)).length;
   const slots = state.uploadAllowed ? options.uploadSlots + idle : 0;
-  const kept = isRound ? [] : interested.filter(({ served }) => served).slice(0, slots);
-  const others = kept.length === 0 ? interested : interested.filter(({ served }) => !served);
+  const kept = isRound ? [] : interested.filter(({ served, aloof }) => served && !aloof).slice(0, slots);
+  const others = interested.filter((one) => !kept.includes(one));
   const chosen = new Set(state.choker.choose(others, slots - kept.length, now));
   for (const { peer } of kept) chosen.add(peer);
   let spare = slots - chosen.size;

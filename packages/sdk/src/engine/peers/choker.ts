@@ -20,6 +20,8 @@ export interface InterestedPeer {
   readonly newcomer: boolean;
   /** It takes but does not give. */
   readonly freeRider: boolean;
+  /** It has not begun to serve us. */
+  readonly aloof: boolean;
 }
 
 /** A newcomer has nothing to give yet, so it is this many times more likely to get the optimistic slot (BEP 3). */
@@ -49,6 +51,7 @@ export class TitForTat implements Choker {
     const ranked = [...interested].sort(
       (a, b) =>
         Number(a.freeRider) - Number(b.freeRider) ||
+        Number(a.aloof) - Number(b.aloof) ||
         b.givesBytesPerSecond * weight(b) - a.givesBytesPerSecond * weight(a) ||
         b.takesBytesPerSecond - a.takesBytesPerSecond ||
         Number(b.served) - Number(a.served) ||

@@ -43,6 +43,8 @@ export class Peer {
   /** The channel is above its high watermark: nothing is read for the peer until it drains. */
   congested = false;
 
+  /** We have told the peer that we want something. */
+  wasAsked = false;
   /** The peer takes but does not give, as of the last choke round. */
   freeRider = false;
   /** The peer had pieces that we needed and did not send them, as of the last choke round in which we needed any. */
@@ -56,6 +58,10 @@ export class Peer {
   readonly #localHandles = new Map<ContentId, number>();
   readonly #remotes = new Map<number, PeerContent>();
   #nextHandle = 1;
+  /** What was looked up last, and nearly always is next: each plan looks up all peers. */
+  #lastRemote: PeerContent | undefined;
+  #lastContent: ContentId | undefined;
+  #lastHandle: number | undefined;
 
   constructor(peer: PeerId, options: EngineOptions, now: number) {
     this.id = peer;
@@ -66,22 +72,33 @@ export class Peer {
     this.uploads = new UploadQueue(options.maxQueuedUploads);
   }
 
+  /** The peer was asked, chokes us, and has never sent anything. A newcomer has free slots, and unchokes at once. */
+  get aloof(): boolean {
+    return this.choked && this.wasAsked && this.pipeline.meter.total === 0;
+  }
+
   /** Assigns our handle for a content on this connection. */
   open(content: ContentId): number {
     const handle = this.#nextHandle++;
     this.#localHandles.set(content, handle);
+    this.#lastContent = undefined;
     return handle;
   }
 
   /** Our handle for a content; undefined when we have not opened it here. */
   handle(content: ContentId): number | undefined {
-    return this.#localHandles.get(content);
+    if (content !== this.#lastContent) {
+      this.#lastContent = content;
+      this.#lastHandle = this.#localHandles.get(content);
+    }
+    return this.#lastHandle;
   }
 
   /** Releases our handle for a content and returns it. */
   close(content: ContentId): number | undefined {
     const handle = this.#localHandles.get(content);
     this.#localHandles.delete(content);
+    this.#lastContent = undefined;
     return handle;
   }
 
@@ -105,6 +122,7 @@ export class Peer {
   remoteClosed(handle: number): PeerContent | undefined {
     const remote = this.#remotes.get(handle);
     this.#remotes.delete(handle);
+    this.#lastRemote = undefined;
     return remote;
   }
 
@@ -114,7 +132,12 @@ export class Peer {
   }
 
   remote(content: ContentId): PeerContent | undefined {
-    for (const remote of this.#remotes.values()) if (remote.content === content) return remote;
+    if (this.#lastRemote?.content === content) return this.#lastRemote;
+    for (const remote of this.#remotes.values()) {
+      if (remote.content !== content) continue;
+      this.#lastRemote = remote;
+      return remote;
+    }
     return undefined;
   }
 
@@ -126,6 +149,11 @@ export class Peer {
     const remote = this.#remotes.get(handle);
     if (remote) return remote;
     throw violation("unknown handle");
+  }
+
+  /** How many pieces of a content the peer is known to have. We hear only of those that it had before us. */
+  lead(content: ContentId): number {
+    return this.remote(content)?.have.count ?? 0;
   }
 
   /** True when the peer wants anything of one of these contents. */

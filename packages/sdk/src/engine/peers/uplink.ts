@@ -135,7 +135,7 @@ export class UplinkEstimate {
     );
     if (above > limit) {
       if (elapsedMs < this.#verdictMs(busy) || (this.#drainedBytes < MEASURABLE_BYTES && elapsedMs < second))
-        return this.#starting ? above : 0;
+        return this.#starting && !this.#isFree ? above : 0;
       // No uplink is that slow: the peer that it was sent to is gone.
       return this.#drainedBytes === 0 ? this.#startEpoch(now) : this.#congested(above, elapsedMs, now);
     }

@@ -107,11 +107,16 @@ export class UploadQueue {
     this.#reading.delete(request);
   }
 
-  /** Removes and returns the requests that arrived before this time, except those of the piece that was started. */
-  shed(before: number): UploadRequest[] {
-    const old = this.#pieces
-      .filter((one) => one !== this.#started)
-      .flatMap(({ requests }) => requests.filter(({ at }) => at < before));
+  /**
+   * Removes and returns the requests for the chosen contents that arrived before this time, except those of the piece
+   * that was started.
+   */
+  shed(before: number, chosen: (content: ContentId) => boolean = () => true): UploadRequest[] {
+    const old: UploadRequest[] = [];
+    for (const one of this.#pieces) {
+      if (one === this.#started) continue;
+      for (const request of one.requests) if (request.at < before && chosen(one.content)) old.push(request);
+    }
     if (old.length > 0) this.#keep((request) => !old.includes(request));
     return old;
   }
@@ -159,14 +164,18 @@ export interface ServedPeer {
   readonly congested: boolean;
   /** The peer takes but does not give. */
   readonly freeRider: boolean;
+  /** The peer has not begun to serve us. */
+  readonly aloof: boolean;
   /** When something was last read for the peer, or when it began to wait. */
   readonly lastReadAt: number;
+  /** How many pieces of a content the peer had before us. */
+  lead(content: ContentId): number;
 }
 
 /**
- * Contributors come first; free riders get what no contributor waits for. Among contributors the rarest piece goes
- * first, because most others lack it; equals take turns. A peer that has waited for `uploadTurnMs` goes before rarer
- * pieces, or it would take us for dead.
+ * Contributors come first; free riders get what no contributor waits for. Among contributors those that are behind go
+ * first, because their uplinks have least to pass on, and the rarest piece, because most others lack it; equals take
+ * turns. A peer that has waited for `uploadTurnMs` goes before all of them, or it would take us for dead.
  */
 export class ContributorsFirst implements UploadScheduler {
   readonly #readsPerPeer: number;
@@ -183,7 +192,7 @@ export class ContributorsFirst implements UploadScheduler {
     now: number,
   ): One | undefined {
     let best: One | undefined;
-    let bestRarity = 0;
+    let bestRank = 0;
     let contributorsWait = false;
     for (const one of waiting) {
       if (one.uploads.waiting === 0) continue;
@@ -191,16 +200,30 @@ export class ContributorsFirst implements UploadScheduler {
       contributorsWait ||= !one.freeRider;
       if (one.congested || one.uploads.reading >= this.#readsPerPeer) continue;
       if (contributorsWait && one.freeRider) continue;
-      const overdue = now - one.lastReadAt >= this.#turnMs;
-      const rarity = overdue ? -1 : (one.uploads.rarest(availability) ?? 0);
-      const sooner = best && (rarity - bestRarity || one.lastReadAt - best.lastReadAt) < 0;
+      const overdue = now - one.lastReadAt >= this.#turnMs * (one.aloof ? ALOOF_TURNS : 1);
+      const rank = overdue ? -1 : rankOf(one, availability);
+      const sooner = best && (rank - bestRank || one.lastReadAt - best.lastReadAt) < 0;
       if (best && one.freeRider === best.freeRider && !sooner) continue;
       best = one;
-      bestRarity = rarity;
+      bestRank = rank;
     }
     if (contributorsWait && best?.freeRider) return undefined;
-    // An overdue peer was chosen regardless of rarity, but its own rarest piece still goes first.
-    if (best && bestRarity < 0) best.uploads.rarest(availability);
+    // An overdue peer was chosen regardless of rank, but its own rarest piece still goes first.
+    if (best && bestRank < 0) best.uploads.rarest(availability);
     return best;
   }
+}
+
+/** An aloof peer comes after all other contributors. Its turn comes this many times later, before it would snub us. */
+const ALOOF_RANK = 1e9;
+const ALOOF_TURNS = 4;
+/** Each piece that a peer had before us weighs as much as this many more copies of the piece that it requested. */
+const LEAD_WEIGHT = 3;
+
+/** The peer of lowest rank is served first. Moves its rarest piece to the front. */
+function rankOf(peer: ServedPeer, availability: Availability): number {
+  const copies = peer.uploads.rarest(availability) ?? 0;
+  const { front } = peer.uploads;
+  const lead = front ? peer.lead(front.content) : 0;
+  return (peer.aloof ? ALOOF_RANK : 0) + copies + LEAD_WEIGHT * lead;
 }
