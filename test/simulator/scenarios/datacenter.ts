@@ -18,7 +18,7 @@ export const datacenter: Scenario = {
           name: "completionOverBound",
           value: lastMs / boundMs,
           meaning: "the last one over the bound",
-          goal: "≤ 1.25",
+          goal: "≤ 1.2",
         },
         { name: "p50OverBound", value: percentile(tookMs, 0.5) / boundMs, meaning: "median over the bound" },
         { name: "unfinished", value: unfinished, meaning: "nodes that did not finish", goal: "= 0" },

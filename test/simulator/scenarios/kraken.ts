@@ -16,7 +16,7 @@ export const kraken: Scenario = {
       boundMs,
       figures: [
         { name: "p50OverBound", value: overBound(0.5), meaning: "median over the bound", goal: "≤ 1.05" },
-        { name: "p99OverBound", value: overBound(0.99), meaning: "99 % over the bound", goal: "≤ 1.25" },
+        { name: "p99OverBound", value: overBound(0.99), meaning: "99 % over the bound", goal: "≤ 1.2" },
         { name: "lastOverBound", value: overBound(1), meaning: "the last one over the bound" },
         { name: "unfinished", value: unfinished, meaning: "hosts that did not finish", goal: "= 0" },
         { name: "seederCopies", value: seederCopies, meaning: "copies that left the seeder" },
