@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import fc from "fast-check";
-import { RandomSet } from "#signaling/random-set.ts";
+import { RandomSet, randomOrder } from "#signaling/random-set.ts";
 
 interface Item {
   readonly name: number;
@@ -74,6 +74,17 @@ test("whatever is added and deleted, twice or never there, the set holds exactly
       }
     }),
   );
+});
+
+test("a random order names each number once, and every order is as likely as any other", () => {
+  const random = seededRandom(7);
+  const orders = new Map<string, number>();
+  for (let round = 0; round < 12_000; round++) {
+    const order = [...randomOrder(4, random)].join("");
+    orders.set(order, (orders.get(order) ?? 0) + 1);
+  }
+  assert.equal(orders.size, 24);
+  for (const [order, count] of orders) assert.ok(Math.abs(count - 500) < 110, `${order}: ${count}`);
 });
 
 test("there is nothing to draw beyond the end", () => {

@@ -60,3 +60,16 @@ export class RandomSet<Item extends { position: number }> {
     item.position = position;
   }
 }
+
+/**
+ * The numbers below `size` in random order, each drawn when it is asked for: a Fisher–Yates shuffle that remembers
+ * only what it moved. Unlike `draw` it can run over several sets as if they were one, and leaves their order as it is.
+ */
+export function* randomOrder(size: number, random: Random): Generator<number> {
+  const moved = new Map<number, number>();
+  for (let left = size; left > 0; left--) {
+    const at = random.below(left);
+    yield moved.get(at) ?? at;
+    moved.set(at, moved.get(left - 1) ?? left - 1);
+  }
+}

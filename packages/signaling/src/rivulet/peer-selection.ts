@@ -1,4 +1,5 @@
 import { minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
+import { randomOrder } from "../random-set.ts";
 import { gain, type Member, type Room } from "./room.ts";
 
 /** Chooses up to `want` members for the answer to an announce, all of them of use to the one that asks. */
@@ -9,7 +10,7 @@ export type PeerChoice = (
 
 /** Every candidate is equally likely. The work grows with `want`, not with the room. */
 export function randomPeers(random: Random): PeerChoice {
-  return (room, { member, want }) => candidates(room, { asker: member, size: want, random });
+  return (room, { member, want }) => firstOf(candidates(room, member, random), want);
 }
 
 /** What each reason to prefer a candidate weighs. */
@@ -32,29 +33,17 @@ export function rankedPeers({
 }): PeerChoice {
   return (room, { member, want: wanted, now }) => {
     const want = Math.min(wanted, mostOf(room.size - 1));
-    const byChance = candidates(room, { asker: member, size: Math.ceil(want * randomShare), random });
+    const byChance = firstOf(candidates(room, member, random), Math.ceil(want * randomShare));
     const taken = peersOf(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
-    const sample = sampled(room, { asker: member, size, random }).filter((other) => !taken.has(other.peer));
-    const ranked = bestOf(sample, want - byChance.length, (other) => worthOf(other, member, now));
+    const ranked = sampled(room, { asker: member, size, random })
+      .filter((other) => !taken.has(other.peer))
+      .map((other) => ({ other, worth: worthOf(other, member, now) }))
+      .sort((a, b) => b.worth - a.worth)
+      .map(({ other }) => other);
     // The best come first, as a peer that dials only some of them dials the first.
-    return [...ranked, ...byChance];
+    return [...ranked.slice(0, want - byChance.length), ...byChance];
   };
-}
-
-/** The best first, and of equal ones the earlier. Most of a sample is worse than the last one kept, and is not sorted. */
-function bestOf(sample: readonly Member[], count: number, worthOf: (member: Member) => number): Member[] {
-  const best: { readonly member: Member; readonly worth: number }[] = [];
-  for (const member of sample) {
-    const worth = worthOf(member);
-    let at = best.length;
-    for (let worse = best.at(-1); worse && worse.worth < worth; worse = at > 0 ? best[at - 1] : undefined) {
-      if (at < count) best[at] = worse;
-      at -= 1;
-    }
-    if (at < count) best[at] = { member, worth };
-  }
-  return best.map(({ member }) => member);
 }
 
 const SMALL_SWARM = 16;
@@ -64,25 +53,20 @@ function mostOf(others: number): number {
   return others <= SMALL_SWARM ? others : Math.max(SMALL_SWARM, Math.floor(others / 2));
 }
 
-interface Drawing {
-  readonly asker: Member;
-  /** How many are wanted. */
-  readonly size: number;
-  readonly random: Random;
-}
-
 /** Up to half of the sample are neighbours, which would rarely be drawn from a large swarm. */
-function sampled(room: Room, { asker, size, random }: Drawing): Member[] {
+function sampled(
+  room: Room,
+  { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
+): Member[] {
   const near: Member[] = [];
   if (room.size > size) {
-    let left = size;
-    room.drawFrom(asker.group, random, (other) => {
+    for (const other of firstOf(room.drawnFrom(asker.group, random), size)) {
       if (isCandidate(other, asker)) near.push(other);
-      return near.length < size / 2 && --left > 0;
-    });
+      if (near.length >= size / 2) break;
+    }
   }
   const known = peersOf(near);
-  const far = candidates(room, { asker, size: size - near.length, random });
+  const far = firstOf(candidates(room, asker, random), size - near.length);
   return [...near, ...far.filter((other) => !known.has(other.peer))];
 }
 
@@ -114,20 +98,30 @@ function gainOf(other: Member, asker: Member): number {
 const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */
-function candidates(room: Room, { asker, size, random }: Drawing): Member[] {
-  const found: Member[] = [];
-  if (size <= 0) return found;
+function* candidates(room: Room, asker: Member, random: Random): Generator<Member> {
+  const size = asker.complete ? room.incompleteSize : room.size;
   let left = MAX_DRAWN;
-  room.draw(asker.complete ? "incomplete" : "all", random, (other) => {
-    if (isCandidate(other, asker)) found.push(other);
-    return found.length < size && --left > 0;
-  });
-  return found;
+  for (const position of randomOrder(size, random)) {
+    const other = room.at(position);
+    if (other && isCandidate(other, asker)) yield other;
+    if (--left === 0) return;
+  }
 }
 
 /** A full peer cannot be dialled, and two complete peers have nothing to exchange. */
 function isCandidate(other: Member, asker: Member): boolean {
   return other.peer !== asker.peer && other.free !== 0 && !(asker.complete && other.complete);
+}
+
+function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
+  const first: Item[] = [];
+  if (count > 0) {
+    for (const item of items) {
+      first.push(item);
+      if (first.length >= count) break;
+    }
+  }
+  return first;
 }
 
 function peersOf(members: readonly Member[]): Set<PeerId> {

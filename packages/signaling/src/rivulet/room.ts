@@ -1,6 +1,6 @@
 import type { PeerId, Random } from "@rivulet/sdk/protocol";
 import type { ProcessId } from "../ports.ts";
-import { RandomSet } from "../random-set.ts";
+import { RandomSet, randomOrder } from "../random-set.ts";
 
 /** One peer in one swarm. */
 export interface Member {
@@ -65,29 +65,24 @@ export class Room {
     return this.#members.get(peer);
   }
 
-  /**
-   * Gives members to `take` in random order, each once, until it returns false: those that still lack something, or
-   * all. The work grows with the number that is taken, not with the room.
-   */
-  draw(among: "incomplete" | "all", random: Random, take: (member: Member) => boolean): void {
-    const incomplete = this.#incomplete.size;
-    let drawnIncomplete = 0;
-    let drawnComplete = 0;
-    for (let left = among === "all" ? this.size : incomplete; left > 0; left--) {
-      const incompleteLeft = incomplete - drawnIncomplete;
-      const member =
-        incompleteLeft === left || random.below(left) < incompleteLeft
-          ? this.#incomplete.draw(drawnIncomplete++, random)
-          : this.#complete.draw(drawnComplete++, random);
-      if (!take(member)) return;
-    }
+  /** Members that still lack something. */
+  get incompleteSize(): number {
+    return this.#incomplete.size;
   }
 
-  /** Like `draw`, among the members of one group. */
-  drawFrom(group: string, random: Random, take: (member: Member) => boolean): void {
-    const members = this.#groups.get(group);
-    for (let drawn = 0; members && drawn < members.size; drawn++)
-      if (!take(members.draw(drawn, random))) return;
+  /** The incomplete members come first, then the complete ones; undefined beyond the last. */
+  at(position: number): Member | undefined {
+    const complete = position - this.#incomplete.size;
+    return complete < 0 ? this.#incomplete.items[position] : this.#complete.items[complete];
+  }
+
+  /** Members of one group in random order, each drawn when it is asked for. */
+  *drawnFrom(group: string, random: Random): Generator<Member> {
+    const members = this.#groups.get(group)?.items ?? [];
+    for (const position of randomOrder(members.length, random)) {
+      const member = members[position];
+      if (member) yield member;
+    }
   }
 
   put(member: Member): void {
