@@ -9,7 +9,7 @@ import { inTurn, PairStage, readFile, SETTLE_MS } from "./support/pair-stage.ts"
 import { type ThreadLoad, watchThread } from "./support/thread-watch.ts";
 
 const BYTES = 100_000_000;
-/** Plain `fetch` gets its bytes about as fast as a peer sends them on two cores, so that the shares compare. */
+/** Plain `fetch` gets 100 Mbit/s. Without a limit it would be done before an animation has many frames. */
 const PLAIN_PACE = new Pace(0, 12_500_000);
 const KINDS = ["plain", "rivulet", "inPage"] as const;
 type Kind = (typeof KINDS)[number];

@@ -24,14 +24,14 @@ const PANELS: readonly Panel[] = [
   },
   {
     bench: "main-thread",
-    title: "The page's thread, busy",
-    note: "while 100 MB arrive; less is better",
+    title: "Work on the page's thread",
+    note: "ms while 100 MB arrive; less is better",
     bars: {
-      threadPercent: "Rivulet",
-      inPageThreadPercent: "without its worker",
-      plainThreadPercent: "plain fetch",
+      threadMs: "Rivulet",
+      inPageThreadMs: "without its worker",
+      plainThreadMs: "plain fetch",
     },
-    text: (percent) => `${percent.toFixed(1)} %`,
+    text: (ms) => ms.toFixed(0),
   },
   {
     bench: "share",
