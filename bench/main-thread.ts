@@ -5,8 +5,9 @@ import type { Page } from "puppeteer-core";
 import { Pace } from "../test/support/test-origin-pace.ts";
 import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
 import { fieldName, figure, medianAndRange, printTable, sum } from "./support/figures.ts";
-import { inTurn, PairStage, readFile, SETTLE_MS } from "./support/pair-stage.ts";
+import { PairStage, readFile, SETTLE_MS } from "./support/pair-stage.ts";
 import { type ThreadLoad, watchThread } from "./support/thread-watch.ts";
+import { inTurn } from "./support/turns.ts";
 
 const BYTES = 100_000_000;
 /** Plain `fetch` gets 100 Mbit/s. Without a limit it would be done before an animation has many frames. */

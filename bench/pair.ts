@@ -5,8 +5,9 @@ import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
 import { bareTransfer, WARM_UP_BYTES } from "./support/bare-channel.ts";
 import { fieldName, figure, medianAndRange, printTable } from "./support/figures.ts";
 import { goBehindLine } from "./support/limited-line.ts";
-import { inTurn, PairStage, type Place, SETTLE_MS } from "./support/pair-stage.ts";
+import { PairStage, type Place, SETTLE_MS } from "./support/pair-stage.ts";
 import { type Cost, costFigures, countCost, describeCost } from "./support/transfer-cost.ts";
+import { inTurn } from "./support/turns.ts";
 
 const BYTES = 64_000_000;
 const KINDS = ["bare", "rivulet", "inPage"] as const;

@@ -8,6 +8,7 @@ import { fieldName, figure, medianAndRange, printTable, rounded, sum } from "./s
 import { type FilmSite, filmSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
 import { film } from "./support/media-recipes.ts";
+import { inTurn } from "./support/turns.ts";
 import { HOME_LINE, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 type Case = "alone" | "joining";
@@ -106,8 +107,7 @@ async function measure(given: {
       await pause(5000);
     }
     for (let turn = 0; turn < turns; turn++) {
-      const first = turn % engines.length;
-      for (const engine of [...engines.slice(first), ...engines.slice(0, first)]) {
+      for (const engine of inTurn(engines, turn)) {
         const viewer = await open(engine, name === "joining" ? name : `alone-${turn}`);
         const hasFrame = ({ firstFrameMs }: { readonly firstFrameMs: number | null }) =>
           firstFrameMs !== null;

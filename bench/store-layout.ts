@@ -7,6 +7,7 @@ import { launchChromium } from "../test/support/chromium.ts";
 import { startTestOrigin } from "../test/support/test-origin.ts";
 import { figure, medianAndRange, printTable, sum } from "./support/figures.ts";
 import type { LayoutFigures, StoreLayoutPage } from "./support/store-layout/page.ts";
+import { inTurn } from "./support/turns.ts";
 
 const ROUNDS = Number(process.argv[2] ?? 5);
 const ASSETS = 100;
@@ -29,8 +30,7 @@ async function main(): Promise<void> {
     for (let round = 0; round < ROUNDS; round++) {
       const figures = new Map<string, LayoutFigures>();
       // Another one begins each time, because the disk may still be busy with the last one.
-      const first = round % NAMES.length;
-      for (const name of [...NAMES.slice(first), ...NAMES.slice(0, first)]) {
+      for (const name of inTurn(NAMES, round)) {
         const one = await call(page, "round", name);
         figures.set(name, one);
         console.log(

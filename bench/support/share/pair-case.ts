@@ -5,8 +5,9 @@ import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-pa
 import { waitFor } from "../../../test/support/wait-for.ts";
 import { bareTransfer, WARM_UP_BYTES } from "../bare-channel.ts";
 import { figure } from "../figures.ts";
-import { inTurn, SETTLE_MS } from "../pair-stage.ts";
+import { SETTLE_MS } from "../pair-stage.ts";
 import { type Cost, costFigures, countCost, describeCost } from "../transfer-cost.ts";
+import { inTurn } from "../turns.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { openSide, type Side } from "./bench-page.ts";
 import { fileChannelTransfer } from "./file-channel.ts";
