@@ -4,7 +4,7 @@ import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.
 import { limitUplink } from "../test/support/pages/uplink.ts";
 import { fetchAll, stats } from "../test/support/pages/visit.ts";
 import { readArguments, wholeNumber, wholeNumbers } from "./support/arguments.ts";
-import { CROWD_PAGE, visit } from "./support/crowd-page.ts";
+import { CROWD_PAGE, leave, visit } from "./support/crowd-page.ts";
 import { figure } from "./support/figures.ts";
 
 const FILE = "film.bin";
@@ -93,7 +93,7 @@ async function crowdRound(stage: Stage, seeder: Viewer, size: number): Promise<R
   await new Promise((resolve) => setTimeout(resolve, 500));
   const sent = (await stats(seeder)).uploadedBytes - before.uploadedBytes;
   const statistics = await Promise.all(viewers.map(stats));
-  for (const viewer of viewers) await viewer.close();
+  for (const viewer of viewers) await leave(viewer);
   const received = statistics.flatMap(({ peers }) => peers).filter(({ peer }) => peer === before.peer);
   checkSent(
     sent,

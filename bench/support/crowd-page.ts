@@ -58,3 +58,9 @@ export function visit(viewer: Viewer, signal: string, path: string): Promise<Vis
     path,
   );
 }
+
+/** A closed context fires no `pagehide`, so its connections would keep their places at the seeder in the next round. */
+export async function leave(viewer: Viewer): Promise<void> {
+  await viewer.page.goto("about:blank");
+  await viewer.close();
+}
