@@ -10,6 +10,8 @@ const LATENCY_MS = 0.25;
 const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, graceMs: 100, intervalMs: 3 * second };
 /** SHA-256 with the processor's own instructions, and pieces that are still in memory. */
 const DISK = { hashBytesPerSecond: 2e9, readMs: 0.1 };
+/** What a piece takes from one host to the next beside its time on the wire: asking, checking and telling. */
+const HANDLING_MS = 3;
 /** Nobody has an origin to turn to, so that no piece is urgent. */
 export const NO_HURRY: Patience = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
 
@@ -48,9 +50,8 @@ export function dataCentre(line: {
   readonly pieceBytes: number;
 }): Partial<EngineOptions> {
   const { bytesPerSecond, pieceBytes } = line;
-  // What a piece takes from one host to the next: on the wire, and with asking, checking and telling.
   const pieceMs = (1000 * pieceBytes) / bytesPerSecond;
-  const hopMs = pieceMs + 3;
+  const hopMs = pieceMs + HANDLING_MS;
   return {
     chunkBytes: pieceBytes,
     maxUnverifiedBytes: 64 * pieceBytes,
@@ -58,19 +59,19 @@ export function dataCentre(line: {
     gossip: false,
     uploadSlots: 12,
     minPipeline: 1,
-    pipelineMs: 1.5 * hopMs,
+    // More would commit a host to a busy peer's queue while another one has the piece and is idle.
+    pipelineMs: 2 * HANDLING_MS,
     planEveryMs: Math.min(1, pieceMs / 4),
     haveEveryMs: 0,
     dialTimeoutMs: 100,
     redialAfterMs: 300,
-    // Timers go off at whole milliseconds: a line that sends a piece in hardly more cannot be paced by them.
-    uploadBytesPerSecond: pieceMs < 5 ? Number.POSITIVE_INFINITY : bytesPerSecond,
+    uploadBytesPerSecond: bytesPerSecond,
     uploadBurstBytes: pieceBytes,
     uplinkStartBytesPerSecond: Number.POSITIVE_INFINITY,
     newcomerBytes: Number.POSITIVE_INFINITY,
     uploadTurnMs: 10 * hopMs,
-    shedAfterMs: 6 * hopMs,
-    busyPauseMs: hopMs,
+    shedAfterMs: 2 * hopMs,
+    busyPauseMs: hopMs / 3,
     suggestAheadMs: 1.5 * hopMs,
     idleAfterMs: 20 * hopMs,
   };
