@@ -4,6 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parseDialId } from "#sdk/base/ids.ts";
 import type { Effect } from "#sdk/engine/io.ts";
+import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
 import { PROTOCOL_VERSION } from "#sdk/protocol/limits.ts";
 import type { PieceRun } from "#sdk/protocol/piece-run.ts";
 import { type SimContent, simContent } from "#test/simulator/sim-content.ts";
@@ -383,7 +384,7 @@ test("when the origin fails a silent peer is waited for, but not forever", () =>
     const stage = new Stage();
     stage.add();
     stage.meet(A, { have: ALL });
-    const [request] = sent(stage.want({}, { firstByteMs: 1000 }), "request");
+    stage.want({}, { firstByteMs: 1000 });
     stage.wait(3500);
     assert.ok(sent(stage.effects, "cancel", A).length > 0, "the peer is snubbed");
     const refuse = () => {
@@ -403,7 +404,7 @@ test("when the origin fails a silent peer is waited for, but not forever", () =>
     assert.deepEqual(of(stage.effects, "want-failed"), []);
     if (returns) {
       const asked = sent(stage.effects, "request").length;
-      stage.answers(A, request as NonNullable<typeof request>);
+      stage.answers(A, sent(stage.effects, "request").at(-1) as RequestFrame);
       stage.wait(100);
       assert.ok(sent(stage.effects, "request").length > asked, "the peer is asked for more");
       continue;
@@ -412,6 +413,17 @@ test("when the origin fails a silent peer is waited for, but not forever", () =>
     refuse();
     passes(1);
     assert.equal(of(stage.effects, "want-failed").length, 1);
+  }
+});
+
+test("a snubbed peer is asked again within a second where there is no origin, and left alone beside one", () => {
+  for (const maxOriginFetches of [0, 6]) {
+    const stage = new Stage({ maxOriginFetches });
+    stage.add();
+    stage.meet(A, { have: ALL });
+    stage.want();
+    assert.ok(sent(stage.wait(3100), "cancel", A).length > 0, "the peer is snubbed");
+    assert.equal(sent(stage.wait(900), "request", A).length > 0, maxOriginFetches === 0);
   }
 });
 

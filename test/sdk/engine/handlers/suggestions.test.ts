@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ALL, CONTENT, peerNo, Stage, sent } from "#test/support/engine/stage.ts";
+import type { PeerId } from "#sdk/base/ids.ts";
+import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "#test/support/engine/stage.ts";
 
 test("a seeder withdraws its suggestions once one of its peers has everything", () => {
   const stage = new Stage();
@@ -12,4 +13,26 @@ test("a seeder withdraws its suggestions once one of its peers has everything", 
   stage.receives(peerNo(3), { type: "have", handle: 1, request: 0, pieces: ALL });
   stage.wait(100);
   assert.deepEqual([latest(1), latest(2)], [[], []]);
+});
+
+test("pieces that only a peer has who passes nothing on are suggested to others as new ones", () => {
+  const stage = new Stage({ newcomerBytes: 1 });
+  stage.add(CONTENT, ALL);
+  const [hoarder, other] = [peerNo(1), peerNo(2)];
+  stage.meet(hoarder, { wants: true });
+  const request = (peer: PeerId, piece: number) =>
+    stage.receives(peer, { type: "request", handle: 1, request: 1 + piece, piece, offset: 0, length: CHUNK });
+  for (const { read } of of(request(hoarder, 0), "read"))
+    stage.input({ type: "read", read, data: { byteLength: CHUNK } });
+  const hoarded = ALL.slice(0, 19);
+  stage.receives(hoarder, { type: "have", handle: 1, request: 0, pieces: hoarded });
+  // The uplink is in demand, so that no piece is offered a second time because it is idle.
+  stage.meet(other, { wants: true });
+  request(other, 19);
+  stage.wait(100);
+  const suggested = sent(stage.effects, "suggest", other).flatMap(({ pieces }) => pieces);
+  assert.ok(
+    suggested.some((piece) => hoarded.includes(piece)),
+    `${suggested}`,
+  );
 });

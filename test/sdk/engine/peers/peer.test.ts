@@ -36,11 +36,11 @@ test("a new peer is sent a hello and, for every content, what we have and want",
 
 test("a peer is sent the end of our window, and again when it moves", () => {
   const stage = new Stage({ windowBytes: 16 * CHUNK });
-  stage.add(CONTENT, [0]);
+  stage.add(CONTENT, [0, 1, 2, 3]);
   stage.want();
   const runs = (effects: Effect[]) => sent(effects, "interested")[0]?.runs.map(({ count }) => count);
   assert.deepEqual(runs(stage.meet(A)), [16, 20]);
-  assert.deepEqual(runs(stage.input({ type: "consumed", want: 1, position: CHUNK })), [20, 20]);
+  assert.deepEqual(runs(stage.input({ type: "consumed", want: 1, position: 4 * CHUNK })), [20, 20]);
 });
 
 test("a peer that sends frames before its hello, two hellos, or another peer's id is disconnected", () => {

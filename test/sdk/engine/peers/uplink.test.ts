@@ -112,6 +112,17 @@ test("a busy page, which sees its queues late, does not count as a slow line", (
   }
 });
 
+test("waiting for a queue to drain does not make a slow line look fast", () => {
+  const uplink = new UplinkEstimate(ENGINE_DEFAULTS);
+  // A chunk every 130 ms is 4 Mbit/s.
+  for (let now = 0; now < 2000; now += 130) {
+    uplink.queued(0, now);
+    uplink.sent(CHUNK);
+    uplink.limited();
+  }
+  assert.ok(uplink.allowance < 3_000_000, `${uplink.allowance}`);
+});
+
 test("few uploads do not count as a slow line", () => {
   const uplink = new UplinkEstimate(ENGINE_DEFAULTS);
   for (let now = 0; now < 20_000; now += 500) {

@@ -136,8 +136,8 @@ test("interest begins with the window, in whole MiB, and its version changes whe
   const told = () => [some.version, ...some.interest(8).runs.map(({ count }) => count)];
   assert.deepEqual(told(), [1, 32, 70]);
   some.consumed(1, CHUNK);
-  assert.deepEqual(told(), [2, 48, 70]);
-  some.consumed(1, 2 * CHUNK);
+  assert.deepEqual(told(), [1, 32, 70], "no piece beyond the window");
+  some.consumed(1, 16 * CHUNK);
   assert.deepEqual(told(), [2, 48, 70]);
   some.consumed(1, 40 * CHUNK);
   assert.deepEqual(told(), [3, 70, 70]);
@@ -163,7 +163,7 @@ test("peers are sent the end of a window in steps of 1 MiB, and an edge includes
     firstWindowBytes: 20 * CHUNK,
   });
   some.add(want(1, 0, 60 * CHUNK), 0);
-  const edges = () => some.edges().map(({ piece, reported: told }) => [piece, told]);
+  const edges = () => some.edges().map(({ piece, nextStep: told }) => [piece, told]);
   assert.deepEqual(edges(), [[20, 32]]);
   some.consumed(1, 35 * CHUNK);
   assert.deepEqual(edges(), [[55, undefined]], "they were sent everything that is left");

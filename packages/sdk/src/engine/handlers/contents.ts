@@ -21,9 +21,10 @@ import { sendFetching, sendInterest } from "./updates.ts";
  */
 export function onContentAdded(
   state: EngineState,
-  { content, geometry, have, origin = true }: Extract<Input, { type: "content-added" }>,
+  { content, geometry, have, origin: isServed = true }: Extract<Input, { type: "content-added" }>,
 ): void {
   if (state.contents.get(content)?.transfer.geometry.awaited === false) return;
+  const origin = isServed && state.options.maxOriginFetches > 0;
   const picker = new RarestFirst(state.random.below(2 ** 31), state.options.runPieces);
   const transfer = new ContentTransfer({ content, geometry, have, options: state.options, picker });
   state.contents.set(content, {

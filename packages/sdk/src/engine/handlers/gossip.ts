@@ -111,7 +111,7 @@ const TAIL_SHARE = 1 / 4;
  */
 function lags({ peers, options }: EngineState, { content, geometry, wants }: ContentTransfer): boolean {
   const tail = Math.ceil((options.windowBytes * TAIL_SHARE) / geometry.pieceBytes);
-  return wants.edges().some(({ piece: edge, reported: next }) => {
+  return wants.edges().some(({ piece: edge, nextStep: next }) => {
     if (next === undefined) return false;
     let [others, ahead] = [0, 0];
     for (const peer of peers.values()) {

@@ -22,6 +22,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   const { transfer } = open;
   const { content } = transfer;
   open.planPeersAt = Number.POSITIVE_INFINITY;
+  retrySnubbed(state, open);
   if (!withOrigin && (transfer.complete || !peersHaveRoom(state))) return;
   const suppliers = suppliersOf(state, transfer);
   const plan = transfer.plan({
@@ -52,6 +53,17 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   }
   for (const { want, error } of plan.lost) state.effects.push({ type: "want-failed", want, error });
   if (plan.lost.length > 0) abandonUnwanted(state, transfer);
+}
+
+/** Without an origin, and with nothing on its way, peers that were too slow once are the only hope. */
+function retrySnubbed(state: EngineState, { origin, transfer }: OpenContent): void {
+  if (transfer.wants.size === 0 || transfer.pieces.anyPending || (origin && !transfer.origin.troubled))
+    return;
+  for (const peer of state.peers.values()) {
+    if (!peer.pipeline.snubbed || !peer.remote(transfer.content)) continue;
+    peer.pipeline.shortenSnub(state.now);
+    state.checkConnectionsAt = Math.min(state.checkConnectionsAt, peer.pipeline.wakeAt);
+  }
 }
 
 function requestChunk(

@@ -46,14 +46,20 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
   }
   suggestions.picker ??= new SuggestionPicker(geometry.pieceCount, identityOf(state.self, content) >>> 0);
   // Pieces that others wait for are not entrusted to peers that keep them to themselves.
-  const trusted = served.filter((peer) => !peer.freeRider && state.freeRiders.trusts(peer));
+  const isTrusted = (peer: Peer) => !peer.freeRider && state.freeRiders.trusts(peer);
+  const trusted = served.filter(isTrusted);
+  // What only they have is as new to the swarm as what nobody has.
+  const hoarded = [...state.peers.values()].flatMap((peer) =>
+    trusted.length === 0 || isTrusted(peer) ? [] : (peer.remote(content)?.have ?? []),
+  );
   const audience = (trusted.length > 0 ? trusted : served).map((peer) => ({
     peer: peer.id,
     lacks: (piece: number) => peer.wants(content, piece, true),
   }));
   const offers = suggestions.picker.offers(audience, {
     room: roomForOffers(state, served, geometry.length(0)),
-    availability: (piece) => availability.of(piece),
+    availability: (piece) =>
+      hoarded.reduce((copies, have) => copies - Number(have.has(piece)), availability.of(piece)),
     repeat: now >= state.requestedAt + SPARE_AFTER_MS,
     offerMs: options.suggestionMs,
     now,

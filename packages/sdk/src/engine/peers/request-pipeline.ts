@@ -17,8 +17,10 @@ interface Flight {
   readonly deliveredBytes: number;
 }
 
-/** A snub lasts this many times `snubAfterMs`, unless the peer delivers before. */
+/** A snub lasts this many times `snubAfterMs`, unless the peer delivers before … */
 const SNUB_PAUSES = 10;
+/** … or this share of it, where there is no other source. */
+const SHORT_PAUSE_SHARE = 1 / 6;
 /** A slow peer is not a dead one: it may take this many times its usual time between two answers … */
 const SNUB_GAPS = 3;
 /** … but no longer than this many times `snubAfterMs`. */
@@ -132,6 +134,12 @@ export class RequestPipeline {
   /** Requests nothing more from the peer until it delivers after all, or the snub ends. */
   snub(now: number): void {
     this.#reviveAt = now + SNUB_PAUSES * this.#options.snubAfterMs;
+  }
+
+  /** Nobody else can send what the peer has, so nothing is gained by leaving it alone for long. */
+  shortenSnub(now: number): void {
+    if (this.#reviveAt !== undefined)
+      this.#reviveAt = Math.min(this.#reviveAt, now + SHORT_PAUSE_SHARE * this.#options.snubAfterMs);
   }
 
   /** Ends the snub when its time is over; true when that is now. */

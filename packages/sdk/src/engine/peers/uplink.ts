@@ -1,5 +1,6 @@
 import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { CHUNK_BYTES } from "../../content/limits.ts";
 
 /** See `EngineOptions`. */
 interface UplinkOptions {
@@ -39,6 +40,8 @@ const GAIN = 1.25;
 const PROBE = 0.01;
 const PROBE_GROWTH = 1.5;
 const MOST_PROBE = 1;
+/** Uploads also wait while a queue drains, which shows no need for more: no probe goes beyond this many times what drained. */
+const MOST_OVER_MEASURED = 5;
 /** After a verdict that rests on little, growth continues as if after this many epochs without a queue. */
 const RECOVERY_EPOCHS = 8;
 /** The cause of one bad epoch may be a peer, so the estimate never falls below this share at once. */
@@ -143,7 +146,7 @@ export class UplinkEstimate {
     if (this.#starting ? elapsedMs < START_EPOCH_MS : !enough || elapsedMs < EPOCH_MS) return 0;
     const measured = (this.#drainedBytes * second) / elapsedMs;
     if (above > limit / 2) this.#cleanEpochs = 0;
-    else if (this.#limited) this.#probe();
+    else if (this.#limited) this.#probe(measured);
     this.#capacity = Math.max(this.#capacity, measured);
     return this.#startEpoch(now);
   }
@@ -174,13 +177,17 @@ export class UplinkEstimate {
     this.#cleanEpochs = this.#starting || fell ? RECOVERY_EPOCHS : 0;
     this.#starting = false;
     this.#startEpoch(now);
-    // A wrong measurement must not stop uploads for longer than it takes to make a better one.
-    return this.#isFree ? 0 : Math.min(above, this.#capacity);
+    // A chunk counts until its last byte has left, so half of one is gone already. And a wrong measurement must not stop
+    // uploads for longer than it takes to make a better one.
+    return this.#isFree ? 0 : Math.max(0, Math.min(above - CHUNK_BYTES / 2, this.#capacity));
   }
 
-  #probe(): void {
-    if (this.#starting) this.#capacity *= 2;
-    else this.#capacity *= 1 + Math.min(MOST_PROBE, PROBE * PROBE_GROWTH ** this.#cleanEpochs);
+  #probe(measured: number): void {
+    const step = this.#starting
+      ? MOST_PROBE
+      : Math.min(MOST_PROBE, PROBE * PROBE_GROWTH ** this.#cleanEpochs);
+    const capacity = this.#capacity;
+    this.#capacity = Math.min(capacity * (1 + step), Math.max(capacity, MOST_OVER_MEASURED * measured));
     this.#cleanEpochs++;
   }
 

@@ -135,6 +135,8 @@ export class OriginCommittee {
   fresh = false;
   /** The result of `members` until a member is added or removed. */
   #order: readonly PeerId[] | undefined;
+  /** The members when this peer last tried to enlist. While they stay the same, it would fail again. */
+  #outrankedBy: readonly PeerId[] | undefined;
   /** When the next member expires. */
   #checkAt = Number.NEGATIVE_INFINITY;
 
@@ -161,7 +163,10 @@ export class OriginCommittee {
   enlist(now: number): void {
     const before = this.#members.get(this.#self);
     if (before) this.#members.set(this.#self, { ...before, aliveAt: now, until: now + ROSTER_EXPIRY_MS });
-    else this.#admit(this.#self, now, this.#self, now);
+    else if (this.#order === undefined || this.#order !== this.#outrankedBy || now >= this.#checkAt) {
+      this.#admit(this.#self, now, this.#self, now);
+      this.#outrankedBy = this.members(now);
+    }
   }
 
   /** A neighbour reports that a member was alive at `aliveAt`. */

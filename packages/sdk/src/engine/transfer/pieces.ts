@@ -56,6 +56,12 @@ export class Pieces {
     return this.#downloads;
   }
 
+  /** True while any chunk is on its way from a peer. */
+  get anyPending(): boolean {
+    for (const download of this.#downloads.values()) if (download.pending) return true;
+    return false;
+  }
+
   download(piece: number): Download | undefined {
     return this.#downloads.get(piece);
   }

@@ -146,19 +146,14 @@ export class ContentTransfer implements TransferState {
   /** True when nothing has been on its way from peers for a while. */
   #isIdle(now: number): boolean {
     this.#busyAt ??= now;
-    for (const download of this.pieces.downloads.values()) {
-      if (!download.pending) continue;
-      this.#busyAt = now;
-      break;
-    }
+    if (this.pieces.anyPending) this.#busyAt = now;
     return now >= this.#busyAt + this.options.idleAfterMs;
   }
 
   /** Updates `#idleSince`. A peer that only waits for others takes over their duty after a while. */
   #noteIdle(busy: boolean, now: number): void {
     const waiting = this.wants.size > 0 && !busy && this.origin.count === 0;
-    const pending = () => [...this.pieces.downloads.values()].some((download) => download.pending);
-    if (!waiting || pending()) this.#idleSince = undefined;
+    if (!waiting || this.pieces.anyPending) this.#idleSince = undefined;
     else this.#idleSince ??= now;
   }
 

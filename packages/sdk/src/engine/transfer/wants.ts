@@ -143,7 +143,8 @@ export class Wants {
       const after = (end: number) =>
         end < want.end ? this.#geometry.piecesIn(want.resource, end, want.end).first : undefined;
       const piece = after(reach);
-      if (piece !== undefined) edges.push({ piece, reported: after(reportedEnd(active, reach)) });
+      if (piece !== undefined)
+        edges.push({ piece, nextStep: after(Math.ceil(reach / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES) });
     }
     return edges;
   }
@@ -226,18 +227,20 @@ function windowEnd({ want, consumed }: ActiveWant, options: WindowOptions, alone
   return Math.min(want.end, consumed + (alone ? windowBytes : Math.min(windowBytes, open)));
 }
 
-/** The window moves with each piece that the page reads. Peers are sent its end rounded up to this. */
+/** The window moves with each piece that the page reads. Peers hear of it in steps of this size. */
 const REPORTED_STEP_BYTES = 1 * MIB;
 
+/** Rounded down: a seeder's suggestions beyond the window would not be taken, and keep others from being made. */
 function reportedEnd({ want }: ActiveWant, end: number): number {
-  return Math.min(want.end, Math.ceil(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES);
+  if (end >= want.end || end < want.start + REPORTED_STEP_BYTES) return end;
+  return Math.floor(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES;
 }
 
 interface Edge {
   /** The first piece beyond the window. */
   readonly piece: number;
-  /** The first piece beyond the end that peers are sent; undefined when that is the end of the want. */
-  readonly reported: number | undefined;
+  /** The first piece of the next step that peers would hear of; undefined when the want ends before. */
+  readonly nextStep: number | undefined;
 }
 
 /** A missing piece, and when its first wanted byte is due. */
