@@ -190,7 +190,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   maxUploadBytes: Number.POSITIVE_INFINITY,
   uploadBurstBytes: 256 * KIB,
   uplinkStartBytesPerSecond: 1_000_000,
-  uplinkShare: 0.9,
+  uplinkShare: 0.89,
   uplinkFreeBytesPerSecond: 10_000_000,
   suggestAheadMs: 300,
   suggestionMs: 2 * second,

@@ -64,6 +64,13 @@ test("the estimate follows a line that becomes slower or faster within seconds",
   assert.ok(allowance(79_000) > 650_000, `${allowance(79_000)}`);
 });
 
+test("a line that seemed slow while its connections began is in full use again within six seconds", () => {
+  const line = (now: number) => (now < 4000 ? 60_000 : 2_000_000);
+  const { after } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 12_000, { mostChunks: 4 });
+  const fastAt = after(4000).find(({ allowance }) => allowance > 1_500_000)?.now ?? Number.POSITIVE_INFINITY;
+  assert.ok(fastAt < 10_000, `${fastAt}`);
+});
+
 test("a peer that is slow to receive its two chunks slows the others for a few seconds only", () => {
   const slowly = (now: number) => Math.min(2 * CHUNK, Math.max(0, now - 5000) * 200);
   const { rate } = drive(new UplinkEstimate(ENGINE_DEFAULTS), () => 1e6, 40_000, { stuck: slowly });

@@ -44,6 +44,8 @@ const MOST_PROBE = 1;
 const MOST_OVER_MEASURED = 5;
 /** After a verdict that rests on little, growth continues as if after this many epochs without a queue. */
 const RECOVERY_EPOCHS = 8;
+/** Its epochs need fewer samples: at a wrongly low rate each takes a second. */
+const RECOVERY_SAMPLES = 2;
 /** The cause of one bad epoch may be a peer, so the estimate never falls below this share at once. */
 const LEAST_KEPT = 0.7;
 const LEAST_BYTES_PER_SECOND = 32 * KIB;
@@ -83,6 +85,8 @@ export class UplinkEstimate {
   #leastFloor = Number.POSITIVE_INFINITY;
   /** More would have been sent in this epoch, had it been allowed. */
   #limited = false;
+  /** No epoch was without a queue since slow start ended. */
+  #isFirstQueue = true;
   /** Epochs without a queue in a row. */
   #cleanEpochs = 0;
   /** What drained in the last epoch with a queue, bytes per second. */
@@ -142,9 +146,11 @@ export class UplinkEstimate {
       // No uplink is that slow: the peer that it was sent to is gone.
       return this.#drainedBytes === 0 ? this.#startEpoch(now) : this.#congested(above, elapsedMs, now);
     }
-    const enough = this.#samples >= SAMPLES || elapsedMs >= LONG_EPOCH_MS;
+    const samples = this.#cleanEpochs >= RECOVERY_EPOCHS ? RECOVERY_SAMPLES : SAMPLES;
+    const enough = this.#samples >= samples || elapsedMs >= LONG_EPOCH_MS;
     if (this.#starting ? elapsedMs < START_EPOCH_MS : !enough || elapsedMs < EPOCH_MS) return 0;
     const measured = (this.#drainedBytes * second) / elapsedMs;
+    this.#isFirstQueue = this.#starting;
     if (above > limit / 2) this.#cleanEpochs = 0;
     else if (this.#limited) this.#probe(measured);
     this.#capacity = Math.max(this.#capacity, measured);
@@ -173,8 +179,8 @@ export class UplinkEstimate {
       measured,
       this.#starting || this.#isFree ? 0 : this.#capacity * LEAST_KEPT,
     );
-    // The first verdict rests on little, and one slow peer may cause a deep fall: recover in large steps from both.
-    this.#cleanEpochs = this.#starting || fell ? RECOVERY_EPOCHS : 0;
+    // The first queue says little, and one slow peer may cause a deep fall: recover in large steps from both.
+    this.#cleanEpochs = this.#isFirstQueue || fell ? RECOVERY_EPOCHS : 0;
     this.#starting = false;
     this.#startEpoch(now);
     // A chunk counts until its last byte has left, so half of one is gone already. And a wrong measurement must not stop
