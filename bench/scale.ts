@@ -14,7 +14,7 @@ import { median } from "../test/support/median.ts";
 import { blankPage } from "../test/support/pages/stage.ts";
 import { waitForStats } from "../test/support/pages/visit.ts";
 import { readArguments, wholeNumber } from "./support/arguments.ts";
-import { figure, medianAndRange, printTable } from "./support/figures.ts";
+import { fieldName, figure, medianAndRange, printTable } from "./support/figures.ts";
 import { PairStage, SETTLE_MS } from "./support/pair-stage.ts";
 import { countCost } from "./support/transfer-cost.ts";
 
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
         ),
       ]);
     for (const key of keys) {
-      const field = `${name}${key[0]?.toUpperCase()}${key.slice(1)}`;
+      const field = fieldName(name, key);
       const growth = large.map((round, at) => round[key] / (small[at]?.[key] ?? 0));
       Object.assign(figures, {
         [field]: [small, large].map((all) => Math.round(median(all.map((round) => round[key])))),

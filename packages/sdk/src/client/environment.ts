@@ -15,6 +15,8 @@ import { storedUnreached, type Unreached } from "./unreached.ts";
 import { pageUrl } from "./urls.ts";
 import { type StartedWorker, startWorker } from "./worker/start-worker.ts";
 
+export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
+
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
 export interface Environment {
   /** What relative URLs are relative to now; it may change. */
@@ -40,7 +42,7 @@ export interface Environment {
   transport(options: CheckedOptions): Transport;
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
   origin(): Origin;
-  store(options: CheckedOptions, onProblem: (error: RivuletError) => void): Promise<PieceStore>;
+  store(settings: StoreSettings, onProblem: (error: RivuletError) => void): Promise<PieceStore>;
 }
 
 /** What a browser gives. `early`: a socket to the signaling server, dialled at `dialledAt` by `performance.now()`. */

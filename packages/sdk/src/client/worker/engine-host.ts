@@ -1,16 +1,14 @@
 import { MIB } from "../../base/bytes.ts";
-import { asRivuletError, type RivuletError } from "../../base/errors.ts";
+import { asRivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { VERSION } from "../../base/version.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
-import type { Hasher, PieceStore } from "../../engine/ports.ts";
-import { mathRandom, webCryptoSha256 } from "../../platform/crypto.ts";
-import { openStore } from "../../platform/store/open.ts";
+import type { PieceStore } from "../../engine/ports.ts";
 import { WorkerTransport } from "../../platform/webrtc/handed-over.ts";
 import type { AfterPage, Delivery, PageEffect } from "../engine-runner.ts";
-import type { PeerWorld } from "../peer-world.ts";
+import { browserEnvironment, type StoreSettings } from "../environment.ts";
 import { type CreateEngine, LocalEngine, openPieces, storeFor } from "../running-engine.ts";
 import {
   type Batch,
@@ -19,7 +17,6 @@ import {
   packed,
   type Questions,
   type ResourceColumns,
-  type StoreSettings,
   type ToWorker,
   unpacked,
 } from "./messages.ts";
@@ -35,29 +32,16 @@ const STATUS_MS = second / 4;
 /** In the engine's worker, does what its page says. Anywhere else it does nothing. */
 export function hostEngineInWorker(): void {
   if (typeof document !== "undefined" || Reflect.get(globalThis, "name") !== WORKER_NAME) return;
-  const host = new EngineHost({
-    post: (batch, transfer) => postMessage(batch, { transfer }),
-    now: () => performance.now(),
-    random: mathRandom,
-    randomBytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
-    hasher: webCryptoSha256,
-    store: ({ store, ...sizes }, onProblem) => openStore({ kind: store, ...sizes, onProblem }),
-  });
+  const host = new EngineHost();
   addEventListener("message", ({ data }: MessageEvent<readonly ToWorker[]>) => {
     for (const message of data) host.receive(unpacked(message));
   });
   postMessage({ version: VERSION, hasChannels: typeof RTCDataChannel === "function" } satisfies WorkerHello);
 }
 
-interface HostWorld extends Pick<PeerWorld, "now" | "random" | "randomBytes"> {
-  post(batch: Batch, transfer: Transferable[]): void;
-  hasher(): Hasher;
-  store(settings: StoreSettings, onProblem: (error: RivuletError) => void): Promise<PieceStore>;
-}
-
 /** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
 class EngineHost implements Questions {
-  readonly #world: HostWorld;
+  readonly #world = browserEnvironment();
   readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
   readonly #readAhead = new ReadAhead({
     read: (delivery) => this.#readForPage(delivery),
@@ -76,14 +60,11 @@ class EngineHost implements Questions {
   #bytes = 0;
   #chunkBytes = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #statusTimer: ReturnType<typeof setTimeout> | undefined;
   #isDue = false;
   #sentAt = Number.NEGATIVE_INFINITY;
   /** What the page knows: the status as text, the pieces that the engine has, and the first one of the content. */
   readonly #known = { status: "", have: new Set<number>(), first: 0 };
-
-  constructor(world: HostWorld) {
-    this.#world = world;
-  }
 
   receive(message: ToWorker): void {
     const engine = this.#engine;
@@ -98,7 +79,7 @@ class EngineHost implements Questions {
             this.#flushSoon(false);
           },
         });
-        return void setInterval(() => this.#flushSoon(false), STATUS_MS);
+        return;
       case "start":
         return engine?.start();
       case "input":
@@ -236,11 +217,15 @@ class EngineHost implements Questions {
     this.#isDue = false;
     this.#noteLostPieces();
     const status = { peers: this.#engine?.peers() ?? [], company: this.#engine?.company };
+    clearTimeout(this.#statusTimer);
+    const isAlone = status.company === false && status.peers.length === 0;
+    if (!isAlone) this.#statusTimer = setTimeout(() => this.#flush(), STATUS_MS);
     const text = JSON.stringify(status);
     if (this.#messages.length === 0 && text === this.#known.status) return;
     this.#known.status = text;
     this.#sentAt = this.#world.now();
-    this.#world.post({ status, chunkBytes: this.#chunkBytes, messages: this.#messages }, [...this.#buffers]);
+    const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
+    postMessage(batch, { transfer: [...this.#buffers] });
     this.#messages = [];
     this.#buffers = new Set();
     this.#bytes = 0;

@@ -7,15 +7,13 @@ import type { PeerReport } from "../../engine/engine.ts";
 import type { Input } from "../../engine/io.ts";
 import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { PageEffect } from "../engine-runner.ts";
-import type { CheckedOptions } from "../options.ts";
+import type { StoreSettings } from "../environment.ts";
 import type { EngineSettings } from "../running-engine.ts";
 
 /*
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
  * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
  */
-
-export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
 
 /** What the page waits for an answer to. */
 export interface Questions {

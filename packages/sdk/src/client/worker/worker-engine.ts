@@ -8,6 +8,7 @@ import type { Input, WantId } from "../../engine/io.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
 import type { PageEffect } from "../engine-runner.ts";
+import type { StoreSettings } from "../environment.ts";
 import type { ManifestIndex } from "../manifest-index.ts";
 import { watchPageEnd } from "../page-end.ts";
 import type { CreateEngine, EngineListener, RunningEngine } from "../running-engine.ts";
@@ -19,7 +20,6 @@ import {
   packed,
   type Questions,
   type ResourceColumns,
-  type StoreSettings,
   type ToWorker,
   unpacked,
 } from "./messages.ts";
