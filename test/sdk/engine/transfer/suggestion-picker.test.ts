@@ -191,3 +191,11 @@ test("a peer requests the suggested pieces, urgent ones, and others after a whil
     "deadlines come first",
   );
 });
+
+test("of equally rare pieces the first is sent again, wherever the seeder has come to", () => {
+  const seeder = new Seeder();
+  assert.deepEqual(all(seeder.offers([A], { room: 5 })), [0, 1, 2, 3, 4]);
+  for (let piece = 0; piece < PIECES; piece++) seeder.of(A).add(piece);
+  seeder.of(C).add(0);
+  assert.deepEqual(all(seeder.offers([B], { room: 2, repeat: true })), [1, 2]);
+});

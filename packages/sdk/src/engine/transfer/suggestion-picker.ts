@@ -121,7 +121,9 @@ export class SuggestionPicker {
     for (let looked = 0; looked < this.#pieces && least > 0; looked++) {
       const piece = (this.#next + looked) % this.#pieces;
       const copies = context.availability(piece) + (this.#offered[piece] ?? 0);
-      if (copies < least && one.lacks(piece) && !offers.has(piece)) [rarest, least] = [piece, copies];
+      // Of pieces that were sent before, the first may be what keeps the windows from moving on.
+      const isBetter = copies < least || (copies === least && piece < (rarest ?? 0));
+      if (isBetter && one.lacks(piece) && !offers.has(piece)) [rarest, least] = [piece, copies];
     }
     if (rarest !== undefined) this.#next = (rarest + 1) % this.#pieces;
     return rarest;
