@@ -105,9 +105,10 @@ const CONTRIBUTOR_PAUSE_MS = 1.5 * second;
 
 /**
  * A free rider waits until the bucket is full and no contributor was served for a while, so that its chunk is not on
- * the uplink when a contributor requests the next one.
+ * the uplink when a contributor requests the next one. On a fast uplink it would be gone by then.
  */
-function freeRiderWaitMs({ bucket, peers, now }: EngineState): number {
+function freeRiderWaitMs({ bucket, peers, uplink, now }: EngineState): number {
+  if (uplink.allowance === Number.POSITIVE_INFINITY) return bucket.waitMs(Number.POSITIVE_INFINITY, now);
   let servedAt = Number.NEGATIVE_INFINITY;
   for (const { freeRider, lastReadAt } of peers.values())
     if (!freeRider) servedAt = Math.max(servedAt, lastReadAt);
@@ -135,10 +136,16 @@ export function onRead(
     const bytes = data.byteLength;
     send(state, peer.id, { type: "chunk", handle, request: request.request, piece, offset, data });
     peer.sent.add(bytes, state.now);
-    if (state.relayed.sent(content, piece, peer.id)) peer.entrustedBytes += bytes;
+    if (hearsAllHaves(state, content) && state.relayed.sent(content, piece, peer.id))
+      peer.entrustedBytes += bytes;
     state.uplink.sent(bytes);
     report(state, { type: "uploaded", peer: peer.id, bytes });
   }
+}
+
+/** Peers do not tell us of pieces that we have, unless we have all. Without that nobody is seen to pass a piece on. */
+function hearsAllHaves({ contents, options }: EngineState, content: ContentId): boolean {
+  return options.sendHavesToHolders || (contents.get(content)?.transfer.complete ?? false);
 }
 
 /** A peer's channel is full, or has room again. */
