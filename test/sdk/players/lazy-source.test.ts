@@ -120,3 +120,48 @@ test("the time that a segment waited for the engine is taken off its deadline", 
   start();
   assert.equal(await (await waiting).text(), "3300");
 });
+
+test("a function is called once, by the first segment that playback does not wait for, which its source brings", async (t) => {
+  const requests = withPlainFetch(t);
+  let calls = 0;
+  const late = lazySource(async () => {
+    calls++;
+    return sourceOf("peers");
+  });
+  assert.equal(await (await late.fetch("/first", { playback: { dueInMs: 0 } })).text(), "plain");
+  assert.equal(calls, 0);
+  for (const url of ["/second", "/third"])
+    assert.equal(await (await late.fetch(url, { playback: { dueInMs: 4000 } })).text(), "peers");
+  assert.deepEqual([calls, requests], [1, ["/first"]]);
+});
+
+test("a function is called in the end on a line that never gets ahead of playback", async (t) => {
+  withPlainFetch(t);
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const load = t.mock.fn(async () => sourceOf("peers"));
+  const late = lazySource(load);
+  for (const [at, calls] of [
+    [0, 0],
+    [4000, 0],
+    [8000, 1],
+  ] as const) {
+    now = at;
+    await late.fetch(`/${at}`, { playback: { dueInMs: 0 } });
+    assert.equal(load.mock.callCount(), calls);
+  }
+});
+
+test("a function that fails leaves the segments to the origin, and says why on the console", async (t) => {
+  withPlainFetch(t);
+  const warn = t.mock.method(console, "error", () => undefined);
+  const broken = lazySource(() => Promise.reject(new Error("no script")));
+  assert.equal(await (await broken.fetch("/a", { playback: { dueInMs: 60_000 } })).text(), "plain");
+  assert.match(String(warn.mock.calls[0]?.arguments), /no script/);
+});
+
+test("a segment that waited in vain for an engine to start does not wait for it again", async (t) => {
+  withPlainFetch(t);
+  const starting = lazySource(Promise.resolve({ ...sourceOf("peers"), ready: new Promise(() => undefined) }));
+  assert.equal(await (await starting.fetch("/a", { playback: { dueInMs: 400 } })).text(), "plain");
+});

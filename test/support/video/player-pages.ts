@@ -7,11 +7,11 @@ import type { Engine } from "./engines.ts";
 
 const PAGES = fileURLToPath(new URL("./page/", import.meta.url));
 const PACKAGES = fileURLToPath(THIRD_PARTY);
-/** The page's own modules; all but the first one are started as soon as they are there. */
-const ENTRIES: Readonly<Record<Engine, readonly string[]>> = {
-  plain: ["plain"],
-  rivulet: ["rivulet", "rivulet-start"],
-  p2pml: ["p2p-media-loader"],
+/** The page's own module. */
+const ENTRIES: Readonly<Record<Engine, string>> = {
+  plain: "plain",
+  rivulet: "rivulet",
+  p2pml: "p2p-media-loader",
 };
 /** P2P Media Loader's own builds for pages, which its README recommends. */
 const P2P_MEDIA_LOADER = {
@@ -28,14 +28,15 @@ export async function playerPages(engines: readonly Engine[]): Promise<ReadonlyM
   for (const engine of engines) {
     if (engine === "p2pml" && !existsSync(P2P_MEDIA_LOADER["p2p-media-loader-core"]))
       throw new Error("P2P Media Loader is not installed; run this through `npm run bench`.");
-    const { outputFiles } = await build({
-      entryPoints: ENTRIES[engine].map((name) => join(PAGES, `${name}.ts`)),
+    const { outputFiles, metafile } = await build({
+      entryPoints: [join(PAGES, `${ENTRIES[engine]}.ts`)],
       alias: P2P_MEDIA_LOADER,
       bundle: true,
       splitting: true,
       outdir: PAGES,
       minify: true,
       write: false,
+      metafile: true,
       format: "esm",
       target: "es2022",
       logLevel: "warning",
@@ -43,29 +44,22 @@ export async function playerPages(engines: readonly Engine[]): Promise<ReadonlyM
       logOverride: { "ignored-bare-import": "silent" },
     });
     for (const { path, contents } of outputFiles) files.set(`/bench/${basename(path)}`, contents);
-    const scripts = outputFiles.map(({ path }) => `/bench/${basename(path)}`);
+    const main = Object.entries(metafile.outputs).find(
+      ([path]) => basename(path) === `${ENTRIES[engine]}.js`,
+    );
+    const imported = main?.[1].imports.filter(({ kind }) => kind === "import-statement") ?? [];
+    const scripts = [`${ENTRIES[engine]}.js`, ...imported.map(({ path }) => basename(path))];
     files.set(`/bench/${engine}.html`, new TextEncoder().encode(page(engine, scripts)));
   }
   return files;
 }
 
-/** As the README has it; here the manifest is named by the URL of the page. */
-const PRELOAD = `<script>
-document.head.append(Object.assign(document.createElement("link"), { rel: "preload", as: "fetch", crossOrigin: "anonymous",
-  href: new URLSearchParams(location.search).get("manifest") }));
-</script>
-`;
-
-/** Bundlers announce a page's scripts in its head, so that none waits for another to be read. */
+/** Bundlers announce the scripts that a page starts with in its head, so that none waits for another to be read. */
 function page(engine: Engine, scripts: readonly string[]): string {
-  const links = scripts.map((script) => `<link rel="modulepreload" href="${script}">`).join("\n");
-  const [main, ...others] = ENTRIES[engine];
-  const early = others
-    .map((name) => `<script type="module" async src="/bench/${name}.js"></script>\n`)
-    .join("");
+  const links = scripts.map((script) => `<link rel="modulepreload" href="/bench/${script}">`).join("\n");
   return `<!doctype html><meta charset="utf-8"><title>${engine}</title><link rel="icon" href="data:,">
 ${links}
-${engine === "rivulet" ? PRELOAD : ""}${early}<video muted autoplay playsinline width="320" height="180"></video>
+<video muted autoplay playsinline width="320" height="180"></video>
 <script src="/hls/hls.min.js"></script>
-<script type="module" src="/bench/${main}.js"></script>`;
+<script type="module" src="/bench/${ENTRIES[engine]}.js"></script>`;
 }

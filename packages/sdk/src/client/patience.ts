@@ -11,6 +11,11 @@ export function setupWaitMs({ dueInMs }: Playback): number {
   return Math.max(LEAST_GRACE_MS, dueInMs * GRACE_SHARE);
 }
 
+/** The same media after a wait of `ms`, in which playback went on. */
+export function later(playback: Playback, ms: number): Playback {
+  return { ...playback, dueInMs: Math.max(0, playback.dueInMs - ms) };
+}
+
 /** The share of the time until playback needs a segment that is left for parsing, decoding and surprises. */
 const RESERVE_SHARE = 1 / 5;
 const LEAST_RESERVE_MS = 0.4 * second;

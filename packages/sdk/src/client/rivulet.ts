@@ -10,7 +10,7 @@ import type { Ipfs } from "./ipfs/index.ts";
 import { type ListedFiles, listedFiles } from "./listed-files.ts";
 import { checkOptions } from "./option-checks.ts";
 import { DEFAULTS, type GivenOptions, type SearchOptions } from "./options.ts";
-import { setupWaitMs } from "./patience.ts";
+import { later, setupWaitMs } from "./patience.ts";
 import type { Line, RivuletRequestInit } from "./playback.ts";
 import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
@@ -70,9 +70,14 @@ export class Rivulet {
     if (isIpfs(this.#options?.manifest) && !isIpfs(request.url)) return undefined;
     const settled = abortable(this.ready.catch(Boolean), signal);
     // Media that is needed soon does not wait for a manifest that loads slowly.
-    if (playback) await within(setupWaitMs(playback), settled);
+    if (playback) {
+      const { now } = this.#environment;
+      const since = now();
+      await within(setupWaitMs(playback), settled);
+      return this.#session?.fetch({ ...request, playback: later(playback, now() - since) });
+    }
     // Nor does one file wait for the listing of a whole CID.
-    else if (isIpfs(request.url)) await within(this.#options.patienceMs ?? DEFAULTS.patienceMs, settled);
+    if (isIpfs(request.url)) await within(this.#options.patienceMs ?? DEFAULTS.patienceMs, settled);
     else await settled;
     return this.#session?.fetch(request);
   }

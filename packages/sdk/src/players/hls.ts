@@ -8,11 +8,11 @@ import type {
   LoaderStats,
 } from "hls.js";
 import { HlsSegmentLoad } from "./hls-loader.ts";
-import { lazySource } from "./lazy-source.ts";
+import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayingMedia, type SegmentSource } from "./segment-source.ts";
 
-export type { SegmentSource };
+export type { LazySegmentSource, SegmentSource };
 
 /** The part of hls.js's configuration that makes it load media segments through Rivulet. */
 export interface RivuletHlsConfig {
@@ -23,9 +23,10 @@ export interface RivuletHlsConfig {
 /**
  * Lets hls.js load its media segments through Rivulet: `new Hls({ ...rivuletHls(rivulet) })`. hls.js still loads
  * playlists and keys itself, and segments whose requests depend on the visitor. A segment that no manifest lists comes
- * from the origin. Given the promise of a Rivulet, the player starts without waiting for it.
+ * from the origin. Given the promise of a Rivulet, the player starts without waiting for it. Given a function that
+ * loads one, that is called when the first segment is buffered, so that the first frame comes as soon as without Rivulet.
  */
-export function rivuletHls(given: SegmentSource | Promise<SegmentSource>): RivuletHlsConfig {
+export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   const source = lazySource(given);
   // A loader gets the player's configuration, but not the player, which knows where playback is.
   const players = new WeakMap<HlsConfig, Hls>();

@@ -1,8 +1,9 @@
 import { second } from "../base/time.ts";
-import { setupWaitMs } from "../client/patience.ts";
+import { warnInConsole } from "../client/console.ts";
+import { later, setupWaitMs } from "../client/patience.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
 import type { Rivulet } from "../client/rivulet.ts";
-import { abortable, sleep, within } from "../client/waiting.ts";
+import { abortable, deferred, sleep, within } from "../client/waiting.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
 /** What a Rivulet has beyond what players need. */
@@ -13,21 +14,30 @@ const MOST_HELD = 6;
 /** Hashing and storing a segment wait this long: the player needs the processor for its first frame. */
 const HAND_OVER_AFTER_MS = second / 2;
 
+/** On a line that is too slow to get ahead of playback, Rivulet is loaded this long after the first request. */
+const LOAD_WITHIN_MS = 5 * second;
+
+/** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the line. */
+export type LazySegmentSource = SegmentSource | Promise<SegmentSource> | (() => Promise<SegmentSource>);
+
 /**
  * Stands for a Rivulet whose script is still loading. A segment that playback waits for comes from the origin at once,
  * since an engine that is only starting has no peers. Others wait briefly. The engine gets what came without it.
  */
-export function lazySource(given: SegmentSource | Promise<SegmentSource>): SegmentSource {
-  if (!(given instanceof Promise)) return given;
+export function lazySource(given: LazySegmentSource): SegmentSource {
+  if (!(given instanceof Promise) && typeof given !== "function") return given;
+  const needed = deferred();
+  let firstAt: number | undefined;
   let source: Starting | undefined;
   let isStarting = true;
   let held = 0;
-  const loaded = given.then(
+  const arriving = typeof given === "function" ? needed.promise.then(given) : given;
+  const loaded = arriving.then(
     (found) => {
       source = found;
     },
-    // The page handles a script that cannot be loaded. Its segments come from the origin.
-    () => undefined,
+    // Segments then come from the origin. A promise is the page's own, which handles its failure.
+    (error: unknown) => typeof given === "function" && warnInConsole(error),
   );
   const started = loaded
     .then(() => source?.ready)
@@ -47,12 +57,13 @@ export function lazySource(given: SegmentSource | Promise<SegmentSource>): Segme
     async fetch(url: string, init: RivuletRequestInit = {}): Promise<Response> {
       const { playback = { dueInMs: 0 }, signal } = init;
       if (source && !isStarting) return source.fetch(url, init);
+      const since = performance.now();
+      firstAt ??= since;
+      if (playback.dueInMs > 0 || since >= firstAt + LOAD_WITHIN_MS) needed.resolve();
       if (playback.dueInMs > 0) {
-        const since = performance.now();
         await within(setupWaitMs(playback), abortable(started, signal ?? undefined));
-        // Playback went on meanwhile.
-        const dueInMs = Math.max(0, playback.dueInMs - (performance.now() - since));
-        if (source) return source.fetch(url, { ...init, playback: { ...playback, dueInMs } });
+        if (source && !isStarting)
+          return source.fetch(url, { ...init, playback: later(playback, performance.now() - since) });
       }
       const response = await fetch(url, init);
       // The player notices a body that breaks off.
