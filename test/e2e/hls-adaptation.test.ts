@@ -18,7 +18,7 @@ const HIGH = 1;
 /** The true line: 16 Mbit/s. */
 const BYTES_PER_SECOND = 2_000_000;
 /**
- * The uplink of a slow peer, of which an engine uses 87 %: far less than the better rendition needs, so that a player that
+ * The uplink of a slow peer, of which an engine uses 89 %: far less than the better rendition needs, so that a player that
  * takes this for its line would choose the other one.
  */
 const PEER_BYTES_PER_SECOND = 380_000;
