@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
-import type { VideoViewer } from "../../test/support/video/viewer.ts";
+import { isUnderWay, type VideoViewer } from "../../test/support/video/viewer.ts";
 import { sum } from "./figures.ts";
 import { liveChannel } from "./live-channel.ts";
 import { startManifestWatcher } from "./manifest-watcher.ts";
@@ -88,7 +88,7 @@ export async function liveRound(options: LiveRoundOptions): Promise<LiveRound> {
       joined.push(
         stage.open(visit).then(async (viewer) => {
           viewers.push(viewer);
-          const { inTime } = await viewer.until(({ firstFrameMs }) => firstFrameMs !== null, JOIN_WITHIN_MS);
+          const { inTime } = await viewer.until(isUnderWay, JOIN_WITHIN_MS);
           return inTime;
         }),
       );

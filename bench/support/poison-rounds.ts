@@ -3,7 +3,7 @@ import type { Page } from "puppeteer-core";
 import { fallSilentAfter, flipBits } from "../../test/support/pages/misbehaving-peer.ts";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
-import type { VideoViewer } from "../../test/support/video/viewer.ts";
+import { isUnderWay, type VideoViewer } from "../../test/support/video/viewer.ts";
 import { sum } from "./figures.ts";
 import type { FilmSite } from "./film-site.ts";
 import type { VideoStage } from "./video-stage.ts";
@@ -58,7 +58,7 @@ async function withBadPeer(
   try {
     const bad = await visit(misbehave);
     viewers.push(bad);
-    await bad.until(({ firstFrameMs }) => firstFrameMs !== null, GRACE_MS);
+    await bad.until(isUnderWay, GRACE_MS);
     await pause(2000);
     const honest = await Promise.all(Array.from({ length: HONEST }, () => visit()));
     viewers.push(...honest);
@@ -75,7 +75,7 @@ export async function outage(options: PoisonOptions): Promise<PoisonRound> {
   const viewers: VideoViewer[] = [];
   try {
     viewers.push(await visit(), await visit());
-    for (const viewer of viewers) await viewer.until(({ firstFrameMs }) => firstFrameMs !== null, GRACE_MS);
+    for (const viewer of viewers) await viewer.until(isUnderWay, GRACE_MS);
     await pause(2000);
     await stage.cutIntroducers();
     const cutAt = performance.now();

@@ -427,6 +427,19 @@ test("a snubbed peer is asked again within a second where there is no origin, an
   }
 });
 
+test("a file that the origin lacks is no reason to ask a silent peer for other files sooner", () => {
+  const two = simContent(1, [20 * CHUNK, 20 * CHUNK]);
+  const stage = new Stage();
+  stage.add(two);
+  const [{ fetch } = { fetch: 0 }] = of(stage.want({ resource: 1 }), "fetch-origin");
+  const failure = { kind: "missing", error: new RivuletError("origin-failed", "gone") } as const;
+  assert.equal(of(stage.input({ type: "origin-failed", fetch, failure }), "want-failed").length, 1);
+  stage.meet(A, { have: ALL, content: two });
+  stage.want();
+  assert.ok(sent(stage.wait(3100), "cancel", A).length > 0, "the peer is snubbed");
+  assert.deepEqual(sent(stage.wait(5000), "request", A), []);
+});
+
 for (const [what, options, rival] of [
   ["lies beyond the window", { windowBytes: 4 * CHUNK }, false],
   ["is the duty of another peer", {}, true],

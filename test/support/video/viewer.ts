@@ -36,6 +36,11 @@ export interface Outcome {
   readonly inTime: boolean;
 }
 
+/** True when the viewer has a picture and its engine, which may be loaded only then, has brought something. */
+export function isUnderWay({ firstFrameMs, traffic }: PlayerReport): boolean {
+  return firstFrameMs !== null && (!traffic || traffic.originBytes + traffic.peerBytes > 0);
+}
+
 const LOOK_EVERY_MS = 200;
 /** A page that does not answer within this time counts as hung. */
 const ANSWER_WITHIN_MS = 20_000;

@@ -24,7 +24,7 @@ export interface RivuletHlsConfig {
  * Lets hls.js load its media segments through Rivulet: `new Hls({ ...rivuletHls(rivulet) })`. hls.js still loads
  * playlists and keys itself, and segments whose requests depend on the visitor. A segment that no manifest lists comes
  * from the origin. Given the promise of a Rivulet, the player starts without waiting for it. Given a function that
- * loads one, that is called when the first segment is buffered, so that the first frame comes as soon as without Rivulet.
+ * loads one, that is called when the player asks for a segment ahead of playback, so that the first frame does not wait.
  */
 export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   const source = lazySource(given);

@@ -16,7 +16,7 @@ const HAND_OVER_AFTER_MS = second / 2;
 
 /** A slow start shows a busy processor, on which connecting and the origin take longer too: the wait counts twice. */
 const WAIT_WEIGHT = 2;
-/** On a line that is too slow to get ahead of playback, Rivulet is loaded this long after the first request. */
+/** On a line that is too slow to get ahead of playback, a request this long after the first loads Rivulet. */
 const LOAD_WITHIN_MS = 5 * second;
 
 /** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the line. */
@@ -65,7 +65,10 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       if (playback.dueInMs > 0) {
         await within(setupWaitMs(playback), abortable(started, signal ?? undefined));
         if (source && !isStarting)
-          return source.fetch(url, { ...init, playback: later(playback, WAIT_WEIGHT * (performance.now() - since)) });
+          return source.fetch(url, {
+            ...init,
+            playback: later(playback, WAIT_WEIGHT * (performance.now() - since)),
+          });
       }
       const response = await fetch(url, init);
       // The player notices a body that breaks off.

@@ -166,7 +166,7 @@ test("peers are sent the end of a window in steps of 1 MiB, and an edge includes
   const edges = () => some.edges().map(({ piece, nextStep: told }) => [piece, told]);
   assert.deepEqual(edges(), [[20, 32]]);
   some.consumed(1, 35 * CHUNK);
-  assert.deepEqual(edges(), [[55, undefined]], "they were sent everything that is left");
+  assert.deepEqual(edges(), [[55, undefined]], "the want ends before the next step");
 });
 
 test("a peer without others has the widest window, and the version changes when that ends", () => {

@@ -175,7 +175,7 @@ class EngineHost implements Questions {
     else if (input.type === "want-cancelled") this.#readAhead.remove(input.want);
     this.#engine?.input(input);
     // Whether there are other viewers decides at once how the page's next files are loaded.
-    if (input.type === "candidates" || input.type === "tracker") this.#flushSoon(true);
+    this.#flushSoon(input.type === "candidates" || input.type === "tracker");
   }
 
   #perform(effect: PageEffect): void {

@@ -55,12 +55,12 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   if (plan.lost.length > 0) abandonUnwanted(state, transfer);
 }
 
-/** Without an origin, and with nothing on its way, peers that were too slow once are the only hope. */
+/** Where no origin helps and nothing is on its way, peers that were too slow once are the only hope. */
 function retrySnubbed(state: EngineState, { origin, transfer }: OpenContent): void {
-  if (transfer.wants.size === 0 || transfer.pieces.anyPending || (origin && !transfer.origin.troubled))
-    return;
+  if (transfer.wants.size === 0 || transfer.pieces.anyPending) return;
   for (const peer of state.peers.values()) {
-    if (!peer.pipeline.snubbed || !peer.remote(transfer.content)) continue;
+    const have = peer.pipeline.snubbed && peer.remote(transfer.content)?.have;
+    if (!have || (origin && !transfer.refusedPieces(state.now).some((piece) => have.has(piece)))) continue;
     peer.pipeline.shortenSnub(state.now);
     state.checkConnectionsAt = Math.min(state.checkConnectionsAt, peer.pipeline.wakeAt);
   }

@@ -108,6 +108,14 @@ export class ContentTransfer implements TransferState {
     return { ...originPlan, requests, lost, wakeAt: Math.min(originPlan.wakeAt, backupAt) };
   }
 
+  /** The next pieces of wants, where the origin has refused them and silent peers are not given up yet. */
+  refusedPieces(now: number): number[] {
+    const { geometry, origin, wants } = this;
+    return [...wants.fronts()].flatMap(([piece, since]) =>
+      origin.view(geometry.resourceOf(piece)).lastError && now < since + LAST_HOPE_MS ? [piece] : [],
+    );
+  }
+
   /** The peer will send nothing more of what was requested: it choked us, was snubbed, or left. */
   cancelRequests(peer: PeerId): void {
     for (const [piece, download] of this.pieces.downloads) {

@@ -231,9 +231,9 @@ function windowEnd({ want, consumed }: ActiveWant, options: WindowOptions, alone
 const REPORTED_STEP_BYTES = 1 * MIB;
 
 /** Rounded down: a seeder's suggestions beyond the window would not be taken, and keep others from being made. */
-function reportedEnd({ want }: ActiveWant, end: number): number {
-  if (end >= want.end || end < want.start + REPORTED_STEP_BYTES) return end;
-  return Math.floor(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES;
+function reportedEnd({ want, consumed }: ActiveWant, end: number): number {
+  const step = Math.floor(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES;
+  return end >= want.end || step <= consumed ? end : step;
 }
 
 interface Edge {
