@@ -60,7 +60,8 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
     room: roomForOffers(state, served, geometry.length(0)),
     availability: (piece) =>
       hoarded.reduce((copies, have) => copies - Number(have.has(piece)), availability.of(piece)),
-    repeat: now >= state.requestedAt + SPARE_AFTER_MS,
+    // Beside free riders fewer uplinks pass pieces on, so ours helps before it is idle. New pieces still come first.
+    repeat: now >= state.requestedAt + SPARE_AFTER_MS || served.some(({ freeRider }) => freeRider),
     offerMs: options.suggestionMs,
     now,
   });
