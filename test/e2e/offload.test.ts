@@ -48,7 +48,8 @@ describe("offload", () => {
     after(() => stage.close());
 
     it("three viewers cost the origin at most 1.5 copies, and every file is right", async (t) => {
-      const viewers = await Promise.all([stage.open(), stage.open(), stage.open()]);
+      // Patient pages: on a busy machine deadlines would pass, and each viewer would rightly turn to the origin.
+      const viewers = await Promise.all([1, 2, 3].map(() => stage.open("/bench.html")));
       // Connecting may take as long as loading the whole gallery, so the viewers wait for each other first.
       for (const viewer of viewers) await waitForStats(viewer, ({ peers }) => peers.length === 2);
       for (const got of await Promise.all(viewers.map((viewer) => fetchAll(viewer, NAMES))))
