@@ -2,7 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../test/support/median.ts";
 import type { Engine } from "../test/support/video/engines.ts";
-import type { VideoViewer } from "../test/support/video/viewer.ts";
+import { hasFrame, type VideoViewer } from "../test/support/video/viewer.ts";
 import { benchOptions } from "./support/bench-options.ts";
 import { fieldName, figure, medianAndRange, printTable, rounded, sum } from "./support/figures.ts";
 import { type FilmSite, filmSite } from "./support/film-site.ts";
@@ -102,15 +102,12 @@ async function measure(given: {
       // All engines' viewers at once, so that the machine is equally busy for each viewer that joins.
       for (const engine of engines)
         for (let i = 0; i < SWARM; i++) present.push(await open(engine, "joining"));
-      for (const viewer of present)
-        await viewer.until(({ firstFrameMs }) => firstFrameMs !== null, START_WITHIN_MS);
+      for (const viewer of present) await viewer.until(hasFrame, START_WITHIN_MS);
       await pause(5000);
     }
     for (let turn = 0; turn < turns; turn++) {
       for (const engine of inTurn(engines, turn)) {
         const viewer = await open(engine, name === "joining" ? name : `alone-${turn}`);
-        const hasFrame = ({ firstFrameMs }: { readonly firstFrameMs: number | null }) =>
-          firstFrameMs !== null;
         const { report } = await viewer.until(hasFrame, START_WITHIN_MS);
         await viewer.close();
         measured.push({ engine, name, turn, firstFrameMs: report.firstFrameMs });

@@ -1,5 +1,5 @@
 import type { Engine } from "../../test/support/video/engines.ts";
-import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
+import { hasFrame } from "../../test/support/video/viewer.ts";
 import type { BenchOptions } from "./bench-options.ts";
 import { fieldName, figure, mean, medianAndRange, printTable, sum } from "./figures.ts";
 import { type FilmSite, filmSite } from "./film-site.ts";
@@ -42,7 +42,6 @@ export async function copiesCase(options: BenchOptions): Promise<Record<string, 
 async function measure(stage: VideoStage, site: FilmSite, options: BenchOptions): Promise<Measured[]> {
   const measured: Measured[] = [];
   // A browser's first video takes seconds longer, whoever plays it.
-  const hasFrame = ({ firstFrameMs }: PlayerReport) => firstFrameMs !== null;
   for (const engine of options.engines)
     await swarmRound({ stage, film: site, engine, viewers: 2, staggerMs: 0, done: hasFrame });
   for (let run = 0; run < options.runs; run++)

@@ -1,5 +1,6 @@
 import { median } from "../../test/support/median.ts";
 import { limitUplink } from "../../test/support/pages/uplink.ts";
+import { hasFrame } from "../../test/support/video/viewer.ts";
 import type { BenchOptions } from "./bench-options.ts";
 import { fieldName, figure, mean, medianAndRange, printTable, rounded, sum } from "./figures.ts";
 import { film, heavy } from "./media-recipes.ts";
@@ -57,7 +58,7 @@ export async function slowOriginCase(options: BenchOptions): Promise<Record<stri
       viewers: VIEWERS,
       staggerMs: 0,
       filmLine: SLOW_ORIGIN,
-      done: ({ firstFrameMs }) => firstFrameMs !== null,
+      done: hasFrame,
       timeoutMs: START_WITHIN_MS,
     },
   });

@@ -36,9 +36,14 @@ export interface Outcome {
   readonly inTime: boolean;
 }
 
+export function hasFrame({ firstFrameMs }: PlayerReport): boolean {
+  return firstFrameMs !== null;
+}
+
 /** True when the viewer has a picture and its engine, which may be loaded only then, has brought something. */
-export function isUnderWay({ firstFrameMs, traffic }: PlayerReport): boolean {
-  return firstFrameMs !== null && (!traffic || traffic.originBytes + traffic.peerBytes > 0);
+export function isUnderWay(report: PlayerReport): boolean {
+  const { traffic } = report;
+  return hasFrame(report) && (!traffic || traffic.originBytes + traffic.peerBytes > 0);
 }
 
 const LOOK_EVERY_MS = 200;

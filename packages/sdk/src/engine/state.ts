@@ -80,7 +80,7 @@ export interface EngineState {
   chokeAt: number;
   /** When upload slots that nobody uses are given to others. */
   fillAt: number;
-  /** When a peer that is no free rider last requested something. */
+  /** When a peer last requested something. */
   requestedAt: number;
   /** What peers have or want of us changed: a seeder may suggest other pieces to them. */
   suggestSoon: boolean;

@@ -28,7 +28,7 @@ export function suggestPieces(state: EngineState): number {
   return wakeAt;
 }
 
-/** When no contributor has requested anything for this long, the uplink has capacity to spare. */
+/** When nobody has requested anything for this long, the uplink has capacity to spare. */
 const SPARE_AFTER_MS = second / 2;
 
 function suggest(state: EngineState, { transfer, suggestions }: OpenContent): void {

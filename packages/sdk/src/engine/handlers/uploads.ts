@@ -16,7 +16,7 @@ import { onLost } from "./downloads.ts";
 
 export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): void {
   const { content } = peer.byHandle(frame.handle);
-  if (!peer.freeRider) state.requestedAt = state.now;
+  state.requestedAt = state.now;
   const open = state.contents.get(content);
   open?.suggestions.picker?.taken(peer.id, frame.piece, state.now);
   const request: UploadRequest = { content, at: state.now, ...frame };

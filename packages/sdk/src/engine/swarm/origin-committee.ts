@@ -163,7 +163,7 @@ export class OriginCommittee {
   enlist(now: number): void {
     const before = this.#members.get(this.#self);
     if (before) this.#members.set(this.#self, { ...before, aliveAt: now, until: now + ROSTER_EXPIRY_MS });
-    else if (this.#order === undefined || this.#order !== this.#outrankedBy || now >= this.#checkAt) {
+    else if (this.members(now) !== this.#outrankedBy) {
       this.#admit(this.#self, now, this.#self, now);
       this.#outrankedBy = this.members(now);
     }
