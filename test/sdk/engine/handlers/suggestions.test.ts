@@ -36,3 +36,29 @@ test("pieces that only a peer has who passes nothing on are suggested to others 
     `${suggested}`,
   );
 });
+
+test("a seeder in demand suggests pieces a second time only beside a free rider", () => {
+  for (const rides of [true, false]) {
+    const stage = new Stage({ newcomerBytes: CHUNK });
+    stage.add(CONTENT, ALL);
+    const [taker, holder, newcomer] = [peerNo(1), peerNo(2), peerNo(3)];
+    const held = ALL.slice(0, 19);
+    stage.meet(taker, { wants: true });
+    stage.meet(holder, { wants: true, have: held });
+    const takes = (peer: PeerId, piece: number) => {
+      const frame = { handle: 1, request: 1 + piece, piece, offset: 0, length: CHUNK };
+      for (const { read } of of(stage.receives(peer, { type: "request", ...frame }), "read"))
+        stage.input({ type: "read", read, data: { byteLength: CHUNK } });
+    };
+    for (const piece of rides ? ALL.slice(0, 10) : []) takes(taker, piece);
+    stage.wait(7000);
+    takes(holder, 19);
+    const effects = [...stage.meet(newcomer, { wants: true }), ...stage.wait(100)];
+    const suggested = sent(effects, "suggest", newcomer).flatMap(({ pieces }) => pieces);
+    assert.equal(
+      suggested.some((piece) => held.includes(piece)),
+      rides,
+      `${suggested}`,
+    );
+  }
+});
