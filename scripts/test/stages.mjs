@@ -6,9 +6,10 @@ import { writeQueue, writeRuns } from "./files.mjs";
 
 const minute = 60_000;
 /** For a process and all that it tests. */
-const LIMIT = 20 * minute;
+const LIMIT = 40 * minute;
+const CORES = availableParallelism();
 /** One more than cores, because some processes wait. */
-const PROCESSES = 1 + availableParallelism();
+const PROCESSES = 1 + CORES;
 /** Run through Node, not from node_modules/.bin: not every package marks its command as executable. */
 const packageCommand = (path) => [process.execPath, join(root, "node_modules", path)];
 
@@ -45,15 +46,15 @@ export const STAGES = [
   {
     name: "e2e",
     takes: isPageTest,
-    // Files that share a process share its browser, too.
-    command: (tests, folder) => nodeTest(writeQueue(tests, folder, PROCESSES)),
+    // Files that share a process share its browser, too. One process a core: starved pages miss their deadlines.
+    command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES), CORES),
   },
   {
     // Projects outside the repository, which get their other packages from the registry.
     name: "install",
     isFull: true,
     takes: isInstallTest,
-    command: (tests, folder) => nodeTest(writeQueue(tests, folder, availableParallelism())),
+    command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES)),
   },
 ];
 
@@ -69,13 +70,13 @@ function isInstallTest(file) {
   return file.startsWith("test/install/");
 }
 
-function nodeTest(runs) {
+function nodeTest(runs, processes = PROCESSES) {
   return [
     process.execPath,
     // Tests make much that is soon gone: simulated worlds take an eighth less time so.
     "--max-semi-space-size=32",
     "--test",
-    `--test-concurrency=${PROCESSES}`,
+    `--test-concurrency=${processes}`,
     `--test-timeout=${LIMIT}`,
     "--test-reporter=./scripts/test/reporter.mjs",
     "--test-reporter-destination=stdout",

@@ -24,6 +24,21 @@ export function openQuietly(
   });
 }
 
+/** Creates a database and keeps it busy, so that nobody reads it until the returned function is called. */
+export async function blockDatabase(name: string): Promise<() => void> {
+  let isBlocked = true;
+  await rawStore(name)("readwrite", (store) => {
+    const stayBusy = (): void => {
+      if (isBlocked) store.count().onsuccess = stayBusy;
+      else store.transaction.db.close();
+    };
+    stayBusy();
+  });
+  return () => {
+    isBlocked = false;
+  };
+}
+
 /** Puts something else in the place of a member while `run` lasts. */
 export async function replacing<T extends object, K extends keyof T>(
   owner: T,

@@ -1,17 +1,24 @@
-import { keys } from "idb-keyval";
+import { keys, promisifyRequest } from "idb-keyval";
 import type { RivuletError } from "#sdk/base/errors.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
 import { IndexedDbStore } from "#sdk/platform/store/indexeddb.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openStore } from "#sdk/platform/store/open.ts";
 import { equal, hashOf, piece, present, same } from "../contracts/piece-store.ts";
-import { failingPuts, newDatabase, openQuietly, rawStore, replacing } from "./indexeddb-stage.ts";
+import {
+  blockDatabase,
+  failingPuts,
+  newDatabase,
+  openQuietly,
+  rawStore,
+  replacing,
+} from "./indexeddb-stage.ts";
 import { describe, it } from "./mocha.ts";
 
 /** Opens the store of a page, and what it was told. */
 async function open(
   name: string,
-  options: { readonly openTimeoutMs?: number } = {},
+  options: { readonly openWaitMs?: number; readonly openTimeoutMs?: number } = {},
 ): Promise<{ store: PieceStore; told: () => string }> {
   const problems: RivuletError[] = [];
   const onProblem = (error: RivuletError) => void problems.push(error);
@@ -69,6 +76,36 @@ describe("openStore", () => {
     await replacing(IDBFactory.prototype, { member: "open", value }, async () => {
       await checkMemoryOnly(await open(newDatabase(), { openTimeoutMs: 50 }));
     });
+  });
+
+  it("works before a slow database is open, reports nothing, and writes the pieces when it is", async () => {
+    const name = newDatabase();
+    const release = await blockDatabase(name);
+    const { store, told } = await open(name, { openWaitMs: 10 });
+    await store.put(hashOf(1), piece(1, 100));
+    await store.put(hashOf(2), piece(2, 100));
+    await store.delete(hashOf(2));
+    same(await store.get(hashOf(1)), piece(1, 100));
+    release();
+    while (!(await keys(rawStore(name))).includes(hashOf(1))) same(await store.get(hashOf(1)), piece(1, 100));
+    await store.put(hashOf(3), piece(3, 100));
+    await store.close();
+    const next = await openQuietly({ name });
+    same(await next.get(hashOf(1)), piece(1, 100));
+    equal(await next.get(hashOf(2)), undefined);
+    same(await next.get(hashOf(3)), piece(3, 100));
+    equal(told(), "");
+    await next.close();
+  });
+
+  it("leaves a slow database closed when the page has closed its store meanwhile", async () => {
+    const name = newDatabase();
+    const release = await blockDatabase(name);
+    const { store } = await open(name, { openWaitMs: 10 });
+    await store.close();
+    release();
+    // Deleting waits for every open connection.
+    await promisifyRequest(indexedDB.deleteDatabase(name));
   });
 
   it("falls back to memory when the database is not the store's own", async () => {

@@ -9,6 +9,11 @@ export class ByteCache<Key> {
     this.#maxBytes = maxBytes;
   }
 
+  /** The least recently used first. */
+  get entries(): ReadonlyMap<Key, Uint8Array> {
+    return this.#entries;
+  }
+
   has(key: Key): boolean {
     return this.#entries.has(key);
   }

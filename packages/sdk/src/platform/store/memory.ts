@@ -15,6 +15,11 @@ export class MemoryStore implements PieceStore {
     this.#pieces = new ByteCache(options.quotaBytes);
   }
 
+  /** By hash, the least recently used first. */
+  get pieces(): ReadonlyMap<string, Uint8Array> {
+    return this.#pieces.entries;
+  }
+
   async present(hashes: readonly string[]): Promise<ReadonlySet<string>> {
     return new Set(hashes.filter((hash) => this.#pieces.has(hash)));
   }

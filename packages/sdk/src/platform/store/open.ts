@@ -3,6 +3,7 @@ import { second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 import { IndexedDbStore } from "./indexeddb.ts";
 import { DATABASE } from "./indexeddb-records.ts";
+import { LateStore } from "./late.ts";
 import { MemoryStore } from "./memory.ts";
 
 interface OpenStoreOptions {
@@ -14,31 +15,33 @@ interface OpenStoreOptions {
   readonly quotaBytes: number;
   /** How many bytes of pieces to keep in memory: with a disk the recent ones, without it all there are. */
   readonly memoryBytes: number;
-  /** How long the browser may take to open the database, ms. */
+  /** How long the caller waits for the database, ms. After that pieces stay in memory until it is open. */
+  readonly openWaitMs?: number;
+  /** When a database that is still not open is given up, ms. */
   readonly openTimeoutMs?: number;
   /** Receives why pieces do not outlive the page (`storage-unavailable`), or why no more are written (`storage-full`). */
   readonly onProblem: (error: RivuletError) => void;
 }
 
-const DEFAULTS = { name: DATABASE, openTimeoutMs: 3 * second };
+const DEFAULTS = { name: DATABASE, openWaitMs: 3 * second, openTimeoutMs: 60 * second };
 
 /** Opens the best store that is available. Never rejects, because a page must work where storage is forbidden. */
 export async function openStore(given: OpenStoreOptions): Promise<PieceStore> {
   const options = { ...DEFAULTS, ...given };
-  if (options.kind === "indexeddb") {
-    try {
-      return await openInTime(IndexedDbStore.open(options), options.openTimeoutMs);
-    } catch (cause) {
-      options.onProblem(
-        new RivuletError(
-          "storage-unavailable",
-          `Pieces are kept in memory only, for this visit. ${cause instanceof Error ? cause.message : cause}`,
-          { cause },
-        ),
-      );
-    }
-  }
-  return new MemoryStore({ quotaBytes: options.memoryBytes });
+  const memory = new MemoryStore({ quotaBytes: options.memoryBytes });
+  if (options.kind === "memory") return memory;
+  const opening = openInTime(IndexedDbStore.open(options), options.openTimeoutMs).catch((cause: unknown) => {
+    const message = `Pieces are kept in memory only, for this visit. ${cause instanceof Error ? cause.message : cause}`;
+    options.onProblem(new RivuletError("storage-unavailable", message, { cause }));
+    return undefined;
+  });
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(new LateStore(memory, opening)), options.openWaitMs);
+    void opening.then((disk) => {
+      clearTimeout(timer);
+      resolve(disk ?? memory);
+    });
+  });
 }
 
 /** Some browsers never answer a request to open a database: while another tab upgrades it, or after a crash. */
