@@ -109,18 +109,6 @@ test("no more than six segments are held for an engine that does not run yet", a
   await waitFor(() => adopted.length === 6);
 });
 
-test("the time that a segment waited for the engine is taken off its deadline twice", async (t) => {
-  let now = 0;
-  t.mock.method(performance, "now", () => now);
-  const { promise: ready, resolve: start } = deferred();
-  const fetch: SegmentSource["fetch"] = async (_, init) => new Response(`${init?.playback?.dueInMs}`);
-  const late = lazySource(Promise.resolve({ fetch, line: LINE, ready }));
-  const waiting = late.fetch("/a", { playback: { dueInMs: 4000 } });
-  now = 700;
-  start();
-  assert.equal(await (await waiting).text(), "2600");
-});
-
 test("a function is called once, by the first segment that playback does not wait for, which its source brings", async (t) => {
   const requests = withPlainFetch(t);
   let calls = 0;
@@ -164,4 +152,28 @@ test("a segment that waited in vain for an engine to start does not wait for it 
   withPlainFetch(t);
   const starting = lazySource(Promise.resolve({ ...sourceOf("peers"), ready: new Promise(() => undefined) }));
   assert.equal(await (await starting.fetch("/a", { playback: { dueInMs: 400 } })).text(), "plain");
+});
+
+test("for ten seconds after a slow start segments are due earlier by the time that it took", async (t) => {
+  withPlainFetch(t);
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  const { promise: ready, resolve: start } = deferred();
+  const fetch: SegmentSource["fetch"] = async (_, init) => new Response(`${init?.playback?.dueInMs}`);
+  const late = lazySource(Promise.resolve({ fetch, line: LINE, ready }));
+  const dueAt = async (at: number) => {
+    now = at;
+    return (await late.fetch("/a", { playback: { dueInMs: 6000 } })).text();
+  };
+  const first = dueAt(1000);
+  now = 2500;
+  start();
+  assert.deepEqual([await first, await dueAt(12_500), await dueAt(12_501)], ["3000", "4500", "6000"]);
+});
+
+test("a segment waits an eighth of its time for an engine that starts", async (t) => {
+  withPlainFetch(t);
+  const timer = t.mock.method(globalThis, "setTimeout");
+  await lazySource(new Promise(() => undefined)).fetch("/a", { playback: { dueInMs: 2400 } });
+  assert.equal(timer.mock.calls[0]?.arguments[1], 300);
 });

@@ -14,8 +14,13 @@ const MOST_HELD = 6;
 /** Hashing and storing a segment wait this long: the player needs the processor for its first frame. */
 const HAND_OVER_AFTER_MS = second / 2;
 
-/** A slow start shows a busy processor, on which connecting and the origin take longer too: the wait counts twice. */
-const WAIT_WEIGHT = 2;
+/** The start is waited for this share of a segment's usual wait: finding peers takes as long again. */
+const START_SHARE = 1 / 2;
+/**
+ * A slow start shows a busy processor, on which the origin and the player are late too. So for this long, while the
+ * first connections are made, segments are due earlier by the time that the start took.
+ */
+const SETTLING_MS = 10 * second;
 /** On a line that is too slow to get ahead of playback, a request this long after the first loads Rivulet. */
 const LOAD_WITHIN_MS = 5 * second;
 
@@ -31,7 +36,9 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
   const needed = deferred();
   let firstAt: number | undefined;
   let source: Starting | undefined;
-  let isStarting = true;
+  /** When a segment first needed Rivulet, and when that ran or had failed. */
+  let neededAt: number | undefined;
+  let startedAt: number | undefined;
   let held = 0;
   const arriving = typeof given === "function" ? needed.promise.then(given) : given;
   const loaded = arriving.then(
@@ -45,7 +52,7 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
     .then(() => source?.ready)
     .catch(() => undefined)
     .then(() => {
-      isStarting = false;
+      startedAt = performance.now();
     });
   const handOver = async (url: string, response: Response) => {
     const [, start = 0] = /^bytes (\d+)-/.exec(response.headers.get("content-range") ?? "") ?? [];
@@ -58,17 +65,21 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
   return {
     async fetch(url: string, init: RivuletRequestInit = {}): Promise<Response> {
       const { playback = { dueInMs: 0 }, signal } = init;
-      if (source && !isStarting) return source.fetch(url, init);
       const since = performance.now();
-      firstAt ??= since;
-      if (playback.dueInMs > 0 || since >= firstAt + LOAD_WITHIN_MS) needed.resolve();
-      if (playback.dueInMs > 0) {
-        await within(setupWaitMs(playback), abortable(started, signal ?? undefined));
-        if (source && !isStarting)
-          return source.fetch(url, {
-            ...init,
-            playback: later(playback, WAIT_WEIGHT * (performance.now() - since)),
-          });
+      if (startedAt === undefined) {
+        firstAt ??= since;
+        if (playback.dueInMs > 0 || since >= firstAt + LOAD_WITHIN_MS) needed.resolve();
+        if (playback.dueInMs > 0) {
+          neededAt ??= since;
+          const waitMs = setupWaitMs({ dueInMs: playback.dueInMs * START_SHARE });
+          await within(waitMs, abortable(started, signal ?? undefined));
+        }
+      }
+      if (source && startedAt !== undefined) {
+        if (neededAt === undefined || !init.playback || since > startedAt + SETTLING_MS)
+          return source.fetch(url, init);
+        const lostMs = performance.now() - since + (startedAt - neededAt);
+        return source.fetch(url, { ...init, playback: later(playback, lostMs) });
       }
       const response = await fetch(url, init);
       // The player notices a body that breaks off.
