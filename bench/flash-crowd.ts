@@ -1,27 +1,33 @@
 // Copies of a 16 MB file that a seeder sends when 4 and 8 pages want it at once, and their time ÷ what the lines allow.
 import { parseArgs } from "node:util";
+import { median } from "../test/support/median.ts";
 import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.ts";
 import { limitUplink } from "../test/support/pages/uplink.ts";
 import { fetchAll, stats } from "../test/support/pages/visit.ts";
 import { readArguments, wholeNumber, wholeNumbers } from "./support/arguments.ts";
 import { CROWD_PAGE, leave, visit } from "./support/crowd-page.ts";
 import { figure } from "./support/figures.ts";
+import { type KernelUplink, KernelUplinks } from "./support/kernel-uplinks.ts";
+import { goBehindLine } from "./support/limited-line.ts";
 
 const FILE = "film.bin";
 const SIZE = 16 * 1000 * 1000;
 const USAGE = `npm run bench -- flash-crowd [ROUNDS] [OPTIONS]: three rounds, unless another number is given.
 Options:
   --crowds N,…   how many come at once (4,8)
-  --uplink MBIT  what each page can send, the seeder too (4); "off": what the machine does`;
+  --uplink MBIT  what each page can send, the seeder too (4); "off": what the machine does
+  --kernel       the uplinks are queues of the kernel, in a network namespace of its own (Linux, as root)`;
 
 const {
   rounds: ROUNDS,
   crowds,
   uplink,
+  isKernel,
 } = readArguments(() => {
   const options = {
     crowds: { type: "string", default: "4,8" },
     uplink: { type: "string", default: "4" },
+    kernel: { type: "boolean", default: false },
   } as const;
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   return {
@@ -29,17 +35,32 @@ const {
     crowds: wholeNumbers(values.crowds),
     /** Bytes per second. */
     uplink: values.uplink === "off" ? undefined : wholeNumber(values.uplink) * 125_000,
+    isKernel: values.kernel,
   };
 }, USAGE);
 
-const openPage = (stage: Stage, path: string) =>
-  stage.open(path, uplink === undefined ? undefined : (page) => limitUplink(page, uplink));
+if (isKernel) goBehindLine("off");
+const kernel = isKernel ? new KernelUplinks() : undefined;
+
+/** A page behind an uplink of its own. */
+interface Member extends Viewer {
+  /** Undefined unless the kernel keeps it. */
+  readonly line: KernelUplink | undefined;
+}
+
+async function openPage(stage: Stage, path: string): Promise<Member> {
+  if (uplink === undefined) return { ...(await stage.open(path)), line: undefined };
+  const line = kernel?.add(uplink);
+  return { ...(await stage.open(path, line?.carry ?? ((page) => limitUplink(page, uplink)))), line };
+}
 
 /** One crowd's visit: what left the seeder, and how long each page took. */
 interface Round {
   readonly seederCopies: number;
   readonly elapsedMs: readonly number[];
   readonly refusals: number;
+  /** How long the seeder's other traffic waited on its uplink, ms; empty without `--kernel`. */
+  readonly delaysMs: readonly number[];
 }
 
 async function main(): Promise<void> {
@@ -73,25 +94,36 @@ async function main(): Promise<void> {
             `timeOverBound${size}`,
             slowestMs.map((ms) => ms / boundMs),
           ),
+        kernel &&
+          figure(
+            `delayMs${size}`,
+            all.map(({ delaysMs }) => median(delaysMs)),
+          ),
         { [`refusals${size}`]: all.reduce((sum, { refusals }) => sum + refusals, 0) },
       );
     }
     console.log(JSON.stringify(figures));
   } finally {
+    kernel?.close();
     await stage.close();
   }
 }
 
-async function crowdRound(stage: Stage, seeder: Viewer, size: number): Promise<Round> {
+async function crowdRound(stage: Stage, seeder: Member, size: number): Promise<Round> {
   const viewers: Viewer[] = [];
   for (let i = 0; i < size; i++) viewers.push(await openPage(stage, "/crowd.html"));
   const before = await stats(seeder);
+  const passedBefore = seeder.line?.sentBytes() ?? 0;
+  const endProbe = await seeder.line?.probe();
   const visits = await Promise.all(
     viewers.map((viewer) => visit(viewer, stage.signalUrl, `/assets/${FILE}`)),
   );
+  const delaysMs = endProbe?.() ?? [];
   // Chunks that were cancelled too late still arrive, and the seeder has counted them.
   await new Promise((resolve) => setTimeout(resolve, 500));
   const sent = (await stats(seeder)).uploadedBytes - before.uploadedBytes;
+  if (seeder.line && seeder.line.sentBytes() - passedBefore < sent)
+    throw new Error("Some of the seeder's bytes went past its uplink.");
   const statistics = await Promise.all(viewers.map(stats));
   for (const viewer of viewers) await leave(viewer);
   const received = statistics.flatMap(({ peers }) => peers).filter(({ peer }) => peer === before.peer);
@@ -109,7 +141,7 @@ async function crowdRound(stage: Stage, seeder: Viewer, size: number): Promise<R
   console.log(
     `${size} at once: seeder copies ${seederCopies.toFixed(2)}, seconds ${times}, connections ${links}, refusals ${refusals}`,
   );
-  return { seederCopies, elapsedMs, refusals };
+  return { seederCopies, elapsedMs, refusals, delaysMs };
 }
 
 /** The seeder's count of sent bytes has to match what the others received, except for connections that ended early. */

@@ -119,6 +119,21 @@ test("a busy page, which sees its queues late, does not count as a slow line", (
   }
 });
 
+test("on a line of 4 Mbit/s a single chunk that is still reported now and then does not lower the estimate, and two do", () => {
+  const leastShare = (chunks: number) => {
+    const uplink = new UplinkEstimate(ENGINE_DEFAULTS);
+    drive(uplink, () => 500_000, 20_000);
+    const allowances = Array.from({ length: 80 }, (_, sample) => {
+      uplink.queued(sample > 10 && sample % 3 === 0 ? chunks * CHUNK : 0, 20_000 + 160 * sample);
+      uplink.sent(CHUNK);
+      return uplink.allowance;
+    });
+    return Math.min(...allowances.slice(10)) / (allowances[10] ?? 0);
+  };
+  assert.equal(leastShare(1), 1);
+  assert.ok(leastShare(2) < 0.9, `${leastShare(2)}`);
+});
+
 test("waiting for a queue to drain does not make a slow line look fast", () => {
   const uplink = new UplinkEstimate(ENGINE_DEFAULTS);
   // A chunk every 130 ms is 4 Mbit/s.

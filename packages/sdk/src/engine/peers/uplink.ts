@@ -27,6 +27,8 @@ const MEASURABLE_BYTES = 128 * KIB;
 const QUEUE_MS = second / 10;
 const LEAST_QUEUE_BYTES = 48 * KIB;
 const MOST_QUEUE_BYTES = 256 * KIB;
+/** With its header, and a few small frames. */
+const ONE_CHUNK_BYTES = CHUNK_BYTES + 2 * KIB;
 /** The queue is measured from its lowest level in this many epochs. */
 const FLOOR_EPOCHS = 4;
 
@@ -63,7 +65,8 @@ const LATE_FADES = 0.8;
  * queue grows. From then on uploads take a share of what drained meanwhile, and probe upwards while no queue grows, as
  * BBR does (Cardwell et al. 2016). A peer that is slow to receive holds a queue too, but a constant one, so only what
  * exceeds the recent minimum counts. A busy page sees its queues late: they may have drained and filled again since.
- * There a queue counts only if it was never shorter for a whole epoch, as in CoDel (RFC 8289).
+ * There a queue counts only if it was never shorter for a whole epoch, as in CoDel (RFC 8289). So does a single chunk
+ * anywhere, because a channel reports it until a moment after its last byte has left.
  */
 export class UplinkEstimate {
   readonly #options: UplinkOptions;
@@ -135,7 +138,8 @@ export class UplinkEstimate {
     const busy = this.#lateMs > LATE_MS;
     // Slow start is over before a peer can turn out to be slow, so any queue in it is of our making: all epochs count.
     const floor = Math.min(this.#floor, this.#starting ? this.#leastFloor : Math.min(...this.#floors));
-    const above = (busy ? this.#lowest : bytes) - floor;
+    const mustLast = busy || (!this.#starting && bytes - floor <= ONE_CHUNK_BYTES);
+    const above = (mustLast ? this.#lowest : bytes) - floor;
     const limit = Math.min(
       this.#starting ? MOST_QUEUE_BYTES / 2 : MOST_QUEUE_BYTES,
       Math.max(LEAST_QUEUE_BYTES, (this.#capacity * QUEUE_MS) / second),
