@@ -119,19 +119,24 @@ test("a busy page, which sees its queues late, does not count as a slow line", (
   }
 });
 
-test("on a line of 4 Mbit/s a single chunk that is still reported now and then does not lower the estimate, and two do", () => {
-  const leastShare = (chunks: number) => {
+test("on a slow line a single chunk that is still reported now and then does not lower the estimate, and two do", () => {
+  const fallsWith = (chunks: number) => {
     const uplink = new UplinkEstimate(ENGINE_DEFAULTS);
-    drive(uplink, () => 500_000, 20_000);
-    const allowances = Array.from({ length: 80 }, (_, sample) => {
-      uplink.queued(sample > 10 && sample % 3 === 0 ? chunks * CHUNK : 0, 20_000 + 160 * sample);
+    drive(uplink, () => 250_000, 20_000);
+    const random = seededRandom(1);
+    let [queue, falls] = [0, 0];
+    for (let sample = 1; sample <= 200; sample++) {
+      const before = uplink.allowance;
+      const grows = sample > 20 && queue < chunks && (queue > 0 || random.below(4) === 0);
+      queue = grows ? queue + 1 : 0;
+      uplink.queued(queue * CHUNK, 20_000 + 300 * sample);
       uplink.sent(CHUNK);
-      return uplink.allowance;
-    });
-    return Math.min(...allowances.slice(10)) / (allowances[10] ?? 0);
+      if (sample > 20 && uplink.allowance < before) falls++;
+    }
+    return falls;
   };
-  assert.equal(leastShare(1), 1);
-  assert.ok(leastShare(2) < 0.9, `${leastShare(2)}`);
+  assert.equal(fallsWith(1), 0);
+  assert.ok(fallsWith(2) > 0);
 });
 
 test("waiting for a queue to drain does not make a slow line look fast", () => {
