@@ -76,6 +76,31 @@ describe("the engine's worker", () => {
     assert.equal(await viewer.page.evaluate("workers"), 0);
   }
 
+  it("sets no timer for its status while nobody else is there", async () => {
+    const viewer = await stage.open(serve(), (page) =>
+      besideEngine(page, () => {
+        if (typeof document !== "undefined") return;
+        const channel = new BroadcastChannel("timers");
+        const { setTimeout: set } = globalThis;
+        const told = (run: () => void, ms: number) => {
+          if (ms === 250) channel.postMessage(ms);
+          return set(run, ms);
+        };
+        Object.assign(globalThis, { setTimeout: told });
+      }),
+    );
+    const timersInTwoSeconds = () =>
+      viewer.page.evaluate(`new Promise((resolve) => {
+        let timers = 0;
+        new BroadcastChannel("timers").onmessage = () => timers++;
+        setTimeout(() => resolve(timers), 2000);
+      })`);
+    await waitForStats(viewer, ({ tracker }) => tracker === "up");
+    await waitFor(timersInTwoSeconds, { until: (timers) => timers === 0, seconds: 0.5 });
+    await open();
+    await waitFor(timersInTwoSeconds, { until: (timers) => timers !== 0, seconds: 0.5 });
+  });
+
   it("sends, hashes and stores in place of the page, in Chromium and in Firefox", async (t) => {
     const firefox = await launchFirefox();
     t.after(() => firefox.close());

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import type { Environment } from "#sdk/client/environment.ts";
+import { Session } from "#sdk/client/session.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { deferred, settled } from "../../support/client/sample.ts";
 import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
@@ -24,7 +25,7 @@ function noted(urls: string[]): Partial<Environment> {
 }
 
 /** A visitor whose manifest comes when the test says so. */
-async function waitingForManifest(t: TestContext) {
+async function waitingForManifest(t: TestContext, environment: Partial<Environment> = {}) {
   const gate = deferred();
   // Before its visitors go: nobody is to sit out the silence of a manifest that never comes.
   t.after(() => gate.resolve());
@@ -36,7 +37,11 @@ async function waitingForManifest(t: TestContext) {
     else plain.push(url.pathname);
     return fetch(url, init);
   };
-  return { ...site.visit({ environment: { fetch: held } }), plain, release: () => gate.resolve() };
+  return {
+    ...site.visit({ environment: { ...environment, fetch: held } }),
+    plain,
+    release: () => gate.resolve(),
+  };
 }
 
 test("signed URLs of two viewers meet, and the origin is asked with each viewer's own", async (t) => {
@@ -114,6 +119,17 @@ test("media that is needed later waits for the manifest, for a while", async (t)
   release();
   assert.deepEqual(await bytesIn(await later), FILM);
   assert.deepEqual(plain, ["/data.json"]);
+});
+
+test("the time that media waited for the manifest is taken off its deadline", async (t) => {
+  let now = 0;
+  const asked = t.mock.method(Session.prototype, "fetch", async () => undefined);
+  const { rivulet, release } = await waitingForManifest(t, { now: () => now });
+  const fetching = rivulet.fetchListed("/film.bin", { playback: { dueInMs: 1_000_000 } });
+  now = 700;
+  release();
+  await fetching;
+  assert.equal(asked.mock.calls[0]?.arguments[0]?.playback?.dueInMs, 999_300);
 });
 
 test("media that nobody waits for any more ends while the manifest is still on its way", async (t) => {
