@@ -100,9 +100,11 @@ describe("the demo's live page", () => {
   it("goes back in time, and to the live edge when it is asked to", async () => {
     const viewer = await demo.open("/live.html");
     const button = (): Promise<string> => viewer.text("#edge");
+    // hls.js moves to the live edge by itself: when it starts, and when the place has left the playlist.
+    await viewer.plays();
     await viewer.until(button, (text) => text === "Live");
-    await viewer.pressStrip(0.05);
-    await viewer.until(button, (text) => text === "Go live");
+    const goBack = () => viewer.pressStrip(0.05).then(button);
+    await viewer.until(goBack, (text) => text === "Go live");
     await viewer.plays();
     await viewer.page.$eval("video", (video) => video.pause());
     await viewer.page.click("#edge");
