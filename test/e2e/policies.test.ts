@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
+import type { Rivulet } from "#sdk/client/rivulet.ts";
+import type { RivuletStats } from "#sdk/client/statistics.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../support/pages/visit.ts";
 import { waitFor } from "../support/wait-for.ts";
@@ -15,7 +17,7 @@ interface Watched {
   readonly connection: EventTarget & { metered: boolean };
 }
 
-declare const window: { readonly watched: Watched };
+declare const window: { readonly watched: Watched; readonly Rivulet: { readonly current: Rivulet } };
 
 async function watch(page: Page): Promise<void> {
   await page.evaluateOnNewDocument(() => {
@@ -50,10 +52,12 @@ function opened(viewer: Viewer): Promise<number[]> {
   return viewer.page.evaluate(() => [window.watched.sockets, window.watched.peers]);
 }
 
-async function meter(viewer: Viewer, metered: boolean): Promise<void> {
-  await viewer.page.evaluate((metered) => {
+/** Changes the line; gives the page's figures of the same moment. */
+function meter(viewer: Viewer, metered: boolean): Promise<RivuletStats> {
+  return viewer.page.evaluate((metered) => {
     window.watched.connection.metered = metered;
     window.watched.connection.dispatchEvent(new Event("change"));
+    return window.Rivulet.current.stats;
   }, metered);
 }
 
@@ -96,10 +100,9 @@ describe("pages whose owner has policies", () => {
     const b = await stage.open("/policies.html", watch);
     assertRight(stage, await fetchAll(b, ["film.bin"]));
     await waitForStats(b, ({ peerBytes, peers }) => peerBytes === SIZES["film.bin"] && peers.length === 1);
-    await meter(b, true);
+    const atOnce = await meter(b, true);
     await waitForStats(a, ({ peers }) => peers.length === 0);
-    const away = await stats(b);
-    assert.deepEqual([away.tracker, away.peers], ["off", []]);
+    for (const away of [atOnce, await stats(b)]) assert.deepEqual([away.tracker, away.peers], ["off", []]);
     await a.close();
     await meter(b, false);
     await waitForStats(b, ({ tracker }) => tracker === "up");

@@ -49,7 +49,10 @@ export class WorkerEngine implements RunningEngine {
   };
   readonly connections: RunningEngine["connections"] = {
     dialFailed: (peer, dial) => this.#send({ type: "dial-failed", peer, dial }),
-    allow: (isAllowed) => this.#send({ type: "allow", isAllowed }),
+    allow: (isAllowed) => {
+      this.#isAllowed = isAllowed;
+      this.#send({ type: "allow", isAllowed });
+    },
     leave: () => this.#send({ type: "leave" }),
   };
   readonly pieces: RunningEngine["pieces"] = {
@@ -70,6 +73,8 @@ export class WorkerEngine implements RunningEngine {
   /** The worker has the resources before this index. */
   #resourcesEnd = 0;
   #status: Batch["status"] = { peers: [], company: undefined };
+  /** A page that has left its peers has none from that moment, whatever the worker has said last. */
+  #isAllowed = true;
   #have = new Set<number>();
   /** For each want, up to which byte it was delivered, and up to which the worker knows that the page has read it. */
   readonly #wants = new Map<WantId, { delivered: number; consumed: number }>();
@@ -144,7 +149,7 @@ export class WorkerEngine implements RunningEngine {
   };
 
   get company(): boolean | undefined {
-    return this.#status.company;
+    return this.#isAllowed && this.#status.company;
   }
 
   has(piece: number): boolean {
@@ -152,7 +157,7 @@ export class WorkerEngine implements RunningEngine {
   }
 
   peers(): readonly PeerReport[] {
-    return this.#status.peers;
+    return this.#isAllowed ? this.#status.peers : [];
   }
 
   offered(): Promise<ReadonlySet<number>> {
