@@ -30,6 +30,8 @@ const {
     kernel: { type: "boolean", default: false },
   } as const;
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  if (values.kernel && values.uplink === "off")
+    throw new Error("--kernel needs a rate for its queues: give --uplink in Mbit/s.");
   return {
     rounds: wholeNumber(positionals[0] ?? "3"),
     crowds: wholeNumbers(values.crowds),
