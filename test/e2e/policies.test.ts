@@ -119,4 +119,21 @@ describe("pages whose owner has policies", () => {
     assert.deepEqual((await opened(b))[0], 2);
     await Promise.all([b.close(), c.close()]);
   });
+
+  it("have no company from the moment that they leave, with the engine in a worker", async () => {
+    const options = { signal: stage.signalUrl, manifest: "/rivulet.json", metered: "no-peers" };
+    const given = JSON.stringify({ ...options, patienceMs: 60_000, engineWorker: "/sdk/rivulet-engine.js" });
+    const html = `<!doctype html><script type="module">import { Rivulet } from "/sdk/index.js";
+      window.Rivulet = { current: new Rivulet(${given}) };</script>`;
+    stage.origin.files.set("/module.html", Buffer.from(html));
+    const [viewer, other] = [await stage.open("/module.html", watch), await stage.open("/module.html")];
+    await waitFor(() => viewer.page.evaluate(() => window.Rivulet.current.company));
+    const company = await viewer.page.evaluate(() => {
+      window.watched.connection.metered = true;
+      window.watched.connection.dispatchEvent(new Event("change"));
+      return window.Rivulet.current.company;
+    });
+    assert.equal(company, false);
+    await Promise.all([viewer.close(), other.close()]);
+  });
 });
