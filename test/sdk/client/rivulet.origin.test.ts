@@ -64,6 +64,17 @@ test("small ranges go out as they are, and together become pieces that are seede
   await waitFor(() => rivulet.has("/film.bin"));
 });
 
+test("a small range is not rounded to pieces where a peer has them and the origin is asked first", async (t) => {
+  const { origin, visit } = await openSite(t);
+  await bytesIn(await visit().rivulet.fetch("/film.bin"));
+  const { rivulet, first } = visit({ patienceMs: undefined, minBytesPerSecond: undefined });
+  await first("peer-connected");
+  await waitFor(async () => (await rivulet.availability("/film.bin", 0, FILM.length)) === "all");
+  const response = await rivulet.fetch("/film.bin", { headers: { range: "bytes=100-199" } });
+  assert.ok(isSame(await bytesIn(response), FILM.subarray(100, 200)));
+  assert.equal(origin.log.bytes("/film.bin"), FILM.length + 100);
+});
+
 test("a file whose stored pieces are gone takes a few requests, not one a piece", async (t) => {
   const { origin, visit } = await openSite(t);
   const store = new MemoryStore({ quotaBytes: 64 * MIB });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
+import { PIECE_BYTES } from "../client/sample.ts";
 import type { Load } from "./generated-origin.ts";
 import type { GeneratedFile } from "./generated-site.ts";
 
@@ -65,9 +66,14 @@ export function assertSame(
       plain.seen.response?.headers["content-type"],
       what,
     );
-  assert.ok(rivulet.load.bytes <= 1.05 * plain.load.bytes, `More bytes: ${what}`);
+  // Only a response shows that the origin has another version than the peers, so the ranges until then are lost.
+  const isStale = canPeersHelp && /edited|longer|shorter|deployed/.test(file.trouble);
+  const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
+  // A range that began with a peer's bytes ends with a whole piece.
+  const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
+  assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plain.load.bytes, `More bytes: ${what}`);
   // Beside peers that send parts of a file the origin is asked in ranges.
-  const ranges = canPeersHelp ? bytes.length / (64 * 1024) : 0;
+  const ranges = canPeersHelp ? bytes.length / PIECE_BYTES : 0;
   assert.ok(
     rivulet.load.requests.length <= plain.load.requests.length + 2 + ranges,
     `More requests: ${what}`,

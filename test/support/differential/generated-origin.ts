@@ -15,6 +15,8 @@ const SHORT_PART_BYTES = 96 * KIB;
 export interface Load {
   requests: string[];
   bytes: number;
+  /** Those of them in responses to requests with a Range header. */
+  rangeBytes: number;
 }
 
 export interface GeneratedOrigin {
@@ -51,7 +53,7 @@ export async function startGeneratedOrigin(files: readonly GeneratedFile[]): Pro
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     others,
     beginVisit() {
-      loads = new Map(files.map((file) => [file, { requests: [], bytes: 0 }]));
+      loads = new Map(files.map((file) => [file, { requests: [], bytes: 0, rangeBytes: 0 }]));
       return loads;
     },
     endVisit() {
@@ -118,6 +120,7 @@ async function serve(
   for (let at = 0; at < end && !response.destroyed; at += BLOCK_BYTES) {
     const block = body.subarray(at, Math.min(end, at + BLOCK_BYTES));
     if (load) load.bytes += block.length;
+    if (load && headers.range) load.rangeBytes += block.length;
     await new Promise((resolve) => response.write(block, resolve));
     await (trouble === "slow" ? pause(5) : turn());
   }

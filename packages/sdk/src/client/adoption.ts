@@ -1,3 +1,4 @@
+import { ENGINE_DEFAULTS } from "../engine/options.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
 import { PartialPieces } from "./partial-pieces.ts";
 import type { RunningEngine } from "./running-engine.ts";
@@ -58,7 +59,11 @@ export class Adoption {
     const { manifest, engine, find } = this.#parts;
     const resource = find(url);
     if (resource === undefined) return "none";
-    const offered = await engine.offered(manifest.geometry.piecesIn(resource, start, end));
+    // Peers are never asked for a small resource.
+    const isSmall = manifest.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
+    const offered = isSmall
+      ? new Set()
+      : await engine.offered(manifest.geometry.piecesIn(resource, start, end));
     const pieces = this.#piecesIn(resource, start, end);
     const { length } = pieces.filter((piece) => offered.has(piece) || engine.has(piece));
     return length === 0 ? "none" : length < pieces.length ? "some" : "all";

@@ -6,6 +6,7 @@ import { contentEncoding, isCompressed, lacksRanges } from "../platform/origin/a
 import type { Origin, OriginRequest } from "../platform/origin/port.ts";
 import type { BandwidthEstimator } from "./bandwidth-estimator.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
+import { missingBytes } from "./missing-bytes.ts";
 import type { OriginResponse } from "./origin-response.ts";
 import type { PageRequest, PageRequests } from "./page-request.ts";
 import { PieceCutter } from "./piece-cutter.ts";
@@ -53,6 +54,14 @@ export class OriginDownloads {
       .of(effect.resource)
       .filter(({ answer: { range } }) => range.start < end && range.end > start);
     const request = requests.find(({ needsOrigin }) => needsOrigin) ?? requests.at(-1);
+    if (request?.needsOrigin && request.avoidsRounding) {
+      // The engine may ask for this while the request is still being made.
+      queueMicrotask(() => {
+        request.fail(new RivuletError("aborted", "The byte range is smaller than its pieces."));
+        this.#parts.input({ type: "origin-done", fetch: effect.fetch });
+      });
+      return;
+    }
     const isOwn = request !== undefined && this.#isOwn(effect, request);
     const response = request?.needsOrigin ? request.link(abort, isOwn) : undefined;
     const download = { effect, abort, request, response, isOwn, isWhole: effect.whole, isAnswered: false };
@@ -147,12 +156,11 @@ export class OriginDownloads {
     const { origin, manifest, has } = this.#parts;
     if (!isCompressible(manifest.resource(resource).mediaType)) return undefined;
     return origin.compressedBytes?.(target).then((compressedBytes) => {
-      if (compressedBytes === undefined) return false;
-      const { first, count } = manifest.geometry.piecesOf(resource);
-      let missingBytes = 0;
-      for (let piece = first; piece < first + count; piece++)
-        if (!has(piece)) missingBytes += manifest.geometry.length(piece);
-      return compressedBytes < missingBytes;
+      const { geometry } = manifest;
+      return (
+        compressedBytes !== undefined &&
+        compressedBytes < missingBytes(geometry, geometry.piecesOf(resource), has)
+      );
     });
   }
 
@@ -179,7 +187,11 @@ export class OriginDownloads {
       start,
       end: download.isWhole ? undefined : end,
       // The page would not have met this failure, and can no longer be given it. A player has a policy of its own.
-      mayRetry: () => !isOwn && !request?.isSegment && requests.of(resource).some(({ hasBegun }) => hasBegun),
+      mayRetry: () =>
+        !isOwn &&
+        !effect.isHeld &&
+        !request?.isSegment &&
+        requests.of(resource).some(({ hasBegun }) => hasBegun),
       onFailure: (outcome) => response?.fail(outcome) ?? false,
       onAnswer: ({ kind, response: head }) => {
         download.isAnswered = true;

@@ -55,6 +55,7 @@ interface PageRequestParts {
   readonly request: PlainGet;
   readonly resource: number;
   readonly answer: Answer;
+  readonly avoidsRounding: boolean;
   readonly requests: PageRequests;
   /** See `restOfChanged`. */
   readonly restOfChanged: (position: number, error: RivuletError) => AsyncGenerator<Uint8Array>;
@@ -71,6 +72,8 @@ export class PageRequest {
   readonly request: PlainGet;
   readonly resource: number;
   readonly answer: Answer;
+  /** If its first bytes have to come from the origin, the page sends its own request in place of one for whole pieces. */
+  readonly avoidsRounding: boolean;
   /** The page has the bytes before this one of the resource. */
   position: number;
   readonly #requests: PageRequests;
@@ -80,10 +83,19 @@ export class PageRequest {
   #hasBegun = false;
   #isAllFromOrigin = true;
 
-  constructor({ request, resource, answer, requests, restOfChanged, open }: PageRequestParts) {
+  constructor({
+    request,
+    resource,
+    answer,
+    avoidsRounding,
+    requests,
+    restOfChanged,
+    open,
+  }: PageRequestParts) {
     this.request = request;
     this.resource = resource;
     this.answer = answer;
+    this.avoidsRounding = avoidsRounding;
     this.position = answer.range.start;
     this.#requests = requests;
     this.#restOfChanged = restOfChanged;

@@ -2,10 +2,11 @@ import { MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { marked } from "../platform/origin/mark.ts";
 import type { Adoption } from "./adoption.ts";
-import { FileDeadlines, SegmentDeadlines } from "./deadlines.ts";
+import { FileDeadlines, fixedWaitMs, SegmentDeadlines } from "./deadlines.ts";
 import type { Environment } from "./environment.ts";
 import { isSegment, type PlainGet } from "./http.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
+import { missingBytes } from "./missing-bytes.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { OriginDownloads } from "./origin-downloads.ts";
 import { PageRequest, type PageRequests } from "./page-request.ts";
@@ -39,7 +40,7 @@ interface ResponderParts {
   readonly onSegment: (segment: ByteRange & { readonly resource: number }) => void;
 }
 
-/** The engine fetches whole pieces. For a byte range these may be this many times its bytes. */
+/** The engine fetches whole pieces. Beside peers those of a byte range may be this many times its bytes. */
 const MOST_ROUNDING = 1.05;
 const SMALL_RANGE_BYTES = 4 * MIB;
 
@@ -66,11 +67,13 @@ export class Responder {
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
     const answer = answerFor(resource, request.range);
     if (!answer) return unsatisfiable(resource, request.url);
-    if (this.#roundsUp(index, answer, request) && !(await this.#isOffered(index, answer.range)))
-      return request.caller === "page" ? this.#fetchRange(request, answer) : undefined;
+    const rounding = this.#rounding(index, answer, request);
+    const ownRange = () =>
+      rounding > 1 && request.caller === "page" ? this.#fetchRange(request, answer) : undefined;
+    if (rounding > 1 && !(await this.#isOffered(index, answer.range))) return ownRange();
     // The first bytes are on their way while the manifest's hashes are checked.
-    const opened = this.#open(index, answer, request);
-    if (await manifest.hasValidHashes(index)) return opened.response();
+    const opened = this.#open({ resource: index, answer, request, avoidsRounding: rounding > MOST_ROUNDING });
+    if (await manifest.hasValidHashes(index)) return (await opened.response()) ?? ownRange();
     const message = `The manifest's hashes of "${resource.path}" do not add up; rebuild it.`;
     problem(new RivuletError("manifest-malformed", message));
     await opened.cancel();
@@ -84,7 +87,8 @@ export class Responder {
     for (const request of requests.of(index)) request.originChanged(error);
   }
 
-  #open(resource: number, answer: Answer, request: PlainGet): PageRequest {
+  #open(asked: Pick<PageRequest, "resource" | "answer" | "request" | "avoidsRounding">): PageRequest {
+    const { resource, answer, request } = asked;
     const { environment, manifest, engine, requests, streams, statistics, line, onSegment } = this.#parts;
     const { signal, playback, caller } = request;
     const { range } = answer;
@@ -94,9 +98,7 @@ export class Responder {
       this.#segmentDeadlines.next(line(playback), { ...playback, lengthBytes: range.end - range.start });
     const isMedia = /^(audio|video)\//.test(manifest.resource(resource).mediaType ?? "");
     const opened = new PageRequest({
-      request,
-      resource,
-      answer,
+      ...asked,
       requests,
       restOfChanged: (position, error) => {
         const fetch = () => this.#fetchOwn(request);
@@ -131,19 +133,19 @@ export class Responder {
   }
 
   /**
-   * True for a byte range whose missing pieces would cost the origin more than the range. A player's next segment
+   * The bytes of a small range's missing pieces, divided by its own. 1 where that does not count: a player's next segment
    * follows in the same piece, and an owner who sets `patienceMs` waits for peers.
    */
-  #roundsUp(index: number, { range: { start, end }, status }: Answer, { playback }: PlainGet): boolean {
+  #rounding(index: number, { range: { start, end }, status }: Answer, { playback }: PlainGet): number {
     const { options, manifest, engine } = this.#parts;
-    if (status !== 206 || playback || options.patienceMs !== undefined || end - start > SMALL_RANGE_BYTES)
-      return false;
-    const { first, count } = manifest.geometry.piecesIn(index, start, end);
-    let missingBytes = 0;
-    for (let piece = first; piece < first + count; piece++)
-      if (!engine.has(piece)) missingBytes += manifest.geometry.length(piece);
+    const { geometry, base } = manifest;
+    if (status !== 206 || playback || fixedWaitMs(options) !== undefined) return 1;
     // Only the site's own origin is trusted without the hashes of whole pieces.
-    return missingBytes > MOST_ROUNDING * (end - start) && /^https?:/.test(manifest.base);
+    if (end - start > SMALL_RANGE_BYTES || !/^https?:/.test(base)) return 1;
+    return (
+      missingBytes(geometry, geometry.piecesIn(index, start, end), (piece) => engine.has(piece)) /
+      (end - start)
+    );
   }
 
   async #isOffered(index: number, { start, end }: ByteRange): Promise<boolean> {

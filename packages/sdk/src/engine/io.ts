@@ -154,6 +154,8 @@ export type Effect =
       readonly first: number;
       readonly count: number;
       readonly whole: boolean;
+      /** Peers have these pieces too, so a request that fails need not be repeated. */
+      readonly isHeld?: true;
     }
   | { readonly type: "cancel-origin"; readonly fetch: OriginFetchId }
 

@@ -53,7 +53,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   planWhenPaced(state, open);
   for (const run of plan.runs) {
     const fetch = newId(state);
-    const { resource, first, limit, whole } = run;
+    const { resource, first, limit, whole, isHeld } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
     state.effects.push({
       type: "fetch-origin",
@@ -63,6 +63,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
       first,
       count: limit - first,
       whole,
+      ...(isHeld && { isHeld }),
     });
   }
   for (const { want, error } of plan.lost) state.effects.push({ type: "want-failed", want, error });

@@ -18,6 +18,8 @@ export interface OriginRun {
   readonly whole: boolean;
   /** Another peer is on duty for its first piece. */
   readonly takenOver: boolean;
+  /** Connected peers have all its pieces. */
+  readonly isHeld: boolean;
 }
 
 interface OriginPlan {
@@ -186,10 +188,16 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
     add(underWay, resource, bytes);
     owedBytes += bytes;
     const whole = limit - first === all.count;
-    runs.push({ resource, first, count: end - first, limit, whole, takenOver: takenOver.has(piece) });
+    const isHeld = isHeldByPeers(transfer, first, limit);
+    runs.push({ resource, first, count: end - first, limit, whole, takenOver: takenOver.has(piece), isHeld });
     room--;
   }
   return runs;
+}
+
+function isHeldByPeers({ availability }: TransferState, first: number, end: number): boolean {
+  for (let piece = first; piece < end; piece++) if (availability.of(piece) === 0) return false;
+  return true;
 }
 
 function add(sums: Map<number, number>, key: number, value: number): void {
