@@ -8,8 +8,9 @@ import { startTestOrigin } from "#test/support/test-origin.ts";
 import { root } from "../../scripts/root.mjs";
 import { keepRunning, visit } from "./support/running.ts";
 
-test('who types the README\'s "Use it" has a site whose visitors find each other', async (t) => {
-  const [section = ""] = /^## Use it$.*?^## /ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
+test('who types the README\'s "Quick start" has a site whose visitors find each other', async (t) => {
+  const [section = ""] =
+    /^## Quick start$.*?^## /ms.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
   const blocks = Array.from(section.matchAll(/```\w+\n(.*?)```/gs), ([, text = ""]) => text.trim());
   const [install, list, server = "", copy, tag = ""] = blocks;
   const picture = readFileSync(join(root, "examples/plain/public/alps.jpg"));

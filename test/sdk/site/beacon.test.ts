@@ -233,7 +233,7 @@ test("the fields that docs/monitoring.md lists are those that are sent", () => {
   emit("problem", UNREACHABLE);
   tick();
   const page = readFileSync(fileURLToPath(new URL("../../../docs/monitoring.md", import.meta.url)), "utf8");
-  const text = page.slice(page.indexOf("## The beacon"));
+  const text = page.slice(page.indexOf("## Analytics beacon"));
   const listed = Array.from(text.matchAll(/^\| `(\w+)` +\|/gm), ([, name]) => name);
   assert.deepEqual(listed.sort(), Object.keys(sent[0] as BeaconBody).sort());
   const [, example] = /```json\n(.*?)```/s.exec(text) ?? [];

@@ -6,8 +6,9 @@ import type { SharingPolicy } from "#sdk/client/sharing.ts";
 import { readScriptTag, readSiteTag, SITE_NAMES } from "#sdk/site/script-attributes.ts";
 
 const PAGE = readFileSync(new URL("../../../docs/options.md", import.meta.url), "utf8");
+const PRIVACY = readFileSync(new URL("../../../docs/privacy.md", import.meta.url), "utf8");
 
-interface Row {
+interface Entry {
   readonly option: string;
   readonly attribute: string;
   readonly values: string;
@@ -15,30 +16,21 @@ interface Row {
   readonly what: string;
 }
 
-/** The rows of the first table. */
-const rows: readonly Row[] = (PAGE.split("## What browsers tell")[0] ?? "")
-  .split("\n")
-  .filter((line) => line.startsWith("| `") || /^\| +\| `data-/.test(line))
-  .map((line) => {
-    const [option = "", attribute = "", values = "", byDefault = "", what = ""] = line
-      .split("|")
-      .slice(1, 6)
-      .map((cell) => cell.trim());
-    return {
-      option: option.replaceAll("`", ""),
-      attribute: attribute.replaceAll("`", ""),
-      values,
-      byDefault,
-      what,
-    };
-  });
-const options = rows.filter(({ option }) => option !== "");
-
-/** Options that set up the page and its servers, and are no policies. */
-const SETUP = ["manifestKey", "gateways", "superPeers", "searchable", "token", "iceServers"];
+/** Each heading, the line of attribute, values and default below it, and the paragraph after that. */
+const entries: readonly Entry[] = Array.from(
+  PAGE.matchAll(/^### `([\w-]+)`\n\n(?:`([\w-]+)`|no attribute) · (.+) · (?:default: )?(.+)\n\n(.+)/gm),
+  ([, name = "", attribute = "", values = "", byDefault = "", what = ""]) => ({
+    option: name === attribute ? "" : name,
+    attribute,
+    values,
+    byDefault,
+    what,
+  }),
+);
+const options = entries.filter(({ option }) => option !== "");
 
 function shown(value: unknown): RegExp {
-  if (Array.isArray(value)) return /^none\b/;
+  if (Array.isArray(value) || value === "") return /^none\b/;
   if (value === undefined) return /^(none|`undefined`)$/;
   if (value === Number.POSITIVE_INFINITY) return /^no limit$/;
   return new RegExp(`^\`${value}\`( \\(\\d+ MiB\\))?$`);
@@ -49,21 +41,22 @@ function datasetName(attribute: string): string {
   return attribute.replace("data-", "").replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-test("the page of policies lists every option that is one, and nothing that does not exist", () => {
-  const known = Object.keys(DEFAULTS).filter((name) => !SETUP.includes(name));
+test("the options page has a heading for every option, and for no other", () => {
+  const known = ["signal", "manifest", ...Object.keys(DEFAULTS)];
   assert.deepEqual(options.map(({ option }) => option).sort(), known.sort());
 });
 
-test("the page of policies gives the defaults that hold, and says of each policy what it does", () => {
+test("the options page gives the real default and a description of each option", () => {
   for (const { option, byDefault, what } of options) {
-    assert.match(byDefault, shown(DEFAULTS[option as keyof typeof DEFAULTS]), option);
+    const expected = option in DEFAULTS ? shown(DEFAULTS[option as keyof typeof DEFAULTS]) : /^required$/;
+    assert.match(byDefault, expected, option);
     assert.ok(what.length > 10, option);
   }
   const mebibytes = PAGE.matchAll(/`?(\d+)`? \((\d+) MiB\)/g);
   for (const [all, bytes, mib] of mebibytes) assert.equal(Number(bytes), Number(mib) * 2 ** 20, all);
 });
 
-test("each attribute on the page of policies is read, with each value that is named, as the option of its row", () => {
+test("each documented attribute sets its option, with each documented value", () => {
   for (const { option, attribute, values } of options) {
     if (attribute === "") continue;
     const words = Array.from(values.matchAll(/`([\w-]+)`/g), ([, word = ""]) => word);
@@ -74,14 +67,14 @@ test("each attribute on the page of policies is read, with each value that is na
   assert.equal(attributes.size, options.length - 3, "Three options have no attribute.");
 });
 
-test("the attributes that are no options are on the page of policies", () => {
-  const names = rows.filter(({ option }) => option === "").map(({ attribute }) => datasetName(attribute));
+test("the attributes that are no options are on the options page", () => {
+  const names = entries.filter(({ option }) => option === "").map(({ attribute }) => datasetName(attribute));
   assert.deepEqual(names.sort(), [...SITE_NAMES].sort());
   for (const consent of ["required", "given"]) readSiteTag({ consent });
 });
 
-test("the page of policies says of each policy that may switch sharing off when and why it does", () => {
-  const [, list = ""] = PAGE.split("## What switches sharing off");
+test("the privacy page lists every policy that can restrict sharing", () => {
+  const [, list = ""] = PRIVACY.split("## Sharing restrictions");
   const named = Array.from(list.matchAll(/^\| `(\w+)` /gm), ([, name]) => name);
   const all: Readonly<Record<SharingPolicy, true>> = {
     consent: true,
@@ -94,5 +87,5 @@ test("the page of policies says of each policy that may switch sharing off when 
     maxUploadBytes: true,
   };
   assert.deepEqual(named, Object.keys(all));
-  assert.match(list, /Do not track/);
+  assert.match(PRIVACY, /Do Not Track/);
 });
