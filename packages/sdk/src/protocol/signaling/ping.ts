@@ -13,7 +13,7 @@ export interface PingMessage {
   readonly unreachable?: UnreachableCause;
 }
 
-/** The likely reasons why a page reaches no peer; see docs/monitoring.md. */
+/** The likely reasons why a page reaches no peer; see docs/troubleshooting.md. */
 export const UNREACHABLE_CAUSES = [
   "no-stun",
   "stun-unreachable",
