@@ -24,7 +24,7 @@ const SDK_MODULES = {
   call: `${SDK}/room/call/index.ts`,
 };
 
-const SDK_NODE_MODULES = { "room-node": `${SDK}/cli/room-node.ts` };
+const SDK_NODE_MODULES = { "room-node": `${SDK}/room/node.ts` };
 
 /** Each sets a global, and needs no other file. */
 const ROOM_SCRIPTS = {
@@ -38,21 +38,21 @@ const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` }
 /** What `rivulet.js` loads when somebody asks for it. */
 const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 
-/** What the engine asks `rivulet.js` for; see client/extensions.ts. */
-const EXTENSIONS = ["chain", "ipfs", "network"];
+/** What the engine asks `rivulet.js` for, with its folder; see client/extensions/index.ts. */
+const EXTENSIONS = { chain: "chain", ipfs: "ipfs", network: "overlay" };
 
 /** A plugin that puts another file in the place of that one. */
 function extensionsFrom(file) {
   return {
     name: "extensions",
     setup: (bundler) =>
-      bundler.onResolve({ filter: /\/extensions\.ts$/ }, () => ({ path: join(root, SDK, file) })),
+      bundler.onResolve({ filter: /\/extensions\/index\.ts$/ }, () => ({ path: join(root, SDK, file) })),
   };
 }
 
 function lazyOptions() {
   const browser = browserOptions();
-  return { ...browser, plugins: [...browser.plugins, extensionsFrom("client/lazy-extensions.ts")] };
+  return { ...browser, plugins: [...browser.plugins, extensionsFrom("client/extensions/lazy.ts")] };
 }
 
 /** The scripts that a site serves. One that loads another knows it by a name that changes with its contents. */
@@ -66,17 +66,17 @@ export async function buildScripts(outDir) {
       format: "esm",
       plugins: [extensionsFrom("site/no-extensions.ts")],
     }),
-    ...EXTENSIONS.map((name) =>
+    ...Object.entries(EXTENSIONS).map(([name, folder]) =>
       writeSmall(outDir, {
         name: `rivulet-${name}.js`,
-        entry: `${SDK}/client/${name}/index.ts`,
+        entry: `${SDK}/client/extensions/${folder}/index.ts`,
         format: "esm",
       }),
     ),
     // A classic script, so that a site's own worker can import it.
     writeSmall(outDir, {
       name: "rivulet-sw.js",
-      entry: `${SDK}/site/worker/service-worker.ts`,
+      entry: `${SDK}/site/service-worker/service-worker.ts`,
       format: "iife",
     }),
     ...Object.entries(ROOM_SCRIPTS).map(([name, entry]) =>
@@ -93,7 +93,7 @@ export async function buildScripts(outDir) {
     return { file: `${name}?${hash.toString("hex", 0, 6)}`, integrity: `sha256-${hash.toString("base64")}` };
   };
   const others = {};
-  for (const name of ["engine", "panel", ...EXTENSIONS]) others[name] = await described(`rivulet-${name}.js`);
+  for (const name of ["engine", "panel", ...Object.keys(EXTENSIONS)]) others[name] = await described(`rivulet-${name}.js`);
   const script = await writeSmall(outDir, {
     name: "rivulet.js",
     entry: `${SDK}/site/script.ts`,
@@ -180,7 +180,7 @@ export const TYPE_ENTRIES = {
     ),
     rivulet: `${SDK}/site/script-declarations.ts`,
     "rivulet-engine": `${SDK}/site/engine-script.ts`,
-    "rivulet-sw": `${SDK}/site/worker/service-worker.ts`,
+    "rivulet-sw": `${SDK}/site/service-worker/service-worker.ts`,
     "rivulet-hls": `${SDK}/players/hls-script.ts`,
     "rivulet-call": `${SDK}/room/call/script-declarations.ts`,
   },

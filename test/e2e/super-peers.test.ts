@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { formatAddress, parseAddress } from "#sdk/network/address.ts";
+import { formatAddress, parseAddress } from "#sdk/overlay/address.ts";
 import { plant } from "../support/cli/run-cli.ts";
 import { type Firefox, launchFirefox } from "../support/firefox.ts";
 import { casesOf } from "../support/full.ts";

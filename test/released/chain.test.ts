@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Publisher } from "#sdk/client/chain/publisher.ts";
+import { Publisher } from "#sdk/client/extensions/chain/publisher.ts";
 import { SIGNATURE_BYTES, writeUnsignedLink } from "#sdk/content/chain-link.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
 import { BASE, sha256 } from "#test/support/client/sample.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { loadManifest } from "#sdk/client/manifest-loader.ts";
+import { loadManifest } from "#sdk/client/manifest/manifest-loader.ts";
 import { plant, runCli, startCli } from "#test/support/cli/run-cli.ts";
 import { sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite } from "#test/support/client/site.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { BandwidthEstimator } from "#sdk/client/bandwidth-estimator.ts";
+import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
 import { type Conditions, home, internet, type WorldName } from "./internet.ts";
 import { Flow, Line } from "./line.ts";
 import { line, MBIT, seeder, visitor } from "./scenarios.ts";

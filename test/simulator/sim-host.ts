@@ -1,7 +1,7 @@
 import type { ContentId, PeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
-import { BandwidthEstimator } from "#sdk/client/bandwidth-estimator.ts";
-import { OriginCapacity } from "#sdk/client/origin-capacity.ts";
+import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
+import { OriginCapacity } from "#sdk/client/bandwidth/origin-capacity.ts";
 import type { Bitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
 import type { Effect, EngineEvent, Input, Patience } from "#sdk/engine/io.ts";

@@ -12,8 +12,9 @@ const SDK_FLOORS: Floors = [
   ["content"],
   ["share/format"],
   ["engine"],
-  ["network"],
+  ["overlay"],
   ["platform"],
+  ["runtime"],
   ["client"],
   ["players", "site", "share", "room"],
   ["cli"],
@@ -33,7 +34,7 @@ const SIGNALING_FLOORS: Floors = [
   ["cli.ts"],
 ];
 /** Up to here nothing knows a browser, Node, a clock or a package. */
-const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "network");
+const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "overlay");
 /** The engine's parts meet in its handlers, and nowhere else. */
 const ENGINE_PART = new RegExp(`^${SDK}engine/(transfer|peers|swarm)/`);
 const EMPTY_NAMES = /^(utils?|types?|helpers?)$/;

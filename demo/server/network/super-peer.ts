@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { within } from "../../../packages/sdk/src/client/waiting.ts";
+import { within } from "../../../packages/sdk/src/platform/timers.ts";
 import { FIRST_PICTURES, type SuperPeerState } from "../../src/network/state.ts";
 
 const CLI = fileURLToPath(new URL("../../../packages/sdk/dist/cli.js", import.meta.url));

@@ -19,13 +19,13 @@
  * To see how they work together, follow one `fetch` of a listed file:
  *
  * 1. `client/rivulet.ts` reads the request, and `client/session.ts` answers it.
- * 2. `client/manifest-index.ts` finds the resource that the URL names.
- * 3. `client/response.ts` reads the range, makes the answer's head, and asks the engine for the bytes.
- * 4. `client/engine-runner.ts` gives the engine this input, and performs the effects that it returns.
+ * 2. `client/manifest/manifest-index.ts` finds the resource that the URL names.
+ * 3. `client/responses/response.ts` reads the range, makes the answer's head, and asks the engine for the bytes.
+ * 4. `runtime/engine-runner.ts` gives the engine this input, and performs the effects that it returns.
  * 5. `engine/engine.ts` decides which chunks to request from which peer, and which pieces from the origin.
- * 6. `client/peer-connections.ts` sends the requests and receives the chunks; `client/origin-downloads.ts` asks the
+ * 6. `runtime/peer-connections.ts` sends the requests and receives the chunks; `client/responses/origin-downloads.ts` asks the
  *    origin.
- * 7. `client/verified-pieces.ts` checks each piece against its hash, gives it to the page, and stores it.
+ * 7. `runtime/verified-pieces.ts` checks each piece against its hash, gives it to the page, and stores it.
  *
  * @packageDocumentation
  */

@@ -4,8 +4,8 @@ import { readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { readListening } from "#sdk/cli/seed-listening.ts";
-import { parseAddress } from "#sdk/network/address.ts";
-import { keptCertificate, makeCertificate } from "#sdk/platform/direct/certificate.ts";
+import { parseAddress } from "#sdk/overlay/address.ts";
+import { keptCertificate, makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
 import { filesIn, plant, runCli, startCli } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManifestIndex } from "#sdk/client/manifest-index.ts";
+import { ManifestIndex } from "#sdk/client/manifest/manifest-index.ts";
 import { Statistics } from "#sdk/client/statistics.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import {

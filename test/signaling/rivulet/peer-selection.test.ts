@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minute, type Random, seededRandom } from "@rivulet/sdk/protocol";
 import { rankedPeers } from "#signaling/rivulet/peer-selection.ts";
-import { type Member, parseCoverage, Room } from "#signaling/rivulet/room.ts";
+import { type Member, parseCoverage, Room } from "#signaling/rivulet/swarm.ts";
 import { identity } from "../../support/signaling/identities.ts";
 
 const NOW = 10 * minute;

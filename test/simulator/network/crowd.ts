@@ -1,6 +1,6 @@
 import { second } from "#sdk/base/time.ts";
-import { placeAt, pointOf } from "#sdk/network/places.ts";
-import type { Place } from "#sdk/network/ports.ts";
+import { placeAt, pointOf } from "#sdk/overlay/places.ts";
+import type { Place } from "#sdk/overlay/ports.ts";
 import { MAX_HOLDERS } from "#sdk/protocol/network-frame.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
 

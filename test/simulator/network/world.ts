@@ -1,12 +1,12 @@
 import type { DialId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { second } from "#sdk/base/time.ts";
-import { fileFinder } from "#sdk/client/network/files.ts";
-import type { Wire } from "#sdk/network/links.ts";
-import { KEYS } from "#sdk/network/lookup.ts";
-import { NetworkNode, TICK_MS } from "#sdk/network/node.ts";
-import { placeAt, pointOf } from "#sdk/network/places.ts";
-import type { Place } from "#sdk/network/ports.ts";
+import { fileFinder } from "#sdk/client/extensions/overlay/files.ts";
+import type { Wire } from "#sdk/overlay/links.ts";
+import { KEYS } from "#sdk/overlay/lookup.ts";
+import { NetworkNode, TICK_MS } from "#sdk/overlay/node.ts";
+import { placeAt, pointOf } from "#sdk/overlay/places.ts";
+import type { Place } from "#sdk/overlay/ports.ts";
 import {
   type Holder,
   type NetworkFrame,

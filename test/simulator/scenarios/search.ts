@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import { SEARCH_BUDGET } from "#sdk/network/search.ts";
+import { SEARCH_BUDGET } from "#sdk/overlay/search.ts";
 import { SimNetwork } from "../network/world.ts";
 import { percentile } from "../tool/percentile.ts";
 import type { Scenario, ScenarioResult, ScenarioRun } from "../tool/scenario.ts";

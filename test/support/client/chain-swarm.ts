@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { PeerId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
-import { Follower } from "#sdk/client/chain/follower.ts";
-import type { ChainEffect, ChainInput, SignedLink } from "#sdk/client/chain/io.ts";
+import { Follower } from "#sdk/client/extensions/chain/follower.ts";
+import type { ChainEffect, ChainInput, SignedLink } from "#sdk/client/extensions/chain/io.ts";
 import { KEPT_LINKS } from "#sdk/content/chain-link.ts";
 import { peerNo } from "../engine/stage.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { parseDialId } from "#sdk/base/ids.ts";
-import { PeerConnections } from "#sdk/client/peer-connections.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import type { Connection, ConnectionEvents, Transport } from "#sdk/engine/ports.ts";
 import { decodeFrame, type Frame } from "#sdk/protocol/frame.ts";
+import { PeerConnections } from "#sdk/runtime/peer-connections.ts";
 import { peerId } from "./sample.ts";
 
 export const PEER = peerId("b");

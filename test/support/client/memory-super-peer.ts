@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parsePeerId } from "#sdk/base/ids.ts";
-import { BothTrackers } from "#sdk/client/network/both-trackers.ts";
+import { BothTrackers } from "#sdk/client/extensions/overlay/both-trackers.ts";
 import type { Connection, ConnectionEvents, TrackerEvents } from "#sdk/engine/ports.ts";
-import type { Dialler, Listener } from "#sdk/network/ports.ts";
+import type { Dialler, Listener } from "#sdk/overlay/ports.ts";
 import { mathRandom } from "#sdk/platform/crypto.ts";
 import { TrackerLog } from "#test/contracts/tracker.ts";
 import { MemoryNetwork } from "./memory-network.ts";

@@ -1,6 +1,6 @@
 import type { ConnectionEvents, Transport } from "#sdk/engine/ports.ts";
-import type { Dialler, Place, SuperPeerAddress } from "#sdk/network/ports.ts";
-import { openDialler } from "#sdk/platform/direct/dialler.ts";
+import type { Dialler, Place, SuperPeerAddress } from "#sdk/overlay/ports.ts";
+import { openDialler } from "#sdk/platform/webrtc-direct/dialler.ts";
 import { MAX_FRAME_BYTES } from "#sdk/protocol/limits.ts";
 
 /* Runs in a page, as `directLab`. Each connection sends the largest frame, and ends up "echoed" or with its error. */

@@ -1,8 +1,8 @@
 import type { TestContext } from "node:test";
 import type { ConnectionEvents } from "#sdk/engine/ports.ts";
-import { makeCertificate } from "#sdk/platform/direct/certificate.ts";
-import { openListener, type UdpListener } from "#sdk/platform/direct/listener.ts";
 import type { NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
+import { makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
+import { openListener, type UdpListener } from "#sdk/platform/webrtc-direct/listener.ts";
 import { OWN_HOST } from "../own-host.ts";
 import { startUdpForwarder } from "../udp-forwarder.ts";
 

@@ -1,4 +1,4 @@
-import type { ClusterRooms, OwnEntry, RemoteEntry } from "#signaling/cluster/own-rooms.ts";
+import type { ClusterRooms, OwnEntry, RemoteEntry } from "#signaling/cluster/own-swarms.ts";
 import type { ClusterLink, Entry } from "#signaling/ports.ts";
 
 interface SeenMember {

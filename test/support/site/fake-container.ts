@@ -1,9 +1,9 @@
 import type { TestContext } from "node:test";
+import type { PageMessage, ToWorker, WorkerMessage } from "#sdk/site/service-worker/messages.ts";
 import type { LeaderTab } from "#sdk/site/tabs/leader-tab.ts";
 import { RemoteFetchClient, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
+import { WorkerClient } from "#sdk/site/tabs/service-worker-client.ts";
 import type { OriginRequests } from "#sdk/site/tabs/tab-role.ts";
-import { WorkerClient } from "#sdk/site/tabs/worker-client.ts";
-import type { PageMessage, ToWorker, WorkerMessage } from "#sdk/site/worker/messages.ts";
 import { FILM } from "./browser.ts";
 import type { FakeEngine } from "./fake-engine.ts";
 

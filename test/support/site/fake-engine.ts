@@ -1,12 +1,12 @@
 import { Emitter } from "#sdk/base/emitter.ts";
 import type { RivuletError } from "#sdk/base/errors.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
-import type { ListedFiles } from "#sdk/client/listed-files.ts";
+import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { RivuletRequestInit } from "#sdk/client/playback.ts";
-import { answerFor, respond, unsatisfiable } from "#sdk/client/response.ts";
+import { answerFor, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { NO_STATS } from "#sdk/client/statistics.ts";
-import { keyOf } from "#sdk/client/urls.ts";
+import { keyOf } from "#sdk/platform/urls.ts";
 
 type Engine = Pick<
   Rivulet,

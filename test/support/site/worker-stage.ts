@@ -1,9 +1,9 @@
 import type { TestContext } from "node:test";
-import type { Availability } from "#sdk/client/adoption.ts";
+import type { Availability } from "#sdk/client/responses/adoption.ts";
+import { Leaders, type Pages } from "#sdk/site/service-worker/leaders.ts";
+import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
+import type { PageMessage, ToPage, WorkerMessage } from "#sdk/site/service-worker/messages.ts";
 import { type FetchListed, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
-import { Leaders, type Pages } from "#sdk/site/worker/leaders.ts";
-import type { ListedFile } from "#sdk/site/worker/listed-files.ts";
-import type { PageMessage, ToPage, WorkerMessage } from "#sdk/site/worker/messages.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "../client/sample.ts";
 
 export const MANIFEST = "https://site.example/rivulet.json";

@@ -1,6 +1,6 @@
 import { formatBytes } from "../base/bytes.ts";
-import { checkGateways, Gateways } from "../client/ipfs/gateways.ts";
-import { checkCid, manifestOf } from "../client/ipfs/listing.ts";
+import { checkGateways, Gateways } from "../client/extensions/ipfs/gateways.ts";
+import { checkCid, manifestOf } from "../client/extensions/ipfs/listing.ts";
 import { formatManifest, parseManifest } from "../content/manifest.ts";
 import type { Terminal } from "./command.ts";
 import { sha256 } from "./manifest-builder.ts";

@@ -3,10 +3,10 @@ import { isIPv6 } from "node:net";
 import { homedir, networkInterfaces } from "node:os";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { RivuletError } from "../base/errors.ts";
-import { formatAddress, isHost, MAX_PORT } from "../network/address.ts";
-import { keptCertificate, makeCertificate } from "../platform/direct/certificate.ts";
-import type { ListenerOptions, UdpListener } from "../platform/direct/listener.ts";
-import { isPrivate } from "../platform/direct/private-hosts.ts";
+import { formatAddress, isHost, MAX_PORT } from "../overlay/address.ts";
+import { keptCertificate, makeCertificate } from "../platform/webrtc-direct/certificate.ts";
+import type { ListenerOptions, UdpListener } from "../platform/webrtc-direct/listener.ts";
+import { isPrivate } from "../platform/webrtc-direct/private-hosts.ts";
 import type { readArguments } from "./command.ts";
 import type { NodeWorld } from "./node-client.ts";
 import type { Output } from "./output.ts";
@@ -106,7 +106,7 @@ export async function listen(world: NodeWorld, listening: Listening, served: str
       `The key file "${keyFile}" would be published with "${served}". Name a place outside of it with --key-file.`,
     );
   const certificate = keyFile ? await keptCertificate(keyFile) : makeCertificate();
-  const { openListener } = await import("../platform/direct/listener.ts");
+  const { openListener } = await import("../platform/webrtc-direct/listener.ts");
   return openListener(world.webRtc, { ...listening, certificate });
 }
 

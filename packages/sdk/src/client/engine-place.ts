@@ -1,11 +1,11 @@
 import { MIB } from "../base/bytes.ts";
 import type { Hasher, Transport } from "../engine/ports.ts";
 import { SimplePeerTransport } from "../platform/webrtc/transport.ts";
+import { type CreateEngine, LocalEngine, openPieces, storeFor } from "../runtime/running-engine.ts";
 import { workerTimeoutMs } from "./deadlines.ts";
-import type { ManifestIndex } from "./manifest-index.ts";
-import { type CreateEngine, LocalEngine, openPieces, storeFor } from "./running-engine.ts";
+import { WorkerEngine } from "./engine-worker/worker-engine.ts";
+import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { SessionParts } from "./session.ts";
-import { WorkerEngine } from "./worker/worker-engine.ts";
 
 /** How much an engine in the page holds in memory while the page is busy and waits for bytes, before it is written. */
 const MOST_HELD_BYTES = 64 * MIB;

@@ -9,13 +9,13 @@ import { openStore } from "../platform/store/open.ts";
 import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
+import { pageUrl } from "../platform/urls.ts";
 import { SimplePeerTransport, webRtcSupported } from "../platform/webrtc/transport.ts";
-import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth-history.ts";
-import type { LoadExtension } from "./extensions.ts";
+import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
+import type { LoadExtension } from "./extensions/index.ts";
 import type { CheckedOptions } from "./options.ts";
+import { type StartedWorker, startWorker } from "./start-worker.ts";
 import { storedUnreached, type Unreached } from "./unreached.ts";
-import { pageUrl } from "./urls.ts";
-import { type StartedWorker, startWorker } from "./worker/start-worker.ts";
 
 export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
 

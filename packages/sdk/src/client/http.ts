@@ -1,6 +1,6 @@
 import { concatBytes } from "../base/bytes.ts";
+import { resolveUrl } from "../platform/urls.ts";
 import type { Playback, RivuletRequestInit } from "./playback.ts";
-import { resolveUrl } from "./urls.ts";
 
 /**
  * Who asks. `page`: by `fetch`, which takes the origin's own response too: its headers, an error, or a file that is not the

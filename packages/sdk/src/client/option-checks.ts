@@ -1,8 +1,8 @@
 import { KIB, MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
+import { parseUrl } from "../platform/urls.ts";
 import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions } from "./options.ts";
-import { parseUrl } from "./urls.ts";
 
 /**
  * Checks options and fills in the defaults.

@@ -1,27 +1,27 @@
 import { asRivuletError, RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
+import { warnInConsole } from "../platform/console.ts";
+import { abortable, within } from "../platform/timers.ts";
+import { isIpfs, parseUrl, resolveUrl } from "../platform/urls.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
-import type { Availability } from "./adoption.ts";
-import { warnInConsole } from "./console.ts";
 import { later, manifestTimeoutMs, setupWaitMs } from "./deadlines.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
-import { loadExtension } from "./extensions.ts";
+import { loadExtension } from "./extensions/index.ts";
+import type { Ipfs } from "./extensions/ipfs/index.ts";
 import { type PlainGet, plainGet } from "./http.ts";
-import type { Ipfs } from "./ipfs/index.ts";
-import { type ListedFiles, listedFiles } from "./listed-files.ts";
-import { ManifestRetries } from "./manifest-retries.ts";
+import { type ListedFiles, listedFiles } from "./manifest/listed-files.ts";
+import { ManifestRetries } from "./manifest/manifest-retries.ts";
+import { UrlHints } from "./manifest/url-hints.ts";
 import { checkOptions } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit } from "./playback.ts";
+import type { Availability } from "./responses/adoption.ts";
 import type { Session } from "./session.ts";
 import { SessionRenewal } from "./session-renewal.ts";
 import type { Sharing } from "./sharing.ts";
 import { type Retry, startSession } from "./start.ts";
 import { NO_STATS, type RivuletStats } from "./statistics.ts";
-import { UrlHints } from "./url-hints.ts";
-import { isIpfs, parseUrl, resolveUrl } from "./urls.ts";
-import { abortable, within } from "./waiting.ts";
 
 /**
  * Fetches what a manifest lists from other viewers first, verified, and from the origin when they are missing, slow or

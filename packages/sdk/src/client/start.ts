@@ -1,18 +1,18 @@
 import { second } from "../base/time.ts";
 import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
+import { within } from "../platform/timers.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
+import { isIpfs } from "../platform/urls.ts";
 import { signalingTimeoutMs, superPeerTimeoutMs } from "./deadlines.ts";
 import { placeEngine } from "./engine-place.ts";
-import { loadExtension } from "./extensions.ts";
-import type { Ipfs } from "./ipfs/index.ts";
-import { loadManifestIndex, servedResources } from "./manifest-index.ts";
-import type { ManifestFile } from "./manifest-loader.ts";
-import type { PageNetwork } from "./network/index.ts";
+import { loadExtension } from "./extensions/index.ts";
+import type { Ipfs } from "./extensions/ipfs/index.ts";
+import type { PageNetwork } from "./extensions/overlay/index.ts";
+import { loadManifestIndex, servedResources } from "./manifest/manifest-index.ts";
+import type { ManifestFile } from "./manifest/manifest-loader.ts";
 import { watchReachability } from "./reachability/watch.ts";
 import { Session, type SessionParts } from "./session.ts";
-import { isIpfs } from "./urls.ts";
-import { within } from "./waiting.ts";
 
 /** Another start, after the manifest did not load. */
 export interface Retry {

@@ -1,6 +1,6 @@
 import type { PeerReport } from "../engine/engine.ts";
 import type { PieceSource } from "../engine/io.ts";
-import type { ManifestIndex } from "./manifest-index.ts";
+import type { ManifestIndex } from "./manifest/manifest-index.ts";
 
 /** Bytes handed to the page, by where they came from. */
 export interface BytesBySource {

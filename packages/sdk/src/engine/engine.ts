@@ -32,7 +32,7 @@ import { type EngineState, initialState, send } from "./state.ts";
  * origin, and whom to serve. It does nothing itself. It has no clock, no timers, no promises, no network and no
  * randomness of its own, so the same inputs always give the same effects, in a tab, in Node and in the simulator.
  *
- * Whoever runs it (`client/engine-runner.ts`, `test/simulator/`) does three things in a loop:
+ * Whoever runs it (`runtime/engine-runner.ts`, `test/simulator/`) does three things in a loop:
  *
  *     const effects = engine.step(input, now);         // 1. something happened: a frame came, the page wants a range
  *     for (const effect of effects) perform(effect);   // 2. send, dial, verify, store, fetch from the origin, deliver

@@ -1,7 +1,7 @@
 import type Hls from "hls.js";
 import { RivuletError } from "../base/errors.ts";
-import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
+import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
 import { installRivuletHls } from "./hls.ts";
 import type { SegmentSource } from "./segment-source.ts";
 

@@ -1,10 +1,10 @@
 import { KIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
-import { warnInConsole } from "../client/console.ts";
 import { later, setupWaitMs } from "../client/deadlines.ts";
 import type { Line, RivuletRequestInit } from "../client/playback.ts";
 import type { Rivulet } from "../client/rivulet.ts";
-import { abortable, deferred, sleep, within } from "../client/waiting.ts";
+import { warnInConsole } from "../platform/console.ts";
+import { abortable, deferred, sleep, within } from "../platform/timers.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
 /** What a Rivulet has beyond what players need. */

@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
-import { warnInConsole } from "../client/console.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
+import { warnInConsole } from "../platform/console.ts";
 
 /** The request that a player would send for a segment, with the changes that the page's settings made. */
 interface SegmentRequest {

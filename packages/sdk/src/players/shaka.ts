@@ -1,5 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
-import { warnInConsole } from "../client/console.ts";
+import { warnInConsole } from "../platform/console.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type SegmentSource } from "./segment-source.ts";
 import type {

@@ -1,6 +1,6 @@
 import { fromBase64Url, toBase64Url } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
-import { pageUrl, parseUrl } from "../client/urls.ts";
+import { pageUrl, parseUrl } from "../platform/urls.ts";
 
 /*
  * The token behind a link's `#`, which browsers send to no server: 18 bytes in base64url.

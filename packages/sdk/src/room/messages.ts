@@ -1,10 +1,10 @@
 import { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { reportListenerError } from "../client/console.ts";
 import { checkNames, checkRules, type OptionRule } from "../client/option-checks.ts";
-import { abortable } from "../client/waiting.ts";
+import { reportListenerError } from "../platform/console.ts";
 import { utf8 } from "../platform/secure/keys.ts";
+import { abortable } from "../platform/timers.ts";
 import type { StartTimer } from "../platform/tracker/connection.ts";
 import type { AskOptions, MemberId, MessageOptions, Topic } from "./api.ts";
 import { type Frame, readJson } from "./mesh/frames.ts";

@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { CONNECTION_RULES, checkNames, checkRules, checkSignal } from "../client/option-checks.ts";
-import { pageUrl } from "../client/urls.ts";
+import { pageUrl } from "../platform/urls.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
 import type { PublicRoom, RoomOptions, RoomServers } from "./api.ts";
 import { readRoomLink } from "./link.ts";

@@ -1,5 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
-import { browserWorld } from "../client/peer-world.ts";
+import { browserWorld } from "../platform/peer-platform.ts";
 import { webCrypto } from "../platform/secure/keys.ts";
 import { webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { RoomWorld } from "./room.ts";

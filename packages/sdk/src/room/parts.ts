@@ -1,7 +1,7 @@
 import { concatBytes, KIB, MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
-import { reportListenerError } from "../client/console.ts";
-import { abortable } from "../client/waiting.ts";
+import { reportListenerError } from "../platform/console.ts";
+import { abortable } from "../platform/timers.ts";
 import type { MemberId, MessageOptions } from "./api.ts";
 import { KEEP_MS } from "./mesh/feeds.ts";
 import { type Frame, NOTHING } from "./mesh/frames.ts";

@@ -2,10 +2,10 @@ import { Emitter } from "../base/emitter.ts";
 import { asRivuletError, RivuletError } from "../base/errors.ts";
 import { TokenBucket } from "../base/rates.ts";
 import { second } from "../base/time.ts";
-import { reportListenerError, warnInConsole } from "../client/console.ts";
-import type { PeerWorld } from "../client/peer-world.ts";
-import { deferred } from "../client/waiting.ts";
+import { reportListenerError, warnInConsole } from "../platform/console.ts";
 import { createIdentity } from "../platform/crypto.ts";
+import type { PeerWorld } from "../platform/peer-platform.ts";
+import { deferred } from "../platform/timers.ts";
 import { type StartTimer, startTimer } from "../platform/tracker/connection.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
 import type {

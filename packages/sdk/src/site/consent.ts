@@ -1,8 +1,8 @@
 import { second } from "../base/time.ts";
-import { browserBandwidthHistory } from "../client/bandwidth-history.ts";
+import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
 import { PARTIES, storedUnreached } from "../client/unreached.ts";
-import { deferred } from "../client/waiting.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
+import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./page-policy.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 import { hasRivuletName } from "./worker-name.ts";

@@ -5,8 +5,9 @@
  * After a deployment a browser may still have the `rivulet.js` of an earlier release in its cache. These exports, what they
  * take and the members that `rivulet.js` uses must therefore keep their names.
  */
-import { warnOfOtherVersion } from "../client/console.ts";
-import { hostEngineInWorker } from "../client/worker/engine-host.ts";
+
+import { hostEngineInWorker } from "../client/engine-worker/engine-host.ts";
+import { warnOfOtherVersion } from "../platform/console.ts";
 
 export { VERSION as version } from "../base/version.ts";
 export { browserEnvironment } from "../client/environment.ts";

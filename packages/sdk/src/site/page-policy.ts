@@ -1,5 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
-import { sleep } from "../client/waiting.ts";
+import { sleep } from "../platform/timers.ts";
 
 /** Browsers report what a Content-Security-Policy forbids only after the attempt has failed, but within this time. */
 const REPORT_WITHIN_MS = 50;

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
-import { warnInConsole } from "../client/console.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { warnInConsole } from "../platform/console.ts";
 
 /**
  * The element that loaded this script. Browsers do not say which one loaded a module: then it is the one with our

@@ -1,11 +1,11 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { VERSION } from "../base/version.ts";
-import { warnOfOtherVersion } from "../client/console.ts";
-import type { Extensions } from "../client/extensions.ts";
-import { parseUrl } from "../client/urls.ts";
-import { sleep } from "../client/waiting.ts";
+import type { Extensions } from "../client/extensions/index.ts";
+import { warnOfOtherVersion } from "../platform/console.ts";
+import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
+import { parseUrl } from "../platform/urls.ts";
 import { loadUnderPolicy } from "./page-policy.ts";
 
 /** The scripts that `rivulet.js` loads when they are needed, and what they export. */

@@ -1,8 +1,8 @@
 import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
-import { warnInConsole, warnOfOtherVersion } from "../client/console.ts";
 import { fixedWaitMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
 import { Consent, forget } from "./consent.ts";
 import { type AssetSource, serveElements } from "./elements/elements.ts";
 import type { RivuletGlobal } from "./global.ts";

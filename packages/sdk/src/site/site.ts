@@ -1,21 +1,21 @@
 import { second } from "../base/time.ts";
-import { warnInConsole } from "../client/console.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { startWorker } from "../client/start-worker.ts";
 import { storedUnreached } from "../client/unreached.ts";
-import { isIpfs, pageUrl, parseUrl } from "../client/urls.ts";
-import { deferred, within } from "../client/waiting.ts";
-import { startWorker } from "../client/worker/start-worker.ts";
+import { warnInConsole } from "../platform/console.ts";
+import { deferred, within } from "../platform/timers.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";
+import { isIpfs, pageUrl, parseUrl } from "../platform/urls.ts";
 import { type Beacon, startBeacon } from "./beacon.ts";
 import { watchCompany } from "./company-watch.ts";
 import { startedMedia } from "./http-cache.ts";
 import { ifAllowed } from "./page-policy.ts";
 import type { SiteOptions } from "./script-attributes.ts";
 import type { Modules, ScriptLoader } from "./script-loader.ts";
+import { WorkerClient } from "./tabs/service-worker-client.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 import type { TabEnvironment } from "./tabs/tab-role.ts";
-import { WorkerClient } from "./tabs/worker-client.ts";
 
 /** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */
 export class Site {

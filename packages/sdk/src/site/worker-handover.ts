@@ -1,7 +1,7 @@
 import { second } from "../base/time.ts";
-import { sleep } from "../client/waiting.ts";
+import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
-import type { ToWorker } from "./worker/messages.ts";
+import type { ToWorker } from "./service-worker/messages.ts";
 import { hasRivuletName, STAND_IN } from "./worker-name.ts";
 
 /*

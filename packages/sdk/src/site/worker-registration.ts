@@ -1,10 +1,10 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { warnInConsole } from "../client/console.ts";
-import { within } from "../client/waiting.ts";
+import { warnInConsole } from "../platform/console.ts";
+import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { loadUnderPolicy } from "./page-policy.ts";
-import type { ToWorker } from "./worker/messages.ts";
+import type { ToWorker } from "./service-worker/messages.ts";
 import { handOverToSiteWorker } from "./worker-handover.ts";
 import { hasRivuletName } from "./worker-name.ts";
 

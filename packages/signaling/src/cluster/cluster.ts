@@ -13,8 +13,8 @@ import {
   type RoomVersion,
   type Snapshot,
 } from "./messages.ts";
-import { type ClusterRooms, chunks, OwnRooms } from "./own-rooms.ts";
-import { type RemoteProcess, RemoteProcesses } from "./remote-rooms.ts";
+import { type ClusterRooms, chunks, OwnRooms } from "./own-swarms.ts";
+import { type RemoteProcess, RemoteProcesses } from "./remote-swarms.ts";
 
 /** In this many beats all rooms are compared once with those of the other processes, which reveals lost messages. */
 const COMPARISON_BEATS = 30;

@@ -11,7 +11,7 @@ import { RoomBudget, type RoomBudgetOptions } from "../admission/rate-limits.ts"
 import type { SignalingOptions } from "../config/options.ts";
 import { type Entry, NO_CLUSTER, type ProcessId } from "../ports.ts";
 import { isNear, type PeerChoice } from "./peer-selection.ts";
-import { formatCoverage, type Member, parseCoverage, Room } from "./room.ts";
+import { formatCoverage, type Member, parseCoverage, Room } from "./swarm.ts";
 
 export type DirectoryLimits = RoomBudgetOptions &
   Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer" | "maxPeersPerReply">;

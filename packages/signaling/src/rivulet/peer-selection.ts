@@ -1,6 +1,6 @@
 import { minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
 import { randomOrder } from "../random-set.ts";
-import { gain, type Member, type Room } from "./room.ts";
+import { gain, type Member, type Room } from "./swarm.ts";
 
 /** Chooses up to `want` members for the answer to an announce, all of them of use to the one that asks. */
 export type PeerChoice = (

@@ -16,11 +16,11 @@ const INDEX = "index:";
 const WORKER = "worker:";
 /** Followed by a manifest's URL: what the Service Worker knows of its files. */
 export const CATALOGUE = "worker:catalogue:";
-/** Which media players get their files from the Service Worker (site/worker/players.ts). */
+/** Which media players get their files from the Service Worker (site/service-worker/players.ts). */
 export const PLAYERS = "worker:players";
 /** Since when pages have had no other viewers, by manifest. */
 export const ALONE = "worker:alone";
-/** What the origin answered for listed files (site/worker/validation.ts). */
+/** What the origin answered for listed files (site/service-worker/validation.ts). */
 export const HEADS = "worker:heads";
 
 /** All keys with this prefix, which must end in a colon: `;` is the next character. */

@@ -1,7 +1,7 @@
 import { Emitter } from "../../base/emitter.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { reportListenerError, warnInConsole } from "../../client/console.ts";
+import { reportListenerError, warnInConsole } from "../../platform/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";

@@ -1,9 +1,9 @@
 import { RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { checkRules } from "../../client/option-checks.ts";
-import { watchPageEnd } from "../../client/page-end.ts";
-import { browserWorld } from "../../client/peer-world.ts";
-import { pageUrl } from "../../client/urls.ts";
+import { watchPageEnd } from "../../platform/page-lifecycle.ts";
+import { browserWorld } from "../../platform/peer-platform.ts";
+import { pageUrl } from "../../platform/urls.ts";
 import { readShareLink } from "../format/link.ts";
 import { receiveShare } from "../transfer/receive.ts";
 import { sendShare } from "../transfer/send.ts";

@@ -2,7 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { mediaTypeOf } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
-import { within } from "../../client/waiting.ts";
+import { within } from "../../platform/timers.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
 import type { ShareWorker } from "./worker-client.ts";
 

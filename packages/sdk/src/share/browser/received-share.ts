@@ -1,5 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
-import { watchPageEnd } from "../../client/page-end.ts";
+import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import type { ReceivingShare } from "../transfer/receive.ts";
 import type { ReceivedShare } from "./api.ts";
 import { MemoryShareSink } from "./memory-sink.ts";

@@ -1,5 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
-import { warnOfOtherVersion } from "../../client/console.ts";
+import { warnOfOtherVersion } from "../../platform/console.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import {
   type Answers,

@@ -1,9 +1,9 @@
 import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { second } from "../../base/time.ts";
-import type { SwarmSession } from "../../client/swarm-session.ts";
-import { within } from "../../client/waiting.ts";
 import type { EngineEvent } from "../../engine/io.ts";
+import { within } from "../../platform/timers.ts";
+import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import { readShareToken } from "../format/link.ts";
 import { deriveShareKeys, type ShareKeys } from "./keys.ts";

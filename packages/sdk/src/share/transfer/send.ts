@@ -1,9 +1,9 @@
 import { equalBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { within } from "../../client/waiting.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { createSigner, printOfKey } from "../../platform/secure/keys.ts";
+import { within } from "../../platform/timers.ts";
 import { checkFiles } from "../format/file-list.ts";
 import { FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
 import { LINK_SECRET_BYTES, type ShareToken, writeShareToken } from "../format/link.ts";

@@ -6,7 +6,7 @@ import {
   checkSignal,
   type OptionRule,
 } from "../../client/option-checks.ts";
-import type { PeerWorld } from "../../client/peer-world.ts";
+import type { PeerWorld } from "../../platform/peer-platform.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */

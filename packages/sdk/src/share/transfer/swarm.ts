@@ -1,7 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { SwarmSession, type SwarmSessionParts } from "../../client/swarm-session.ts";
 import { Geometry } from "../../content/geometry.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { EngineEvent } from "../../engine/io.ts";
@@ -10,6 +9,7 @@ import { createIdentity } from "../../platform/crypto.ts";
 import { unreachable, untrusted } from "../../platform/secure/connection.ts";
 import { openTracker } from "../../platform/tracker/pausable.ts";
 import { NONCE_BYTES } from "../../protocol/handshake.ts";
+import { SwarmSession, type SwarmSessionParts } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import type { ShareKeys } from "./keys.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";

@@ -1,4 +1,4 @@
-import { parseUrl } from "../../client/urls.ts";
+import { parseUrl } from "../../platform/urls.ts";
 
 /** A file that the browser may choose for an element. */
 export interface Candidate {

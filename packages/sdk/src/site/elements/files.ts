@@ -1,10 +1,10 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { warnInConsole } from "../../client/console.ts";
 import { elementTimeoutMs } from "../../client/deadlines.ts";
 import { lengthOf } from "../../client/http.ts";
-import { isIpfs } from "../../client/urls.ts";
-import { within } from "../../client/waiting.ts";
+import { warnInConsole } from "../../platform/console.ts";
+import { within } from "../../platform/timers.ts";
+import { isIpfs } from "../../platform/urls.ts";
 import { isPlaylist } from "../media-urls.ts";
 
 /** What marked elements need of Rivulet. */

@@ -1,4 +1,4 @@
-import { isIpfs, parseUrl } from "../../client/urls.ts";
+import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { askBrowser, type BrowserChoice, type Candidate, candidatesOf, partsOf, srcsetOf } from "./choice.ts";
 import { type Files, SVG_DATA, urlOf } from "./files.ts";
 

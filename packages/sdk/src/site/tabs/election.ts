@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { within } from "../../client/waiting.ts";
+import { within } from "../../platform/timers.ts";
 
 /** The part of the Web Locks API that the election uses. */
 export interface Locks {

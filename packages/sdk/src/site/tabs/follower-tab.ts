@@ -2,11 +2,11 @@ import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { lengthOf } from "../../client/http.ts";
+import { UrlMap } from "../../client/manifest/url-map.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
-import { respond } from "../../client/response.ts";
-import { UrlMap } from "../../client/url-map.ts";
-import { abortable, deferred } from "../../client/waiting.ts";
+import { respond } from "../../client/responses/response.ts";
+import { abortable, deferred } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type {
   BroadcastMessage,

@@ -4,7 +4,7 @@ import type { RivuletEvents } from "../../client/events.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
-import { sleep, within } from "../../client/waiting.ts";
+import { sleep, within } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type {
   BroadcastMessage,

@@ -1,11 +1,11 @@
 import type { ErrorCode, RivuletError } from "../../base/errors.ts";
 import type { RivuletEvents } from "../../client/events.ts";
+import type { UrlRules } from "../../client/manifest/url-map.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletState } from "../../client/rivulet.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
-import type { UrlRules } from "../../client/url-map.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Heartbeat } from "./election.ts";
 

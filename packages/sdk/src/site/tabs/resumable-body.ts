@@ -1,4 +1,4 @@
-import type { ByteRange } from "../../client/response.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
 
 /** A part of a body that one source brings, such as a Response or a `RemoteAnswer`. */
 export interface BodyPart {

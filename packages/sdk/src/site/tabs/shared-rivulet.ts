@@ -1,15 +1,15 @@
 import { RivuletError } from "../../base/errors.ts";
 import { VERSION } from "../../base/version.ts";
-import { warnInConsole } from "../../client/console.ts";
 import { pageEmitter, type RivuletEvents } from "../../client/events.ts";
+import type { Ipfs } from "../../client/extensions/ipfs/index.ts";
 import { type CallerInit, plainGet } from "../../client/http.ts";
-import type { Ipfs } from "../../client/ipfs/index.ts";
 import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import type { Line, RivuletRequestInit } from "../../client/playback.ts";
 import type { RivuletState } from "../../client/rivulet.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import { NO_STATS, type RivuletStats } from "../../client/statistics.ts";
-import { isIpfs, parseUrl } from "../../client/urls.ts";
+import { warnInConsole } from "../../platform/console.ts";
+import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Tab } from "./messages.ts";
 import { type TabEnvironment, TabRole } from "./tab-role.ts";

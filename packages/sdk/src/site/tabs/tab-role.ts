@@ -1,11 +1,11 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { setupWaitMs, startTimeoutMs } from "../../client/deadlines.ts";
-import type { LoadExtension } from "../../client/extensions.ts";
+import type { LoadExtension } from "../../client/extensions/index.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
-import { keyOf, parseUrl } from "../../client/urls.ts";
-import { abortable, deferred, within } from "../../client/waiting.ts";
+import { abortable, deferred, within } from "../../platform/timers.ts";
+import { keyOf, parseUrl } from "../../platform/urls.ts";
 import { ifAllowed } from "../page-policy.ts";
 import { LeaderElection, type Locks } from "./election.ts";
 import { FollowerTab } from "./follower-tab.ts";

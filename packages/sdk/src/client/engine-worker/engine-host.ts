@@ -1,0 +1,246 @@
+import { MIB } from "../../base/bytes.ts";
+import { asRivuletError } from "../../base/errors.ts";
+import type { ContentId } from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
+import { VERSION } from "../../base/version.ts";
+import { Geometry } from "../../content/geometry.ts";
+import type { Input } from "../../engine/io.ts";
+import type { PieceStore } from "../../engine/ports.ts";
+import { WorkerTransport } from "../../platform/webrtc/handed-over.ts";
+import type { PieceRun } from "../../protocol/piece-run.ts";
+import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
+import { type CreateEngine, LocalEngine, openPieces, storeFor } from "../../runtime/running-engine.ts";
+import { browserEnvironment, type StoreSettings } from "../environment.ts";
+import { WORKER_NAME, type WorkerHello } from "../start-worker.ts";
+import {
+  type Batch,
+  type FromWorker,
+  manifestOf,
+  packed,
+  type Questions,
+  type ResourceColumns,
+  type ToWorker,
+  unpacked,
+} from "./messages.ts";
+import { ReadAhead } from "./read-ahead.ts";
+
+/** What the page does not wait for is sent this often at most, or when this many bytes have come together. */
+const BATCH_MS = 40;
+const BATCH_BYTES = 1 * MIB;
+/** Rates fall, and hopes for peers end, without any event. */
+const STATUS_MS = second / 4;
+
+/** In the engine's worker, does what its page says. Anywhere else it does nothing. */
+export function hostEngineInWorker(): void {
+  if (typeof document !== "undefined" || Reflect.get(globalThis, "name") !== WORKER_NAME) return;
+  const host = new EngineHost();
+  addEventListener("message", ({ data }: MessageEvent<readonly ToWorker[]>) => {
+    for (const message of data) host.receive(unpacked(message));
+  });
+  postMessage({ version: VERSION, hasChannels: typeof RTCDataChannel === "function" } satisfies WorkerHello);
+}
+
+/** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
+class EngineHost implements Questions {
+  readonly #world = browserEnvironment();
+  readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
+  readonly #readAhead = new ReadAhead({
+    read: (delivery) => this.#readForPage(delivery),
+    send: (effect, isUrgent) => this.#sendDelivery(effect, isUrgent),
+  });
+  // The page sends `open`, `load` and `create` in this order, before anything else.
+  #store!: (geometry: Geometry) => Promise<PieceStore>;
+  #content!: ContentId;
+  #geometry!: Geometry;
+  #create!: (...parts: Parameters<CreateEngine>) => LocalEngine;
+  #engine: LocalEngine | undefined;
+
+  readonly #pings: (() => void)[] = [];
+  #messages: FromWorker[] = [];
+  #buffers = new Set<ArrayBuffer>();
+  #bytes = 0;
+  #chunkBytes = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #statusTimer: ReturnType<typeof setTimeout> | undefined;
+  #isDue = false;
+  #sentAt = Number.NEGATIVE_INFINITY;
+  /** What the page knows: the status as text, the pieces that the engine has, and the first one of the content. */
+  readonly #known = { status: "", have: new Set<number>(), first: 0 };
+
+  receive(message: ToWorker): void {
+    const engine = this.#engine;
+    switch (message.type) {
+      case "open":
+        return this.#open(message.settings);
+      case "create":
+        this.#engine = this.#create(message.settings, {
+          perform: (effect) => this.#perform(effect),
+          onChunk: (bytes) => {
+            this.#chunkBytes += bytes;
+            this.#flushSoon(false);
+          },
+        });
+        return;
+      case "start":
+        return engine?.start();
+      case "input":
+        return this.#input(message.input);
+      case "grew":
+        this.#geometry.grow(manifestOf(message.resources, true));
+        return this.#input({ type: "content-grew", content: this.#content });
+      case "dial-failed":
+        return engine?.connections.dialFailed(message.peer, message.dial);
+      case "allow":
+        return engine?.connections.allow(message.isAllowed);
+      case "leave":
+        return engine?.connections.leave();
+      case "pong":
+        return this.#pings.shift()?.();
+      case "used":
+        return engine?.pieces.used(message.pieces.filter((piece) => this.#geometry.has(piece)));
+      case "peers":
+        return this.#transport.receive(message.message);
+      case "ask":
+        return void this.#answer(message);
+      default:
+        return message satisfies never;
+    }
+  }
+
+  async load(content: ContentId, resources: ResourceColumns, isLive: boolean): Promise<readonly number[]> {
+    const geometry = new Geometry(manifestOf(resources, isLive));
+    const store = await this.#store(geometry);
+    // Nothing is held back from the store: a worker ends with its page, and gets no time to write it then.
+    const pieces = await openPieces({ geometry, store, hasher: this.#world.hasher(), mostHeldBytes: 0 });
+    const parts = {
+      ...pieces,
+      content,
+      geometry,
+      world: this.#world,
+      transport: this.#transport,
+      afterPage: this.#afterPage,
+    };
+    this.#content = content;
+    this.#geometry = geometry;
+    this.#create = (settings, listener) => new LocalEngine(parts, settings, listener);
+    this.#known.have = new Set(pieces.stored);
+    this.#known.first = geometry.first;
+    return pieces.stored;
+  }
+
+  async read(piece: number): Promise<Uint8Array | undefined> {
+    return this.#engine?.pieces.read(piece);
+  }
+
+  async adopt(piece: number, bytes: Uint8Array): Promise<boolean> {
+    return this.#engine?.adopt(piece, bytes) ?? false;
+  }
+
+  async offered(run?: PieceRun): Promise<ReadonlySet<number>> {
+    return this.#engine?.offered(run) ?? new Set();
+  }
+
+  async close(): Promise<void> {
+    await this.#engine?.close();
+  }
+
+  /**
+   * The tracker's answers and the signals of dials come through the page. While the first peer is looked for, no deadline
+   * may pass because they wait for a page that is busy.
+   */
+  readonly #afterPage: AfterPage = (then) => {
+    if (this.#engine?.peers().length !== 0 || this.#engine.company === false) return then();
+    this.#pings.push(then);
+    this.#send({ type: "ping" }, true);
+  };
+
+  #open(settings: StoreSettings): void {
+    const open = (store = settings.store) =>
+      this.#world.store({ ...settings, store }, (error) => this.#send({ type: "problem", error }, true));
+    const opening = open();
+    this.#store = (geometry) => storeFor(geometry, opening, open);
+  }
+
+  async #answer({ id, name, args }: Extract<ToWorker, { type: "ask" }>): Promise<void> {
+    try {
+      this.#send({ type: "answer", id, answer: await Reflect.apply(this[name], this, args) }, true);
+    } catch (cause) {
+      const error = asRivuletError(cause, "worker-unavailable", `The engine's worker failed: ${cause}`);
+      this.#send({ type: "answer", id, error }, true);
+    }
+  }
+
+  #input(input: Input): void {
+    if (input.type === "wanted") this.#readAhead.add(input.want);
+    else if (input.type === "consumed") this.#readAhead.consumed(input.want, input.position);
+    else if (input.type === "want-cancelled") this.#readAhead.remove(input.want);
+    this.#engine?.input(input);
+    // Whether there are other viewers decides at once how the page's next files are loaded.
+    this.#flushSoon(input.type === "candidates" || input.type === "tracker");
+  }
+
+  #perform(effect: PageEffect): void {
+    if (effect.type === "deliver") return this.#readAhead.deliver(effect);
+    const event = effect.type === "event" ? effect.event : undefined;
+    if (event?.type === "piece") this.#known.have.add(event.piece);
+    this.#send({ type: "effect", effect }, event?.type !== "piece" && event?.type !== "uploaded");
+  }
+
+  async #readForPage({ piece, start, end }: Delivery): Promise<readonly Uint8Array[] | undefined> {
+    if (!this.#geometry.has(piece)) return undefined;
+    const { offset } = this.#geometry.place(piece);
+    return this.#engine?.pieces.readForPage(piece, start - offset, end - offset);
+  }
+
+  #sendDelivery(effect: Delivery, isUrgent: boolean): void {
+    for (const { buffer } of effect.parts ?? []) this.#buffers.add(buffer as ArrayBuffer);
+    this.#bytes += effect.end - effect.start;
+    this.#send({ type: "effect", effect }, isUrgent || this.#bytes >= BATCH_BYTES);
+  }
+
+  #send(message: FromWorker, isUrgent: boolean): void {
+    this.#messages.push(packed(message));
+    this.#flushSoon(isUrgent);
+  }
+
+  /** In a microtask at the earliest, so that all effects of a step go together. */
+  #flushSoon(isUrgent: boolean): void {
+    if (this.#isDue || (this.#timer !== undefined && !isUrgent)) return;
+    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - this.#world.now();
+    this.#isDue = waitMs <= 0;
+    if (this.#isDue) queueMicrotask(() => this.#flush());
+    else this.#timer = setTimeout(() => this.#flush(), waitMs);
+  }
+
+  #flush(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#isDue = false;
+    this.#noteLostPieces();
+    const status = { peers: this.#engine?.peers() ?? [], company: this.#engine?.company };
+    clearTimeout(this.#statusTimer);
+    const isAlone = status.company === false && status.peers.length === 0;
+    if (!isAlone) this.#statusTimer = setTimeout(() => this.#flush(), STATUS_MS);
+    const text = JSON.stringify(status);
+    if (this.#messages.length === 0 && text === this.#known.status) return;
+    this.#known.status = text;
+    this.#sentAt = this.#world.now();
+    const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
+    postMessage(batch, { transfer: [...this.#buffers] });
+    this.#messages = [];
+    this.#buffers = new Set();
+    this.#bytes = 0;
+    this.#chunkBytes = 0;
+  }
+
+  /** The page learns of new pieces by their events. Those that go have none. */
+  #noteLostPieces(): void {
+    const have = this.#engine?.have;
+    const known = this.#known;
+    if (!have || (have.count === known.have.size && this.#geometry.first === known.first)) return;
+    const lost = [...known.have].filter((piece) => !have.has(piece));
+    for (const piece of lost) known.have.delete(piece);
+    known.first = this.#geometry.first;
+    this.#messages.push({ type: "pieces", first: known.first, lost });
+  }
+}

@@ -1,0 +1,124 @@
+import { concatBytes } from "../../base/bytes.ts";
+import { type ErrorCode, RivuletError } from "../../base/errors.ts";
+import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import { HASH_BYTES } from "../../content/limits.ts";
+import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
+import type { PeerReport } from "../../engine/engine.ts";
+import type { Input } from "../../engine/io.ts";
+import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
+import type { PieceRun } from "../../protocol/piece-run.ts";
+import type { PageEffect } from "../../runtime/engine-runner.ts";
+import type { EngineSettings } from "../../runtime/running-engine.ts";
+import type { StoreSettings } from "../environment.ts";
+
+/*
+ * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
+ * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
+ */
+
+/** What the page waits for an answer to. */
+export interface Questions {
+  /** Answered with the pieces that an earlier visit stored. */
+  load(content: ContentId, resources: ResourceColumns, isLive: boolean): Promise<readonly number[]>;
+  read(piece: number): Promise<Uint8Array | undefined>;
+  adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
+  offered(run?: PieceRun): Promise<ReadonlySet<number>>;
+  close(): Promise<void>;
+}
+
+export type ToWorker =
+  /** The store opens while the page loads the manifest. */
+  | { readonly type: "open"; readonly settings: StoreSettings }
+  | { readonly type: "create"; readonly settings: EngineSettings }
+  | { readonly type: "start" | "leave" | "pong" }
+  | { readonly type: "input"; readonly input: Input }
+  /** A live content has these resources more. */
+  | { readonly type: "grew"; readonly resources: ResourceColumns }
+  | { readonly type: "dial-failed"; readonly peer: PeerId; readonly dial: DialId }
+  | { readonly type: "allow"; readonly isAllowed: boolean }
+  | { readonly type: "used"; readonly pieces: readonly number[] }
+  | { readonly type: "peers"; readonly message: FromPagePeers }
+  | { readonly type: "ask"; readonly id: number; readonly name: keyof Questions; readonly args: unknown[] };
+
+export type FromWorker =
+  | { readonly type: "effect"; readonly effect: PageEffect }
+  | { readonly type: "peers"; readonly message: ToPagePeers }
+  | { readonly type: "ping" }
+  | { readonly type: "problem"; readonly error: RivuletError }
+  | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
+  /** A live content's pieces before `first` are forgotten. `lost`: pieces that the engine has no more. */
+  | { readonly type: "pieces"; readonly first: number; readonly lost: readonly number[] };
+
+/** The worker sends several messages at once: each time that it wakes the page costs more than a message does. */
+export interface Batch {
+  /** What the page may be asked at any time, as of the end of this batch. */
+  readonly status: { readonly peers: readonly PeerReport[]; readonly company: boolean | undefined };
+  /** Bytes of chunks that came since the last batch. */
+  readonly chunkBytes: number;
+  readonly messages: readonly FromWorker[];
+}
+
+/** What the engine needs of resources. Cloning 100,000 objects with two buffers each would block the page for a second. */
+export interface ResourceColumns {
+  readonly paths: readonly string[];
+  readonly sizes: readonly number[];
+  readonly pieceSizes: readonly number[];
+  readonly firstPieces: readonly (number | undefined)[];
+  readonly hashes: Uint8Array;
+}
+
+export function columnsOf(resources: readonly Resource[]): ResourceColumns {
+  return {
+    paths: resources.map(({ path }) => path),
+    sizes: resources.map(({ sizeBytes }) => sizeBytes),
+    pieceSizes: resources.map(({ pieceBytes }) => pieceBytes),
+    firstPieces: resources.map(({ firstPiece }) => firstPiece),
+    hashes: concatBytes(resources.map(({ hashes }) => hashes)),
+  };
+}
+
+/** As much of a manifest as a geometry needs. The page checks the hashes against their roots. */
+export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest {
+  const root = new Uint8Array(HASH_BYTES);
+  let end = 0;
+  const resources = columns.paths.map((path, at): Resource => {
+    const sizes = { sizeBytes: columns.sizes[at] as number, pieceBytes: columns.pieceSizes[at] as number };
+    const start = end;
+    end += pieceCount(sizes) * HASH_BYTES;
+    const hashes = columns.hashes.subarray(start, end);
+    return { path, ...sizes, mediaType: undefined, root, hashes, firstPiece: columns.firstPieces[at] };
+  });
+  return { base: undefined, resources, live: isLive ? ({} as Manifest["live"]) : undefined };
+}
+
+/** Where messages have errors. A cloned error would lose its class and its code. */
+const ERROR_PATH = ["input", "effect", "event", "failure", "error"];
+
+interface PlainError {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly cause: unknown;
+}
+
+/** The message with its error, if it has one, as plain data. */
+export function packed<Message extends object>(message: Message): Message {
+  return withError(message, ({ code, message, cause }) => ({
+    code,
+    message,
+    cause: cause instanceof Object ? String(cause) : cause,
+  }));
+}
+
+export function unpacked<Message extends object>(message: Message): Message {
+  return withError(message, ({ code, message, cause }) => new RivuletError(code, message, { cause }));
+}
+
+function withError<Value extends object>(value: Value, convert: (error: PlainError) => object): Value {
+  for (const key of ERROR_PATH) {
+    const inner = (value as Record<string, PlainError | undefined>)[key];
+    if (!inner) continue;
+    const converted = key === "error" ? convert(inner) : withError(inner, convert);
+    return converted === inner ? value : { ...value, [key]: converted };
+  }
+  return value;
+}

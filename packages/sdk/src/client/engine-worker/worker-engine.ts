@@ -1,0 +1,281 @@
+import { KIB } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
+import { VERSION } from "../../base/version.ts";
+import type { Geometry } from "../../content/geometry.ts";
+import type { PeerReport } from "../../engine/engine.ts";
+import type { Input, WantId } from "../../engine/io.ts";
+import { watchPageEnd } from "../../platform/page-lifecycle.ts";
+import { within } from "../../platform/timers.ts";
+import { PagePeers } from "../../platform/webrtc/handed-over.ts";
+import type { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
+import type { PieceRun } from "../../protocol/piece-run.ts";
+import type { PageEffect } from "../../runtime/engine-runner.ts";
+import type { CreateEngine, EngineListener, RunningEngine } from "../../runtime/running-engine.ts";
+import type { StoreSettings } from "../environment.ts";
+import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import type { StartedWorker, WorkerHello } from "../start-worker.ts";
+import {
+  type Batch,
+  columnsOf,
+  type FromWorker,
+  packed,
+  type Questions,
+  type ResourceColumns,
+  type ToWorker,
+  unpacked,
+} from "./messages.ts";
+
+/** The worker learns how far the page has read in steps of this size, and when it has read all that it was sent. */
+const CONSUMED_STEP_BYTES = 512 * KIB;
+/** How long a closing worker gets for its last writes, and then for its goodbyes. */
+const LAST_WRITES_MS = 3 * second;
+const GOODBYES_MS = 1.5 * second;
+
+interface WorkerEngineParts {
+  readonly started: StartedWorker;
+  readonly transport: Pick<SimplePeerTransport, "createPeer">;
+  readonly store: StoreSettings;
+  readonly problem: (error: RivuletError) => void;
+}
+
+/** The page's side of an engine in a worker. What the page may ask at any time is mirrored here, a moment late. */
+export class WorkerEngine implements RunningEngine {
+  readonly isBusy = false;
+  /** The worker writes each piece at once, and nothing waits in the page. */
+  readonly unsaved: RunningEngine["unsaved"] = {
+    pieces: new Map(),
+    pageWaits: () => undefined,
+    flush: async () => undefined,
+  };
+  readonly connections: RunningEngine["connections"] = {
+    dialFailed: (peer, dial) => this.#send({ type: "dial-failed", peer, dial }),
+    allow: (isAllowed) => {
+      this.#isAllowed = isAllowed;
+      this.#send({ type: "allow", isAllowed });
+    },
+    leave: () => this.#send({ type: "leave" }),
+  };
+  readonly pieces: RunningEngine["pieces"] = {
+    read: (piece) => this.#ask("read", [piece]).catch(() => undefined),
+    readForPage: async (piece, start, end) => {
+      const bytes = await this.pieces.read(piece);
+      return bytes && [bytes.subarray(start, end)];
+    },
+    used: (pieces) => this.#send({ type: "used", pieces }),
+  };
+
+  readonly #parts: WorkerEngineParts;
+  readonly #peers: PagePeers;
+  readonly #unwatchPage: () => void;
+  #worker: Worker | undefined;
+  #listener: EngineListener | undefined;
+  #geometry!: Geometry;
+  /** The worker has the resources before this index. */
+  #resourcesEnd = 0;
+  #status: Batch["status"] = { peers: [], company: undefined };
+  /** A page that has left its peers has none from that moment, whatever the worker has said last. */
+  #isAllowed = true;
+  #have = new Set<number>();
+  /** For each want, up to which byte it was delivered, and up to which the worker knows that the page has read it. */
+  readonly #wants = new Map<WantId, { delivered: number; consumed: number }>();
+  readonly #answers = new Map<number, (answer: { answer?: unknown; error?: RivuletError }) => void>();
+  #lastQuestion = 0;
+  #messages: ToWorker[] = [];
+  #transfer: Transferable[] = [];
+  #onPeersGone = (): void => undefined;
+
+  constructor(parts: WorkerEngineParts) {
+    const { started, transport, store } = parts;
+    this.#parts = parts;
+    this.#worker = started.worker;
+    this.#peers = new PagePeers(
+      (initiator) => transport.createPeer(initiator),
+      (message) => {
+        const isChannel = message.type === "channel";
+        this.#send({ type: "peers", message }, isChannel ? (message.channel as Transferable) : undefined);
+        if (isChannel) this.#flush();
+      },
+    );
+    // A worker ends with its page before it can say goodbye.
+    this.#unwatchPage = watchPageEnd({ onEnd: () => this.#peers.destroyAll() });
+    void started.hello.then((hello) => {
+      if (!this.#worker || !canRun(hello)) return;
+      this.#worker.onerror = null;
+      this.#worker.onmessage = ({ data }: MessageEvent<Batch>) => this.#receive(data);
+      this.#send({ type: "open", settings: store });
+    });
+  }
+
+  /**
+   * Gives the worker the content. Undefined when it cannot run the engine, or has not started within `waitMs`; it is ended
+   * then. `onUnusable` is told if it is the site that has to mend something.
+   */
+  async load(
+    { content, geometry }: ManifestIndex,
+    { waitMs, onUnusable }: { readonly waitMs: number; readonly onUnusable: (error: RivuletError) => void },
+  ): Promise<CreateEngine | undefined> {
+    const { url, hello } = this.#parts.started;
+    let runs = false;
+    const greeted = hello.then((said) => {
+      runs = canRun(said);
+      if (said?.version !== VERSION) onUnusable(unusable(url, said));
+    });
+    await within(waitMs, greeted);
+    if (!runs) return void this.end();
+    this.#geometry = geometry;
+    this.#have = new Set(await this.#ask("load", [content, this.#newResources(), geometry.live]));
+    return (settings, listener) => {
+      this.#listener = listener;
+      this.#send({ type: "create", settings });
+      return this;
+    };
+  }
+
+  start(): void {
+    this.#send({ type: "start" });
+  }
+
+  readonly input = (input: Input): void => {
+    if (input.type === "content-grew") return this.#send({ type: "grew", resources: this.#newResources() });
+    if (input.type === "wanted")
+      this.#wants.set(input.want.want, { delivered: 0, consumed: input.want.start });
+    else if (input.type === "want-cancelled") this.#wants.delete(input.want);
+    else if (input.type === "consumed") {
+      const want = this.#wants.get(input.want);
+      if (!want || input.position < Math.min(want.delivered, want.consumed + CONSUMED_STEP_BYTES)) return;
+      want.consumed = input.position;
+    }
+    this.#send({ type: "input", input }, input.type === "origin-piece" ? bufferOf(input.data) : undefined);
+  };
+
+  get company(): boolean | undefined {
+    return this.#isAllowed && this.#status.company;
+  }
+
+  has(piece: number): boolean {
+    return this.#have.has(piece);
+  }
+
+  peers(): readonly PeerReport[] {
+    return this.#isAllowed ? this.#status.peers : [];
+  }
+
+  offered(run?: PieceRun): Promise<ReadonlySet<number>> {
+    return this.#ask("offered", [run]).catch(() => new Set());
+  }
+
+  adopt(piece: number, bytes: Uint8Array): Promise<boolean> {
+    return this.#ask("adopt", [piece, bytes], bufferOf(bytes)).catch(() => false);
+  }
+
+  async close(): Promise<void> {
+    this.#listener = undefined;
+    await within(LAST_WRITES_MS, this.#ask("close", []).catch(Boolean));
+    if (this.#peers.size === 0) return this.end();
+    const gone = new Promise<void>((resolve) => {
+      this.#onPeersGone = resolve;
+    });
+    void within(GOODBYES_MS, gone).then(() => this.end());
+  }
+
+  /** Ends the worker at once. */
+  end(): void {
+    this.#worker?.terminate();
+    this.#worker = undefined;
+    this.#unwatchPage();
+    this.#peers.destroyAll();
+    for (const settle of this.#answers.values()) settle({ error: ended() });
+    this.#answers.clear();
+  }
+
+  #newResources(): ResourceColumns {
+    const { first, end } = this.#geometry.indices;
+    const from = Math.max(first, this.#resourcesEnd);
+    this.#resourcesEnd = end;
+    return columnsOf(Array.from({ length: end - from }, (_, at) => this.#geometry.resource(from + at)));
+  }
+
+  #ask<Name extends keyof Questions>(
+    name: Name,
+    args: Parameters<Questions[Name]>,
+    transfer?: Transferable,
+  ): Promise<Awaited<ReturnType<Questions[Name]>>> {
+    return new Promise((resolve, reject) => {
+      if (!this.#worker) return reject(ended());
+      const id = ++this.#lastQuestion;
+      this.#answers.set(id, ({ answer, error }) => (error ? reject(error) : resolve(answer as never)));
+      this.#send({ type: "ask", id, name, args }, transfer);
+    });
+  }
+
+  /** In a microtask, together with what else is sent until then. */
+  #send(message: ToWorker, transfer?: Transferable): void {
+    if (this.#messages.push(packed(message)) === 1) queueMicrotask(() => this.#flush());
+    if (transfer) this.#transfer.push(transfer);
+  }
+
+  #flush(): void {
+    const [messages, transfer] = [this.#messages, this.#transfer];
+    this.#messages = [];
+    this.#transfer = [];
+    if (messages.length > 0) this.#worker?.postMessage(messages, transfer);
+  }
+
+  #receive({ status, chunkBytes, messages }: Batch): void {
+    this.#status = status;
+    if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes);
+    for (const message of messages) this.#handle(unpacked(message));
+  }
+
+  #handle(message: FromWorker): void {
+    switch (message.type) {
+      case "effect":
+        return this.#perform(message.effect);
+      case "peers":
+        if (this.#worker) this.#peers.receive(message.message);
+        if (this.#peers.size === 0) this.#onPeersGone();
+        return;
+      case "ping":
+        return this.#send({ type: "pong" });
+      case "problem":
+        return this.#parts.problem(message.error);
+      case "answer":
+        this.#answers.get(message.id)?.(message);
+        return void this.#answers.delete(message.id);
+      case "pieces":
+        this.#geometry.forget(message.first);
+        for (const piece of message.lost) this.#have.delete(piece);
+        return;
+      default:
+        return message satisfies never;
+    }
+  }
+
+  #perform(effect: PageEffect): void {
+    if (effect.type === "event" && effect.event.type === "piece") this.#have.add(effect.event.piece);
+    const want = effect.type === "deliver" && this.#wants.get(effect.want);
+    if (want) want.delivered = effect.end;
+    this.#listener?.perform(effect);
+  }
+}
+
+function canRun(hello: WorkerHello | undefined): boolean {
+  return hello?.version === VERSION && hello.hasChannels;
+}
+
+/** The bytes that the page gives the engine are its own to give away. */
+function bufferOf(bytes: object): Transferable {
+  return (bytes as Uint8Array).buffer as ArrayBuffer;
+}
+
+function ended(): RivuletError {
+  return new RivuletError("destroyed", "Rivulet was destroyed.");
+}
+
+function unusable(url: string, hello: WorkerHello | undefined): RivuletError {
+  return new RivuletError(
+    "worker-unavailable",
+    `The engine runs in the page, because ${url} ${hello ? "is of another release" : "does not run as a worker"}. Serve rivulet-engine.js of ${VERSION} from the page's own origin, and let a Content-Security-Policy allow it in worker-src, and \`rivulet\` in trusted-types.`,
+  );
+}

@@ -1,0 +1,52 @@
+import { concatBytes, fromHex, toHex } from "../../../base/bytes.ts";
+import { CHAIN_ID_BYTES, Fields, uint } from "../../../content/chain-link.ts";
+
+/*
+ * What a chain frame carries. All begin with   kind (1) | chain (8) | number (4)
+ *
+ *   1 head      rank (4) | hops (1) | link, or nothing     I have come to this number; here is its link, if you lack it
+ *   2 ask                                                  get me what follows this number
+ *   3 not-yet                                              the origin has nothing after it
+ *   4 cannot                                               ask the origin yourself
+ */
+export type Message<Link = Uint8Array> = Position &
+  (
+    | { readonly kind: "head"; readonly route: Route; readonly link?: Link | undefined }
+    | { readonly kind: "ask" | "not-yet" | "cannot" }
+  );
+
+export interface Position {
+  /** See `chainId`. */
+  readonly chain: string;
+  readonly number: number;
+}
+
+/** The way to the peer that asks the origin. */
+export interface Route {
+  /** That peer's; 0: the sender passes nothing on. */
+  readonly rank: number;
+  readonly hops: number;
+}
+
+const KINDS = ["head", "ask", "not-yet", "cannot"] as const;
+const START_BYTES = 1 + CHAIN_ID_BYTES + 4;
+const ROUTE_BYTES = 5;
+
+export function writeMessage(message: Message): Uint8Array {
+  const start = [uint(1, KINDS.indexOf(message.kind) + 1), fromHex(message.chain), uint(4, message.number)];
+  if (message.kind !== "head") return concatBytes(start);
+  const { route, link = new Uint8Array() } = message;
+  return concatBytes([...start, uint(4, route.rank), uint(1, route.hops), link]);
+}
+
+/** Undefined for bytes that are no message. */
+export function readMessage(bytes: Uint8Array): Message | undefined {
+  const kind = KINDS[(bytes[0] ?? 0) - 1];
+  const fits = kind === "head" ? bytes.length >= START_BYTES + ROUTE_BYTES : bytes.length === START_BYTES;
+  if (!kind || !fits) return undefined;
+  const fields = new Fields(bytes.subarray(1));
+  const position = { chain: toHex(fields.raw(CHAIN_ID_BYTES)), number: fields.uint(4) };
+  if (kind !== "head") return { kind, ...position };
+  const route = { rank: fields.uint(4), hops: fields.uint(1) };
+  return { kind, ...position, route, ...(fields.rest.length > 0 && { link: fields.rest }) };
+}

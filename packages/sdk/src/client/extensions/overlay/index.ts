@@ -1,0 +1,191 @@
+/*
+ * `rivulet-network.js`: what a page needs for `superPeers` and for `search`.
+ */
+import { RivuletError } from "../../../base/errors.ts";
+import type { PeerId } from "../../../base/ids.ts";
+import type { Random } from "../../../base/random.ts";
+import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
+import { parseAddress } from "../../../overlay/address.ts";
+import type { Dialler, SuperPeerAddress } from "../../../overlay/ports.ts";
+import { distinct, type FindFiles, MOST_WORDS, SEARCH_MS, wordsOf } from "../../../overlay/search.ts";
+import { within } from "../../../platform/timers.ts";
+import type { PausableTracker } from "../../../platform/tracker/pausable.ts";
+import { openDialler } from "../../../platform/webrtc-direct/dialler.ts";
+import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../../protocol/network-frame.ts";
+import type { RunningEngine } from "../../../runtime/running-engine.ts";
+import { superPeerTimeoutMs } from "../../deadlines.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
+import type { CheckedOptions, SearchOptions } from "../../options.ts";
+import type { Sharing } from "../../sharing.ts";
+import type { Unreached } from "../../unreached.ts";
+import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
+import { fileFinder, filesOf } from "./files.ts";
+
+export { VERSION as version } from "../../../base/version.ts";
+
+/** What is needed of a session. */
+interface Swarm {
+  readonly manifest: ManifestIndex;
+  readonly sharing: Sharing;
+}
+
+interface PageNetworkParts {
+  readonly options: CheckedOptions;
+  readonly environment: {
+    readonly now: () => number;
+    readonly random: Random;
+    readonly unreached?: Unreached | undefined;
+    readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
+  };
+  readonly conditions: { readonly relayOnly: boolean };
+  readonly peer: PeerId;
+  readonly problem: (error: RivuletError) => void;
+}
+
+/** A page's part in the network. */
+export class PageNetwork {
+  readonly #parts: PageNetworkParts;
+  readonly #addresses: readonly SuperPeerAddress[];
+  readonly #isRelayed: boolean;
+  #swarm: Swarm | undefined;
+  #engine: RunningEngine | undefined;
+  #dialler: Promise<Dialler> | undefined;
+  #trackers: BothTrackers | undefined;
+  #findOwn: FindFiles | undefined;
+
+  /** @throws RivuletError `bad-option` when no address is right. */
+  constructor(parts: PageNetworkParts) {
+    this.#parts = parts;
+    this.#addresses = addressesOf(parts);
+    this.#isRelayed = parts.conditions.relayOnly || parts.options.iceTransportPolicy === "relay";
+  }
+
+  /** The network is entered while the manifest loads; this follows when the engine runs. */
+  attach(swarm: Swarm, engine: RunningEngine, signaling: PausableTracker): void {
+    this.#swarm = swarm;
+    this.#engine = engine;
+    if (this.#trackers || signaling.state === "off") return;
+    // This script came late, and the server was dialled without it.
+    signaling.allow(false);
+    signaling.allow(true);
+  }
+
+  tracker(events: TrackerEvents, server: OpenTracker): Tracker {
+    const { options, environment, peer } = this.#parts;
+    const { now, random } = environment;
+    // One certificate for the visit, so that others find the page where it was before a pause.
+    this.#dialler ??= openDialler({
+      iceServers: () => this.#iceServers(),
+      iceTransportPolicy: this.#isRelayed ? "relay" : "all",
+    });
+    let inTimeBy = now() + superPeerTimeoutMs(options);
+    const onUp = () => {
+      events.onUp();
+      // A super peer that is too far to be waited for counts as out of reach, so that the next page does not wait.
+      if (!options.signal && now() > inTimeBy && options.store === "indexeddb")
+        environment.unreached?.set("tracker", true);
+      inTimeBy = Number.POSITIVE_INFINITY;
+    };
+    this.#trackers = new BothTrackers(
+      {
+        endpoint: this.#dialler,
+        isRelayed: this.#isRelayed,
+        addresses: this.#addresses,
+        server: options.signal ? server : undefined,
+        now,
+        random,
+        peer,
+        mayServe: () => !this.#isRelayed && this.#swarm?.sharing.uploads === true,
+        isConnected: (other) => this.#engine?.peers().some((one) => one.peer === other) ?? false,
+        findFiles: (words, most) => this.#answer(words, most),
+      },
+      { ...events, onUp },
+    );
+    return this.#trackers;
+  }
+
+  async ask(words: string, most: number): Promise<SearchHit[]> {
+    const network = this.#trackers?.network;
+    if (network) await within(SEARCH_MS, network.settled);
+    return new Promise((resolve) =>
+      network?.node ? network.node.search.ask(words, most, resolve) : resolve([]),
+    );
+  }
+
+  #answer(words: string, most: number): SearchHit[] {
+    const swarm = this.#swarm;
+    const { searchable, manifest } = this.#parts.options;
+    if (!searchable || !swarm?.sharing.uploads) return [];
+    this.#findOwn ??= fileFinder(() =>
+      filesOf(swarm.manifest, manifest, (_, piece) => this.#engine?.has(piece) ?? false),
+    );
+    return this.#findOwn(words, most);
+  }
+
+  /** A dozen links must not use up the TURN allocations that the swarm needs; the ring does without some of them. */
+  #iceServers(): RTCIceServer[] {
+    const { options, environment } = this.#parts;
+    const all = environment.iceServers?.(options.iceServers)() ?? [...options.iceServers];
+    if (this.#isRelayed) return all;
+    const urls = all.flatMap((server) => server.urls).filter((url) => /^stun/i.test(url));
+    return urls.length > 0 ? [{ urls }] : [];
+  }
+}
+
+/** Those of IPv4 first: where a super peer has both kinds, more viewers reach these. */
+function addressesOf({ options, problem }: PageNetworkParts): SuperPeerAddress[] {
+  const addresses: SuperPeerAddress[] = [];
+  const errors: RivuletError[] = [];
+  for (const text of options.superPeers) {
+    try {
+      addresses.push(parseAddress(text));
+    } catch (error) {
+      errors.push(error as RivuletError);
+    }
+  }
+  if (addresses.length === 0) throw errors[0];
+  for (const error of errors) problem(error);
+  return addresses.sort((a, b) => Number(a.host.includes(":")) - Number(b.host.includes(":")));
+}
+
+interface Searcher {
+  readonly engine: Pick<RunningEngine, "offered">;
+  readonly network: Promise<PageNetwork | undefined>;
+  readonly manifest: ManifestIndex;
+  readonly file: { readonly url: string };
+}
+
+const DEFAULT_LIMIT = 20;
+
+/**
+ * What the swarm's connected peers have, which their bitfields tell, and what the network finds.
+ * @throws RivuletError `bad-option`.
+ */
+export async function search(
+  { engine, network, manifest, file }: Searcher,
+  words: string,
+  options: SearchOptions | undefined,
+): Promise<SearchHit[]> {
+  const { limit = DEFAULT_LIMIT, ...unknown } = options ?? {};
+  if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MOST_WORDS)
+    throw new RivuletError(
+      "bad-option",
+      `\`search\` takes a short text of at most ${MOST_WORDS} words, such as "alps".`,
+    );
+  if (
+    typeof (options ?? {}) !== "object" ||
+    Object.keys(unknown).length > 0 ||
+    !Number.isInteger(limit) ||
+    limit < 1 ||
+    limit > MAX_HITS
+  )
+    throw new RivuletError(
+      "bad-option",
+      `The one option of \`search\` is \`limit\`, from 1 to ${MAX_HITS}: { limit: 10 }.`,
+    );
+  if (wordsOf(words).length === 0) return [];
+  const far = (await (await network)?.ask(words, limit)) ?? [];
+  const offered = await engine.offered();
+  const findNear = fileFinder(() => filesOf(manifest, file.url, (_, piece) => offered.has(piece)));
+  return distinct([...findNear(words, limit), ...far], limit);
+}

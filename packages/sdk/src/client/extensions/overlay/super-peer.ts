@@ -1,0 +1,42 @@
+import type { Transport } from "../../../engine/ports.ts";
+import type { Listener } from "../../../overlay/ports.ts";
+import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
+import { fileFinder, type NamedFile } from "./files.ts";
+import type { NetworkTrackerParts } from "./network-tracker.ts";
+
+interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected"> {
+  readonly listener: Listener;
+  readonly world: Pick<NetworkTrackerParts, "now" | "random">;
+  /** Undefined: there is no signaling server. */
+  readonly server?: OpenTracker | undefined;
+  /** For the peers that the signaling server or a neighbour introduces. */
+  readonly transport: Transport;
+  /** What searches may find. */
+  readonly files: readonly NamedFile[];
+}
+
+/** The tracker and the transport of an engine by which pages enter the network. */
+export function openSuperPeer(parts: SuperPeerParts): {
+  readonly tracker: OpenTracker;
+  readonly transport: Transport;
+} {
+  const { listener, world, peer, isConnected, server, transport, files } = parts;
+  const { now, random } = world;
+  const endpoint = Promise.resolve(listener);
+  const findFiles = fileFinder(() => files);
+  let trackers: BothTrackers | undefined;
+  return {
+    tracker(events) {
+      const role = { addresses: [], mayServe: () => true };
+      trackers = new BothTrackers(
+        { ...role, endpoint, now, random, peer, isConnected, server, findFiles },
+        events,
+      );
+      return trackers;
+    },
+    transport: {
+      connect: (options) =>
+        (!server || trackers?.isCarried(options.peer) ? listener.swarm : transport).connect(options),
+    },
+  };
+}

@@ -1,0 +1,206 @@
+import { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
+import type { Input } from "../../engine/io.ts";
+import { abortable, sleep, within } from "../../platform/timers.ts";
+import type { ChainRunner } from "../extensions/chain/index.ts";
+import type { PlainGet } from "../http.ts";
+import { revalidating } from "../revalidation.ts";
+import { LiveBackoff } from "./live-backoff.ts";
+import { LiveSnapshot } from "./live-snapshot.ts";
+import type { ManifestIndex } from "./manifest-index.ts";
+import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
+
+export interface LiveManifestParts {
+  readonly file: ManifestFile;
+  readonly manifest: ManifestIndex;
+  readonly input: (input: Input) => void;
+  readonly now: () => number;
+  readonly problem: (error: RivuletError) => void;
+  /** The manifest's URL gives another stream by now. Called once; nothing is found from then on. */
+  readonly onReplaced: () => void;
+}
+
+/** A playlist may name a segment before the manifest lists it; the manifest is then reloaded, at most this often. */
+const RELOAD_MS = second / 4;
+
+/** After a segment has left the playlist, servers keep it for the playlist's length: four segments of 2 s, at least. */
+const SEGMENT_KEPT_MS = 8 * second;
+/** A player that starts may have the playlist of another broadcast, so it needs a listing that is this fresh. */
+const FRESH_AT_START_MS = 2 * second;
+/** A player counts as starting after this time without requests. */
+const STOPPED_MS = 30 * second;
+const KEPT_REQUESTS = 256;
+
+/**
+ * Keeps a live or volatile manifest up to date: a segment that it does not list yet, or whose name may have been used
+ * again, is looked for in later ones.
+ */
+export class LiveManifest {
+  /** Once its script is there, it is asked before the manifest. */
+  chain: ChainRunner | undefined;
+  readonly #file: ManifestFile;
+  readonly #manifest: ManifestIndex;
+  readonly #find: (url: string) => number | undefined;
+  readonly #input: (input: Input) => void;
+  readonly #now: () => number;
+  readonly #problem: (error: RivuletError) => void;
+  readonly #onReplaced: () => void;
+  readonly #backoff = new LiveBackoff();
+  /** The latest that were answered, each as its resource and range. */
+  readonly #requests = new Set<string>();
+  #loading: Promise<void> | undefined;
+  /** When a manifest was last asked for, and when one last came. */
+  #triedAt = Number.NEGATIVE_INFINITY;
+  #loadedAt: number;
+  #loads = 0;
+  /** Resources from this index on came by links since then. */
+  #loadedEnd: number;
+  #newest: LiveSnapshot;
+  #lastRequest = { index: -1, at: Number.NEGATIVE_INFINITY };
+  /** The URL gives the manifest of another stream by now. */
+  #isReplaced = false;
+  #isUntrustedReported = false;
+
+  /** `find`: the resource that a URL names in the manifest as it is now. */
+  constructor(parts: LiveManifestParts, find: (url: string) => number | undefined) {
+    const { file } = parts;
+    this.#file = { ...file, fetch: revalidating(file.fetch) };
+    this.#manifest = parts.manifest;
+    this.#find = find;
+    this.#input = parts.input;
+    this.#now = parts.now;
+    this.#loadedAt = parts.now();
+    this.#loadedEnd = parts.manifest.geometry.indices.end;
+    this.#problem = parts.problem;
+    this.#onReplaced = parts.onReplaced;
+    const { geometry, base } = parts.manifest;
+    const { first, end } = geometry.indices;
+    const resources = Array.from({ length: end - first }, (_, at) => geometry.resource(first + at));
+    this.#newest = new LiveSnapshot(resources, geometry.end, base);
+  }
+
+  /** The resource that a URL names in this manifest, or in one that comes before `until`. */
+  async find(
+    request: Pick<PlainGet, "url" | "range" | "signal">,
+    until: number,
+  ): Promise<number | undefined> {
+    const { url, range } = request;
+    // No later manifest changes that.
+    if (this.#isReplaced || this.#manifest.isLeftToBrowser(url)) return undefined;
+    const known = this.#find(url);
+    // A player that asks again has started over, as after an encoder restart.
+    const isTrusted =
+      known !== undefined && this.isCurrent(known) && !this.#requests.has(`${known} ${range}`);
+    const index = isTrusted ? known : await this.#search(request, known, until);
+    if (index === undefined) return undefined;
+    this.#lastRequest = { index, at: this.#now() };
+    this.#requests.add(`${index} ${range}`);
+    const [oldest = ""] = this.#requests;
+    if (this.#requests.size > KEPT_REQUESTS) this.#requests.delete(oldest);
+    return index;
+  }
+
+  /**
+   * False when this segment's URL may name a later segment by now, because streams use their file names again: when the
+   * listing is old or has dropped it, and when a player that takes the names in turn is back at the first.
+   */
+  isCurrent(index: number): boolean {
+    const now = this.#now();
+    const { geometry, size } = this.#manifest;
+    const ageMs = now - Math.max(this.#loadedAt, this.chain?.freshAt ?? 0);
+    const isStarting = now - this.#lastRequest.at > STOPPED_MS;
+    if (this.#isReplaced || ageMs >= (isStarting ? FRESH_AT_START_MS : SEGMENT_KEPT_MS)) return false;
+    if (!geometry.live) return true;
+    // Links go on coming while the player pauses, so what they listed is judged by its distance from the newest.
+    const isFromLink = this.chain && index >= this.#loadedEnd;
+    const back = (isFromLink ? geometry.indices.end - 1 : this.#lastRequest.index) - index;
+    return back < (size - 1) / 2 && !this.#newest.hasDropped(geometry.resource(index));
+  }
+
+  /** Waits for a listing of the URL that is newer than the request, unless none is to be expected. */
+  async #search(
+    { url, signal }: Pick<PlainGet, "url" | "signal">,
+    known: number | undefined,
+    until: number,
+  ): Promise<number | undefined> {
+    const requestedAt = this.#now();
+    const before = this.#loads;
+    const listed = (): number | undefined => {
+      const index = this.#isReplaced ? undefined : this.#find(url);
+      return index !== undefined && (index !== known || this.#isListedSince(before, index))
+        ? index
+        : undefined;
+    };
+    const unlisted = {
+      url,
+      requestedAt,
+      isPast: this.#isPast(url, known),
+      isListed: () => listed() !== undefined,
+    };
+    const decision = this.#backoff.decide(unlisted);
+    if (decision === "reload") void this.#load();
+    if (decision !== "wait") return undefined;
+    const sought = { until, known, find: () => this.#find(url), load: () => this.#load() };
+    while (!this.#isReplaced && !this.#manifest.isLeftToBrowser(url)) {
+      const index = listed();
+      if (index !== undefined) {
+        this.#backoff.found(unlisted);
+        return index;
+      }
+      const leftMs = until - this.#now();
+      // Also for a request that cannot wait: the next one finds the manifest up to date.
+      const loading = this.chain?.find(sought) ?? this.#load();
+      if (leftMs <= 0) break;
+      await within(leftMs, abortable(loading, signal));
+    }
+    this.#backoff.missed(unlisted, this.#now());
+    return undefined;
+  }
+
+  #isPast(url: string, known: number | undefined): boolean {
+    const { geometry, size } = this.#manifest;
+    if (!geometry.live) return known === undefined;
+    const { first, end } = geometry.indices;
+    const isRing = known !== undefined && end - first > size;
+    return !isRing && this.#newest.isBefore(url);
+  }
+
+  #isListedSince(loads: number, index: number): boolean {
+    return this.#loads > loads && this.#newest.lists(this.#manifest.resource(index));
+  }
+
+  /** Loads the newest manifest; calls meanwhile share one request. */
+  #load(): Promise<void> {
+    this.#loading ??= this.#loadOnce().finally(() => {
+      this.#loading = undefined;
+    });
+    return this.#loading;
+  }
+
+  async #loadOnce(): Promise<void> {
+    await sleep(this.#triedAt + RELOAD_MS - this.#now());
+    try {
+      const { manifest, content } = await loadManifest(this.#file);
+      if (this.#isReplaced) return;
+      this.#isReplaced = content !== this.#manifest.content;
+      if (this.#isReplaced) return this.#onReplaced();
+      this.#loadedAt = this.#now();
+      this.#loads++;
+      if (!manifest.live) return;
+      this.#manifest.grow(manifest);
+      const { geometry, base } = this.#manifest;
+      this.#loadedEnd = geometry.indices.end;
+      this.#newest = new LiveSnapshot(manifest.resources, manifest.live.nextPiece ?? geometry.end, base);
+      this.#input({ type: "content-grew", content });
+      this.chain?.loaded();
+    } catch (error) {
+      // The origin brings what no manifest lists, and the next segment loads the manifest again.
+      if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") return;
+      if (this.#isUntrustedReported) return;
+      this.#isUntrustedReported = true;
+      this.#problem(error);
+    } finally {
+      this.#triedAt = this.#now();
+    }
+  }
+}

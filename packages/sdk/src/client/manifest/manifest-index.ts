@@ -1,0 +1,242 @@
+import { equalBytes } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { globMatcher } from "../../base/glob.ts";
+import type { ContentId } from "../../base/ids.ts";
+import { Geometry } from "../../content/geometry.ts";
+import type { LiveStream } from "../../content/live-stream.ts";
+import type { Manifest, Resource } from "../../content/manifest.ts";
+import { merkleRoot } from "../../content/merkle.ts";
+import { unsigned } from "../../content/signed-urls.ts";
+import { decoded } from "../../content/url-path.ts";
+import type { Hasher } from "../../engine/ports.ts";
+import { isIpfs, keyOf } from "../../platform/urls.ts";
+import type { CheckedOptions } from "../options.ts";
+import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
+import { UrlMap, type UrlRules } from "./url-map.ts";
+
+/** The options that say which other URLs name a listed resource. */
+export type UrlOptions = Partial<
+  Pick<CheckedOptions, "mirrors" | "ignoreQuery" | "ignorePath" | "mediaQuery">
+>;
+
+/** A manifest in use: which URL names which resource, and by what id peers know the content. */
+export class ManifestIndex {
+  readonly content: ContentId;
+  readonly geometry: Geometry;
+  /** When the manifest was published, ms since 1970, where its origin says so. */
+  readonly publishedAt: number | undefined;
+  /** The URL that the manifest's paths are relative to. */
+  readonly base: string;
+  /** Undefined where only its listed URL names a resource. */
+  readonly rules: UrlRules | undefined;
+  /** Origins whose servers let this page read nothing: the browser fetches what they have. */
+  readonly unreadableOrigins = new Set<string>();
+  /** Of the manifest that was loaded last. */
+  live: LiveStream | undefined;
+  /** See `Manifest.isVolatile`. */
+  readonly isVolatile: boolean;
+  readonly #hasher: Hasher;
+  readonly #serves: Serves;
+  readonly #mediaQuery: UrlOptions["mediaQuery"];
+  readonly #byUrl: UrlMap<number>;
+  readonly #validHashes = new Map<number, Promise<boolean>>();
+
+  constructor(parts: {
+    readonly content: ContentId;
+    readonly geometry: Geometry;
+    readonly base: string;
+    readonly hasher: Hasher;
+    /** By default everything that is listed is served. */
+    readonly serves?: Serves | undefined;
+    readonly urls?: UrlOptions | undefined;
+    readonly publishedAt?: number | undefined;
+    readonly live?: LiveStream | undefined;
+    readonly isVolatile?: boolean | undefined;
+  }) {
+    this.live = parts.live;
+    this.isVolatile = parts.isVolatile ?? false;
+    this.content = parts.content;
+    this.geometry = parts.geometry;
+    this.publishedAt = parts.publishedAt;
+    this.base = parts.base;
+    this.#hasher = parts.hasher;
+    this.#serves = parts.serves ?? (() => true);
+    this.rules = rulesOf(parts.base, parts.urls);
+    this.#mediaQuery = parts.urls?.mediaQuery;
+    this.#byUrl = new UrlMap(this.rules);
+    this.#addUrls(parts.geometry.indices.first);
+  }
+
+  /** The resource that a URL names; undefined for one that is not listed, or that the owner leaves to the browser. */
+  find(url: string): number | undefined {
+    return this.#ifServed(url, this.#listed(url));
+  }
+
+  /** As `find` for a player's segment, whose query may have a viewer's signature. */
+  findMedia(url: string): number | undefined {
+    return this.#ifServed(url, this.#listedMedia(url));
+  }
+
+  /** True for a URL that names a resource, also one that is left to the browser. */
+  isListed(url: string): boolean {
+    return this.#listed(url) !== undefined;
+  }
+
+  /** The same string for all URLs that the owner's options declare to be one file. */
+  canonical(url: string): string {
+    return this.#byUrl.canonical(url);
+  }
+
+  /**
+   * True for a segment that no later manifest brings through Rivulet: the owner leaves it to the browser, listed or not,
+   * or it is listed without the query that it has.
+   */
+  isLeftToBrowser(url: string): boolean {
+    const index = this.#listedMedia(url);
+    return (index === undefined && this.isListed(withoutQuery(url))) || !this.#isServed(url, index);
+  }
+
+  resource(index: number): Resource {
+    return this.geometry.resource(index);
+  }
+
+  /** Where the manifest says that a resource is. */
+  listedUrl(index: number): string {
+    const { path } = this.resource(index);
+    // The CID of a single file is all of its URL.
+    return this.base === `ipfs://${path}` ? this.base : new URL(path, this.base).href;
+  }
+
+  /** True when the resource's piece hashes add up to its Merkle root; computed once. */
+  hasValidHashes(index: number): Promise<boolean> {
+    let isValid = this.#validHashes.get(index);
+    if (!isValid) {
+      const { hashes, root } = this.resource(index);
+      isValid = merkleRoot(hashes, this.#hasher).then((computed) => equalBytes(computed, root));
+      this.#validHashes.set(index, isValid);
+    }
+    return isValid;
+  }
+
+  /** Adds what a later manifest of a live stream lists. The caller sends `content-grew` to the engine. */
+  grow(manifest: Manifest): void {
+    const { end } = this.geometry.indices;
+    this.geometry.grow(manifest);
+    this.live = manifest.live;
+    for (const index of this.#validHashes.keys())
+      if (!this.geometry.hasResource(index)) this.#validHashes.delete(index);
+    for (const [url, index] of this.#byUrl) if (!this.geometry.hasResource(index)) this.#byUrl.delete(url);
+    this.#addUrls(end);
+  }
+
+  /** The resources that come through Rivulet, each with its URL as `keyOf` has it. */
+  served(): [key: string, index: number][] {
+    return [...this.#byUrl].filter(
+      ([key, index]) => this.geometry.hasResource(index) && this.#isServed(key, index),
+    );
+  }
+
+  /** How many URLs are listed. */
+  get size(): number {
+    return this.#byUrl.size;
+  }
+
+  #addUrls(first: number): void {
+    for (let index = first; index < this.geometry.indices.end; index++)
+      this.#byUrl.set(keyOf(this.listedUrl(index)), index);
+  }
+
+  #listed(url: string): number | undefined {
+    const index = this.#byUrl.get(url);
+    return index !== undefined && this.geometry.hasResource(index) ? index : undefined;
+  }
+
+  #listedMedia(url: string): number | undefined {
+    const index = this.#listed(url);
+    if (index !== undefined || this.#mediaQuery === "match" || isIpfs(url)) return index;
+    return this.#listed(this.#mediaQuery === "ignore" ? withoutQuery(url) : unsigned(url));
+  }
+
+  #ifServed(url: string, index: number | undefined): number | undefined {
+    return index !== undefined && this.#isServed(url, index) ? index : undefined;
+  }
+
+  #isServed(url: string, index: number | undefined): boolean {
+    if (this.unreadableOrigins.size > 0 && this.unreadableOrigins.has(new URL(url).origin)) return false;
+    // `include` and `exclude` are about listed paths, whichever mirror is asked.
+    if (index === undefined) return this.#serves(this.canonical(url));
+    return this.#serves(this.rules ? this.listedUrl(index) : url, this.resource(index).sizeBytes);
+  }
+}
+
+function withoutQuery(url: string): string {
+  return url.replace(/\?.*/s, "");
+}
+
+function rulesOf(base: string, options: UrlOptions = {}): UrlRules | undefined {
+  const { mirrors = [], ignoreQuery = [], ignorePath = [] } = options;
+  // What a CID names comes from gateways only.
+  if (isIpfs(base) || mirrors.length + ignoreQuery.length + ignorePath.length === 0) return undefined;
+  return { folder: new URL(".", base).href, mirrors, ignoreQuery, ignorePath };
+}
+
+/**
+ * Fetches a manifest and indexes it.
+ * @throws RivuletError `manifest-unreachable`, `manifest-too-large`, `manifest-malformed` or `manifest-untrusted`.
+ */
+export async function loadManifestIndex(
+  file: ManifestFile,
+  serves?: Serves,
+  urls?: UrlOptions,
+): Promise<ManifestIndex> {
+  const { manifest, content, publishedAt, url } = await loadManifest(file);
+  const base = baseOf(manifest, url);
+  const geometry = new Geometry(manifest);
+  return new ManifestIndex({
+    content,
+    publishedAt,
+    geometry,
+    base,
+    hasher: file.hasher,
+    live: manifest.live,
+    isVolatile: manifest.isVolatile,
+    serves,
+    urls,
+  });
+}
+
+function baseOf(manifest: Manifest, manifestUrl: string): string {
+  const base = manifest.base ?? ".";
+  try {
+    const { href, protocol } = new URL(base, manifestUrl);
+    if (/^(https?|ipfs):/.test(href)) return href;
+    throw new TypeError(`No origin serves ${protocol} URLs.`);
+  } catch (cause) {
+    throw new RivuletError(
+      "manifest-malformed",
+      `The manifest's base "${base}" is not an http: or https: URL. Give another with \`rivulet manifest --base\`.`,
+      { cause },
+    );
+  }
+}
+
+/** Whether a resource comes through Rivulet, by its URL and, where it is known, its size in bytes. */
+export type Serves = (url: string, sizeBytes?: number) => boolean;
+
+/** All resources but those that the options leave to the browser. */
+export function servedResources({
+  include,
+  exclude,
+  minBytes,
+}: Pick<CheckedOptions, "include" | "exclude" | "minBytes">): Serves {
+  // A folder means what is in it, because no file's URL ends with a slash.
+  const matcher = (globs: readonly string[]) =>
+    globMatcher(globs.map((glob) => decoded(glob).replace(/\/$/, "/**")));
+  const [isIncluded, isExcluded] = [matcher(include), matcher(exclude)];
+  return (url, sizeBytes = minBytes) => {
+    if (sizeBytes < minBytes) return false;
+    if (include.length + exclude.length === 0) return true;
+    const path = decoded(new URL(url).pathname).slice(1);
+    return (include.length === 0 || isIncluded(path)) && !isExcluded(path);
+  };
+}

@@ -1,0 +1,122 @@
+import { concatBytes, fromBase64Url, toHex } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { type ContentId, parseContentId } from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
+import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
+import { type Manifest, parseManifest } from "../../content/manifest.ts";
+import type { Hasher } from "../../engine/ports.ts";
+
+/** Where a manifest is, and how it is fetched and checked. */
+export interface ManifestFile {
+  readonly url: string;
+  readonly hasher: Hasher;
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+  /** The Ed25519 key (32 bytes as base64url) that must have signed the manifest; undefined: it need not be signed. */
+  readonly key?: string | undefined;
+  /** The download fails when nothing comes for this long, ms; by default 5 s. */
+  readonly silenceMs?: number;
+}
+
+interface LoadedManifest {
+  readonly manifest: Manifest;
+  readonly content: ContentId;
+  /** Where it was found, after redirects. Its paths are relative to that (RFC 3986 §5.1.3). */
+  readonly url: string;
+  /** Ms since 1970, where the origin says so. */
+  readonly publishedAt: number | undefined;
+}
+
+/**
+ * Fetches a manifest.
+ * @throws RivuletError `manifest-unreachable`, `manifest-too-large`, `manifest-malformed` or `manifest-untrusted`.
+ */
+export async function loadManifest(file: ManifestFile): Promise<LoadedManifest> {
+  const { bytes, modified, url } = await download(file);
+  const manifest = parseManifest(new TextDecoder().decode(bytes));
+  // The manifest of a live stream changes with each segment, so its content is named by the stream and not by the
+  // bytes.
+  const named = manifest.live
+    ? new TextEncoder().encode(`rivulet live stream ${manifest.live.stream}`)
+    : bytes;
+  const publishedAt = Date.parse(modified ?? "") || undefined;
+  return { manifest, content: parseContentId(toHex(await file.hasher(named))), url, publishedAt };
+}
+
+const MOST_SILENCE_MS = 5 * second;
+
+async function download({ url, fetch, key, silenceMs = MOST_SILENCE_MS }: ManifestFile): Promise<{
+  readonly bytes: Uint8Array;
+  readonly url: string;
+  readonly modified: string | null;
+}> {
+  const unreachable = (why: string, cause?: unknown) =>
+    new RivuletError(
+      "manifest-unreachable",
+      `The manifest ${url} ${why}. Check the \`manifest\` option; \`rivulet manifest DIR\` writes one.`,
+      { cause },
+    );
+  const abort = new AbortController();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const restartTimer = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => abort.abort(), silenceMs);
+  };
+  try {
+    restartTimer();
+    const response = await fetch(url, { signal: abort.signal });
+    if (!response.ok) throw unreachable(`answered ${response.status}`, response);
+    const tooLarge = new RivuletError(
+      "manifest-too-large",
+      `The manifest is over ${MAX_MANIFEST_BYTES} bytes; split the content.`,
+    );
+    if (Number(response.headers.get("content-length")) > MAX_MANIFEST_BYTES) throw tooLarge;
+    const parts: Uint8Array[] = [];
+    let length = 0;
+    const reader = response.body?.getReader();
+    for (let part = await reader?.read(); part && !part.done; part = await reader?.read()) {
+      restartTimer();
+      length += part.value.byteLength;
+      // The Content-Length may be missing or wrong.
+      if (length > MAX_MANIFEST_BYTES) throw tooLarge;
+      parts.push(part.value);
+    }
+    const bytes = concatBytes(parts);
+    if (key !== undefined)
+      await checkSignature(bytes, { key, signature: response.headers.get(SIGNATURE_HEADER) });
+    return {
+      bytes,
+      url: response.redirected ? response.url : url,
+      modified: response.headers.get("last-modified"),
+    };
+  } catch (cause) {
+    if (cause instanceof RivuletError) throw cause;
+    throw unreachable("cannot be reached, or fell silent", cause);
+  } finally {
+    clearTimeout(timer);
+    abort.abort();
+  }
+}
+
+/** An Ed25519 signature (RFC 8032) of `CONTEXT` and the manifest's bytes, as base64url. */
+const SIGNATURE_HEADER = "rivulet-signature";
+
+/** Keeps a signature that was made for another purpose from counting for a manifest. */
+const CONTEXT = "rivulet manifest 1\n";
+
+/** @throws RivuletError `manifest-untrusted`, also where the browser cannot check signatures. */
+async function checkSignature(
+  bytes: Uint8Array,
+  { key, signature }: { readonly key: string; readonly signature: string | null },
+): Promise<void> {
+  const signed = concatBytes([new TextEncoder().encode(CONTEXT), bytes]);
+  const decode = (text: string) => Uint8Array.from(fromBase64Url(text) ?? []);
+  let why = "is not signed with `manifestKey`";
+  try {
+    const { subtle } = globalThis.crypto;
+    const imported = await subtle.importKey("raw", decode(key), "Ed25519", false, ["verify"]);
+    if (await subtle.verify("Ed25519", imported, decode(signature ?? ""), Uint8Array.from(signed))) return;
+  } catch {
+    why = "cannot be checked: this browser lacks Ed25519";
+  }
+  throw new RivuletError("manifest-untrusted", `The manifest ${why}.`);
+}

@@ -1,0 +1,67 @@
+import type { RivuletError } from "../../base/errors.ts";
+import { isPassingStatus } from "../../base/http.ts";
+import type { Random } from "../../base/random.ts";
+import { minute, second } from "../../base/time.ts";
+import { parseRetryAfter } from "../../platform/origin/answers.ts";
+
+const FIRST_BACKOFF_MS = second;
+const LONGEST_BACKOFF_MS = minute;
+const LONGEST_RETRY_AFTER_MS = 60 * minute;
+
+interface RetriesParts {
+  readonly now: () => number;
+  readonly random: Random;
+  /** Loads the manifest again. `cache`: the cache mode of that request. */
+  readonly retry: (cache: RequestCache) => void;
+}
+
+/**
+ * Decides when a manifest that did not load is requested again. Each retry needs a request of the page since the previous
+ * one began, so an idle page sends nothing.
+ */
+export class ManifestRetries {
+  readonly #parts: RetriesParts;
+  #failures = 0;
+  #isNeeded = false;
+  /** Undefined while an attempt runs, and after a failure that lasts. */
+  #next: { readonly at: number; readonly cache: RequestCache } | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(parts: RetriesParts) {
+    this.#parts = parts;
+  }
+
+  /** The page requests something that the manifest may list. */
+  needed(): void {
+    this.#isNeeded = true;
+    const next = this.#next;
+    if (!next) return;
+    this.#next = undefined;
+    this.#timer = setTimeout(
+      () => {
+        this.#isNeeded = false;
+        this.#parts.retry(next.cache);
+      },
+      Math.max(0, next.at - this.#parts.now()),
+    );
+  }
+
+  failed({ code, cause }: RivuletError): void {
+    // A malformed one may be half written, or the page that a site sends for every missing file.
+    if (code !== "manifest-unreachable" && code !== "manifest-malformed") return;
+    const { now, random } = this.#parts;
+    const response = cause instanceof Response ? cause : undefined;
+    const retryAfterMs = parseRetryAfter(response?.headers.get("retry-after") ?? null, Date.now()) ?? 0;
+    const half = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures++) / 2;
+    // Retry-After gets jitter too: all viewers were sent the same.
+    const waitMs = Math.max(half, Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS)) + half * random.next();
+    const mayBeCached = response ? !isPassingStatus(response.status) : code === "manifest-malformed";
+    this.#next = { at: now() + waitMs, cache: mayBeCached ? "no-cache" : "default" };
+    if (this.#isNeeded) this.needed();
+  }
+
+  close(): void {
+    this.#next = undefined;
+    clearTimeout(this.#timer);
+  }
+}

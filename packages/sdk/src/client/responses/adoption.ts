@@ -1,0 +1,98 @@
+import { ENGINE_DEFAULTS } from "../../engine/options.ts";
+import type { RunningEngine } from "../../runtime/running-engine.ts";
+import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import type { Statistics } from "../statistics.ts";
+import { PartialPieces } from "./partial-pieces.ts";
+
+interface AdoptionParts {
+  readonly manifest: ManifestIndex;
+  readonly engine: Pick<RunningEngine, "has" | "offered" | "adopt" | "pieces" | "unsaved">;
+  readonly statistics: Statistics;
+  /** The resource that the manifest lists under a URL. */
+  readonly find: (url: string) => number | undefined;
+}
+
+/** Verified bytes of a resource, from byte `offset` on. They must not be changed. */
+interface Unsaved {
+  readonly url: string;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
+
+/** How much of a byte range can be had without the origin: from the store, or from connected peers. */
+export type Availability = "none" | "some" | "all";
+
+/** Bytes of listed resources that come or go without `fetch`: by the network, a Service Worker, or another tab. */
+export class Adoption {
+  readonly #parts: AdoptionParts;
+  readonly #partial = new PartialPieces();
+
+  constructor(parts: AdoptionParts) {
+    this.#parts = parts;
+  }
+
+  /** Takes the pieces that these bytes complete, if they are right and new; returns how many bytes that were. */
+  async adopt(url: string, bytes: Uint8Array, offset: number): Promise<number> {
+    const { manifest, engine, find } = this.#parts;
+    const { geometry } = manifest;
+    const resource = find(url);
+    if (resource === undefined || !(await manifest.hasValidHashes(resource))) return 0;
+    let adoptedBytes = 0;
+    for (const piece of this.#piecesIn(resource, offset, offset + bytes.byteLength)) {
+      // A live stream may have dropped the piece meanwhile.
+      if (!geometry.has(piece) || engine.has(piece)) continue;
+      const place = geometry.place(piece);
+      const at = place.offset - offset;
+      const part = {
+        bytes: bytes.subarray(Math.max(0, at), at + place.length),
+        offset: Math.max(0, -at),
+        length: place.length,
+      };
+      // A copy, because the caller may change the bytes while they are being hashed.
+      const whole = this.#partial.add(piece, part);
+      if (whole && (await engine.adopt(piece, whole))) adoptedBytes += place.length;
+    }
+    return adoptedBytes;
+  }
+
+  async availability(url: string, start: number, end: number): Promise<Availability> {
+    const { manifest, engine, find } = this.#parts;
+    const resource = find(url);
+    if (resource === undefined) return "none";
+    // Peers are never asked for a small resource.
+    const isSmall = manifest.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
+    const offered = isSmall
+      ? new Set()
+      : await engine.offered(manifest.geometry.piecesIn(resource, start, end));
+    const pieces = this.#piecesIn(resource, start, end);
+    const { length } = pieces.filter((piece) => offered.has(piece) || engine.has(piece));
+    return length === 0 ? "none" : length < pieces.length ? "some" : "all";
+  }
+
+  /** Verified pieces that the store has not confirmed yet. */
+  unsaved(): Unsaved[] {
+    const { manifest, engine } = this.#parts;
+    const { geometry } = manifest;
+    return [...engine.unsaved.pieces]
+      .filter(([piece]) => geometry.has(piece))
+      .map(([piece, { bytes }]) => {
+        const { resource, offset } = geometry.place(piece);
+        return { url: manifest.listedUrl(resource), offset, bytes };
+      });
+  }
+
+  /** A page got bytes [start, end) of a resource from somebody else, who read them from the store or the origin. */
+  used(url: string, start: number, end: number, from: "store" | "origin"): void {
+    const { engine, statistics, find } = this.#parts;
+    const resource = find(url);
+    if (resource === undefined) return;
+    statistics.delivered({ resource, bytes: end - start, source: { from } });
+    if (from === "store") engine.pieces.used(this.#piecesIn(resource, start, end));
+  }
+
+  #piecesIn(resource: number, start: number, end: number): number[] {
+    const { geometry } = this.#parts.manifest;
+    const { first, count } = geometry.piecesIn(resource, Math.max(0, start), end);
+    return Array.from({ length: count }, (_, at) => first + at);
+  }
+}

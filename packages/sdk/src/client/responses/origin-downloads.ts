@@ -1,0 +1,266 @@
+import { RivuletError, staleManifest } from "../../base/errors.ts";
+import { isCompressible, isPassingStatus } from "../../base/http.ts";
+import type { Resource } from "../../content/manifest.ts";
+import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
+import { contentEncoding, isCompressed, lacksRanges } from "../../platform/origin/answers.ts";
+import type { Origin, OriginRequest } from "../../platform/origin/port.ts";
+import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
+import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import { missingBytes } from "./missing-bytes.ts";
+import type { OriginResponse } from "./origin-response.ts";
+import type { PageRequest, PageRequests } from "./page-request.ts";
+import { PieceCutter } from "./piece-cutter.ts";
+
+type FetchEffect = Extract<Effect, { type: "fetch-origin" }>;
+type Target = Pick<OriginRequest, "url" | "sizeBytes" | "init" | "signal">;
+
+interface OriginDownloadsParts {
+  readonly origin: Origin;
+  readonly manifest: ManifestIndex;
+  readonly requests: PageRequests;
+  readonly has: (piece: number) => boolean;
+  readonly input: (input: Input) => void;
+  readonly meter: BandwidthEstimator;
+  readonly now: () => number;
+}
+
+interface Download {
+  readonly effect: FetchEffect;
+  readonly abort: AbortController;
+  /** The request that it is made for, and what that keeps of the response. */
+  readonly request: PageRequest | undefined;
+  readonly response: OriginResponse | undefined;
+  /** It is the page's own request: sent once, and in the page's cache mode. */
+  readonly isOwn: boolean;
+  isWhole: boolean;
+  isAnswered: boolean;
+}
+
+/** Performs the engine's origin fetches: streams each response in, cut into pieces. */
+export class OriginDownloads {
+  readonly #parts: OriginDownloadsParts;
+  readonly #running = new Map<OriginFetchId, Download>();
+  /** The resources whose last response may differ from them although the manifest is right. */
+  readonly #excused = new WeakSet<object>();
+
+  constructor(parts: OriginDownloadsParts) {
+    this.#parts = parts;
+  }
+
+  start(effect: FetchEffect): void {
+    const abort = new AbortController();
+    const [start, end] = this.#rangeOf(effect);
+    const requests = this.#parts.requests
+      .of(effect.resource)
+      .filter(({ answer: { range } }) => range.start < end && range.end > start);
+    const request = requests.find(({ needsOrigin }) => needsOrigin) ?? requests.at(-1);
+    if (request?.needsOrigin && request.avoidsRounding) {
+      // The engine may ask for this while the request is still being made.
+      queueMicrotask(() => {
+        request.fail(new RivuletError("aborted", "The byte range is smaller than its pieces."));
+        this.#parts.input({ type: "origin-done", fetch: effect.fetch });
+      });
+      return;
+    }
+    const isOwn = request !== undefined && this.#isOwn(effect, request);
+    const response = request?.needsOrigin ? request.link(abort, isOwn) : undefined;
+    const download = { effect, abort, request, response, isOwn, isWhole: effect.whole, isAnswered: false };
+    this.#running.set(effect.fetch, download);
+    // A page gives up a request that stalls. Its next one must not wait for the same connection.
+    const giveUp = () => {
+      abort.abort();
+      this.#input(download, { type: "origin-done", fetch: effect.fetch });
+    };
+    const signal = request?.request.signal;
+    signal?.addEventListener("abort", giveUp);
+    void this.#run(download).finally(() => {
+      signal?.removeEventListener("abort", giveUp);
+      this.#running.delete(effect.fetch);
+    });
+  }
+
+  cancel(fetch: OriginFetchId): void {
+    const download = this.#running.get(fetch);
+    this.#running.delete(fetch);
+    if (!download?.response?.isTaken) download?.abort.abort();
+    this.#parts.requests.moved();
+  }
+
+  close(): void {
+    for (const fetch of [...this.#running.keys()]) this.cancel(fetch);
+  }
+
+  /** True while a page's own request for the resource has no response yet. */
+  awaitsResponse(resource: number): boolean {
+    return this.#of(resource).some(({ isOwn, isAnswered }) => isOwn && !isAnswered);
+  }
+
+  /** True when the origin's response was not the listed file for a reason that no new manifest would mend. */
+  isExcused(resource: number): boolean {
+    const { geometry } = this.#parts.manifest;
+    return geometry.hasResource(resource) && this.#excused.has(geometry.resource(resource));
+  }
+
+  #of(resource: number): Download[] {
+    return [...this.#running.values()].filter(({ effect }) => effect.resource === resource);
+  }
+
+  /** Bytes [start, end) of the resource. */
+  #rangeOf({ first, count }: FetchEffect): [number, number] {
+    const { geometry } = this.#parts.manifest;
+    const last = geometry.place(first + count - 1);
+    return [geometry.place(first).offset, last.offset + last.length];
+  }
+
+  /** Whether the fetch brings all that a request asks for. A segment's first piece may have come with the one before. */
+  #isOwn({ first, count, resource }: FetchEffect, { answer: { range }, request }: PageRequest): boolean {
+    const wanted = this.#parts.manifest.geometry.piecesIn(resource, range.start, range.end);
+    if (first + count < wanted.first + wanted.count) return false;
+    if (request.playback && range.start > 0) return first <= wanted.first + 1;
+    for (let piece = wanted.first; piece < wanted.first + wanted.count; piece++)
+      if (this.#parts.has(piece)) return false;
+    return first <= wanted.first;
+  }
+
+  async #run(download: Download): Promise<void> {
+    const { manifest, meter } = this.#parts;
+    const { effect, abort, request, response, isOwn } = download;
+    const { fetch, resource } = effect;
+    const url = request?.request.url ?? manifest.listedUrl(resource);
+    const { sizeBytes } = manifest.resource(resource);
+    const { cache = "default", ...settings } = request?.request.init ?? {};
+    const target = { url, sizeBytes, signal: abort.signal, init: isOwn ? { ...settings, cache } : settings };
+    try {
+      const isWholeCheaper = !effect.whole && request?.isWhole && this.#isWholeCheaper(resource, target);
+      if (isWholeCheaper && (await isWholeCheaper)) {
+        // The engine then cancels the other ranges of the resource.
+        const whole = this.#of(resource).find(({ isWhole }) => isWhole) ?? download;
+        whole.isWhole = true;
+        this.#input(whole, { type: "origin-whole", fetch: whole.effect.fetch });
+        if (whole !== download) return this.#input(download, { type: "origin-done", fetch });
+      }
+      await this.#stream(download, target);
+      this.#input(download, { type: "origin-done", fetch });
+    } catch (error) {
+      if (abort.signal.aborted) return;
+      response?.end({ error });
+      if (isUnreadable(error)) manifest.unreadableOrigins.add(new URL(url).origin);
+      this.#input(download, { type: "origin-failed", fetch, failure: failureOf(error) });
+    } finally {
+      if (download.isAnswered) meter.originEnded();
+    }
+  }
+
+  /** Ranges are not compressed, so the whole resource may be fewer bytes than what is missing of it. */
+  #isWholeCheaper(resource: number, target: Target): Promise<boolean> | undefined {
+    const { origin, manifest, has } = this.#parts;
+    if (!isCompressible(manifest.resource(resource).mediaType)) return undefined;
+    return origin.compressedBytes?.(target).then((compressedBytes) => {
+      const { geometry } = manifest;
+      return (
+        compressedBytes !== undefined &&
+        compressedBytes < missingBytes(geometry, geometry.piecesOf(resource), has)
+      );
+    });
+  }
+
+  async #stream(download: Download, target: Target): Promise<void> {
+    const { origin, manifest, requests, meter, now } = this.#parts;
+    const { effect, abort, request, response, isOwn } = download;
+    const { fetch, resource } = effect;
+    const listed = manifest.resource(resource);
+    const all = manifest.geometry.piecesOf(resource);
+    const requestedAt = now();
+    let [start, end] = this.#rangeOf(effect);
+    let position = start;
+    // A whole resource may go on beyond its listed end, so its last piece waits for the end of the body.
+    let last: Input | undefined;
+    const cutter = new PieceCutter(manifest.geometry, effect, (piece, data) => {
+      const input = { type: "origin-piece", fetch, piece, data } as const;
+      // The page may get this piece in place of that of another response, which may be of another version.
+      for (const other of requests.of(resource)) other.noteSource(response);
+      if (download.isWhole && piece === all.first + all.count - 1) last = input;
+      else this.#input(download, input);
+    });
+    await origin.fetch({
+      ...target,
+      start,
+      end: download.isWhole ? undefined : end,
+      // The page would not have met this failure, and can no longer be given it. A player has a policy of its own.
+      mayRetry: () =>
+        !isOwn &&
+        !effect.isHeld &&
+        !request?.isSegment &&
+        requests.of(resource).some(({ hasBegun }) => hasBegun),
+      onFailure: (outcome) => response?.fail(outcome) ?? false,
+      onAnswer: ({ kind, response: head }) => {
+        download.isAnswered = true;
+        meter.originAnswered(requestedAt);
+        if (response) response.head = head;
+        if (head && mayDiffer(head, listed, manifest.publishedAt)) this.#excused.add(listed);
+        if (kind !== "whole") return;
+        download.isWhole = true;
+        [start, position, end] = [0, 0, listed.sizeBytes];
+        cutter.restart(all);
+        const isPacked = head && isCompressible(listed.mediaType) && isCompressed(head, listed.sizeBytes);
+        if (!effect.whole || isPacked || (head && lacksRanges(head)))
+          this.#input(download, { type: "origin-whole", fetch });
+      },
+      onBytes: async (bytes) => {
+        meter.originSent(bytes.byteLength);
+        response?.push(bytes);
+        cutter.push(bytes);
+        position += bytes.byteLength;
+        if (position > end && position - bytes.byteLength <= end) {
+          const failure = failureOf(staleManifest(listed.path, "it is longer"));
+          this.#input(download, { type: "origin-failed", fetch, failure });
+        }
+        if (position > end && !response?.holdsBody) return abort.abort();
+        const pause = () =>
+          !abort.signal.aborted &&
+          requests.backpressure(resource, {
+            start,
+            position,
+            end: response?.isTaken ? Number.POSITIVE_INFINITY : end,
+          });
+        if (!pause()) return;
+        // A pause of the page's says nothing about the origin's bandwidth.
+        meter.originEnded();
+        for (let paused = pause(); paused; paused = pause()) await paused;
+        meter.originResumed();
+      },
+    });
+    response?.end();
+    if (!cutter.isDone) throw staleManifest(listed.path, "it is shorter");
+    if (last && position === end) this.#input(download, last);
+  }
+
+  #input({ effect }: Download, input: Input): void {
+    if (this.#running.has(effect.fetch)) this.#parts.input(input);
+  }
+}
+
+/** True for a cache's copy from before the manifest, and for a file that is stored compressed and that the browser unpacks. */
+function mayDiffer(head: Response, { sizeBytes, path }: Resource, publishedAt = 0): boolean {
+  const { headers } = head;
+  const isEncoded = head.type === "cors" || contentEncoding(headers) !== undefined;
+  const isPacked =
+    /\.(gz|br|zst|unityweb)$/.test(path) ||
+    (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
+  return (isEncoded && isPacked) || Date.parse(headers.get("date") ?? "") < publishedAt;
+}
+
+/** True when the server lets this page read nothing. */
+function isUnreadable(error: unknown): boolean {
+  return error instanceof RivuletError && error.cause === 0;
+}
+
+function failureOf(cause: unknown): OriginFailure {
+  const error =
+    cause instanceof RivuletError ? cause : new RivuletError("origin-failed", `${cause}`, { cause });
+  // The page's own fetch can still get what Rivulet may not read.
+  if (error.code === "stale-manifest" || isUnreadable(error)) return { kind: "changed", error };
+  const { cause: status } = error;
+  const isFinal = typeof status === "number" && status >= 400 && !isPassingStatus(status);
+  return { kind: isFinal ? "missing" : "unreachable", error };
+}

@@ -1,0 +1,275 @@
+import { MIB } from "../../base/bytes.ts";
+import { RivuletError } from "../../base/errors.ts";
+import { deferred } from "../../platform/timers.ts";
+import { isSegment, type PlainGet } from "../http.ts";
+import type { Delivered } from "../statistics.ts";
+import { OriginResponse } from "./origin-response.ts";
+import { type Answer, respond, type WantStream } from "./response.ts";
+
+/** An origin fetch reads at most this far ahead of the page. */
+const READ_AHEAD_BYTES = 16 * MIB;
+
+/** The open requests for listed resources. */
+export class PageRequests {
+  readonly #open = new Map<number, Set<PageRequest>>();
+  #moved = deferred();
+
+  of(resource: number): PageRequest[] {
+    return [...(this.#open.get(resource) ?? [])];
+  }
+
+  add(request: PageRequest): void {
+    this.#open.set(request.resource, (this.#open.get(request.resource) ?? new Set()).add(request));
+    this.moved();
+  }
+
+  delete(request: PageRequest): void {
+    const open = this.#open.get(request.resource);
+    if (open?.delete(request) && open.size === 0) this.#open.delete(request.resource);
+    this.moved();
+  }
+
+  failAll(error: RivuletError): void {
+    for (const request of [...this.#open.values()].flatMap((open) => [...open])) request.fail(error);
+  }
+
+  /** A request has read further. */
+  moved(): void {
+    this.#moved.resolve();
+    this.#moved = deferred();
+  }
+
+  /** For a fetch of bytes [start, end) that is at `position`: undefined while it may go on, else when to ask again. */
+  backpressure(
+    resource: number,
+    fetch: Record<"start" | "position" | "end", number>,
+  ): Promise<void> | undefined {
+    const readers = this.of(resource).flatMap(({ position }) => (position < fetch.end ? position : []));
+    return fetch.position - Math.max(fetch.start, ...readers) > READ_AHEAD_BYTES
+      ? this.#moved.promise
+      : undefined;
+  }
+}
+
+interface PageRequestParts {
+  readonly request: PlainGet;
+  readonly resource: number;
+  readonly answer: Answer;
+  readonly avoidsRounding: boolean;
+  readonly requests: PageRequests;
+  /** See `restOfChanged`. */
+  readonly restOfChanged: (position: number, error: RivuletError) => AsyncGenerator<Uint8Array>;
+  /** Asks the engine for the bytes. */
+  readonly open: (events: { onDelivered(delivered: Delivered): void; onEnd(): void }) => WantStream;
+}
+
+/**
+ * One request for a listed resource. Its body is what the engine delivers, verified. Where that fails and all bytes so
+ * far were those of one response of the origin, it goes on with that response: the page then gets what it would have got
+ * without Rivulet, and never parts of two versions.
+ */
+export class PageRequest {
+  readonly request: PlainGet;
+  readonly resource: number;
+  readonly answer: Answer;
+  /** If its first bytes have to come from the origin, the page sends its own request in place of one for whole pieces. */
+  readonly avoidsRounding: boolean;
+  /** The page has the bytes before this one of the resource. */
+  position: number;
+  readonly #requests: PageRequests;
+  readonly #stream: WantStream;
+  readonly #restOfChanged: PageRequestParts["restOfChanged"];
+  #origin: OriginResponse | undefined;
+  #hasBegun = false;
+  #isAllFromOrigin = true;
+
+  constructor({
+    request,
+    resource,
+    answer,
+    avoidsRounding,
+    requests,
+    restOfChanged,
+    open,
+  }: PageRequestParts) {
+    this.request = request;
+    this.resource = resource;
+    this.answer = answer;
+    this.avoidsRounding = avoidsRounding;
+    this.position = answer.range.start;
+    this.#requests = requests;
+    this.#restOfChanged = restOfChanged;
+    requests.add(this);
+    this.#stream = open({
+      onDelivered: ({ bytes, source }) => {
+        this.#isAllFromOrigin &&= source.from === "origin";
+        this.#advance(this.position + bytes);
+      },
+      onEnd: () => this.#origin?.isTaken || requests.delete(this),
+    });
+  }
+
+  /** True once the page has the head, and can no longer be given another status. */
+  get hasBegun(): boolean {
+    return this.#hasBegun;
+  }
+
+  /** True for a request of the whole resource. */
+  get isWhole(): boolean {
+    return this.answer.status === 200;
+  }
+
+  get isSegment(): boolean {
+    return isSegment(this.request);
+  }
+
+  /** True until a fetch from the origin stands for this request. */
+  get needsOrigin(): boolean {
+    return !this.#hasBegun && (this.#origin?.isAborted ?? true);
+  }
+
+  /** Makes a fetch stand for this request. `isSame`: it asks for the same bytes, and none of them is here. */
+  link(abort: AbortController, isSame: boolean): OriginResponse {
+    this.#origin = new OriginResponse(abort, isSame && this.isWhole && this.request.caller === "page");
+    return this.#origin;
+  }
+
+  /** A fetch has brought a piece of the resource; `response` is what it was linked by. */
+  noteSource(response: OriginResponse | undefined): void {
+    this.#isAllFromOrigin &&= response === this.#origin;
+  }
+
+  fail(error: RivuletError): void {
+    this.#stream.fail(error);
+    this.#close(error);
+  }
+
+  /** The origin has another file than the listed one. */
+  originChanged(error: RivuletError): void {
+    if (this.#takesOrigin()) this.#stream.fail(error);
+  }
+
+  /**
+   * Undefined when the page has to send its own request.
+   * @throws the signal's reason, or the network's error.
+   */
+  async response(): Promise<Response | undefined> {
+    const { url, caller } = this.request;
+    const stream = this.#stream;
+    try {
+      await stream.started;
+    } catch (error) {
+      this.#throwIfOver(error);
+      if (!this.#takesOrigin()) return this.#failure();
+    }
+    this.#hasBegun = true;
+    const head = caller === "page" ? this.#origin?.head : undefined;
+    if (!head) this.#origin?.close();
+    const body = caller === "page" ? this.#body() : stream.body;
+    return head ? respond(body, withHead(this.answer, head), head) : respond(body, this.answer, { url });
+  }
+
+  /** The page will not get this response. */
+  cancel(): Promise<void> {
+    this.#close();
+    return this.#stream.body.cancel();
+  }
+
+  /** The page aborted the request, or destroyed Rivulet. */
+  #throwIfOver(error: unknown): void {
+    const { signal } = this.request;
+    if (!signal?.aborted && !(error instanceof RivuletError && error.code === "destroyed")) return;
+    this.#close();
+    throw signal?.aborted ? signal.reason : error;
+  }
+
+  #takesOrigin(): boolean {
+    return (
+      this.#origin !== undefined && (this.#origin.isTaken || (this.#isAllFromOrigin && this.#origin.take()))
+    );
+  }
+
+  /** What the origin gave in place of the file, if the page's own request would have got the same. */
+  #failure(): Response | undefined {
+    const { caller, signal } = this.request;
+    const failure = caller === "page" ? this.#origin?.failure : undefined;
+    if (failure && "error" in failure) throw failure.error;
+    const status = failure?.response.status ?? 206;
+    // These depend on the range, which may have been another than the page's.
+    if (!failure || status === 206 || status === 416) return void this.#close();
+    signal?.addEventListener("abort", () => this.#close(signal.reason), { once: true });
+    return failure.response;
+  }
+
+  #body(): ReadableStream<Uint8Array> {
+    const { signal } = this.request;
+    const verified = this.#stream.body.getReader();
+    let rest: AsyncGenerator<Uint8Array> | undefined;
+    const onAbort = () => this.#close(signal?.reason);
+    signal?.addEventListener("abort", onAbort, { once: true });
+    const end = () => {
+      signal?.removeEventListener("abort", onAbort);
+      void rest?.return(undefined);
+      this.#close();
+    };
+    let position = this.answer.range.start;
+    const read = async (): Promise<Uint8Array | undefined> => {
+      try {
+        return (await verified.read()).value;
+      } catch (error) {
+        this.#throwIfOver(error);
+        if (this.#takesOrigin()) {
+          this.#advance(position);
+          return this.#origin?.read(position);
+        }
+        if (!this.isWhole || !(error instanceof RivuletError && error.code === "stale-manifest")) throw error;
+        rest ??= this.#restOfChanged(position, error);
+        return (await rest.next()).value;
+      }
+    };
+    return new ReadableStream<Uint8Array>(
+      {
+        pull: async (controller) => {
+          const bytes = await read().catch((error: unknown) => {
+            end();
+            throw error;
+          });
+          if (!bytes) {
+            end();
+            return controller.close();
+          }
+          position += bytes.byteLength;
+          this.#origin?.release(position);
+          controller.enqueue(bytes);
+        },
+        cancel: () => {
+          end();
+          return verified.cancel().catch(() => undefined);
+        },
+      },
+      { highWaterMark: 0 },
+    );
+  }
+
+  #advance(position: number): void {
+    this.position = position;
+    this.#requests.moved();
+  }
+
+  #close(reason?: unknown): void {
+    this.#origin?.close(reason);
+    this.#requests.delete(this);
+  }
+}
+
+/** The origin's headers. Those of the length are the answer's, unless the origin sent the very same body. */
+function withHead(answer: Answer, head: Response): Pick<Response, "status" | "headers"> {
+  if (head.status !== 206 && answer.status === 200) return head;
+  const headers = new Headers(head.headers);
+  for (const name of ["content-length", "content-range", "content-encoding"]) {
+    const value = answer.headers.get(name);
+    if (value === null) headers.delete(name);
+    else headers.set(name, value);
+  }
+  return { status: answer.status, headers };
+}

@@ -1,0 +1,43 @@
+import { MIB } from "../../base/bytes.ts";
+
+/** The oldest are dropped beyond this. */
+const MOST_BYTES = 8 * MIB;
+
+interface PartialPiece {
+  readonly bytes: Uint8Array;
+  /** What is there, as [start, end) in the piece. */
+  spans: readonly (readonly [number, number])[];
+}
+
+/** Puts pieces together of which responses brought parts: a page's byte ranges rarely end where pieces do. */
+export class PartialPieces {
+  readonly #pieces = new Map<number, PartialPiece>();
+  #bytes = 0;
+
+  /** Adds bytes at `offset` of a piece of `length` bytes. Returns the piece, unverified, once it is complete. */
+  add(
+    piece: number,
+    part: { readonly bytes: Uint8Array; readonly offset: number; readonly length: number },
+  ): Uint8Array | undefined {
+    const { bytes, offset, length } = part;
+    const partial = this.#take(piece) ?? { bytes: new Uint8Array(length), spans: [] };
+    partial.bytes.set(bytes, offset);
+    let [start, end] = [offset, offset + bytes.byteLength];
+    const apart = partial.spans.filter(([from, to]) => to < start || from > end);
+    for (const span of partial.spans)
+      if (!apart.includes(span)) [start, end] = [Math.min(start, span[0]), Math.max(end, span[1])];
+    if (end - start === length) return partial.bytes;
+    partial.spans = [...apart, [start, end]];
+    this.#pieces.set(piece, partial);
+    this.#bytes += length;
+    for (const oldest of this.#pieces.keys()) if (this.#bytes > MOST_BYTES) this.#take(oldest);
+    return undefined;
+  }
+
+  #take(piece: number): PartialPiece | undefined {
+    const partial = this.#pieces.get(piece);
+    this.#pieces.delete(piece);
+    this.#bytes -= partial?.bytes.byteLength ?? 0;
+    return partial;
+  }
+}

@@ -1,0 +1,111 @@
+import { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
+import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
+import { hostAndPort, placeOf } from "../../overlay/address.ts";
+import type { Dialler, Place, SuperPeerAddress } from "../../overlay/ports.ts";
+import { countConnection } from "../webrtc/collecting.ts";
+import { connectionOf } from "../webrtc/peer-connection.ts";
+import type { PeerSignal } from "../webrtc/signal.ts";
+import { type ConnectOptions, endWithoutAddress, type SimplePeerOptions } from "../webrtc/transport.ts";
+import { ScreenedConnection } from "./connection.ts";
+import { answerFrom, readDescription } from "./description.ts";
+
+export type DiallerOptions = Pick<SimplePeerOptions, "iceServers" | "iceTransportPolicy">;
+
+/** A screen on a wall may show one page for longer than the default of 30 days. */
+const KEY = { name: "ECDSA", namedCurve: "P-256", expires: 365 * 24 * 3600 * second };
+
+/**
+ * A page's endpoint, with a certificate for this visit.
+ * @throws RivuletError `unsupported-browser`.
+ */
+export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOptions): Promise<Dialler> {
+  const { certificates, place } = await makeCertificate().catch((cause: unknown) => {
+    throw new RivuletError("unsupported-browser", "This browser has no WebRTC, or it is turned off.", {
+      cause,
+    });
+  });
+  const connect = (options: ConnectOptions): ScreenedConnection => {
+    countConnection();
+    const connection = new ScreenedConnection({
+      ...options,
+      config: { iceServers: iceServers(), iceTransportPolicy, certificates },
+      screen(signal) {
+        if (signal.type !== "candidate") readDescription(signal.sdp, options.peer);
+        return signal;
+      },
+    });
+    endWithoutAddress(connection.simplePeer);
+    return connection;
+  };
+
+  const dial = (address: SuperPeerAddress, events: ConnectionEvents): Connection => {
+    let hasOpened = false;
+    let isRejected = false;
+    const connection = connect({
+      peer: placeOf(address),
+      initiator: true,
+      events: {
+        onSignal(_, signal: PeerSignal) {
+          if (signal.type === "offer")
+            connection.signal({ type: "answer", sdp: answerFrom(address, readDescription(signal.sdp)) });
+        },
+        onOpen() {
+          hasOpened = true;
+          events.onOpen(connection);
+        },
+        onFrame: (_, frame) => events.onFrame(connection, frame),
+        onWritable: () => events.onWritable(connection),
+        onClose: (_, cause) =>
+          events.onClose(
+            connection,
+            hasOpened
+              ? cause
+              : isRejected
+                ? untrusted(address)
+                : unreached(address, iceTransportPolicy, cause),
+          ),
+      },
+    });
+    const { simplePeer } = connection;
+    const rtc = connectionOf(simplePeer);
+    const destroy = simplePeer.destroy.bind(simplePeer);
+    // By the time that simple-peer reports the end, every state is "closed".
+    simplePeer.destroy = (error) => {
+      // Somebody answers, so it is the handshake that failed.
+      isRejected ||= rtc?.iceConnectionState === "connected" && rtc.connectionState === "failed";
+      return destroy(error);
+    };
+    return connection;
+  };
+  return { place, connect, dial };
+}
+
+async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; place: Place }> {
+  const certificates = [await RTCPeerConnection.generateCertificate(KEY)];
+  // Not every browser has `getFingerprints`. An offer that is never set sends nothing.
+  const connection = new RTCPeerConnection({ certificates });
+  try {
+    connection.createDataChannel("");
+    const { sdp = "" } = await connection.createOffer();
+    return { certificates, place: placeOf(readDescription(sdp)) };
+  } finally {
+    connection.close();
+  }
+}
+
+function untrusted(address: SuperPeerAddress): RivuletError {
+  return new RivuletError(
+    "peer-untrusted",
+    `The super peer at ${hostAndPort(address)} has another certificate than its address names: copy the address that \`rivulet seed\` prints now.`,
+  );
+}
+
+function unreached(address: SuperPeerAddress, policy: RTCIceTransportPolicy, cause: unknown): RivuletError {
+  const obstacle = policy === "relay" ? "no TURN server relays to it" : "UDP is blocked on the way";
+  return new RivuletError(
+    "connection-failed",
+    `The super peer at ${hostAndPort(address)} does not answer: it is not running, its address has changed, or ${obstacle}.`,
+    { cause },
+  );
+}

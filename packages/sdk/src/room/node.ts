@@ -1,0 +1,50 @@
+/**
+ * Rooms for Node.js, with the exports of `@rivulet/sdk/room`.
+ * @module
+ */
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { openNodeWorld } from "../cli/node-client.ts";
+import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
+import { openRoom, type RoomWorld } from "./room.ts";
+
+export * from "./index.ts";
+
+/**
+ * Joins the room of a link, which keeps the process alive until `leave`. It returns at once, and never throws for the
+ * network. Without the package node-datachannel, `ready` rejects with `unsupported-browser`.
+ * @throws RivuletError `bad-link`, `bad-option`, `message-too-large`.
+ */
+export function joinRoom<State extends object = MemberState>(
+  link: string | PublicRoom,
+  options: RoomOptions<State>,
+): Room<State> {
+  return openRoom(link, options, openWorld);
+}
+
+/** After a room is left. The later ones are for connections that are slow to end. */
+const COLLECT_AFTER_MS = [100, 2000, 20_000];
+let collections: ReturnType<typeof setTimeout>[] = [];
+
+/**
+ * A closed channel of node-datachannel keeps the process alive until it is collected as garbage, which in an idle process
+ * may never happen. The binding's own ways to free it lose messages (`onClosed`) or crash (`cleanup`).
+ */
+async function openWorld(): Promise<RoomWorld> {
+  const world = await openNodeWorld();
+  return {
+    ...world,
+    async close() {
+      await world.close();
+      for (const timer of collections) clearTimeout(timer);
+      collections = COLLECT_AFTER_MS.map((delayMs) => setTimeout(collectGarbage, delayMs).unref());
+    },
+  };
+}
+
+function collectGarbage(): void {
+  if (globalThis.gc) return void globalThis.gc();
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc()");
+  setFlagsFromString("--no-expose-gc");
+}

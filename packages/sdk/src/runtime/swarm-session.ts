@@ -1,0 +1,127 @@
+import type { RivuletError } from "../base/errors.ts";
+import type { ContentId, PeerId } from "../base/ids.ts";
+import type { Random } from "../base/random.ts";
+import { minute, second } from "../base/time.ts";
+import { Engine, type PeerReport } from "../engine/engine.ts";
+import type { Effect, EngineEvent, Input, WantId } from "../engine/io.ts";
+import type { EngineOptions } from "../engine/options.ts";
+import type { Transport } from "../engine/ports.ts";
+import type { Identity } from "../platform/crypto.ts";
+import { deferred } from "../platform/timers.ts";
+import type { PausableTracker, TrackerStatus } from "../platform/tracker/pausable.ts";
+import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
+import { PeerConnections } from "./peer-connections.ts";
+import type { VerifiedPieces } from "./verified-pieces.ts";
+
+export interface SwarmSessionParts {
+  readonly self: Identity;
+  readonly options?: Partial<EngineOptions>;
+  /** ms, never going back. */
+  readonly now: () => number;
+  readonly random: Random;
+  readonly randomBytes: (length: number) => Uint8Array;
+  readonly transport: Transport;
+  readonly signaling: PausableTracker;
+  readonly pieces: Pick<VerifiedPieces, "verify" | "keep" | "read">;
+  readonly onEvent: (event: EngineEvent) => void;
+  readonly onTracker: (state: TrackerStatus) => void;
+  /** Called when the signaling server refuses something. */
+  readonly onRefused: (error: RivuletError) => void;
+}
+
+/** How long the tracker may take to be reached before no peers are expected from it. */
+const TRACKER_GRACE_MS = 10 * second;
+
+/** Peers are the only source, so nothing is ever overdue. Such patience also opens the whole window at once. */
+const PATIENCE = { firstByteMs: 60 * 24 * 60 * minute, minBytesPerSecond: 1 };
+
+/** An engine among peers alone, without an origin and without a page that plays: for shares and super peers. */
+export class SwarmSession {
+  readonly self: PeerId;
+  /** Settles when the tracker first answers an announce: from then on it hands this peer out to others. */
+  readonly announced: Promise<void>;
+  readonly #engine: Engine;
+  readonly #runner: EngineRunner;
+  readonly #connections: PeerConnections;
+  readonly #signaling: PausableTracker;
+  readonly #now: () => number;
+  #nextWant = 1;
+
+  constructor(parts: SwarmSessionParts) {
+    const { now, random, randomBytes, transport, options, onEvent, onTracker, onRefused } = parts;
+    const { input } = this;
+    this.self = parts.self.peer;
+    this.#now = now;
+    this.#signaling = parts.signaling;
+    this.#engine = new Engine({ self: this.self, random, ...(options && { options }) });
+    this.#connections = new PeerConnections({ transport, randomBytes, input, onChunk: () => undefined });
+    const connections = this.#connections;
+    // What is delivered is on disk, so nobody has to read it first.
+    const deliver = ({ want, end }: Extract<Effect, { type: "deliver" }>) =>
+      input({ type: "consumed", want, position: end });
+    const perform = performEffects({
+      input,
+      verified: parts.pieces,
+      connections,
+      tracker: this.#signaling.tracker,
+      streams: { get: () => ({ deliver, fail: () => undefined }) },
+      onEvent,
+    });
+    this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
+    const graceMs = TRACKER_GRACE_MS;
+    const listener = trackerInputs({ input, connections, onState: onTracker, onRefused, graceMs });
+    const announced = deferred();
+    this.announced = announced.promise;
+    this.#signaling.listen({
+      ...listener,
+      onPeers: (...peers) => {
+        listener.onPeers(...peers);
+        announced.resolve();
+      },
+    });
+  }
+
+  readonly input = (input: Input): void => this.#runner.input(input);
+
+  /** Gets bytes [start, end) of a resource, however long that takes. */
+  want(content: ContentId, resource: number, { start, end }: { start: number; end: number }): WantId {
+    const want = this.#nextWant++;
+    this.input({ type: "wanted", want: { want, content, resource, start, end, patience: PATIENCE } });
+    return want;
+  }
+
+  peers(): PeerReport[] {
+    return this.#engine.peers(this.#now());
+  }
+
+  /** Whether this peer has a piece. */
+  has(content: ContentId, piece: number): boolean {
+    return this.#engine.have(content)?.has(piece) ?? false;
+  }
+
+  /** How many pieces of a content a connected peer has. */
+  pieceCountOf(peer: PeerId, content: ContentId): number {
+    return this.#engine.pieceCountOf(peer, content);
+  }
+
+  /** How many connected peers have a piece. */
+  copies(content: ContentId, piece: number): number {
+    return this.#engine.copies(content, piece);
+  }
+
+  get tracker(): TrackerStatus {
+    return this.#signaling.state;
+  }
+
+  /** Says goodbye to all peers, for when this program ends at once. */
+  leave(): void {
+    this.#connections.leave();
+  }
+
+  /** Says goodbye to all peers and to the signaling server. */
+  close(): void {
+    this.#runner.stop();
+    this.#connections.leave();
+    this.#signaling.tracker.close();
+  }
+}

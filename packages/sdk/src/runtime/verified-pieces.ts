@@ -1,0 +1,285 @@
+import { concatBytes, equalBytes, MIB, toHex } from "../base/bytes.ts";
+import { second } from "../base/time.ts";
+import type { Geometry } from "../content/geometry.ts";
+import type { Hasher, PieceStore } from "../engine/ports.ts";
+import { within } from "../platform/timers.ts";
+import type { Payload } from "../protocol/payload.ts";
+
+/** Pieces are also held as they came from the network, up to this size: the page takes these bytes without a copy. */
+const MAX_RECEIVED_BYTES = 16 * MIB;
+
+/** How long `close` waits for the store to take what it does not have yet. */
+const LAST_WRITES_MS = 2 * second;
+
+/**
+ * The pieces of one content, between the engine and the store. Nothing leaves here unverified: what comes from the
+ * network is hashed before it is stored, and what an earlier visit stored is hashed when it is first read.
+ */
+export class VerifiedPieces {
+  /** What the store has not confirmed yet. */
+  readonly unsaved: SaveQueue;
+  /** A piece that the page was to get is gone. The page learns of that when this has settled. */
+  onLost: ((piece: number) => Promise<void>) | undefined;
+  readonly #geometry: Geometry;
+  readonly #store: PieceStore;
+  readonly #hasher: Hasher;
+  /** Pieces whose bytes in the store were hashed since this page began. */
+  readonly #verified = new Set<number>();
+  /** Parts of verified pieces, as they came; the store has a copy, so nobody else reads these bytes. */
+  readonly #received = new Map<number, readonly Uint8Array[]>();
+  #receivedBytes = 0;
+  readonly #names = new Map<number, string>();
+
+  constructor(parts: {
+    readonly geometry: Geometry;
+    readonly store: PieceStore;
+    readonly hasher: Hasher;
+    /** How many bytes are held in memory while a busy page waits for others; none when left out. */
+    readonly mostHeldBytes?: number;
+  }) {
+    this.#geometry = parts.geometry;
+    this.#store = parts.store;
+    this.#hasher = parts.hasher;
+    this.unsaved = new SaveQueue(parts.store, parts.mostHeldBytes ?? 0);
+  }
+
+  /** The pieces that an earlier visit stored. */
+  async stored(): Promise<number[]> {
+    const { first, pieceCount } = this.#geometry;
+    const pieces = Array.from({ length: pieceCount }, (_, at) => first + at);
+    const present = await this.#store.present(pieces.map((piece) => this.#nameOf(piece)));
+    return pieces.filter((piece) => present.has(this.#nameOf(piece)));
+  }
+
+  /** Those of these pieces that the store no longer has. */
+  async missing(pieces: readonly number[]): Promise<number[]> {
+    const saved = pieces.filter((piece) => !this.unsaved.pieces.has(piece));
+    const names = saved.map((piece) => this.#nameOf(piece));
+    const present = await this.#store.present(names).catch(() => new Set(names));
+    return saved.filter((_, at) => !present.has(names[at] as string));
+  }
+
+  /** Puts the parts of a piece together; undefined when they do not have the hash that the manifest gives. */
+  async verify(piece: number, parts: readonly Payload[]): Promise<Uint8Array | undefined> {
+    const bytes = parts.filter((part): part is Uint8Array => part instanceof Uint8Array);
+    const [only] = bytes;
+    // A single part that is a view of a larger frame is copied too, because it would keep the frame in memory.
+    const isOwned = bytes.length === 1 && only?.byteLength === only?.buffer.byteLength;
+    const whole = isOwned && only ? only : concatBytes(bytes);
+    if (!(await this.#matches(piece, whole))) return undefined;
+    if (whole !== only) this.#addReceived(piece, bytes);
+    return whole;
+  }
+
+  /** Stores a verified piece, which can be read at once. */
+  keep(piece: number, bytes: Uint8Array): void {
+    this.#forgetOldPieces();
+    this.#verified.add(piece);
+    this.unsaved.add(piece, this.#nameOf(piece), bytes);
+  }
+
+  /** The piece, verified; undefined when it is gone, or was damaged in the store. The caller must not change it. */
+  async read(piece: number): Promise<Uint8Array | undefined> {
+    const unsaved = this.unsaved.pieces.get(piece);
+    if (unsaved) return unsaved.bytes;
+    if (!this.#geometry.has(piece)) return undefined;
+    const bytes = await this.#store.get(this.#nameOf(piece)).catch(() => undefined);
+    if (!bytes) return undefined;
+    if (this.#verified.has(piece)) return bytes;
+    if (!(await this.#matches(piece, bytes))) {
+      await this.#store.delete(this.#nameOf(piece)).catch(() => undefined);
+      return undefined;
+    }
+    this.#verified.add(piece);
+    return bytes;
+  }
+
+  /** As `read`, but only bytes [start, end) of the piece, and the page may change or transfer them. */
+  async readForPage(piece: number, start: number, end: number): Promise<readonly Uint8Array[] | undefined> {
+    const parts = this.#takeReceived(piece);
+    if (!parts) {
+      const bytes = await this.read(piece);
+      if (!bytes) await this.onLost?.(piece);
+      return bytes && [bytes.slice(start, end)];
+    }
+    let offset = 0;
+    return parts
+      .map((part) => {
+        const range = part.subarray(Math.max(0, start - offset), Math.max(0, end - offset));
+        offset += part.byteLength;
+        return range;
+      })
+      .filter(({ byteLength }) => byteLength > 0);
+  }
+
+  /** Counts as a use of pieces that somebody else read from the store. */
+  used(pieces: readonly number[]): void {
+    this.#store.touch(pieces.map((piece) => this.#nameOf(piece)));
+  }
+
+  async close(): Promise<void> {
+    await within(LAST_WRITES_MS, this.unsaved.flush());
+    await this.#store.close();
+  }
+
+  async #matches(piece: number, bytes: Uint8Array): Promise<boolean> {
+    if (bytes.byteLength !== this.#geometry.place(piece).length) return false;
+    const expected = this.#geometry.hash(piece);
+    return equalBytes(await this.#hasher(bytes), expected);
+  }
+
+  #addReceived(piece: number, parts: readonly Uint8Array[]): void {
+    this.#takeReceived(piece);
+    this.#received.set(piece, parts);
+    this.#receivedBytes += totalLength(parts);
+    for (const oldest of this.#received.keys()) {
+      if (this.#receivedBytes <= MAX_RECEIVED_BYTES) break;
+      this.#takeReceived(oldest);
+    }
+  }
+
+  #takeReceived(piece: number): readonly Uint8Array[] | undefined {
+    const parts = this.#received.get(piece);
+    this.#received.delete(piece);
+    this.#receivedBytes -= totalLength(parts ?? []);
+    return parts;
+  }
+
+  /** Drops what is known of pieces that a live content has no more; these are the lowest numbers, which came first. */
+  #forgetOldPieces(): void {
+    const { first } = this.#geometry;
+    for (const known of [this.#names, this.#verified])
+      for (const piece of known.keys()) {
+        if (piece >= first) break;
+        known.delete(piece);
+      }
+  }
+
+  /** The piece's name in the store: its hash in hex. Kept, since it is needed several times a piece. */
+  #nameOf(piece: number): string {
+    let name = this.#names.get(piece);
+    if (name === undefined) {
+      name = toHex(this.#geometry.hash(piece));
+      this.#names.set(piece, name);
+    }
+    return name;
+  }
+}
+
+function totalLength(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
+}
+
+/** How many bytes the store is given at once, and may be behind before `room` waits for it. */
+const BATCH_BYTES = 8 * MIB;
+/** The batch of a page that ends: what is not in it may never be written. */
+const LAST_BATCH_BYTES = 32 * MIB;
+/** When this much more than may be held is unsaved, new pieces go to the store without a copy here. */
+const MOST_BEHIND_BYTES = 32 * MIB;
+/** A page that has all that it asked for may ask for the next file in a moment. */
+const LULL_MS = second / 4;
+
+interface Unsaved {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+}
+
+/**
+ * Verified pieces on their way to the store, in the order in which they came. While the page waits for bytes and is
+ * busy, they are held in memory, because writing them takes processor time that loading needs.
+ */
+export class SaveQueue {
+  readonly #store: Pick<PieceStore, "put">;
+  readonly #mostHeldBytes: number;
+  readonly #pieces = new Map<number, Unsaved>();
+  #bytes = 0;
+  /** Whether the page has more to do than its processor can; undefined while it waits for no bytes. */
+  #isBusy: (() => boolean) | undefined;
+  #isWriting = false;
+  #batch: Promise<unknown> = Promise.resolve();
+  #lullTimer: ReturnType<typeof setTimeout> | undefined;
+
+  /** `mostHeldBytes`: how much is held while a busy page waits; beyond it the oldest pieces are written. */
+  constructor(store: Pick<PieceStore, "put">, mostHeldBytes: number) {
+    this.#store = store;
+    this.#mostHeldBytes = mostHeldBytes;
+  }
+
+  get pieces(): ReadonlyMap<number, Unsaved> {
+    return this.#pieces;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  add(piece: number, name: string, bytes: Uint8Array): void {
+    this.#remove(piece);
+    if (this.#bytes > this.#mostHeldBytes + MOST_BEHIND_BYTES)
+      return void this.#store.put(name, bytes).catch(() => undefined);
+    this.#pieces.set(piece, { name, bytes });
+    this.#bytes += bytes.byteLength;
+    void this.#write(BATCH_BYTES);
+  }
+
+  /** The page waits for bytes, and may be busy; undefined: it waits no more, and what is held is written soon. */
+  pageWaits(isBusy: (() => boolean) | undefined): void {
+    clearTimeout(this.#lullTimer);
+    if (isBusy) this.#isBusy = isBusy;
+    else if (this.#isBusy) this.#lullTimer = setTimeout(() => this.#writeAll(BATCH_BYTES), LULL_MS);
+  }
+
+  /** Settles when more may be added: at the store's pace, unless it is to be held. */
+  async room(): Promise<void> {
+    while (this.#isWriting && this.#bytes >= Math.max(BATCH_BYTES, this.#heldBytes)) await this.#batch;
+  }
+
+  /** Writes everything; settles when the store has confirmed it, or given it up. */
+  async flush(): Promise<void> {
+    clearTimeout(this.#lullTimer);
+    this.#writeAll(LAST_BATCH_BYTES);
+    while (this.#isWriting) await this.#batch;
+  }
+
+  #writeAll(batchBytes: number): void {
+    this.#isBusy = undefined;
+    void this.#write(batchBytes);
+  }
+
+  /** How many bytes are to be held now. */
+  get #heldBytes(): number {
+    return this.#isBusy?.() ? this.#mostHeldBytes : 0;
+  }
+
+  async #write(batchBytes: number): Promise<void> {
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    while (this.#bytes > this.#heldBytes) {
+      this.#batch = Promise.all(this.#nextBatch(batchBytes).map((one) => this.#save(...one)));
+      await this.#batch;
+    }
+    this.#isWriting = false;
+  }
+
+  #nextBatch(batchBytes: number): [number, Unsaved][] {
+    const batch: [number, Unsaved][] = [];
+    let bytes = 0;
+    for (const one of this.#pieces) {
+      batch.push(one);
+      bytes += one[1].bytes.byteLength;
+      if (bytes >= batchBytes) break;
+    }
+    return batch;
+  }
+
+  async #save(piece: number, unsaved: Unsaved): Promise<void> {
+    await this.#store.put(unsaved.name, unsaved.bytes).catch(() => undefined);
+    // The piece may have come again meanwhile.
+    if (this.#pieces.get(piece) === unsaved) this.#remove(piece);
+  }
+
+  #remove(piece: number): void {
+    this.#bytes -= this.#pieces.get(piece)?.bytes.byteLength ?? 0;
+    this.#pieces.delete(piece);
+  }
+}

@@ -1,0 +1,199 @@
+import { concatBytes, equalBytes, KIB, MIB, toHex } from "../../base/bytes.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
+import { HASH_BYTES } from "../../content/limits.ts";
+import { readPieces } from "../../platform/store/listed-files.ts";
+import type { BodyPart } from "../tabs/resumable-body.ts";
+import type { ListedFile } from "./listed-files.ts";
+
+/** How much is read from the store in one transaction. */
+const BATCH_BYTES = 1 * MIB;
+
+/**
+ * What the store has of a range, from its first byte on; undefined when it does not have that. `onUsed` is called at the end,
+ * with what was read.
+ */
+export async function storedPart(
+  listed: ListedFile,
+  { start, end }: ByteRange,
+  onUsed: (used: ByteRange) => void,
+): Promise<BodyPart | undefined> {
+  const { pieceBytes, sizeBytes } = listed;
+  const batchPieces = Math.max(1, Math.floor(BATCH_BYTES / pieceBytes));
+  let position = start;
+  let batch: (Uint8Array | undefined)[] = [];
+  const readPiece = async (): Promise<Uint8Array | undefined> => {
+    const piece = Math.floor(position / pieceBytes);
+    if (position >= end) return undefined;
+    if (batch.length === 0) {
+      const batchEnd = Math.min(Math.ceil(end / pieceBytes), piece + batchPieces);
+      // The store has each piece under its hash.
+      const keys = Array.from({ length: batchEnd - piece }, (_, i) => toHex(hashOf(listed, piece + i)));
+      batch = await readPieces(keys).catch(() => []);
+    }
+    const bytes = batch.shift();
+    const length = Math.min(pieceBytes, sizeBytes - piece * pieceBytes);
+    // The engine deletes damaged pieces when it reads them itself.
+    if (!bytes || bytes.byteLength !== length || !(await matchesHash(listed, piece, bytes))) return undefined;
+    const wanted = bytes.subarray(position - piece * pieceBytes, Math.min(length, end - piece * pieceBytes));
+    position += wanted.byteLength;
+    return wanted;
+  };
+  let first = await readPiece();
+  if (!first) return undefined;
+  let reportedEnd = start;
+  const reportUsed = () => {
+    if (position > reportedEnd) onUsed({ start: reportedEnd, end: position });
+    reportedEnd = position;
+  };
+  return {
+    read: async () => {
+      const bytes = first ?? (await readPiece());
+      first = undefined;
+      if (!bytes) reportUsed();
+      return bytes;
+    },
+    cancel: reportUsed,
+  };
+}
+
+/** How far ahead the store is searched for the end of a gap. */
+const GAP_BYTES = 4 * MIB;
+/** Fewer stored bytes in a row are not worth another request. */
+const WORTH_SKIPPING_BYTES = 128 * KIB;
+
+/** Where the store can go on with a range whose first piece it lacks; the range's end when it cannot soon. */
+export async function gapEnd(listed: ListedFile, { start, end }: ByteRange): Promise<number> {
+  const { pieceBytes } = listed;
+  const first = Math.floor(start / pieceBytes) + 1;
+  const count = Math.ceil(Math.min(end, start + GAP_BYTES) / pieceBytes) - first;
+  if (count <= 0) return end;
+  const keys = Array.from({ length: count }, (_, i) => toHex(hashOf(listed, first + i)));
+  const stored = await readPieces(keys).catch(() => []);
+  const inRow = Math.ceil(WORTH_SKIPPING_BYTES / pieceBytes);
+  const at = stored.findIndex((_, i) => stored.slice(i, i + inRow).every(Boolean));
+  return at < 0 ? end : (first + at) * pieceBytes;
+}
+
+export interface NetworkPart extends BodyPart {
+  /** False when bytes were sent that may belong to another version than the listed one, whose bytes must not follow them. */
+  canBeContinued(): boolean;
+  /** True when the response broke off, or ended without a byte of the range. */
+  hasFailed(): boolean;
+  /** The bytes that were sent of a piece that is not complete, and so not verified. */
+  unverified(): Uint8Array;
+  /** `listed`: everything was sent, and each piece matched its hash. `other`: some piece did not. */
+  match(): "listed" | "other" | "unknown";
+}
+
+/**
+ * What the network brings of a range. It gives each piece that matches its hash to `adopt`, and ends after one as soon as
+ * peers can continue.
+ */
+export function networkPart(parts: {
+  readonly listed: ListedFile;
+  readonly response: Response;
+  /** The response's first byte within the file. With `strict` this is the first byte of a piece. */
+  readonly from: number;
+  readonly range: ByteRange;
+  /**
+   * True for the rest of an answer that has begun: pieces are sent only after they matched their hashes. Otherwise bytes are
+   * sent as they arrive.
+   */
+  readonly strict: boolean;
+  readonly adopt: (offset: number, bytes: Uint8Array) => void;
+  /** Asked at the first byte of each piece. */
+  readonly canPeersContinue: (start: number) => boolean;
+}): NetworkPart {
+  const { listed, range, strict, adopt } = parts;
+  const { pieceBytes, sizeBytes } = listed;
+  const reader = parts.response.body?.getReader();
+  /** How far the response was read, and how far the range was sent. */
+  let readEnd = parts.from;
+  let sentEnd = range.start;
+  let unread = new Uint8Array();
+  let piece = new Uint8Array();
+  /** A piece of which the response has only the end cannot be verified. */
+  const isAligned = readEnd % pieceBytes === 0;
+  let anyMatched = false;
+  let anyWrong = false;
+  let hasThrown = false;
+  let isOver = false;
+  const allMatched = () => isAligned && !anyWrong;
+  const read = async (): Promise<Uint8Array | undefined> => {
+    for (;;) {
+      const inPiece = readEnd % pieceBytes;
+      const pieceStart = readEnd - inPiece;
+      if (sentEnd >= range.end || (inPiece === 0 && allMatched() && parts.canPeersContinue(sentEnd)))
+        return undefined;
+      if (unread.byteLength === 0) {
+        const { value } = (await reader?.read()) ?? {};
+        isOver = !value;
+        if (!value) return undefined;
+        unread = value;
+      }
+      const length = Math.min(pieceBytes, sizeBytes - pieceStart);
+      if (inPiece === 0) piece = new Uint8Array(length);
+      const chunk = unread.subarray(0, length - inPiece);
+      if (chunk.byteLength === 0) return undefined;
+      unread = unread.subarray(chunk.byteLength);
+      const isVerified = pieceStart >= parts.from && !anyWrong;
+      if (isVerified) piece.set(chunk, inPiece);
+      readEnd += chunk.byteLength;
+      const isComplete = readEnd === pieceStart + length;
+      if (isVerified && isComplete) {
+        anyWrong = !(await matchesHash(listed, pieceStart / pieceBytes, piece));
+        anyMatched ||= !anyWrong;
+        if (!anyWrong) adopt(pieceStart, piece.slice());
+      }
+      if (strict && !allMatched()) throw new TypeError(`${listed.url} is not what the manifest says.`);
+      if (strict && !isComplete) continue;
+      const [bytes, start] = strict ? [piece, pieceStart] : [chunk, readEnd - chunk.byteLength];
+      const wanted = bytes.subarray(Math.max(0, sentEnd - start), Math.max(0, range.end - start));
+      // An origin that ignores ranges sends the file from its first byte on.
+      if (wanted.byteLength === 0) continue;
+      sentEnd += wanted.byteLength;
+      return wanted;
+    }
+  };
+  return {
+    read: () =>
+      read().catch((error: unknown) => {
+        hasThrown = true;
+        throw error;
+      }),
+    hasFailed: () => hasThrown || (isOver && sentEnd === range.start),
+    unverified: () => piece.subarray(0, strict || sentEnd === range.start ? 0 : sentEnd % pieceBytes),
+    cancel: () => void reader?.cancel().catch(() => undefined),
+    canBeContinued: () => strict || sentEnd === range.start || (anyMatched && allMatched()),
+    match() {
+      if (anyWrong) return "other";
+      return anyMatched && allMatched() && sentEnd >= range.end ? "listed" : "unknown";
+    },
+  };
+}
+
+/**
+ * A part without its first bytes, which the page has from another source already. Undefined unless they are the same, so that
+ * no body has bytes of two versions.
+ */
+export async function after(sent: Uint8Array, part: BodyPart): Promise<BodyPart | undefined> {
+  let read: Uint8Array = new Uint8Array();
+  while (read.byteLength <= sent.byteLength) {
+    const bytes = await part.read();
+    if (!bytes) return undefined;
+    read = concatBytes([read, bytes]);
+  }
+  if (!equalBytes(read.subarray(0, sent.byteLength), sent)) return undefined;
+  const unread = [read.subarray(sent.byteLength)];
+  return { read: async () => unread.pop() ?? part.read(), cancel: () => part.cancel() };
+}
+
+/** The SHA-256 that a piece must have. */
+function hashOf({ hashes }: ListedFile, piece: number): Uint8Array {
+  return hashes.subarray(piece * HASH_BYTES, (piece + 1) * HASH_BYTES);
+}
+
+async function matchesHash(listed: ListedFile, piece: number, bytes: Uint8Array): Promise<boolean> {
+  const digest = await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>);
+  return equalBytes(new Uint8Array(digest), hashOf(listed, piece));
+}

@@ -1,0 +1,198 @@
+import { MIB } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import { VERSION } from "../../base/version.ts";
+import type { Availability } from "../../client/responses/adoption.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
+import { deferred, within } from "../../platform/timers.ts";
+import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
+import type { PageMessage, ToPage, ToWorker, WorkerMessage } from "./messages.ts";
+
+/** The part of a worker's `Clients` that is used. */
+export interface Pages {
+  get(id: string): Promise<{ readonly id: string } | undefined>;
+  matchAll(options: {
+    readonly type: "window";
+    readonly includeUncontrolled: boolean;
+  }): Promise<readonly { readonly id: string; postMessage(message: ToPage): void }[]>;
+}
+
+/** The page that has the engine for a manifest. */
+export interface Leader {
+  readonly pageId: string;
+  readonly port: MessagePort;
+  readonly remote: RemoteFetchClient;
+  /** Whether there are other viewers, connected or being dialled; undefined while that is not known. */
+  company: boolean | undefined;
+  /** Whether there were any since this page leads. */
+  hadCompany: boolean;
+  /** How often it did not reply in time, and whether it has not replied since. */
+  silences: number;
+  isSilent: boolean;
+  /** The site's owner lets files wait for peers. */
+  readonly waitsForPeers: boolean;
+  /** `none` when the page does not reply in time. */
+  availability(url: string, range: ByteRange, withinMs: number): Promise<Availability>;
+}
+
+type Introduction = Pick<
+  Extract<ToWorker, { rivulet: "lead" }>,
+  "company" | "tellsAvailability" | "waitsForPeers"
+>;
+
+/** How often the worker checks whether a page that owes an answer is still open. */
+const CHECK_PAGES_EVERY_MS = second / 4;
+
+/** How much is kept for the next leader while there is none. */
+const MAX_QUEUED_BYTES = 24 * MIB;
+/** What a message without file contents counts as. */
+const MESSAGE_BYTES = 256;
+
+/** The leading page of each manifest. */
+export class Leaders {
+  readonly #pages: Pages;
+  readonly #onCompany: (manifest: string, hadCompany: boolean) => void;
+  readonly #leaders = new Map<string, Leader>();
+  /** Messages for the next leader. */
+  readonly #queue: [manifest: string, message: WorkerMessage, transfer: ArrayBuffer[]][] = [];
+  #queuedBytes = 0;
+  #change = deferred();
+  #pageChecks: ReturnType<typeof setInterval> | undefined;
+
+  /**
+   * Asks all pages which one leads, since the worker may have been ended and started again. `onCompany` is called whenever a
+   * leader knows whether there are other viewers.
+   */
+  constructor(pages: Pages, onCompany: (manifest: string, hadCompany: boolean) => void) {
+    this.#pages = pages;
+    this.#onCompany = onCompany;
+    void pages.matchAll({ type: "window", includeUncontrolled: true }).then((open) => {
+      for (const page of open) page.postMessage({ rivulet: "who" });
+    });
+  }
+
+  get(manifest: string): Leader | undefined {
+    return this.#leaders.get(manifest);
+  }
+
+  /** Settles when there is another leader, or one replies again, or reports whether there are other viewers. */
+  get changed(): Promise<void> {
+    return this.#change.promise;
+  }
+
+  /** A page leads from now on. Pages of earlier releases tell less, and are taken to have peers that have everything. */
+  lead(manifest: string, pageId: string, port: MessagePort, introduction: Introduction = {}): void {
+    const { company = true, tellsAvailability = false, waitsForPeers = false } = introduction;
+    this.#remove(manifest);
+    const onSilent = () => {
+      leader.silences++;
+      leader.isSilent = true;
+    };
+    const remote = new RemoteFetchClient({ post: (message) => port.postMessage(message) }, onSilent);
+    const replies = new Map<number, (availability: Availability) => void>();
+    let nextId = 0;
+    const leader: Leader = {
+      pageId,
+      port,
+      remote,
+      company: undefined,
+      hadCompany: false,
+      silences: 0,
+      isSilent: false,
+      waitsForPeers,
+      async availability(url, range, withinMs) {
+        if (!tellsAvailability) return leader.company ? "all" : "none";
+        const id = nextId++;
+        let availability: Availability | undefined;
+        const replied = deferred();
+        replies.set(id, (told) => {
+          availability = told;
+          replied.resolve();
+        });
+        port.postMessage({ type: "available?", id, url, ...range } satisfies WorkerMessage);
+        await within(withinMs, replied.promise);
+        replies.delete(id);
+        if (!availability) onSilent();
+        return availability ?? "none";
+      },
+    };
+    const setCompany = (value: boolean | undefined) => {
+      leader.company = value;
+      leader.hadCompany ||= value === true;
+      if (value !== undefined) this.#onCompany(manifest, leader.hadCompany);
+    };
+    port.onmessage = ({ data }: MessageEvent<PageMessage>) => {
+      if (leader.isSilent && (data.type === "taken" || data.type === "available")) {
+        leader.isSilent = false;
+        this.#announceChange();
+      }
+      if (data.type === "available") return replies.get(data.id)?.(data.availability);
+      if (data.type !== "company") return remote.receive(data);
+      setCompany(data.company);
+      this.#announceChange();
+    };
+    this.#leaders.set(manifest, leader);
+    setCompany(company ?? undefined);
+    const serving: WorkerMessage = { type: "serving", version: VERSION };
+    port.postMessage(serving);
+    this.#queuedBytes = 0;
+    for (const queued of this.#queue.splice(0)) this.#send(...queued);
+    this.#announceChange();
+  }
+
+  /** A page has no engine any more. Its answers break off. */
+  leave(manifest: string, pageId: string): void {
+    if (this.#leaders.get(manifest)?.pageId === pageId) this.#remove(manifest);
+  }
+
+  /** Breaks off the answers of pages that are closed. Checks this for as long as requests are under way. */
+  watchPages(): void {
+    if (this.#pageChecks) return;
+    const checks = setInterval(async () => {
+      let isBusy = false;
+      for (const [manifest, { remote, pageId }] of this.#leaders) {
+        if (remote.pendingCount === 0) continue;
+        isBusy = true;
+        if (!(await this.#pages.get(pageId))) this.leave(manifest, pageId);
+      }
+      if (isBusy) return;
+      clearInterval(checks);
+      if (this.#pageChecks === checks) this.#pageChecks = undefined;
+    }, CHECK_PAGES_EVERY_MS);
+    this.#pageChecks = checks;
+  }
+
+  /** Gives the engine verified bytes that came from the network, from byte `offset` of the resource on. */
+  adopt(
+    manifest: string,
+    { url, offset, bytes }: { readonly url: string; readonly offset: number; readonly bytes: Uint8Array },
+  ): void {
+    this.#send(manifest, { type: "adopt", url, offset, bytes }, [bytes.buffer as ArrayBuffer]);
+  }
+
+  /** Reports bytes that the worker read from the store itself. */
+  used(manifest: string, used: Omit<Extract<WorkerMessage, { type: "used" }>, "type">): void {
+    this.#send(manifest, { type: "used", ...used });
+  }
+
+  #announceChange(): void {
+    this.#change.resolve();
+    this.#change = deferred();
+  }
+
+  /** Sends to the leader, or to the next one when there is none. */
+  #send(manifest: string, message: WorkerMessage, transfer: ArrayBuffer[] = []): void {
+    const leader = this.#leaders.get(manifest);
+    if (leader) return leader.port.postMessage(message, transfer);
+    const bytes = transfer[0]?.byteLength ?? MESSAGE_BYTES;
+    if (this.#queuedBytes + bytes > MAX_QUEUED_BYTES) return;
+    this.#queuedBytes += bytes;
+    this.#queue.push([manifest, message, transfer]);
+  }
+
+  #remove(manifest: string): void {
+    const leader = this.#leaders.get(manifest);
+    this.#leaders.delete(manifest);
+    leader?.remote.close();
+    leader?.port.close();
+  }
+}

@@ -1,0 +1,145 @@
+import type { ListedFileEntry, ListedFiles } from "../../client/manifest/listed-files.ts";
+import { UrlMap } from "../../client/manifest/url-map.ts";
+import { isMarked } from "../../platform/origin/mark.ts";
+import { deleteCatalogue, readCatalogues } from "../../platform/store/listed-files.ts";
+import { keyOf } from "../../platform/urls.ts";
+
+/** A file that a manifest lists. */
+export interface ListedFile {
+  /** As it is requested. */
+  readonly url: string;
+  /** As the manifest has it, for example without a version in the query. */
+  readonly listedUrl: string;
+  readonly sizeBytes: number;
+  readonly pieceBytes: number;
+  readonly mediaType: string | undefined;
+  readonly root: Uint8Array;
+  readonly hashes: Uint8Array;
+  readonly manifest: string;
+  /** When the manifest was published, ms since 1970, if its origin says so. Files that are not newer are as listed. */
+  readonly publishedAt: number | undefined;
+  /** The page marked it, with which the site's owner vouches that the file is as listed. */
+  readonly isMarked: boolean;
+}
+
+interface KnownManifest extends ListedFiles {
+  readonly byUrl: UrlMap<ListedFileEntry>;
+}
+
+/** Pages send what they mark again on each visit. */
+const MAX_MARKED = 5000;
+
+/** The files that this site's manifests list, as leading pages reported them. validation.ts checks whether they changed. */
+export class KnownManifests {
+  /** Settles when the manifests that earlier runs of the worker knew are read. */
+  readonly loaded: Promise<void>;
+  readonly #known = new Map<string, KnownManifest>();
+  readonly #marked = new Set<string>();
+  /** Manifests that `dropUnpublished` has requested. Once is enough, as a worker lives for minutes. */
+  readonly #checked = new Set<string>();
+
+  constructor() {
+    this.loaded = readCatalogues().then(
+      (stored) => {
+        for (const [manifest, files] of stored)
+          if (!this.#known.has(manifest)) this.#set(manifest, files as ListedFiles);
+      },
+      // Storage is forbidden here: the next leading page reports its manifest.
+      () => undefined,
+    );
+  }
+
+  /** The file of a URL; undefined when no known manifest lists it. */
+  find(url: string): ListedFile | undefined {
+    const key = keyOf(url);
+    for (const [manifest, { byUrl, publishedAt }] of this.#known) {
+      const entry = byUrl.get(url);
+      if (!entry) continue;
+      const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes] = entry;
+      const isMarked = this.#marked.has(key);
+      return {
+        url: key,
+        listedUrl,
+        sizeBytes,
+        pieceBytes,
+        mediaType,
+        root,
+        hashes,
+        manifest,
+        publishedAt,
+        isMarked,
+      };
+    }
+    return undefined;
+  }
+
+  /** False when the manifest lists nothing, as that of a live stream, whose player asks the engine itself. */
+  update(manifest: string, files: ListedFiles): boolean {
+    if (files.content === "") return false;
+    this.#set(manifest, files);
+    return true;
+  }
+
+  mark(urls: readonly string[]): void {
+    for (const url of urls) this.#marked.add(keyOf(url));
+    for (const url of this.#marked) {
+      if (this.#marked.size <= MAX_MARKED) return;
+      this.#marked.delete(url);
+    }
+  }
+
+  /** Forgets manifests that the site does not publish any more, as one that has removed Rivulet. */
+  async dropUnpublished(isInUse: (manifest: string) => boolean): Promise<void> {
+    for (const manifest of this.#known.keys()) {
+      if (isInUse(manifest) || this.#checked.has(manifest)) continue;
+      this.#checked.add(manifest);
+      const response = await fetch(manifest, { method: "HEAD", cache: "no-cache" }).catch(() => undefined);
+      if (response?.status !== 404 && response?.status !== 410) continue;
+      this.#known.delete(manifest);
+      await deleteCatalogue(manifest).catch(() => undefined);
+    }
+  }
+
+  #set(manifest: string, files: ListedFiles): void {
+    const byUrl = new UrlMap(
+      files.rules,
+      files.entries.map((entry) => [entry[0], entry] as const),
+    );
+    this.#known.set(manifest, { ...files, byUrl });
+  }
+}
+
+/** A request that peers could answer. */
+export interface FileRequest {
+  readonly url: string;
+  /** The Range header; null for the whole file. */
+  readonly range: string | null;
+}
+
+/** Undefined for a request that only the origin can answer, or whose page wants the origin's own answer. */
+export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
+  const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
+  if (method !== "GET" || mode === "navigate" || !url.startsWith(`${origin}/`)) return undefined;
+  // The engine's own request.
+  if (isMarked(url)) return undefined;
+  // Requests of same-origin elements include credentials too, but not in mode `cors`: here the page asked for it.
+  if (mode === "cors" && credentials === "include") return undefined;
+  // The page wants to see redirects.
+  if (redirect !== "follow") return undefined;
+  if (["no-store", "reload", "no-cache", "only-if-cached"].includes(cache)) return undefined;
+  if (destination === "image" && [...headers.keys()].some((name) => PICTURE_HINTS.test(name)))
+    return undefined;
+  return isPersonal(headers) ? undefined : { url, range: headers.get("range") };
+}
+
+/** Headers that browsers add to requests themselves, and on which no origin's answer for a file depends. */
+const HARMLESS_HEADERS =
+  /^(accept|range$|user-agent$|referer$|origin$|sec-|priority$|purpose$|save-data$|dnt$)/;
+
+/** Browsers send these only to origins that asked for them, which then choose pictures by them, even without `Vary`. */
+const PICTURE_HINTS = /^sec-ch-(dpr|width|viewport)/;
+
+/** Whether the origin's answer may be for this visitor alone. */
+export function isPersonal(headers: Headers): boolean {
+  return [...headers.keys()].some((name) => !HARMLESS_HEADERS.test(name));
+}

@@ -1,0 +1,310 @@
+import { minute, second } from "../../base/time.ts";
+import { answerFor, type ByteRange } from "../../client/responses/response.ts";
+import { ALONE } from "../../platform/store/indexeddb-records.ts";
+import { within } from "../../platform/timers.ts";
+import { mayFetchSite } from "../page-policy.ts";
+import { hasRivuletName, STAND_IN } from "../worker-name.ts";
+import { Answer } from "./answer.ts";
+import { KeepAlive } from "./awake.ts";
+import { Leaders, type Pages } from "./leaders.ts";
+import {
+  type FileRequest,
+  fileRequestOf,
+  isPersonal,
+  KnownManifests,
+  type ListedFile,
+} from "./listed-files.ts";
+import type { ToWorker } from "./messages.ts";
+import { fetchNetwork } from "./network.ts";
+import { Players } from "./players.ts";
+import { PersistentMap } from "./remembered.ts";
+import { yieldToSiteWorker } from "./site-worker.ts";
+import { OriginHeads } from "./validation.ts";
+
+/*
+ * `rivulet-sw.js`: answers the requests of a site's pages for files that the manifest lists. Browsers give workers no WebRTC,
+ * so the worker asks the page that has the engine. It is a site's only worker, or the site's own worker imports it first with
+ * `importScripts`: then it answers only what that worker would get from the network (site-worker.ts).
+ */
+
+/** The parts of `ServiceWorkerGlobalScope` that are used, which TypeScript's types for pages lack. */
+interface WorkerScope {
+  readonly location: Location;
+  readonly clients: Pages & {
+    claim(): Promise<void>;
+    matchAll(options: { readonly type: "all" }): Promise<readonly { readonly url: string }[]>;
+  };
+  readonly registration: Pick<ServiceWorkerRegistration, "active" | "waiting" | "unregister">;
+  skipWaiting(): Promise<void>;
+  addEventListener(type: "install", listener: (event: InstallEvent) => void): void;
+  addEventListener(type: "activate", listener: (event: ExtendableEvent) => void): void;
+  addEventListener(type: "message", listener: (event: ClientMessage) => void): void;
+  addEventListener(type: "fetch", listener: (event: FetchEvent) => void): void;
+}
+
+interface ExtendableEvent extends Event {
+  waitUntil(promise: Promise<unknown>): void;
+}
+
+interface InstallEvent extends ExtendableEvent {
+  /** Not in every browser. */
+  addRoutes?(rule: { readonly condition: object; readonly source: string }): Promise<void>;
+}
+
+interface ClientMessage extends ExtendableEvent {
+  readonly data: unknown;
+  readonly source: { readonly id: string } | null;
+  readonly ports: readonly MessagePort[];
+}
+
+interface FetchEvent extends ExtendableEvent {
+  readonly request: Request;
+  readonly clientId: string;
+  respondWith(response: Promise<Response>): void;
+}
+
+const scope = self as unknown as WorkerScope;
+/** False where a site's own worker imports this one, and decides when it takes over. */
+const isWholeWorker = /rivulet-sw[^/]*$/.test(scope.location.pathname);
+const manifests = new KnownManifests();
+/** Since when pages have had no other viewers, ms since 1970, by manifest; 0: they had some. */
+const aloneSince = new PersistentMap<number>(ALONE, () => undefined);
+const leaders = new Leaders(scope.clients, (manifest, hadCompany) => {
+  if (hadCompany) aloneSince.set(manifest, 0);
+  else if (aloneMs(manifest) > ALONE_FOR_MS) aloneSince.set(manifest, Date.now());
+});
+const players = new Players(scope.clients);
+const heads = new OriginHeads();
+const keepAlive = new KeepAlive(scope.clients);
+/** Listed files that the origin may have sent to this visitor alone, and which must not be read from the browser's cache. */
+const personal = new Set<string>();
+
+/** What the next run of the worker has again. */
+const persistent = [players.records, heads.records, aloneSince];
+
+/** A request waits at most this long until the worker has read what its earlier runs stored. It mostly takes milliseconds. */
+const LOAD_TIMEOUT_MS = second / 5;
+const loaded = Promise.all([manifests.loaded, ...persistent.map((records) => records.loaded)]);
+let isLoaded = false;
+void loaded.then(() => {
+  isLoaded = true;
+});
+
+/** False where the worker may not send requests to its site. One that is the site's only worker is not installed then. */
+let canAnswer = isWholeWorker;
+if (!isWholeWorker)
+  void mayFetchSite(scope.location).then((isAllowed) => {
+    canAnswer = isAllowed;
+  });
+
+scope.addEventListener("install", (event) => {
+  if (!isWholeWorker) return;
+  event.waitUntil(install());
+  // Otherwise each page would wait some 50 ms for this worker to start.
+  const rule = { condition: { requestMode: "navigate" }, source: "race-network-and-fetch-handler" };
+  event.addRoutes?.(rule).catch(() => undefined);
+});
+
+async function install(): Promise<void> {
+  const { active, waiting } = scope.registration;
+  // The site registered a worker between the page's check and its registration of this one.
+  if ([active, waiting].some((worker) => worker && !hasRivuletName(worker)))
+    throw new Error("The site's own Service Worker stays.");
+  if (await mayFetchSite(scope.location)) return scope.skipWaiting();
+  // An earlier worker goes too: the same server sent its script, so that it can do no more than this one. Browsers unregister
+  // it once this installation has failed.
+  void scope.registration.unregister();
+  throw new Error("The policy that this worker came with forbids it to ask its site.");
+}
+
+if (isWholeWorker && new URLSearchParams(scope.location.search).has(STAND_IN))
+  scope.addEventListener("activate", (event) =>
+    event.waitUntil(claim("", {}).finally(() => scope.registration.unregister())),
+  );
+
+scope.addEventListener("message", (event) => {
+  const message = event.data as ToWorker | undefined;
+  // The listeners of a site's own worker expect other messages.
+  if (message?.rivulet) event.stopImmediatePropagation();
+  switch (message?.rivulet) {
+    case "here":
+      return event.ports[0]?.postMessage("here");
+    case "claim":
+      return event.waitUntil(claim(event.source?.id ?? "", message));
+    case "clients":
+      return event.waitUntil(sendClients(event.ports[0]));
+    case "playing":
+      for (const url of message.media) recordPlayer(event.source?.id ?? "", url);
+      return;
+    case "lead": {
+      const [port] = event.ports;
+      const { manifest, catalogue } = message;
+      if (message.keep) allowStorage();
+      if (!port || !event.source || !manifests.update(manifest, catalogue)) return;
+      return leaders.lead(manifest, event.source.id, port, message);
+    }
+    case "had":
+      for (const url of message.urls) recordStored(manifests.find(url), message.isCached);
+      return;
+    case "read":
+      return event.waitUntil(readCached(message.url, event.ports[0]));
+    case "mark":
+      manifests.mark(message.urls);
+      return event.ports[0]?.postMessage("marked");
+    case "forget":
+      for (const records of persistent) records.forget();
+      return event.ports[0]?.postMessage("forgotten");
+    case "leave":
+      if (event.source) leaders.leave(message.manifest, event.source.id);
+      return;
+  }
+});
+
+/** Takes control of all open pages. Pages of earlier releases send no `media` and no `keep`. */
+async function claim(
+  pageId: string,
+  { media = [], keep }: Partial<Extract<ToWorker, { rivulet: "claim" }>>,
+): Promise<void> {
+  if (keep) allowStorage();
+  const pages = (includeUncontrolled: boolean) =>
+    scope.clients.matchAll({ type: "window", includeUncontrolled });
+  const [all, controlled] = await Promise.all([pages(true), pages(false)]);
+  for (const { id } of all)
+    if (!controlled.some((page) => page.id === id))
+      players.addLatePage(id, id === pageId ? media : undefined);
+  for (const url of media) recordPlayer(pageId, url);
+  return scope.clients.claim();
+}
+
+async function sendClients(port: MessagePort | undefined): Promise<void> {
+  const clients = await scope.clients.matchAll({ type: "all" });
+  port?.postMessage(clients.map(({ url }) => url));
+}
+
+function recordPlayer(pageId: string, url: string): void {
+  players.loads(pageId, url, manifests.find(url)?.mediaType);
+}
+
+function allowStorage(): void {
+  for (const records of persistent) records.keep();
+}
+
+/**
+ * The store has a file that was loaded without this worker, or that the browser's cache does not keep. The worker answers it
+ * the next time, unless the browser's cache has it.
+ */
+function recordStored(listed: ListedFile | undefined, isCached: boolean): void {
+  if (listed && (isCached || !heads.get(listed)))
+    heads.record(listed, new Headers(), { isListed: true, isCached });
+}
+
+/** Sends a file from the browser's cache. When a page itself looks there in vain, its console shows an error. */
+async function readCached(url: string, port: MessagePort | undefined): Promise<void> {
+  const init: RequestInit = { cache: "only-if-cached", mode: "same-origin" };
+  const response = personal.has(url) ? undefined : await fetch(url, init).catch(() => undefined);
+  const bytes = response?.status === 200 ? await response.arrayBuffer() : null;
+  port?.postMessage(bytes, bytes ? [bytes] : []);
+}
+
+/** A new page with the script tag leads by then, or follows a page that does. */
+const LEADS_WITHIN_MS = 10 * second;
+
+scope.addEventListener("fetch", (event) => {
+  const { request } = event;
+  if (isPlayer(request)) recordPlayer(event.clientId, request.url);
+  if (request.mode === "navigate") {
+    const isLed = (manifest: string) => leaders.get(manifest) !== undefined;
+    // Without `waitUntil`, which would keep the next worker from becoming active. An idle worker lives longer than this.
+    setTimeout(() => void manifests.dropUnpublished(isLed), LEADS_WITHIN_MS);
+  }
+  recordPersonal(request.url, request.headers);
+});
+
+function recordPersonal(url: string, headers: Headers): void {
+  if (isPersonal(headers) && manifests.find(url)) personal.add(url);
+}
+
+if (isWholeWorker)
+  scope.addEventListener("fetch", (event) => {
+    const response = handle(event);
+    if (response) event.respondWith(response);
+  });
+else yieldToSiteWorker<FetchEvent>(self, { handle, onOwnRequest: recordPersonal });
+
+/** Undefined for a request that is left to the network. */
+function handle(event: FetchEvent): Promise<Response> | undefined {
+  const { request } = event;
+  if (heads.isCached(request.url) && !isPlayer(request)) return undefined;
+  const fileRequest = canAnswer && fileRequestOf(request, scope.location.origin);
+  if (!fileRequest) return undefined;
+  if (isLoaded) return responderFor(event, fileRequest)?.();
+  return within(LOAD_TIMEOUT_MS, loaded).then(
+    () => responderFor(event, fileRequest)?.() ?? fetchNetwork(request),
+  );
+}
+
+/** Gets the response; undefined for a request that is left to the network. */
+function responderFor(event: FetchEvent, fileRequest: FileRequest): (() => Promise<Response>) | undefined {
+  const listed = manifests.find(fileRequest.url);
+  const range = listed && isWorthwhile(listed) ? rangeOf(fileRequest, listed) : undefined;
+  const canRespond = range !== undefined;
+  const isOurs = isPlayer(event.request)
+    ? players.isWorkers(event.clientId, fileRequest, canRespond ? listed : undefined)
+    : canRespond;
+  return isOurs ? () => responseFor(event, fileRequest, listed, range) : undefined;
+}
+
+/** Before this time a visitor is not taken to be alone, as other viewers may be about to connect. */
+const ALONE_AFTER_MS = 3 * second;
+/** After this time there may be other viewers again. */
+const ALONE_FOR_MS = 10 * minute;
+
+/** Whether the worker's answer may be better than the browser's own, which it is not where nobody else has the file. */
+function isWorthwhile(listed: ListedFile): boolean {
+  const known = heads.get(listed);
+  if (known) return known.isListed && !known.isCached;
+  // Other viewers may connect while the answer is under way, and then continue it.
+  if (listed.isMarked) return true;
+  if (leaders.get(listed.manifest)?.company) return true;
+  // Until a new page knows whether there are other viewers, it is taken to be like the last one.
+  const ms = aloneMs(listed.manifest);
+  return ms < ALONE_AFTER_MS || ms > ALONE_FOR_MS;
+}
+
+/** How long pages have had no other viewers. */
+function aloneMs(manifest: string): number {
+  return Date.now() - (aloneSince.get(manifest) ?? 0);
+}
+
+/** The requested bytes; undefined when there are none, or several ranges, which only the origin answers. */
+function rangeOf({ range }: FileRequest, listed: ListedFile): ByteRange | undefined {
+  const answer = answerFor(listed, range);
+  if (!answer || (range !== null && answer.status !== 206)) return undefined;
+  return answer.range.end > answer.range.start ? answer.range : undefined;
+}
+
+function isPlayer({ destination }: Request): boolean {
+  return destination === "video" || destination === "audio";
+}
+
+async function responseFor(
+  { request, clientId }: FetchEvent,
+  fileRequest: FileRequest,
+  listed: ListedFile | undefined,
+  range: ByteRange | undefined,
+): Promise<Response> {
+  if (!listed || !range) {
+    // The file was listed when the player began, which therefore needs a response that the worker made (players.ts).
+    return asMade(await fetchNetwork(request));
+  }
+  const parts = { request, range, listed, leaders, heads, keepAlive, isPlayer: isPlayer(request) };
+  // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
+  // response whose event is over.
+  const { response, isMade } = await new Answer({ ...parts, pageId: clientId }).get();
+  if (!parts.isPlayer || isMade) return response;
+  return players.startedByNetwork(clientId, fileRequest) ? response : asMade(response);
+}
+
+function asMade(response: Response): Response {
+  return response.ok ? new Response(response.body, response) : response;
+}

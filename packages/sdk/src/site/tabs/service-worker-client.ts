@@ -1,0 +1,221 @@
+import { second } from "../../base/time.ts";
+import { startTimeoutMs } from "../../client/deadlines.ts";
+import type { CallerInit } from "../../client/http.ts";
+import { warnOfOtherVersion } from "../../platform/console.ts";
+import { writeCatalogue } from "../../platform/store/listed-files.ts";
+import { deferred, sleep, within } from "../../platform/timers.ts";
+import type { PageMessage, ToPage, ToWorker, WorkerMessage } from "../service-worker/messages.ts";
+import { hasRivuletName } from "../worker-name.ts";
+import { askWorker, registerWorker, type WorkerOptions } from "../worker-registration.ts";
+import type { LeaderTab } from "./leader-tab.ts";
+import type { RemoteFetchServer } from "./remote-fetch.ts";
+import type { SharedRivulet } from "./shared-rivulet.ts";
+import type { OriginRequests } from "./tab-role.ts";
+
+/** How long a page waits for the worker to take control, and then for it to reach the engine. */
+const WORKER_TIMEOUT_MS = second;
+
+/** Workers of earlier releases do not answer `mark` and `read`. */
+const MARK_TIMEOUT_MS = second / 10;
+const READ_TIMEOUT_MS = 5 * second;
+
+/** This page's connection to the site's Service Worker. The messages are described in worker/messages.ts. */
+export class WorkerClient {
+  /** Whether the worker takes control of this page within a second. */
+  readonly controlled: Promise<boolean>;
+  readonly #registered: Promise<boolean>;
+  readonly #container: ServiceWorkerContainer;
+  readonly #manifest: string;
+  readonly #mayStore: boolean;
+  readonly #waitsForPeers: boolean;
+  /** URLs of the scripts that may include Rivulet's worker under another name. */
+  readonly #scripts = new Set<string | undefined>();
+  /** Settles when the worker can reach this page's engine. */
+  readonly #serving = deferred();
+  /** URLs of files that the browser's cache has as well. */
+  readonly #cached = new Set<string>();
+  #leader: { readonly tab: LeaderTab; readonly originRequests: OriginRequests } | undefined;
+  /** The worker's connection to this page's engine. */
+  #engineLink: { readonly port: MessagePort; readonly server: RemoteFetchServer } | undefined;
+
+  /** Registers the worker. `manifest`: its URL. */
+  constructor(options: WorkerOptions & { readonly manifest: string; readonly waitsForPeers?: boolean }) {
+    const { container } = options;
+    this.#container = container;
+    this.#manifest = options.manifest;
+    this.#mayStore = options.mayStore;
+    this.#waitsForPeers = options.waitsForPeers ?? false;
+    this.#scripts.add(options.url);
+    const reportPlayers = () => {
+      const media = options.startedMedia();
+      if (media.length > 0) this.#post({ rivulet: "playing", media });
+    };
+    container.addEventListener("controllerchange", reportPlayers);
+    container.addEventListener("message", ({ data }: MessageEvent<ToPage | undefined>) => {
+      if (data?.rivulet === "who") {
+        reportPlayers();
+        this.#introduceEngine();
+      }
+      if (data?.rivulet === "wake") this.#post({ rivulet: "awake" });
+    });
+    // Otherwise messages wait until the document is complete.
+    container.startMessages();
+    this.#registered = registerWorker(options);
+    void this.#registered.then((isControlled) => {
+      if (!isControlled || this.isControlled) return;
+      this.#scripts.add(container.controller?.scriptURL);
+      this.#introduceEngine();
+    });
+    this.controlled = this.#registeredInTime();
+  }
+
+  /** False while no worker sees this page's requests. */
+  get isControlled(): boolean {
+    return this.#worker !== null;
+  }
+
+  /** A worker of the site's own may take the page over at any time, and gets no messages. */
+  get #worker(): ServiceWorker | null {
+    const { controller } = this.#container;
+    return hasRivuletName(controller) || this.#scripts.has(controller?.scriptURL) ? controller : null;
+  }
+
+  /**
+   * True when the worker answers this page's requests from here on; false when it does not control the page a second after
+   * the engine runs. Does not wait longer than `patienceMs` for the engine, which the worker uses as soon as it runs.
+   */
+  async serves(
+    rivulet: Pick<SharedRivulet, "ready" | "role">,
+    patienceMs = startTimeoutMs({}),
+  ): Promise<boolean> {
+    const mayRun = rivulet.ready.then(
+      () => true,
+      () => {
+        this.leave();
+        return false;
+      },
+    );
+    if (!(await Promise.race([mayRun, sleep(patienceMs).then(() => true)]))) return false;
+    // On a busy line the worker's script may arrive as late as the engine did.
+    const isControlled = await this.#registeredInTime();
+    // The worker knows the leader of a follower already.
+    if (isControlled && rivulet.role === "leader") await within(WORKER_TIMEOUT_MS, this.#serving.promise);
+    return isControlled;
+  }
+
+  /** This page leads from now on. Returns how to end that. */
+  lead(tab: LeaderTab, originRequests: OriginRequests): () => void {
+    const leader = { tab, originRequests };
+    this.#leader = leader;
+    const onControllerChange = () => this.#introduceEngine();
+    this.#container.addEventListener("controllerchange", onControllerChange);
+    void tab.started.then(() => {
+      if (this.#leader === leader) this.#introduceEngine();
+    });
+    return () => {
+      this.#container.removeEventListener("controllerchange", onControllerChange);
+      if (tab.state === "running") this.#reportStored(tab.engine.had());
+      this.#disconnectEngine();
+      this.#leader = undefined;
+      this.leave();
+    };
+  }
+
+  /** The worker need not wait for an engine on this page. */
+  leave(): void {
+    this.#post({ rivulet: "leave", manifest: this.#manifest });
+  }
+
+  /** Whether there are other viewers; undefined while that is not known. */
+  reportCompany(company: boolean | undefined): void {
+    const message: PageMessage = { type: "company", company };
+    this.#engineLink?.port.postMessage(message);
+  }
+
+  /** The page marked these URLs. When this settles, the worker gets them from peers. */
+  async mark(urls: readonly string[]): Promise<void> {
+    await askWorker(this.#worker, { rivulet: "mark", urls }, MARK_TIMEOUT_MS);
+  }
+
+  /** A file from the browser's own cache; undefined when it is not there. */
+  async read(url: string): Promise<ArrayBuffer | undefined> {
+    const bytes = await askWorker(this.#worker, { rivulet: "read", url }, READ_TIMEOUT_MS);
+    return bytes instanceof ArrayBuffer ? bytes : undefined;
+  }
+
+  /** Whether the browser's own cache has a file that the page loaded. */
+  cached(url: string, isCached: boolean): void {
+    if (isCached) this.#cached.add(url);
+    this.#post({ rivulet: "had", urls: [url], isCached });
+  }
+
+  #registeredInTime(): Promise<boolean> {
+    return Promise.race([this.#registered, sleep(WORKER_TIMEOUT_MS).then(() => false)]);
+  }
+
+  /** Gives the worker a port to this page's engine, if the engine runs. */
+  #introduceEngine(): void {
+    const leader = this.#leader;
+    if (!leader) return;
+    const { tab, originRequests } = leader;
+    if (tab.state !== "running") {
+      if (tab.state !== "starting") this.leave();
+      return;
+    }
+    this.#disconnectEngine();
+    const { engine } = tab;
+    const { port1: port, port2 } = new MessageChannel();
+    const post = (message: PageMessage, transfer: readonly ArrayBuffer[] = []) =>
+      port.postMessage(message, [...transfer]);
+    const server = tab.answerer({ post }, async (url, init) =>
+      originRequests.has(url)
+        ? undefined
+        : engine.fetchListed(url, { ...init, caller: "worker" } as CallerInit),
+    );
+    port.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
+      switch (data.type) {
+        case "serving":
+          warnOfOtherVersion("rivulet-sw.js", data.version);
+          return this.#serving.resolve();
+        case "available?":
+          return void engine
+            .availability(data.url, data.start, data.end)
+            .then((availability) => post({ type: "available", id: data.id, availability }));
+        case "adopt":
+          void engine.adopt(data.url, data.bytes, data.offset);
+          return engine.used(data.url, data.offset, data.offset + data.bytes.byteLength, "origin");
+        case "used":
+          return engine.used(data.url, data.start, data.end, data.from);
+        default:
+          return server.receive(data);
+      }
+    };
+    this.#engineLink = { port, server };
+    const catalogue = engine.catalogue();
+    const manifest = this.#manifest;
+    const company = engine.company ?? null;
+    const about = { company, tellsAvailability: true, waitsForPeers: this.#waitsForPeers };
+    this.#post({ rivulet: "lead", manifest, catalogue, keep: this.#mayStore, ...about }, [port2]);
+    this.#reportStored(engine.had());
+    // A worker that starts again before any page can tell it reads this. Without storage it waits for a page.
+    if (this.#mayStore && catalogue.content !== "")
+      writeCatalogue(manifest, catalogue).catch(() => undefined);
+  }
+
+  #disconnectEngine(): void {
+    this.#engineLink?.server.close();
+    this.#engineLink?.port.close();
+    this.#engineLink = undefined;
+  }
+
+  /** `stored`: URLs of the files that the engine's store has as a whole. */
+  #reportStored(stored: readonly string[]): void {
+    if (stored.length > 0) this.#post({ rivulet: "had", urls: stored, isCached: false });
+    // A worker that has just taken control of the page does not know these yet.
+    if (this.#cached.size > 0) this.#post({ rivulet: "had", urls: [...this.#cached], isCached: true });
+  }
+
+  #post(message: ToWorker, transfer: Transferable[] = []): void {
+    this.#worker?.postMessage(message, transfer);
+  }
+}

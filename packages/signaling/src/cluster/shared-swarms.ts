@@ -1,0 +1,104 @@
+import { type ContentId, parseContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
+import type { Outgoing } from "../outgoing.ts";
+import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
+import type { Directory, DirectoryNews } from "../rivulet/directory.ts";
+import type { RivuletHandler } from "../rivulet/handler.ts";
+import type { Introductions } from "../rivulet/introductions.ts";
+import type { RemoteMembers } from "../webtorrent/offers.ts";
+import type { ClusterRooms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
+
+/** What the keys of rooms begin with, by protocol; the content follows. */
+const RIVULET = "r:";
+const WEBTORRENT = "w:";
+
+/** Passes the changes of Rivulet's rooms on to the other processes. */
+export function rivuletNews(cluster: ClusterLink): DirectoryNews {
+  return {
+    opened: (content) => cluster.opened(RIVULET + content),
+    emptied: (content) => cluster.emptied(RIVULET + content),
+    put: (content, peer, entry) => cluster.put(RIVULET + content, peer, entry),
+    gone: (content, peer) => cluster.gone(RIVULET + content, peer),
+  };
+}
+
+export function webTorrentRoom(hex: string): string {
+  return WEBTORRENT + hex;
+}
+
+interface SharedRoomsParts {
+  readonly directory: Directory;
+  readonly introductions: Introductions;
+  readonly handler: RivuletHandler;
+  readonly remoteMembers: RemoteMembers;
+}
+
+/** Passes messages of other processes on to the protocol whose room they are about. Invalid ones are ignored. */
+export class SharedRooms implements ClusterRooms {
+  readonly #parts: SharedRoomsParts;
+
+  constructor(parts: SharedRoomsParts) {
+    this.#parts = parts;
+  }
+
+  entries(room: string, now: number): readonly OwnEntry[] {
+    const content = contentOf(room);
+    return content === undefined
+      ? this.#parts.remoteMembers.entries(hexOf(room))
+      : this.#parts.directory.entries(content, now);
+  }
+
+  put(member: RemoteEntry): Outgoing[] {
+    const { room, peer, entry, now } = member;
+    const content = contentOf(room);
+    if (content === undefined) {
+      this.#parts.remoteMembers.put(member.process, hexOf(room), entry);
+      return [];
+    }
+    const replaced = member.isNews
+      ? ignoreInvalid(() => this.#parts.handler.movedElsewhere(parsePeerId(peer)))
+      : undefined;
+    this.#parts.directory.putElsewhere(member.process, content, { entry, now });
+    return replaced ?? [];
+  }
+
+  gone(process: ProcessId, room: string, peer: string): void {
+    const content = contentOf(room);
+    if (content === undefined) this.#parts.remoteMembers.gone(process, hexOf(room), peer);
+    else ignoreInvalid(() => this.#parts.directory.goneElsewhere(process, content, parsePeerId(peer)));
+  }
+
+  lost(process: ProcessId): void {
+    this.#parts.directory.lostProcess(process);
+    this.#parts.remoteMembers.lost(process);
+  }
+
+  carried(process: ProcessId, payload: unknown, now: number): Outgoing[] {
+    if (typeof payload !== "object" || payload === null) return [];
+    const entry: Entry = { ...payload };
+    const outgoing = ignoreInvalid(() =>
+      entry.kind === "introduce" || entry.kind === "unknown"
+        ? this.#parts.introductions.carried(process, entry)
+        : this.#parts.remoteMembers.carried(process, entry, now),
+    );
+    return outgoing ?? [];
+  }
+}
+
+/** Undefined for a room of another protocol. */
+function contentOf(room: string): ContentId | undefined {
+  if (!room.startsWith(RIVULET)) return undefined;
+  return ignoreInvalid(() => parseContentId(room.slice(RIVULET.length)));
+}
+
+function hexOf(room: string): string {
+  return room.startsWith(WEBTORRENT) ? room.slice(WEBTORRENT.length) : "";
+}
+
+function ignoreInvalid<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof RivuletError) return undefined;
+    throw error;
+  }
+}

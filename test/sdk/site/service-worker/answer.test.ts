@@ -1,0 +1,510 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { concatBytes } from "#sdk/base/bytes.ts";
+import { answerFor } from "#sdk/client/responses/response.ts";
+import { Answer } from "#sdk/site/service-worker/answer.ts";
+import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
+import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import type { FetchListed } from "#sdk/site/tabs/remote-fetch.ts";
+import { deferred, PIECE_BYTES, settled } from "../../../support/client/sample.ts";
+import { bytesIn } from "../../../support/client/site.ts";
+import { fakeNetwork } from "../../../support/site/fake-network.ts";
+import { bodyOfChunks } from "../../../support/site/relay.ts";
+import {
+  FILM,
+  FILM_BYTES,
+  type LeadingPage,
+  listedOf,
+  MANIFEST,
+  OTHER_BYTES,
+  openWorker,
+} from "../../../support/site/worker-stage.ts";
+import { waitFor } from "../../../support/wait-for.ts";
+
+const listed = await listedOf(FILM_BYTES, "video/mp4");
+const other = await listedOf(OTHER_BYTES, "video/mp4");
+const LAST = FILM_BYTES.length - 1;
+
+/** An engine that has these bytes. Its bodies break off after `breaksAt` bytes, or stop there. */
+function engine(bytes: Uint8Array, of: ListedFile, { breaksAt = Infinity, waits = false } = {}): FetchListed {
+  return async (_url, init) => {
+    const head = answerFor(of, new Headers(init.headers).get("range")) ?? assert.fail();
+    const { start, end } = head.range;
+    const { status, headers } = head;
+    function* chunks() {
+      for (let at = start; at < Math.min(end, start + breaksAt); at += 5000)
+        yield bytes.slice(at, Math.min(at + 5000, end, start + breaksAt));
+    }
+    if (!waits) return new Response(bodyOfChunks(chunks(), new Error("It broke.")).body, { status, headers });
+    const iterator = chunks();
+    const body = new ReadableStream<Uint8Array>({
+      pull(controller) {
+        const { value } = iterator.next();
+        return value ? controller.enqueue(value) : new Promise<void>(() => undefined);
+      },
+    });
+    return new Response(body, { status, headers });
+  };
+}
+
+interface Asking {
+  readonly range?: string | undefined;
+  readonly isPlayer?: boolean;
+  readonly pageId?: string;
+  /** Replaces fields of the listed film. */
+  readonly as?: Partial<ListedFile>;
+}
+
+/** A worker, a network, and a function with which a page requests the film. */
+function stage(t: TestContext) {
+  const worker = openWorker(t);
+  const network = fakeNetwork(t, FILM_BYTES);
+  const heads = new OriginHeads();
+  const keepAlive = { begin: () => () => undefined, passedOn: () => undefined };
+  const { leaders } = worker;
+  const ask = async ({ range: header, isPlayer = false, pageId = "another", as }: Asking = {}) => {
+    const request = new Request(FILM, header === undefined ? {} : { headers: { range: header } });
+    const range = answerFor(listed, header ?? null)?.range ?? assert.fail();
+    const parts = { request, range, leaders, heads, keepAlive, isPlayer, listed: { ...listed, ...as } };
+    return new Answer({ ...parts, pageId }).get();
+  };
+  /** The ranges or conditions of the requests to the origin. A request for one byte is a probe. */
+  const ranges = () => network.requests.map(({ range, etag }) => etag ?? range);
+  return { ...worker, network, heads, ask, ranges };
+}
+
+const ONE_BYTE = "bytes=0-0";
+
+/** A body that is read step by step. */
+function readerOf({ body }: Response) {
+  const reader = body?.getReader() ?? assert.fail();
+  const parts: Uint8Array[] = [];
+  const read = async (until: () => boolean) => {
+    while (!until()) {
+      const { done, value } = await reader.read();
+      if (done) break;
+      parts.push(value);
+    }
+    return concatBytes(parts);
+  };
+  const length = () => parts.reduce((sum, part) => sum + part.byteLength, 0);
+  return {
+    /** All bytes that were read so far, once there are this many. */
+    atLeast: (bytes: number) => read(() => length() >= bytes),
+    rest: () => read(() => false),
+    got: () => concatBytes(parts),
+    cancel: () => reader.cancel(),
+  };
+}
+
+const adoptedBy = ({ received }: ReturnType<ReturnType<typeof openWorker>["lead"]>) =>
+  received.flatMap((message) => (message.type === "adopt" ? [message.offset] : []));
+
+/** Settles when the worker has this many replies about what peers have. */
+async function repliesOf(page: LeadingPage, count: number): Promise<void> {
+  await waitFor(() => page.replies >= count);
+  await page.flush();
+}
+
+test("the leading page answers with the heads that the origin sends, who is asked for one byte", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.headers = { "content-disposition": "inline", "content-type": "video/mp4; codecs=x", "x-own": "1" };
+  const page = lead("a", engine(FILM_BYTES, listed));
+  const { response, isMade } = await ask();
+  assert.deepEqual([response.status, isMade], [200, true]);
+  assert.deepEqual(Object.fromEntries(response.headers), {
+    ...network.headers,
+    "content-length": String(FILM_BYTES.length),
+    etag: '"of the origin"',
+  });
+  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual([ranges(), network.requests[0]?.cache], [[ONE_BYTE], "no-store"]);
+  const part = await ask({ range: "bytes=70000-139999" });
+  assert.deepEqual(
+    [part.response.status, part.response.headers.get("content-range")],
+    [206, `bytes 70000-139999/${FILM_BYTES.length}`],
+  );
+  assert.deepEqual(await bytesIn(part.response), FILM_BYTES.slice(70_000, 140_000));
+  assert.deepEqual(page.asked, [
+    [FILM, null],
+    [FILM, "bytes=70000-139999"],
+  ]);
+});
+
+test("a file that is known is asked for anew when it has to be, and its heads are those of the last answer", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  lead("a", engine(FILM_BYTES, listed));
+  await (await ask()).response.arrayBuffer();
+  const { response } = await ask();
+  assert.deepEqual([ranges(), response.headers.get("age")], [[ONE_BYTE, '"of the origin"'], "5"]);
+  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  network.answer = () => Promise.reject(new TypeError("It is down."));
+  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES, "what it said last holds");
+  network.answer = async () => new Response("gone", { status: 404 });
+  assert.equal((await ask()).response.status, 404);
+});
+
+test("a file that may be kept for a while is not asked for anew", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.headers = { "cache-control": "max-age=60" };
+  lead("a", engine(FILM_BYTES, listed));
+  for (const _turn of [1, 2]) await (await ask()).response.arrayBuffer();
+  assert.deepEqual(ranges(), [ONE_BYTE]);
+});
+
+for (const [what, headers] of [
+  ["of another length", { "content-range": "bytes 0-0/5", "content-length": null }],
+  ["chosen by the visitor's language", { vary: "Accept-Encoding, Accept-Language" }],
+  ["one that says nothing of its length", { "content-range": "bytes 0-0/*", "content-length": null }],
+] as const)
+  test(`where the origin's file is ${what}, the page gets the network's own answer`, async (t) => {
+    const { lead, network, ask, ranges } = stage(t);
+    network.headers = headers;
+    const page = lead("a", engine(FILM_BYTES, listed));
+    const { response, isMade } = await ask();
+    assert.deepEqual([ranges(), isMade], [[ONE_BYTE, null], false]);
+    assert.deepEqual(await bytesIn(response), FILM_BYTES);
+    assert.deepEqual(page.asked, []);
+  });
+
+const TEXT = { mediaType: "application/json" };
+const DATED = { "content-type": "application/json", "last-modified": "Mon, 04 May 2026 08:00:00 GMT" };
+const MAY_4 = Date.parse(DATED["last-modified"]);
+for (const [what, as, isMade] of [
+  ["no younger than the manifest is as listed", { publishedAt: MAY_4 }, true],
+  ["younger than the manifest may be another", { publishedAt: MAY_4 - 1000 }, false],
+  ["marked is as listed, says its owner", { isMarked: true }, true],
+  ["of unknown age is not asked for elsewhere", {}, false],
+] as const)
+  test(`a text can change and keep its length: one that is ${what}`, async (t) => {
+    const { lead, network, ask } = stage(t);
+    network.headers = DATED;
+    lead("a", engine(FILM_BYTES, listed));
+    assert.equal((await ask({ as: { ...TEXT, ...as } })).isMade, isMade);
+  });
+
+test("a player that jumps waits for its first bytes, and no other answer is in such a hurry", async (t) => {
+  const { lead, ask } = stage(t);
+  const dueInMs: (number | undefined)[] = [];
+  lead("a", (url, init) => {
+    dueInMs.push(init.playback?.dueInMs);
+    return engine(FILM_BYTES, listed)(url, init);
+  });
+  for (const [range, isPlayer] of [
+    ["bytes=100-", true],
+    ["bytes=0-", true],
+    ["bytes=100-", false],
+  ] as const)
+    await (await ask({ range, isPlayer })).response.arrayBuffer();
+  assert.deepEqual(dueInMs, [600, undefined, undefined]);
+});
+
+test("where nobody leads the network's answer is the page's at once, and what is right of it the next leader's", async (t) => {
+  const { lead, network, ask } = stage(t);
+  const { response } = await ask();
+  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual(
+    network.requests.map(({ url, range }) => [url, range]),
+    [[FILM, null]],
+  );
+  const page = lead("a");
+  await waitFor(() => page.received.length === 5);
+  assert.deepEqual(
+    adoptedBy(page),
+    [0, 1, 2, 3].map((piece) => piece * PIECE_BYTES),
+  );
+});
+
+test("other viewers who turn up before the network has answered are asked, and the network no more", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.delay = new Promise(() => undefined);
+  const asking = ask({ range: "bytes=100-" });
+  await waitFor(() => network.requests.length === 1);
+  network.delay = Promise.resolve();
+  const page = lead("a", engine(FILM_BYTES, listed), { company: null, availability: "all" });
+  await settled();
+  assert.equal(network.requests[0]?.signal?.aborted, false, "it is not known whether there are any");
+  page.reportCompany(true);
+  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES.slice(100));
+  assert.equal(network.requests[0]?.signal?.aborted, true);
+  assert.deepEqual(ranges(), ["bytes=100-", ONE_BYTE]);
+  assert.deepEqual(page.asked, [[FILM, `bytes=100-${LAST}`]]);
+});
+
+test("a player's request is aborted too when other viewers turn up, and has its range", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.delay = new Promise(() => undefined);
+  const asking = ask({ range: "bytes=0-", isPlayer: true });
+  await waitFor(() => network.requests.length === 1);
+  network.delay = Promise.resolve();
+  lead("a", engine(FILM_BYTES, listed));
+  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.equal(network.requests[0]?.signal?.aborted, true);
+  assert.deepEqual(ranges(), ["bytes=0-", ONE_BYTE]);
+});
+
+test("a player's own request follows a redirect to another site", async (t) => {
+  const { network, ask } = stage(t);
+  network.answer = async () => {
+    if (network.requests.length === 1)
+      return Object.defineProperty(new Response(), "type", { value: "opaqueredirect" });
+    return new Response("elsewhere");
+  };
+  const { response, isMade } = await ask({ range: "bytes=0-", isPlayer: true });
+  assert.deepEqual([await response.text(), isMade], ["elsewhere", false]);
+});
+
+test("a leader that was too busy to take the request goes on from the network once it replies again", async (t) => {
+  const { lead, leaders, network, ask } = stage(t);
+  const [resume, busy] = [deferred(), deferred()];
+  Object.assign(network, { waitsAt: 80_000, resume: resume.promise });
+  const page = lead("a", engine(FILM_BYTES, listed), { busyUntil: busy.promise });
+  const body = readerOf((await ask()).response);
+  await body.atLeast(80_000);
+  busy.resolve();
+  await waitFor(() => leaders.get(MANIFEST)?.isSilent === false);
+  resume.resolve();
+  await body.atLeast(2 * PIECE_BYTES + 1);
+  await repliesOf(page, 2);
+  assert.deepEqual(await body.rest(), FILM_BYTES);
+  assert.deepEqual(page.asked, [[FILM, `bytes=${3 * PIECE_BYTES}-${LAST}`]]);
+});
+
+test("a busy leader has longer for the files of its own page than for another's or a player's jump", async (t) => {
+  const { lead, leaders, ask } = stage(t);
+  lead("a", engine(FILM_BYTES, listed));
+  const asked = t.mock.method(leaders.get(MANIFEST)?.remote ?? assert.fail(), "fetch");
+  for (const asking of [{ pageId: "a" }, {}, { pageId: "a", range: "bytes=100-", isPlayer: true }])
+    await (await ask(asking)).response.arrayBuffer();
+  assert.deepEqual(
+    asked.mock.calls.map((call) => call.arguments[1]),
+    [2500, 1000, 1000],
+  );
+});
+
+test("a leader that stays silent is not asked again", async (t) => {
+  const { lead, ask, ranges } = stage(t);
+  lead("a", engine(FILM_BYTES, listed), { busyUntil: new Promise(() => undefined) });
+  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+  assert.deepEqual(ranges(), [null]);
+});
+
+test("a page without other viewers does not take over what the network is asked for", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  const delay = deferred();
+  network.delay = delay.promise;
+  const asking = ask();
+  await waitFor(() => network.requests.length === 1);
+  const page = lead("a", engine(FILM_BYTES, listed), { company: false });
+  await settled();
+  delay.resolve();
+  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.deepEqual([ranges(), page.asked], [[null], []]);
+});
+
+for (const [availability, asked] of [
+  ["all", [[FILM, `bytes=${3 * PIECE_BYTES}-${LAST}`]]],
+  ["some", []],
+  ["none", []],
+] as const)
+  test(`a download is ${asked.length ? "" : "not "}given up for peers that have ${availability} of the rest`, async (t) => {
+    const { lead, network, ask, ranges } = stage(t);
+    const body = readerOf((await ask()).response);
+    await body.atLeast(80_000);
+    const page = lead("a", engine(FILM_BYTES, listed), { availability });
+    await body.atLeast(2 * PIECE_BYTES + 1);
+    await repliesOf(page, 1);
+    assert.deepEqual(await body.rest(), FILM_BYTES);
+    assert.deepEqual([page.asked, ranges()], [asked, [null]]);
+    if (asked.length) assert.equal(network.requests[0]?.cancelled, true);
+  });
+
+test("a slow origin is not given up for peers that lack the file", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  const delay = deferred();
+  network.delay = delay.promise;
+  const asking = ask();
+  const page = lead("a", engine(FILM_BYTES, listed), { availability: "none" });
+  await repliesOf(page, 2);
+  delay.resolve();
+  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.deepEqual([ranges(), page.asked], [[null], []]);
+});
+
+test("when the leader breaks off, the network goes on with whole pieces that are right", async (t) => {
+  const { lead, network, ask } = stage(t);
+  const page = lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000, waits: true }));
+  const { response } = await ask();
+  lead("b");
+  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.equal(page.asked.length, 1);
+  const [, rest] = network.requests;
+  assert.ok(rest);
+  const start = Number(/^bytes=(\d+)-/.exec(rest.range ?? "")?.[1]);
+  assert.equal(start % PIECE_BYTES, 0);
+  assert.deepEqual([rest.range, rest.cache], [`bytes=${start}-${LAST}`, "no-store"]);
+});
+
+test("when the leader closes in the middle, the next one goes on, without the network", async (t) => {
+  const { leaders, lead, ask, ranges } = stage(t);
+  lead("a", engine(FILM_BYTES, listed, { breaksAt: 100_000, waits: true }));
+  const body = readerOf((await ask()).response);
+  await body.atLeast(1);
+  const next = lead("b", engine(FILM_BYTES, listed));
+  assert.deepEqual(await body.rest(), FILM_BYTES);
+  assert.equal(next.asked.length, 1);
+  assert.equal(leaders.get(MANIFEST)?.pageId, "b");
+  assert.deepEqual(ranges(), [ONE_BYTE]);
+});
+
+for (const [what, fetch] of [
+  ["refuses", async () => undefined],
+  ["knows another deployment", engine(OTHER_BYTES, other)],
+  ["cannot satisfy the range that the worker can", async () => new Response(null, { status: 416 })],
+] as const satisfies readonly [string, FetchListed][])
+  test(`a leader that ${what} is asked once, and the page's own request follows`, async (t) => {
+    const { lead, ask, ranges } = stage(t);
+    const page = lead("a", fetch);
+    assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+    assert.deepEqual([page.asked.length, ranges()], [1, [ONE_BYTE, null]]);
+  });
+
+for (const [what, answer] of [
+  ["an error", async () => new Response("gone", { status: 404 })],
+  ["another size", async () => new Response("short", { headers: { "content-length": "5" } })],
+] as const)
+  test(`the network's answer that is ${what} is for the page to see`, async (t) => {
+    const { network, ask } = stage(t);
+    network.answer = answer;
+    const { response, isMade } = await ask();
+    const expected = await answer();
+    assert.deepEqual([response.status, isMade], [expected.status, false]);
+    assert.equal(await response.text(), await expected.text());
+  });
+
+for (const company of [undefined, false, true])
+  for (const status of [429, 503, undefined])
+    test(`${status ?? "a network error"} reaches the page after one request and no timer, with company ${company}`, async (t) => {
+      const { lead, network, ask, ranges } = stage(t);
+      network.answer = async () => (status ? new Response("later", { status }) : assert.fail("It is down."));
+      if (company !== undefined) lead("a", engine(FILM_BYTES, listed), { company, availability: "none" });
+      t.mock.timers.enable({ apis: ["setTimeout"] });
+      if (status) assert.equal((await ask()).response.status, status);
+      else await assert.rejects(ask(), /It is down/);
+      assert.deepEqual(ranges(), [null]);
+    });
+
+test("an error for the probe is the page's when peers have only a part, and they bring a whole file", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  network.answer = async () => new Response("later", { status: 503 });
+  const page = lead("a", engine(FILM_BYTES, listed), { availability: "some" });
+  assert.deepEqual([(await ask()).response.status, ranges(), page.asked], [503, [ONE_BYTE], []]);
+  page.availability = "all";
+  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+});
+
+for (const control of ["max-age=0, must-revalidate", "no-cache", "no-store"])
+  test(`a file with ${control} is not served stale while the origin fails`, async (t) => {
+    const { lead, network, ask } = stage(t);
+    network.headers = { "cache-control": control };
+    lead("a", engine(FILM_BYTES, listed));
+    await (await ask()).response.arrayBuffer();
+    network.answer = async () => new Response("later", { status: 503 });
+    assert.equal((await ask()).response.status, 503);
+    network.answer = () => Promise.reject(new TypeError("It is down."));
+    await assert.rejects(ask(), /It is down/);
+  });
+
+test("the engine is not asked for a pre-compressed file, which it would call stale", async (t) => {
+  const { lead, network, heads, ask } = stage(t);
+  network.headers = { "content-encoding": "gzip" };
+  const page = lead("a", engine(FILM_BYTES, listed));
+  heads.lastWasListed = true;
+  const { isMade } = await ask({ as: { listedUrl: `${FILM}.gz`, isMarked: true } });
+  await (await ask({ as: { url: `${FILM}?2` }, range: "bytes=0-9" })).response.arrayBuffer();
+  assert.deepEqual([isMade, page.asked], [false, []]);
+});
+
+test("a part that is shorter than the range is the page's as it is", async (t) => {
+  const { network, ask } = stage(t);
+  network.headers = { "content-range": `bytes 0-999/${FILM_BYTES.length}` };
+  const { response } = await ask({ range: "bytes=0-" });
+  assert.equal(response.headers.get("content-range"), network.headers["content-range"]);
+});
+
+test("bytes of another deployment never follow the leader's: the body fails instead", async (t) => {
+  const { lead, network, ask } = stage(t);
+  lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000, waits: true }));
+  network.bytes = OTHER_BYTES;
+  const body = readerOf((await ask()).response);
+  await body.atLeast(1);
+  lead("b");
+  await assert.rejects(body.rest(), /is not what the manifest says/);
+  const { length } = body.got();
+  assert.deepEqual(body.got(), FILM_BYTES.slice(0, length));
+  assert.ok(length <= 70_000);
+});
+
+for (const [what, breaksAt] of [
+  ["a piece", PIECE_BYTES + 5000],
+  ["its first piece", 5000],
+] as const)
+  test(`the leader's bytes never follow those of another deployment, which broke off after ${what}`, async (t) => {
+    const { lead, network, ask } = stage(t);
+    Object.assign(network, { bytes: OTHER_BYTES, breaksAt });
+    const body = readerOf((await ask()).response);
+    await body.atLeast(1);
+    const page = lead("a", engine(FILM_BYTES, listed));
+    await assert.rejects(body.rest(), /The line broke/);
+    assert.deepEqual(body.got(), OTHER_BYTES.slice(0, breaksAt));
+    assert.deepEqual(page.asked, []);
+  });
+
+test("a body that breaks off does so for the page, and is not requested again", async (t) => {
+  const { network, ask, ranges } = stage(t);
+  network.breaksAt = PIECE_BYTES + 5000;
+  await assert.rejects(bytesIn((await ask()).response), /The line broke/);
+  assert.deepEqual(ranges(), [null]);
+});
+
+test("what the engine could not get from the origin, the worker does not request again", async (t) => {
+  const { lead, ask, ranges } = stage(t);
+  lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000 }), { availability: "some" });
+  await assert.rejects(bytesIn((await ask()).response), /It broke/);
+  assert.deepEqual(ranges(), [ONE_BYTE]);
+});
+
+for (const isSame of [true, false])
+  test(`peers ${isSame ? "continue" : "do not continue"} a body that broke off within a piece of ${isSame ? "the listed" : "another"} version`, async (t) => {
+    const { lead, network, ask, ranges } = stage(t);
+    const bytes = FILM_BYTES.map((byte, at) => (isSame || at < PIECE_BYTES ? byte : byte ^ 1));
+    Object.assign(network, { bytes, breaksAt: PIECE_BYTES + 7000 });
+    const body = readerOf((await ask()).response);
+    await body.atLeast(PIECE_BYTES + 1);
+    lead("a", engine(FILM_BYTES, listed));
+    if (isSame) assert.deepEqual(await body.rest(), FILM_BYTES);
+    else await assert.rejects(body.rest(), /The line broke/);
+    assert.deepEqual(ranges(), [null]);
+  });
+
+test("the whole file in response to the probe is not given up for peers", async (t) => {
+  const { lead, network, ask, ranges } = stage(t);
+  const resumed = deferred();
+  Object.assign(network, { ranges: false, waitsAt: 10_000, resume: resumed.promise });
+  const page = lead("a", engine(FILM_BYTES, listed));
+  const body = readerOf((await ask()).response);
+  await body.atLeast(1);
+  await page.flush();
+  resumed.resolve();
+  assert.deepEqual(await body.rest(), FILM_BYTES);
+  assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
+});
+
+test("a page that goes away ends it all", async (t) => {
+  const { lead, ask } = stage(t);
+  const page = lead("a", engine(FILM_BYTES, listed, { breaksAt: 100_000, waits: true }));
+  const body = readerOf((await ask()).response);
+  await body.atLeast(1);
+  await body.cancel();
+  await waitFor(() => page.cancels === 1);
+});

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isFresh, OriginHeads } from "#sdk/site/service-worker/validation.ts";
+import { FILM_BYTES, listedOf, OTHER_BYTES } from "../../../support/site/worker-stage.ts";
+
+const listed = await listedOf(FILM_BYTES);
+const NOW = Date.parse("2026-05-04T08:00:00Z");
+const ago = (seconds: number) => new Date(NOW - seconds * 1000).toUTCString();
+
+test("what the origin said of a file holds for that file alone, without what belonged to one answer", async () => {
+  const heads = new OriginHeads();
+  const said = new Headers({ "x-own": "1", "content-length": "1", "content-range": "bytes 0-0/5" });
+  heads.record(listed, said, { isListed: true, isCached: false });
+  assert.deepEqual(heads.get(listed)?.headers, [["x-own", "1"]]);
+  const next = await listedOf(OTHER_BYTES);
+  assert.equal(heads.get(next), undefined, "the next deployment has another under this URL");
+});
+
+// RFC 9111 §4.2. `seconds`: since the response was received.
+for (const [what, headers, seconds, expected] of [
+  ["within its max-age", { "cache-control": "public, max-age=60" }, 59, true],
+  ["after its max-age", { "cache-control": "max-age=60" }, 60, false],
+  ["which was in another cache before", { "cache-control": "max-age=60", age: "50" }, 11, false],
+  ["with no-cache", { "cache-control": "max-age=60, no-cache" }, 0, false],
+  ["with no-store", { "cache-control": "no-store" }, 0, false],
+  ["before it expires", { expires: new Date(NOW + 60_000).toUTCString(), date: ago(0) }, 59, true],
+  ["that expired when it was sent", { expires: "0" }, 0, false],
+  ["within a tenth of its age", { "last-modified": ago(1000) }, 99, true],
+  ["after a tenth of its age", { "last-modified": ago(1000) }, 101, false],
+  ["of no known age", {}, 1, false],
+] as const)
+  test(`an answer ${what} is ${expected ? "used as it is" : "asked for anew"}`, () => {
+    const said = new Headers(Object.entries(headers));
+    const head = { root: listed.root, isListed: true, isCached: false, headers: [...said], saidAt: NOW };
+    assert.equal(isFresh(head, NOW + seconds * 1000), expected);
+  });
