@@ -5,7 +5,7 @@ import { FILM } from "../../../support/site/worker-stage.ts";
 
 /*
  * Node has no IndexedDB, as browsers where storage is forbidden. What outlives a worker is tested in
- * test/e2e/worker-media.test.ts.
+ * test/e2e/site/worker-media.test.ts.
  */
 
 const VIDEO = { mediaType: "video/mp4", isMarked: false };

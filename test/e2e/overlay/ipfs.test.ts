@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { Page } from "puppeteer-core";
+import type { RivuletGlobal } from "#sdk/site/global.ts";
+import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
+import { bytesOf } from "../../support/client/sample.ts";
+import { importToIpfs, LEAVES, startGateway } from "../../support/ipfs.ts";
+import { openStage } from "../../support/pages/stage.ts";
+import { stats, waitForStats } from "../../support/pages/visit.ts";
+
+declare const Rivulet: RivuletGlobal;
+
+const FILM = bytesOf(1_500_000, 5);
+const FILM_HASH = createHash("sha256").update(FILM).digest().join();
+const FILES = {
+  "films/a film.bin": FILM,
+  "dot.svg": Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>'),
+};
+
+test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
+  const stage = await openStage({ sizes: { unused: 1 } });
+  t.after(() => stage.close());
+  const imported = await importToIpfs(FILES, {});
+  const root = `ipfs://${imported.cid}`;
+  const good = (await startGateway(t, imported)).url;
+  const liar = (await startGateway(t, imported, LEAVES)).url;
+  const open = (gateways: string, attributes = "") => {
+    const html = `<!doctype html><link rel="icon" href="data:,">
+<script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="${root}" data-gateways="${gateways}"
+  data-patience-ms="60000" ${attributes}></script><img data-rivulet="${root}/dot.svg">`;
+    stage.origin.files.set("/ipfs.html", Buffer.from(html));
+    return stage.open("/ipfs.html");
+  };
+  const film = (page: Page) =>
+    page.evaluate(async (url) => {
+      const response = (await Rivulet.current?.fetch(url)) as Response;
+      return new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer())).join();
+    }, `${root}/films/a film.bin`);
+  const picture = (page: Page) => page.waitForFunction(() => document.images[0]?.naturalWidth === 7);
+
+  await t.test("shows a picture, serves a second tab, and names the gateway that lies", async () => {
+    const viewer = await open(`${liar}, ${good}`);
+    await picture(viewer.page);
+    const follower = await viewer.context.newPage();
+    await follower.goto(viewer.page.url());
+    assert.equal(await film(follower), FILM_HASH);
+    assert.equal(await follower.evaluate(() => Rivulet.current?.role), "follower");
+    assert.ok((await stats(viewer)).originBytes >= FILM.length);
+    assert.equal(viewer.console.length, 1, viewer.console.join("\n"));
+    assert.match(viewer.console.join(), RegExp(`integrity-mismatch: The gateway ${liar} sent`));
+    await viewer.close();
+  });
+
+  await t.test("verifies without its engine too, before the visitor agrees", async () => {
+    const viewer = await open(`${liar}, ${good}`, 'data-consent="required"');
+    await picture(viewer.page);
+    assert.equal(await film(viewer.page), FILM_HASH);
+    await viewer.close();
+  });
+
+  await t.test(
+    "shows a stranger's SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
+    async (t) => {
+      const foreign = await importToIpfs(
+        { "a.svg": FILES["dot.svg"], "a.html": Buffer.from("<p>"), "big.png": new Uint8Array(65 * 2 ** 20) },
+        {},
+      );
+      const viewer = await open(`${good} ${(await startGateway(t, foreign)).url}`);
+      await viewer.page.evaluate((cid) => {
+        const create = URL.createObjectURL;
+        URL.createObjectURL = (blob) => {
+          document.title += (blob as Blob).type;
+          return create(blob);
+        };
+        document.body.innerHTML = ["a.svg", "a.html", "big.png"]
+          .map((name) => `<img data-rivulet="ipfs://${cid}/${name}">`)
+          .join("");
+      }, foreign.cid);
+      await picture(viewer.page);
+      await viewer.page.waitForFunction(
+        () => document.querySelectorAll("[data-rivulet-state=origin]").length === 2,
+      );
+      assert.equal(await viewer.page.title(), "application/octet-stream");
+      await viewer.close();
+    },
+  );
+
+  await t.test("gets nothing from a lying gateway, and everything once `rivulet seed` runs", async (t) => {
+    const viewer = await open(liar);
+    await assert.rejects(film(viewer.page), /No gateway gives/);
+    const manifest = join(plant(t), "rivulet.json");
+    await runCli(["manifest", "--cid", imported.cid, "--gateway", good, "--out", manifest]);
+    const seeder = startCli(t, [
+      "seed",
+      plant(t, FILES),
+      "--manifest",
+      manifest,
+      "--signal",
+      stage.signalUrl,
+    ]);
+    await seeder.said(/knows this peer/);
+    await viewer.page.reload();
+    await waitForStats(viewer, ({ peers }) => peers.length > 0, 60);
+    assert.equal(await film(viewer.page), FILM_HASH);
+    assert.ok((await stats(viewer)).peerBytes >= FILM.length);
+  });
+});

@@ -1,0 +1,11 @@
+import { describe } from "node:test";
+import { versionsOf } from "../../support/older/versions.ts";
+import { tryPlayer } from "./support/player-page-trials.ts";
+
+const FORMS = {
+  "DASH with a file for each segment": "segments.mpd",
+  "DASH with ranges of one file": "ranges.mpd",
+};
+
+for (const { title, folder } of versionsOf("dashjs"))
+  describe(title, () => tryPlayer("dash", folder, FORMS, 1));

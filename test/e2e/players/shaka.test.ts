@@ -1,0 +1,15 @@
+import { describe } from "node:test";
+import { versionsOf } from "../../support/older/versions.ts";
+import { tryPlayer } from "./support/player-page-trials.ts";
+
+const FORMS = {
+  "DASH with a file for each segment": "segments.mpd",
+  "HLS in MPEG-TS with ranges of one file": "stream-ranges.m3u8",
+  "DASH with ranges of one file": "ranges.mpd",
+  "HLS in fragmented MP4 with a file for each segment": "segments.m3u8",
+  "HLS in fragmented MP4 with ranges of one file": "ranges.m3u8",
+  "HLS in MPEG-TS with a file for each segment": "stream.m3u8",
+};
+
+for (const { title, folder } of versionsOf("shaka-player"))
+  describe(title, () => tryPlayer("shaka", folder, FORMS, 2));

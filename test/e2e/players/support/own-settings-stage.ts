@@ -1,0 +1,153 @@
+import { readFileSync } from "node:fs";
+import type { RivuletStats } from "#sdk/index.ts";
+import { openStage, type Viewer } from "../../../support/pages/stage.ts";
+import { stats } from "../../../support/pages/visit.ts";
+import { filmFiles, filmPlaylists } from "./player-page-media.ts";
+
+/** How a page makes each player. */
+const PLAYERS = {
+  hls: {
+    script: "hls.js/dist/hls.min.js",
+    film: "segments.m3u8",
+    tags: '<script src="/sdk/rivulet-hls.js"></script>',
+    make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
+      ${prepare}
+      const player = new Hls(${settings});
+      player.on(Hls.Events.ERROR, (_, { details, error }) => {
+        if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details + ": " + error);
+      });
+      ${setup}
+      player.loadSource(film);
+      player.attachMedia(video);`,
+  },
+  shaka: {
+    script: "shaka-player/dist/shaka-player.compiled.js",
+    film: "segments.m3u8",
+    tags: "",
+    make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
+      const { rivuletShaka } = await import("/sdk/shaka.js");
+      const player = new shaka.Player();
+      await player.attach(video);
+      player.configure(${settings});
+      player.addEventListener("error", ({ detail }) => errors.push("error " + detail.code));
+      ${prepare}
+      rivuletShaka(player, Rivulet.current);
+      ${setup}
+      // The picture begins at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments at once.
+      await player.load(film, 0.1);`,
+  },
+  dash: {
+    script: "dashjs/dist/modern/umd/dash.all.min.js",
+    film: "segments.mpd",
+    tags: "",
+    make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
+      const { rivuletDash } = await import("/sdk/dash.js");
+      const player = dashjs.MediaPlayer().create();
+      ${prepare}
+      rivuletDash(player, Rivulet.current);
+      player.updateSettings({ debug: { logLevel: 0 }, streaming: ${settings} });
+      player.on("error", ({ error }) => errors.push("error " + error.code));
+      ${setup}
+      player.initialize(video, film, false);`,
+  },
+};
+
+export type PlayerKind = keyof typeof PLAYERS;
+
+/** A page's own code for its player. */
+export interface OwnCode {
+  readonly settings?: string;
+  /** What it does before Rivulet comes to the player. */
+  readonly prepare?: string;
+  /** What it does with the `player` before that is given the film. */
+  readonly setup?: string;
+  /** Where the package of the player is, when it is not the project's own. */
+  readonly folder?: URL;
+}
+
+/** A request for a part of the film, as the origin had it. */
+export interface AskedSegment {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+}
+
+export interface Watched {
+  readonly ended: boolean;
+  readonly errors: readonly string[];
+  /** What the page's own code put into `heard`. */
+  readonly heard: readonly unknown[];
+  readonly asked: readonly AskedSegment[];
+  readonly stats: RivuletStats;
+  readonly console: readonly string[];
+}
+
+declare const window: Window & { readonly watched: Promise<Pick<Watched, "ended" | "errors" | "heard">> };
+
+const MODULES = new URL("../../../../node_modules/", import.meta.url);
+
+/** A site whose pages set their players up in ways of their own, and one viewer who has the film and stays. */
+export async function openOwnSettingsStage() {
+  const stage = await openStage({ sizes: {}, files: filmFiles(), latencyMs: 20 });
+  const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
+  for (const [name, text] of Object.entries(filmPlaylists())) put(`/assets/${name}`, text);
+  const asked: AskedSegment[] = [];
+  stage.origin.server.on("request", ({ url = "", method, headers }) => {
+    if (method === "GET" && /^\/assets\/.*\.(m4s|mp4)/.test(url)) asked.push({ url, headers });
+  });
+  let pages = 0;
+
+  const open = async (kind: PlayerKind, own: OwnCode, { afterPeers = true } = {}): Promise<Viewer> => {
+    const { script, film, tags, make } = PLAYERS[kind];
+    const [, file = ""] = /^[^/]+\/(.*)/.exec(script) ?? [];
+    const path = `/${kind}-${++pages}`;
+    stage.origin.files.set(
+      `${path}.js`,
+      readFileSync(own.folder ? new URL(file, own.folder) : new URL(script, MODULES)),
+    );
+    put(
+      `${path}.html`,
+      `<!doctype html><meta charset="utf-8"><title>film</title><link rel="icon" href="data:,">
+<script src="${path}.js"></script>
+<script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"></script>${tags}
+<video muted></video>
+<script type="module">
+const video = document.querySelector("video");
+const film = "/assets/${film}";
+const errors = [];
+const heard = [];
+const pause = () => new Promise((resolve) => setTimeout(resolve, 50));
+const isLoaded = () => video.buffered.length > 0 && video.buffered.end(video.buffered.length - 1) > video.duration - 1;
+window.watched = (async () => {
+  await Rivulet.current.ready;
+  while (${afterPeers} && Rivulet.current.stats.peers.length === 0) await pause();
+  ${make(own)}
+  // At four times the speed a segment is due too soon to wait for a peer, so the film is loaded first.
+  while (!isLoaded() && errors.length === 0) await pause();
+  video.playbackRate = 4;
+  video.play();
+  while (!video.ended && errors.length === 0) await pause();
+  return { ended: video.ended, errors, heard };
+})();
+</script>`,
+    );
+    return stage.open(`${path}.html`);
+  };
+  const seen = (viewer: Viewer) => viewer.page.evaluate(() => window.watched);
+
+  const first = await open("hls", {}, { afterPeers: false });
+  const { errors } = await seen(first);
+  if (errors.length > 0) throw new Error(`The first viewer: ${errors}`);
+
+  return {
+    close: () => stage.close(),
+    /** Has a new viewer watch the film to its end. */
+    async watch(kind: PlayerKind, own: OwnCode): Promise<Watched> {
+      asked.length = 0;
+      const viewer = await open(kind, own);
+      const watched = await seen(viewer);
+      const result = { ...watched, asked: [...asked], stats: await stats(viewer), console: viewer.console };
+      await viewer.close();
+      return result;
+    },
+  };
+}

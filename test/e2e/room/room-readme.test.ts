@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { it } from "node:test";
+import { launchFirefox } from "../../support/firefox.ts";
+import { openRoomStage, type RoomPage } from "../../support/pages/room-stage.ts";
+import { waitFor } from "../../support/wait-for.ts";
+import { PATIENT } from "./support/room-visit.ts";
+
+/** The README's lines as a page with the built module, and as one with the built script. */
+async function readmePages(signalUrl: string): Promise<Record<string, string>> {
+  const readme = await readFile(new URL("../../../README.md", import.meta.url), "utf8");
+  const lines = /^## Rooms$.*?^```js\n(.*?)\n```/ms.exec(readme)?.[1] ?? "";
+  assert.equal(lines.split("\n").length, 5);
+  const code = lines.replace(/wss:\/\/[^"]+/, signalUrl);
+  assert.notEqual(code, lines);
+  return {
+    "/module.html": `<script type="importmap">{ "imports": { "@rivulet/sdk/room": "/sdk/room.js" } }</script>
+      <script type="module">${code}</script>`,
+    "/script.html": `<script src="/sdk/rivulet-room.js"></script>
+      <script>${code.replace(/^import (\{.*\}) from .*/, "const $1 = RivuletRoom;")}</script>`,
+  };
+}
+
+it("the README's five lines bring Chromium and Firefox into one room, from the module and from the script", async (t) => {
+  const stage = await openRoomStage();
+  t.after(() => stage.close());
+  const firefox = await launchFirefox();
+  t.after(() => firefox.close());
+  const visitors: RoomPage[] = [];
+  let hash = "";
+  for (const [path, html] of Object.entries(await readmePages(stage.signalUrl))) {
+    stage.origin.files.set(path, Buffer.from(`<!doctype html><meta charset="utf-8">${html}`));
+    for (const where of [{}, { context: firefox.browser.defaultBrowserContext() }]) {
+      const visitor = await stage.open(where);
+      await visitor.page.goto(`${stage.origin.url}${path}${hash}`);
+      hash = await visitor.page.evaluate(() => location.hash);
+      visitors.push(visitor);
+    }
+  }
+  for (const visitor of visitors) {
+    const lines = await waitFor(() => visitor.console, { ...PATIENT, until: ({ length }) => length >= 3 });
+    assert.deepEqual(lines, ["Ada hello", "Ada hello", "Ada hello"]);
+  }
+});

@@ -1,0 +1,124 @@
+import assert from "node:assert/strict";
+import { after, before, describe, it } from "node:test";
+import type { Page } from "puppeteer-core";
+import { type Firefox, launchFirefox } from "../../support/firefox.ts";
+import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
+import { startTestOrigin, type TestOrigin } from "../../support/test-origin.ts";
+import { controlled, servePage, serveWorker, workerTag } from "./support/worker-page.ts";
+
+const drawing = (width: number) =>
+  new TextEncoder().encode(
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="100"><!--${"~".repeat(40_000)}--></svg>`,
+  );
+const FILES = { "small.svg": drawing(400), "large.svg": drawing(1600), "far.svg": drawing(300) };
+
+/** However busy the machine is, it is the engine that is tested. */
+const PATIENT = 'data-store="memory" data-patience-ms="60000"';
+
+describe("marked pictures", () => {
+  let stage: Stage;
+  /** It lets no other site's scripts read its files. */
+  let cdn: TestOrigin;
+  let firefox: Firefox;
+  before(async () => {
+    stage = await openStage({ sizes: {}, files: FILES });
+    await serveWorker(stage);
+    cdn = await startTestOrigin({ cors: false, files: assets() });
+    firefox = await launchFirefox();
+  });
+  after(async () => {
+    await firefox?.close();
+    await cdn?.close();
+    await stage?.close();
+  });
+
+  const assets = () => new Map(Object.entries(FILES).map(([name, bytes]) => [`/assets/${name}`, bytes]));
+
+  /** Which files were asked for, in the order in which that began. */
+  const loaded = ({ log } = stage.origin) => {
+    const names = log.requests().map(({ path }) => path.replace("/assets/", ""));
+    return [...new Set(names)].filter((name) => name in FILES);
+  };
+
+  /** On a phone. `host`: where the manifest says that the files are, when that is not the page's own. */
+  async function open(
+    name: "Chromium" | "Firefox",
+    body: string,
+    { worker = false, host = "" } = {},
+  ): Promise<Viewer> {
+    const text = new TextDecoder().decode(stage.origin.files.get("/rivulet.json"));
+    const manifest = { ...JSON.parse(text), ...(host && { base: `${host}/assets/` }) };
+    servePage(stage, "/elsewhere.json", JSON.stringify(manifest));
+    const tag = workerTag(stage, PATIENT).replace("/rivulet.json", "/elsewhere.json");
+    servePage(stage, "/marked.html", (worker ? tag : tag.replace(/data-worker="[^"]*"/, "")) + body);
+    stage.origin.log.reset();
+    const phone = (page: Page) => page.setViewport({ width: 390, height: 800 });
+    return stage.open("/marked.html", phone, name === "Firefox" ? firefox.browser : undefined);
+  }
+
+  const shows = (page: Page, file: string) =>
+    page.waitForFunction(
+      (path) => {
+        const [image] = document.images;
+        return image?.src.endsWith(path) && image.naturalWidth > 0;
+      },
+      { timeout: 20_000 },
+      file,
+    );
+
+  for (const name of ["Chromium", "Firefox"] as const) {
+    it(`load the file for the window's width, and another when that changes, in ${name}`, async () => {
+      const srcset = "/assets/small.svg 400w, /assets/large.svg 1600w";
+      const { page, close } = await open(
+        name,
+        `<img data-rivulet="/assets/large.svg" data-rivulet-srcset="${srcset}" sizes="100vw" alt="">`,
+      );
+      await shows(page, "large.svg");
+      assert.deepEqual(loaded(), ["small.svg"]);
+      await page.setViewport({ width: 1400, height: 800 });
+      while (loaded().length < 2) await new Promise((resolve) => setTimeout(resolve, 20));
+      assert.deepEqual(loaded(), ["small.svg", "large.svg"]);
+      await close();
+    });
+
+    it(`load when the visitor comes near them, in ${name}`, async () => {
+      const lazy = (file: string) => `<img loading="lazy" data-rivulet="/assets/${file}" alt="">`;
+      const { page, close } = await open(
+        name,
+        `${lazy("small.svg")}<p style="height: 9000px"></p>${lazy("far.svg")}`,
+      );
+      await shows(page, "small.svg");
+      assert.deepEqual(loaded(), ["small.svg"]);
+      await page.evaluate(() => scrollTo(0, 8000));
+      await page.waitForFunction(() => document.images[1]?.naturalWidth === 300);
+      await close();
+    });
+
+    it(`of a host that lets no script read them are the browser's after one request, in ${name}`, async () => {
+      cdn.log.reset();
+      const picture = (file: string) => `<img data-rivulet="${cdn.url}/assets/${file}" alt="">`;
+      const viewer = await open(name, picture("small.svg") + picture("far.svg"), { host: cdn.url });
+      await viewer.page.waitForFunction(() => document.images[1]?.naturalWidth === 300);
+      await shows(viewer.page, "small.svg");
+      assert.equal(cdn.log.requests().length, 3);
+      const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
+      assert.equal(ours.length, 1, ours.join("\n"));
+      assert.match(ours[0] ?? "", /Access-Control-Allow-Origin/);
+      await viewer.close();
+    });
+  }
+
+  it("of another host come through Rivulet beside a worker, which cannot answer for it", async () => {
+    const host = stage.origin.url.replace("127.0.0.1", "localhost");
+    const url = `${host}/assets/small.svg`;
+    const { page, close } = await open("Chromium", `<img data-rivulet="${url}" alt="">`, {
+      worker: true,
+      host,
+    });
+    assert.equal(await controlled(page), true);
+    await shows(page, "small.svg");
+    const shown = await page.evaluate(() => document.images[0]?.currentSrc);
+    assert.match(shown ?? "", /^blob:/);
+    await close();
+  });
+});

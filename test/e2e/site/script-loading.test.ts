@@ -1,0 +1,246 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, afterEach, before, beforeEach, describe, it } from "node:test";
+import type { Browser } from "puppeteer-core";
+import { VERSION } from "#sdk/base/version.ts";
+import { type Firefox, launchFirefox } from "#test/support/firefox.ts";
+import { openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts";
+import { assertRight, fetchAll } from "#test/support/pages/visit.ts";
+import { startTestOrigin, type TestOrigin } from "#test/support/test-origin.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+import { root } from "../../../scripts/root.mjs";
+
+/* How `rivulet.js` finds and checks the scripts that it loads: the page is on one port, the scripts are on another. */
+
+const DIST = join(root, "packages/sdk/dist");
+const built = (name: string) => readFileSync(join(DIST, name), "utf8");
+const other = (name: string) => built(name).replaceAll(`"${VERSION}"`, '"9.9.9"');
+const hashOf = (text: string) => `sha384-${createHash("sha384").update(text).digest("base64")}`;
+const HASH = hashOf(built("rivulet.js"));
+const CHECKED = `integrity="${HASH}" crossorigin`;
+const NO_MODULEPRELOAD = "<script>DOMTokenList.prototype.supports = () => false</script>";
+
+let stage: Stage;
+let cdn: TestOrigin;
+let viewer: Viewer;
+
+const serve = (host: TestOrigin, path: string, text: string) => host.files.set(path, Buffer.from(text));
+const options = () => `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
+const tag = (attributes = "", src = `${cdn.url}/rivulet.js`) =>
+  `<script src="${src}" ${options()} ${attributes}></script>`;
+const policy = (text: string) => `<meta http-equiv="Content-Security-Policy" content="${text}">`;
+const complaints = () => viewer.console.filter((line) => line.startsWith("[rivulet]"));
+
+/** Opens the page, and returns `running` or the message of the error that the engine failed with. */
+async function open(html: string, browser?: Browser): Promise<string> {
+  serve(
+    stage.origin,
+    "/test.html",
+    `<!doctype html><meta charset="utf-8"><link rel="icon" href="data:,">${html}`,
+  );
+  viewer = await stage.open("/test.html", undefined, browser);
+  const outcome = "(window.own ?? Rivulet.current).ready.then(() => 'running', (error) => error.message)";
+  return String(await viewer.page.evaluate(outcome));
+}
+
+function opensPanel(): Promise<unknown> {
+  return viewer.page.evaluate("Rivulet.panel().then(() => document.querySelector('rivulet-panel') !== null)");
+}
+
+async function assertWorks(html: string, browser?: Browser): Promise<void> {
+  assert.equal(await open(html, browser), "running");
+  assert.equal(await opensPanel(), true);
+  assert.deepEqual(viewer.console, []);
+}
+
+describe("rivulet.js", () => {
+  let firefox: Firefox;
+  before(async () => {
+    [stage, firefox] = await Promise.all([openStage({ sizes: { "a.bin": 100_000 } }), launchFirefox()]);
+  });
+  after(async () => {
+    await stage?.close();
+    await firefox?.close();
+  });
+  beforeEach(async () => {
+    cdn = await startTestOrigin({
+      root: DIST,
+      cacheControl: "no-store",
+      mounts: { [`/npm/@rivulet/sdk@${VERSION}/dist/`]: DIST },
+    });
+  });
+  afterEach(async () => {
+    await viewer.close();
+    await cdn.close();
+  });
+
+  const tamperWith = (name: string) => serve(cdn, `/${name}`, `window.tampered = true;${built(name)}`);
+
+  for (const [name, browser, start] of [
+    ["Chromium", () => undefined, ""],
+    ["Firefox", () => firefox.browser, ""],
+    ["a browser without modulepreload", () => undefined, NO_MODULEPRELOAD],
+  ] as const) {
+    it(`with integrity loads the engine and the panel by one request each, in ${name}`, async () => {
+      await assertWorks(start + tag(CHECKED), browser());
+      for (const path of ["/rivulet-engine.js", "/rivulet-panel.js"])
+        assert.equal(cdn.log.requests(path).length, 1, path);
+    });
+
+    it(`with integrity runs no changed engine or panel, and the origin serves the page, in ${name}`, async () => {
+      tamperWith("rivulet-engine.js");
+      tamperWith("rivulet-panel.js");
+      assert.match(await open(start + tag(CHECKED), browser()), /rivulet-engine\.js of .* integrity/);
+      assert.equal(await opensPanel(), false);
+      assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+      assert.equal(await viewer.page.evaluate("window.tampered"), undefined);
+    });
+  }
+
+  it("with integrity refuses an engine of which one byte is changed", async () => {
+    serve(cdn, "/rivulet-engine.js", built("rivulet-engine.js").replace(/\n$/, " "));
+    assert.match(await open(tag(CHECKED)), /integrity/);
+  });
+
+  it("without integrity takes an engine that its host has rewritten", async () => {
+    tamperWith("rivulet-engine.js");
+    await assertWorks(tag());
+    assert.equal(await viewer.page.evaluate("window.tampered"), true);
+  });
+
+  it("finds its scripts from the short address that jsDelivr answers itself", async () => {
+    serve(cdn, "/npm/@rivulet/sdk", built("rivulet.js"));
+    await assertWorks(tag("", `${cdn.url}/npm/@rivulet/sdk`));
+  });
+
+  it("finds its scripts from the short address that unpkg redirects", async () => {
+    const location = `/npm/@rivulet/sdk@${VERSION}/dist/rivulet.js`;
+    cdn.faults.set("/npm/@rivulet/sdk@0", { status: 302, headers: { location } });
+    await assertWorks(tag(CHECKED, `${cdn.url}/npm/@rivulet/sdk@0`));
+  });
+
+  it("finds a renamed engine by data-engine, also when it is renamed itself", async () => {
+    serve(stage.origin, "/p2p.js", built("rivulet.js"));
+    serve(cdn, "/engine.3fa9.js", built("rivulet-engine.js"));
+    await assertWorks(tag(`data-engine="${cdn.url}/engine.3fa9.js"`, "/p2p.js"));
+    assert.equal(cdn.log.requests("/rivulet-engine.js").length, 0);
+  });
+
+  for (const [where, start] of [
+    ["first", ""],
+    ["after a line without a semicolon", "var before = 1\n"],
+  ])
+    it(`joined ${where} into a site's own file leaves the site's code as it is`, async () => {
+      serve(stage.origin, "/all.js", `${start}${built("rivulet.js")}undeclared = 1`);
+      await assertWorks(tag('data-engine="sdk/rivulet-engine.js"', "/all.js"));
+      assert.equal(await viewer.page.evaluate("undeclared"), 1);
+    });
+
+  for (const type of ["text/javascript", "module"])
+    it(`works inside the page itself, as ${type}`, async () => {
+      await assertWorks(
+        `<script type="${type}" ${options()} data-engine="/sdk/rivulet-engine.js">${built("rivulet.js")}</script>`,
+      );
+    });
+
+  it("as a module takes no block of data for its tag", async () => {
+    await assertWorks(
+      `<script type="application/json" data-manifest="app">{}</script>${tag('type="module"')}`,
+    );
+  });
+
+  it("says where it looked for the engine, and names data-engine", async () => {
+    serve(cdn, "/js/all.js", built("rivulet.js"));
+    assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine\.$/);
+  });
+
+  it("names a host without CORS as the cause", async () => {
+    await cdn.close();
+    cdn = await startTestOrigin({ root: DIST, cors: false });
+    assert.match(await open(tag()), /Access-Control-Allow-Origin/);
+    assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+    assert.equal(complaints().length, 1);
+  });
+
+  for (const [text, attributes] of [
+    ["script-src 'nonce-abc'", 'nonce="abc"'],
+    ["script-src 'nonce-abc'", `nonce="abc" ${CHECKED}`],
+    ["script-src 'nonce-abc' 'strict-dynamic'", `nonce="abc" ${CHECKED}`],
+    [`script-src '${HASH}' 'strict-dynamic'`, CHECKED],
+    ["require-trusted-types-for 'script'; trusted-types rivulet", CHECKED],
+    ["require-trusted-types-for 'script'; trusted-types 'none'", CHECKED],
+  ] as const)
+    it(`with ${attributes} does not violate ${text}`.replaceAll(HASH, "sha384-…"), () =>
+      assertWorks(policy(text) + tag(attributes)),
+    );
+
+  it("runs no engine that Trusted Types keep it from checking, and names the directive", async () => {
+    const html = policy("require-trusted-types-for 'script'; trusted-types 'none'") + tag(CHECKED);
+    assert.match(await open(NO_MODULEPRELOAD + html), /let trusted-types allow rivulet\.$/);
+  });
+
+  it("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {
+    await assertWorks(`${policy("script-src 'nonce-abc' 'strict-dynamic'")}<script nonce="abc">
+      const tag = Object.assign(document.createElement("script"), { src: "${cdn.url}/rivulet.js" });
+      Object.assign(tag.dataset, { signal: "${stage.signalUrl}", manifest: "/rivulet.json" });
+      document.head.append(tag)</script>`);
+  });
+
+  it("gives its nonce and data-engine to an instance that the page makes", async () => {
+    const outcome = await open(`${policy("script-src 'nonce-abc'")}
+      <script nonce="abc" src="${cdn.url}/rivulet.js" data-engine="/sdk/rivulet-engine.js"></script>
+      <script nonce="abc">own = new Rivulet.Rivulet({ signal: "${stage.signalUrl}", manifest: "/rivulet.json" })</script>`);
+    assert.deepEqual([outcome, viewer.console], ["running", []]);
+  });
+
+  it("says its version, and names each script of another one once", async () => {
+    for (const name of ["rivulet-engine.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
+    for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
+    assert.equal(
+      await open(`${tag('data-worker="/rivulet-sw.js"')}<script src="/rivulet.js"></script>`),
+      "running",
+    );
+    await opensPanel();
+    assert.equal(await viewer.page.evaluate("Rivulet.version"), VERSION);
+    assert.equal(await viewer.page.evaluate("Rivulet.Rivulet.version"), VERSION);
+    const lines = await waitFor(complaints, { until: ({ length }) => length >= 4 });
+    assert.deepEqual(lines.map((line) => /mixes Rivulet (.*)\. Serve/.exec(line)?.[1]).sort(), [
+      `${VERSION} with rivulet-engine.js of 9.9.9`,
+      `${VERSION} with rivulet-panel.js of 9.9.9`,
+      `${VERSION} with rivulet-sw.js of 9.9.9`,
+      `9.9.9 with rivulet.js of ${VERSION}`,
+    ]);
+  });
+
+  it("is named by a rivulet-hls.js of another version", async () => {
+    serve(cdn, "/hls.js", readFileSync(join(root, "node_modules/hls.js/dist/hls.min.js"), "utf8"));
+    serve(cdn, "/rivulet-hls.js", other("rivulet-hls.js"));
+    serve(cdn, "/film.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
+    await open(`${tag()}<script src="${cdn.url}/hls.js"></script><script src="${cdn.url}/rivulet-hls.js"></script>
+      <script>new Hls({ startFragPrefetch: true }).loadSource("${cdn.url}/film.m3u8")</script>`);
+    await waitFor(() => complaints().join().includes(`9.9.9 with rivulet.js of ${VERSION}`));
+  });
+
+  it("leaves it to share() to name a worker of another version", async () => {
+    serve(stage.origin, "/worker.js", other("rivulet-share-worker.js"));
+    await open(`${tag()}<script type="module">import { share } from "/sdk/share.js";
+      share([new File(["text"], "a.txt")], { signal: "${stage.signalUrl}", workerUrl: "/worker.js" })</script>`);
+    await waitFor(() => complaints().join().includes(`${VERSION} with rivulet-share-worker.js of 9.9.9`));
+  });
+
+  it("is named by the engine when it has no version, as that of 0.1.0", async () => {
+    serve(cdn, "/rivulet.js", `${built("rivulet.js")}delete Rivulet.version`);
+    assert.equal(await open(tag()), "running");
+    assert.match(complaints().join(), /with rivulet\.js of 0\.1\.0/);
+  });
+
+  it("names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin", async () => {
+    const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
+    serve(cdn, "/rivulet-engine.js", exported);
+    assert.match(await open(tag()), /of the same release\.$/);
+    assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+    assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
+  });
+});

@@ -1,0 +1,116 @@
+import { readFile } from "node:fs/promises";
+import { fileURLToPath } from "node:url";
+import type { Page } from "puppeteer-core";
+import type { RivuletStats } from "#sdk/index.ts";
+import type { Stage, Viewer } from "../../../support/pages/stage.ts";
+import { withFixedDeadlines } from "../../../support/pages/stage.ts";
+import { watchedPage } from "../../../support/pages/watched-page.ts";
+
+const distDir = fileURLToPath(new URL("../../../../packages/sdk/dist/", import.meta.url));
+
+/** What the script tag leaves, as these tests use it. */
+export interface PageWindow {
+  readonly Rivulet: {
+    readonly current: {
+      readonly stats: RivuletStats;
+      readonly state: string;
+      readonly role: "leader" | "follower" | undefined;
+      readonly ready: Promise<void>;
+      fetch(url: string): Promise<Response>;
+      lists(url: string): boolean;
+    };
+    readonly controlled: Promise<boolean>;
+    allow(): void;
+    forget(): Promise<void>;
+  };
+}
+
+/** An answer as a page got it. */
+export interface Got {
+  readonly status: number;
+  readonly type: string | null;
+  readonly contentRange: string | null;
+  readonly etag: string | null;
+  readonly bytes: number;
+  /** SHA-256 of the body, hex. */
+  readonly hash: string;
+  /** False when it came over the network as without a worker; a cache that need not ask is not told apart. */
+  readonly isMade: boolean;
+}
+
+/** The tag of a page whose listed files come through the worker at the site's root. */
+export function workerTag(stage: Stage, attributes = ""): string {
+  return `<!doctype html><meta charset="utf-8"><title>worker</title><link rel="icon" href="data:,">
+<script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="/rivulet.json" data-worker="/rivulet-sw.js" ${withFixedDeadlines(attributes)}></script>`;
+}
+
+/** Serves the worker's script at the site's root, where its scope is the whole site, and a page with its tag. */
+export async function serveWorker(stage: Stage): Promise<void> {
+  stage.origin.files.set("/rivulet-sw.js", new Uint8Array(await readFile(`${distDir}rivulet-sw.js`)));
+  servePage(stage, "/worker.html", workerTag(stage));
+}
+
+export function servePage(stage: Stage, path: string, html: string): void {
+  stage.origin.files.set(path, new TextEncoder().encode(html));
+}
+
+/** Waits until the worker answers what this page asks for, or will not. */
+export function controlled(page: Page): Promise<boolean> {
+  return page.evaluate(() => (window as unknown as PageWindow).Rivulet.controlled);
+}
+
+/** The page's own `fetch`, which the worker sees. */
+export function get(page: Page, url: string, init: RequestInit = {}): Promise<Got> {
+  return page.evaluate(
+    async (asked, options) => {
+      const response = await fetch(asked, options);
+      const body = await response.arrayBuffer();
+      const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
+      // It is noted a moment after the body's end.
+      await new Promise((resolve) => setTimeout(resolve, 50));
+      const entries = performance.getEntriesByName(new URL(asked, location.href).href, "resource");
+      return {
+        isMade: (entries.at(-1) as PerformanceResourceTiming).transferSize === 0,
+        status: response.status,
+        type: response.headers.get("content-type"),
+        contentRange: response.headers.get("content-range"),
+        etag: response.headers.get("etag"),
+        bytes: body.byteLength,
+        hash: Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join(""),
+      };
+    },
+    url,
+    init as object,
+  );
+}
+
+export function roleOf(page: Page): Promise<"leader" | "follower" | undefined> {
+  return page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.role);
+}
+
+/** Another tab of the same browser. */
+export async function openTab(stage: Stage, { context }: Viewer, path = "/worker.html"): Promise<Page> {
+  const { page } = await watchedPage(context);
+  await page.goto(stage.origin.url + path);
+  return page;
+}
+
+/** Gets a file by Rivulet's own way, so that the store has it and the browser's cache does not, and comes again. */
+export async function storedOnly(page: Page, url: string): Promise<void> {
+  await page.evaluate(async (asked) => {
+    const response = await (window as unknown as PageWindow).Rivulet.current.fetch(asked);
+    await response.arrayBuffer();
+  }, url);
+  await page.reload();
+}
+
+export function text(body: string): Uint8Array {
+  return new TextEncoder().encode(body);
+}
+
+/** Large enough for peers to be asked for it. */
+export function picture(width: number): Uint8Array {
+  return text(
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="1"><!--${"~".repeat(90_000)}--></svg>`,
+  );
+}
