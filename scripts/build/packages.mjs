@@ -93,7 +93,8 @@ export async function buildScripts(outDir) {
     return { file: `${name}?${hash.toString("hex", 0, 6)}`, integrity: `sha256-${hash.toString("base64")}` };
   };
   const others = {};
-  for (const name of ["engine", "panel", ...Object.keys(EXTENSIONS)]) others[name] = await described(`rivulet-${name}.js`);
+  for (const name of ["engine", "panel", ...Object.keys(EXTENSIONS)])
+    others[name] = await described(`rivulet-${name}.js`);
   const script = await writeSmall(outDir, {
     name: "rivulet.js",
     entry: `${SDK}/site/script.ts`,
@@ -176,7 +177,7 @@ export const TYPE_ENTRIES = {
     ...SDK_WORKERS,
     ...SDK_LATE_MODULES,
     ...Object.fromEntries(
-      EXTENSIONS.map((name) => [`rivulet-${name}`, `${SDK}/site/extension-declarations.ts`]),
+      Object.keys(EXTENSIONS).map((name) => [`rivulet-${name}`, `${SDK}/site/extension-declarations.ts`]),
     ),
     rivulet: `${SDK}/site/script-declarations.ts`,
     "rivulet-engine": `${SDK}/site/engine-script.ts`,

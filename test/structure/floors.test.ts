@@ -52,7 +52,7 @@ test("what is pure is compiled without the DOM's and Node's types", () => {
     "src/content",
     "src/share/format",
     "src/engine",
-    "src/network",
+    "src/overlay",
   ]);
   const stage = readFileSync(`${root}/scripts/typecheck.mjs`, "utf8");
   assert.ok(stage.includes("packages/sdk/tsconfig.pure.json"));

@@ -67,7 +67,7 @@ test("small ranges go out as they are, and together become pieces that are seede
 test("a small range is not rounded to pieces where a peer has them and the origin is asked first", async (t) => {
   const { origin, visit } = await openSite(t);
   await bytesIn(await visit().rivulet.fetch("/film.bin"));
-  const { rivulet, first } = visit({ patienceMs: undefined, minBytesPerSecond: undefined });
+  const { rivulet, first } = visit();
   await first("peer-connected");
   await waitFor(async () => (await rivulet.availability("/film.bin", 0, FILM.length)) === "all");
   const response = await rivulet.fetch("/film.bin", { headers: { range: "bytes=100-199" } });

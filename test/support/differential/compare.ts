@@ -67,7 +67,7 @@ export function assertSame(
       what,
     );
   // Only a response shows that the origin has another version than the peers, so the ranges until then are lost.
-  const isStale = canPeersHelp && /edited|longer|shorter|deployed/.test(file.trouble);
+  const isStale = canPeersHelp && /edited|longer|shorter|deployed/.test(String(file.trouble));
   const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
