@@ -6,7 +6,7 @@
  * @module
  */
 import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
-import { pageWorld } from "./page-world.ts";
+import { pageWorld } from "./page-platform.ts";
 import { openRoom } from "./room.ts";
 
 export { type ErrorCode, RivuletError } from "../base/errors.ts";
