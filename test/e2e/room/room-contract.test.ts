@@ -1,4 +1,4 @@
-import { openNodeWorld } from "#sdk/cli/node-client.ts";
+import { openNodePlatform } from "#sdk/cli/node-client.ts";
 import type { RoomOptions } from "#sdk/room/api.ts";
 import { newRoomLink } from "#sdk/room/link.ts";
 import { openRoom } from "#sdk/room/room.ts";
@@ -23,7 +23,11 @@ async function openPair(kinds: readonly [Kind, Kind], through?: "TURN" | "a neig
 
   const join = async (kind: Kind, name: string, otherName: string): Promise<RoomEnd> => {
     if (kind === "Node") {
-      const room = openRoom(link, { ...options, state: { name } as Record<string, unknown> }, openNodeWorld);
+      const room = openRoom(
+        link,
+        { ...options, state: { name } as Record<string, unknown> },
+        openNodePlatform,
+      );
       closers.push(room.leave);
       const scope = { room, other: "", seen: [] };
       room.on("join", ({ id, state }) => state.name === otherName && Object.assign(scope, { other: id }));

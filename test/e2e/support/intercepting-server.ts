@@ -1,6 +1,6 @@
 import { type WebSocket as Socket, WebSocket, WebSocketServer } from "ws";
 import { type PeerId, parsePeerId } from "#sdk/base/ids.ts";
-import { openNodeWorld } from "#sdk/cli/node-client.ts";
+import { openNodePlatform } from "#sdk/cli/node-client.ts";
 import type { Connection } from "#sdk/engine/ports.ts";
 
 interface Introduce {
@@ -31,8 +31,8 @@ export interface InterceptingServer {
 
 /** `honestUrl`: the signaling server behind it, which knows who is there. */
 export async function startInterceptingServer(honestUrl: string): Promise<InterceptingServer> {
-  const world = await openNodeWorld();
-  const transport = world.transport({ iceServers: [], iceTransportPolicy: "all" });
+  const platform = await openNodePlatform();
+  const transport = platform.transport({ iceServers: [], iceTransportPolicy: "all" });
   const seen: Uint8Array[] = [];
   const halves = new Map<string, { readonly dialler: Socket; readonly near: Half; readonly far: Half }>();
 
@@ -135,7 +135,7 @@ export async function startInterceptingServer(honestUrl: string): Promise<Interc
       for (const socket of sockets) socket.on("error", () => undefined).terminate();
       for (const { near, far } of halves.values()) for (const each of [near, far]) each.close();
       await new Promise((resolve) => listener.close(resolve));
-      await world.close();
+      await platform.close();
     },
   };
 }

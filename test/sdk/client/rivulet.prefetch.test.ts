@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Restraint } from "#sdk/platform/conditions.ts";
+import type { SharingLimit } from "#sdk/platform/conditions.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
 import { bytesOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../support/client/site.ts";
@@ -10,11 +10,11 @@ const SEGMENTS = Object.fromEntries([0, 1, 2, 3, 4].map((n) => [`s${n}.ts`, byte
 const LATER = { playback: { dueInMs: 60_000 } };
 
 /** A viewer plays the first three segments beside a peer that has all but the last. */
-async function playing(t: TestContext, restraint: Restraint) {
+async function playing(t: TestContext, sharingLimit: SharingLimit) {
   const { origin, visit } = await openSite(t, SEGMENTS);
   const holder = visit();
   for (const n of [0, 1, 2, 3]) await bytesIn(await holder.rivulet.fetch(`/s${n}.ts`));
-  const viewer = visit({ environment: { conditions: () => new ChangingConditions(restraint) } });
+  const viewer = visit({ environment: { conditions: () => new ChangingConditions(sharingLimit) } });
   await viewer.first("peer-connected");
   origin.log.reset();
   for (const n of [0, 1, 2]) await bytesIn(await viewer.rivulet.fetch(`/s${n}.ts`, LATER));

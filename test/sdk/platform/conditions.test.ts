@@ -6,7 +6,7 @@ import {
   type ConditionPolicy,
   type Conditions,
   type DocumentLike,
-  type Restraint,
+  type SharingLimit,
 } from "#sdk/platform/conditions.ts";
 
 /** The conditions of a device and a page, by the default policy where no other is given. */
@@ -30,22 +30,22 @@ class Connection extends EventTarget {
 test("uploads are allowed where the browser does not describe the connection", () => {
   for (const navigator of [{}, { connection: undefined }, { connection: {} }, { connection: "fast" }]) {
     const conditions = conditionsOf(navigator);
-    assert.equal(conditions.restraint, "none");
+    assert.equal(conditions.sharingLimit, "none");
     conditions.onChange(() => assert.fail())();
   }
 });
 
 test("a visitor who saves data uploads nothing", () => {
-  assert.equal(conditionsOf({ connection: { saveData: true } }).restraint, "no-uploads");
+  assert.equal(conditionsOf({ connection: { saveData: true } }).sharingLimit, "no-uploads");
 });
 
 test("a visitor on a mobile network uploads nothing, one on Wi-Fi does", () => {
-  assert.equal(conditionsOf({ connection: { type: "cellular" } }).restraint, "no-uploads");
-  assert.equal(conditionsOf({ connection: { type: "wifi" } }).restraint, "none");
+  assert.equal(conditionsOf({ connection: { type: "cellular" } }).sharingLimit, "no-uploads");
+  assert.equal(conditionsOf({ connection: { type: "wifi" } }).sharingLimit, "none");
 });
 
 test("a visitor on a metered connection uploads nothing", () => {
-  assert.equal(conditionsOf({ connection: { metered: true } }).restraint, "no-uploads");
+  assert.equal(conditionsOf({ connection: { metered: true } }).sharingLimit, "no-uploads");
 });
 
 test("a phone or tablet that does not report its connection type uploads nothing, unless the site ignores that", () => {
@@ -62,9 +62,9 @@ test("a phone or tablet that does not report its connection type uploads nothing
     { userAgent: android, connection: { type: "unknown" } },
   ];
   for (const navigator of unreported) {
-    const { restraint, because } = conditionsOf(navigator);
-    assert.deepEqual([restraint, because], ["no-uploads", ["metered"]], JSON.stringify(navigator));
-    assert.equal(conditionsOf(navigator, { metered: "ignore" }).restraint, "none");
+    const { sharingLimit, because } = conditionsOf(navigator);
+    assert.deepEqual([sharingLimit, because], ["no-uploads", ["metered"]], JSON.stringify(navigator));
+    assert.equal(conditionsOf(navigator, { metered: "ignore" }).sharingLimit, "none");
   }
   const unmetered = [
     { userAgent: mac, maxTouchPoints: 0 },
@@ -74,7 +74,7 @@ test("a phone or tablet that does not report its connection type uploads nothing
     { userAgent: android, connection: { metered: false } },
   ];
   for (const navigator of unmetered)
-    assert.equal(conditionsOf(navigator).restraint, "none", JSON.stringify(navigator));
+    assert.equal(conditionsOf(navigator).sharingLimit, "none", JSON.stringify(navigator));
 });
 
 class Page extends EventTarget {
@@ -98,8 +98,8 @@ class Battery extends EventTarget {
 test("a hidden page on battery uploads nothing until it is visible or the device is charging", async () => {
   const [page, battery] = [new Page(), new Battery()];
   const conditions = conditionsOf({ getBattery: () => Promise.resolve(battery) }, { page });
-  const received: Restraint[] = [];
-  const stop = conditions.onChange((restraint) => received.push(restraint));
+  const received: SharingLimit[] = [];
+  const stop = conditions.onChange((sharingLimit) => received.push(sharingLimit));
   await Promise.resolve();
   page.hide(true);
   assert.deepEqual(received, []);
@@ -111,7 +111,7 @@ test("a hidden page on battery uploads nothing until it is visible or the device
   stop();
   battery.plug(false);
   assert.deepEqual(received, ["no-uploads", "none", "no-uploads", "none"]);
-  assert.equal(conditions.restraint, "no-uploads");
+  assert.equal(conditions.sharingLimit, "no-uploads");
 });
 
 test("a page that was hidden before the battery was known is notified then", async () => {
@@ -119,9 +119,9 @@ test("a page that was hidden before the battery was known is notified then", asy
   page.hidden = true;
   battery.charging = false;
   const conditions = conditionsOf({ getBattery: () => Promise.resolve(battery) }, { page });
-  const received: Restraint[] = [];
-  conditions.onChange((restraint) => received.push(restraint));
-  assert.equal(conditions.restraint, "none");
+  const received: SharingLimit[] = [];
+  conditions.onChange((sharingLimit) => received.push(sharingLimit));
+  assert.equal(conditions.sharingLimit, "none");
   await new Promise(setImmediate);
   assert.deepEqual(received, ["no-uploads"]);
 });
@@ -133,15 +133,15 @@ test("a hidden page uploads where the browser does not report the battery", asyn
   for (const navigator of [{}, { getBattery: refused }]) {
     const conditions = conditionsOf(navigator, { page });
     await new Promise(setImmediate);
-    assert.equal(conditions.restraint, "none");
+    assert.equal(conditions.sharingLimit, "none");
   }
 });
 
 test("a listener receives each change, and only changes, until it is removed", () => {
   const connection = new Connection();
   const conditions = conditionsOf({ connection });
-  const received: Restraint[] = [];
-  const stop = conditions.onChange((restraint) => received.push(restraint));
+  const received: SharingLimit[] = [];
+  const stop = conditions.onChange((sharingLimit) => received.push(sharingLimit));
   connection.become({ type: "wifi" });
   connection.become({ type: "cellular" });
   connection.become({ saveData: true });
@@ -151,12 +151,12 @@ test("a listener receives each change, and only changes, until it is removed", (
   stop();
   connection.become({ saveData: true });
   assert.deepEqual(received, ["no-uploads", "none"]);
-  assert.equal(conditions.restraint, "no-uploads");
+  assert.equal(conditions.sharingLimit, "no-uploads");
 });
 
 test("of the owner's policies for saving data and metered connections the strictest applies", () => {
   const [saving, paying] = [{ saveData: true }, { type: "cellular" }];
-  const cases: readonly [object, Partial<ConditionPolicy>, Restraint][] = [
+  const cases: readonly [object, Partial<ConditionPolicy>, SharingLimit][] = [
     [saving, { saveData: "no-peers" }, "no-peers"],
     [saving, { saveData: "ignore" }, "none"],
     [saving, { metered: "no-peers" }, "no-uploads"],
@@ -168,7 +168,7 @@ test("of the owner's policies for saving data and metered connections the strict
     [{ ...saving, ...paying }, { saveData: "ignore", metered: "ignore" }, "none"],
   ];
   for (const [connection, policy, expected] of cases)
-    assert.equal(conditionsOf({ connection }, policy).restraint, expected, JSON.stringify(policy));
+    assert.equal(conditionsOf({ connection }, policy).sharingLimit, expected, JSON.stringify(policy));
 });
 
 test("the owner's policy for batteries may forbid all uploads, or none", async () => {
@@ -176,7 +176,7 @@ test("the owner's policy for batteries may forbid all uploads, or none", async (
   battery.charging = false;
   const [seen, hidden] = [new Page(), new Page()];
   hidden.hidden = true;
-  const cases: readonly [ConditionPolicy["battery"], Page, Restraint][] = [
+  const cases: readonly [ConditionPolicy["battery"], Page, SharingLimit][] = [
     ["no-uploads-hidden", seen, "none"],
     ["no-uploads-hidden", hidden, "no-uploads"],
     ["no-uploads", seen, "no-uploads"],
@@ -186,32 +186,32 @@ test("the owner's policy for batteries may forbid all uploads, or none", async (
   for (const [policy, page, expected] of cases) {
     const conditions = conditionsOf({ getBattery: async () => battery }, { battery: policy, page });
     await new Promise(setImmediate);
-    assert.equal(conditions.restraint, expected, policy);
+    assert.equal(conditions.sharingLimit, expected, policy);
   }
 });
 
 test("with Global Privacy Control the policy allows no peers, those that TURN servers reach, or all", () => {
   const objecting = { globalPrivacyControl: true };
   const answers = (["no-peers", "relay", "ignore"] as const).map((policy) => {
-    const { restraint, relayOnly } = conditionsOf(objecting, { globalPrivacyControl: policy });
-    return [restraint, relayOnly];
+    const { sharingLimit, relayOnly } = conditionsOf(objecting, { globalPrivacyControl: policy });
+    return [sharingLimit, relayOnly];
   });
   assert.deepEqual(answers, [
     ["no-peers", false],
     ["none", true],
     ["none", false],
   ]);
-  assert.equal(conditionsOf(objecting).restraint, "no-peers");
+  assert.equal(conditionsOf(objecting).sharingLimit, "no-peers");
   for (const globalPrivacyControl of [false, undefined, "1"]) {
-    const { restraint, relayOnly } = conditionsOf(
+    const { sharingLimit, relayOnly } = conditionsOf(
       { globalPrivacyControl },
       { globalPrivacyControl: "relay" },
     );
-    assert.deepEqual([restraint, relayOnly], ["none", false]);
+    assert.deepEqual([sharingLimit, relayOnly], ["none", false]);
   }
 });
 
-test("only the conditions that cause a restraint are named", () => {
+test("only the conditions that cause a sharing limit are named", () => {
   const device = { connection: { saveData: true, metered: true }, globalPrivacyControl: true };
   assert.deepEqual(conditionsOf(device).because, ["globalPrivacyControl", "saveData", "metered"]);
   const lenient = conditionsOf(device, { metered: "ignore", globalPrivacyControl: "relay" });
@@ -222,8 +222,8 @@ test("only the conditions that cause a restraint are named", () => {
 test("peers are forbidden while the connection is metered", () => {
   const connection = new Connection();
   const conditions = conditionsOf({ connection }, { metered: "no-peers" });
-  const received: Restraint[] = [];
-  conditions.onChange((restraint) => received.push(restraint));
+  const received: SharingLimit[] = [];
+  conditions.onChange((sharingLimit) => received.push(sharingLimit));
   connection.become({ type: "cellular" });
   connection.become({ saveData: true });
   connection.become({ type: "wifi" });

@@ -1,22 +1,22 @@
-import type { Conditions, Restraint } from "#sdk/platform/conditions.ts";
+import type { Conditions, SharingLimit } from "#sdk/platform/conditions.ts";
 
 /** Conditions that the test changes. */
 export class ChangingConditions implements Conditions {
   readonly because: Conditions["because"] = [];
   readonly relayOnly: boolean = false;
-  readonly #listeners = new Set<(restraint: Restraint) => void>();
-  restraint: Restraint;
+  readonly #listeners = new Set<(sharingLimit: SharingLimit) => void>();
+  sharingLimit: SharingLimit;
 
-  constructor(restraint: Restraint) {
-    this.restraint = restraint;
+  constructor(sharingLimit: SharingLimit) {
+    this.sharingLimit = sharingLimit;
   }
 
-  become(restraint: Restraint): void {
-    this.restraint = restraint;
-    for (const listener of this.#listeners) listener(restraint);
+  become(sharingLimit: SharingLimit): void {
+    this.sharingLimit = sharingLimit;
+    for (const listener of this.#listeners) listener(sharingLimit);
   }
 
-  onChange(listener: (restraint: Restraint) => void): () => void {
+  onChange(listener: (sharingLimit: SharingLimit) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }

@@ -98,11 +98,15 @@ export async function openSite(
         return fetch(input instanceof Request ? input : url, init);
       };
       const given = { signal: "wss://signal.invalid", manifest: "/rivulet.json", ...options };
-      const world = { ...testEnvironment(origin.url, network, ++seed), fetch: fetchPlainly, ...environment };
-      const rivulet = new Rivulet(given, world);
+      const platform = {
+        ...testEnvironment(origin.url, network, ++seed),
+        fetch: fetchPlainly,
+        ...environment,
+      };
+      const rivulet = new Rivulet(given, platform);
       visitors.push(rivulet);
       onMade?.(rivulet);
-      const moveTo = (path: string) => Object.assign(world, { pageUrl: origin.url + path });
+      const moveTo = (path: string) => Object.assign(platform, { pageUrl: origin.url + path });
       return { rivulet, plain, moveTo, ...listen(rivulet) };
     },
   };
@@ -116,7 +120,12 @@ export function testEnvironment(pageUrl: string, network: MemoryNetwork, seed: n
     now: () => performance.now(),
     random,
     randomBytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
-    conditions: () => ({ restraint: "none", because: [], relayOnly: false, onChange: () => () => undefined }),
+    conditions: () => ({
+      sharingLimit: "none",
+      because: [],
+      relayOnly: false,
+      onChange: () => () => undefined,
+    }),
     hasher: webCryptoSha256,
     transport: () => network.transport(),
     tracker: (options) => network.tracker(options),

@@ -3,7 +3,7 @@ import type { ContentId, PeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { sha256 } from "#sdk/cli/manifest-builder.ts";
 import type { Connection, ConnectionEvents, Tracker, TrackerEvents, Transport } from "#sdk/engine/ports.ts";
-import type { ShareWorld } from "#sdk/share/transfer/share.ts";
+import type { PeerPlatform } from "#sdk/platform/peer-platform.ts";
 
 type Introduction = Parameters<Tracker["introduce"]>[0];
 
@@ -20,7 +20,7 @@ export class MemoryNet {
   /** Changes a frame on its way; undefined drops it. */
   alter: (bytes: Uint8Array) => Uint8Array | undefined = (bytes) => bytes;
 
-  world(): ShareWorld {
+  platform(): PeerPlatform {
     return {
       now: () => performance.now(),
       random: seededRandom(1),

@@ -33,7 +33,7 @@ export class ShareLab {
     const share = await sendShare({
       source,
       settings: { ...SETTINGS, ...settings },
-      world: this.net.world(),
+      platform: this.net.platform(),
     });
     this.#open.push(share);
     return share;
@@ -61,7 +61,7 @@ export class ShareLab {
         return sink;
       },
       settings: { ...SETTINGS, ...settings },
-      world: this.net.world(),
+      platform: this.net.platform(),
       seed,
     });
     this.#open.push(share);

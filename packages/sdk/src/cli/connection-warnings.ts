@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import type { RunningShare, ShareProgress } from "../share/transfer/share.ts";
-import type { NodeWorld } from "./node-client.ts";
+import type { NodePlatform } from "./node-client.ts";
 import { type Output, problemEvent } from "./output.ts";
 
 /** A server that restarts, or a network that changes, is back within this time. */
@@ -9,8 +9,8 @@ const PATIENCE_MS = 3 * second;
 
 export const SERVER_REACHED = "The signaling server is reached now.";
 
-export function serverUnreached(signal: string, world: Pick<NodeWorld, "signalingFailure">): string {
-  const reason = world.signalingFailure ?? "it does not answer";
+export function serverUnreached(signal: string, platform: Pick<NodePlatform, "signalingFailure">): string {
+  const reason = platform.signalingFailure ?? "it does not answer";
   return `The signaling server ${signal} cannot be reached: ${reason}. Trying again and again; Ctrl-C ends it.`;
 }
 
@@ -22,22 +22,22 @@ export function warnOfBadConnection(
   share: Pick<RunningShare, "progress" | "on">,
   context: {
     readonly signal: string;
-    readonly world: Pick<NodeWorld, "now" | "openedAt" | "signalingFailure" | "relayFailure">;
+    readonly platform: Pick<NodePlatform, "now" | "openedAt" | "signalingFailure" | "relayFailure">;
     readonly output: Pick<Output, "report" | "print">;
   },
 ): () => void {
-  const { signal, world, output } = context;
+  const { signal, platform, output } = context;
   const warn = (message: string) =>
     output.report(problemEvent(new RivuletError("connection-failed", message)), message);
 
   /** When the server was first dialled in vain; undefined while it answers. */
-  let downSince: number | undefined = world.openedAt;
+  let downSince: number | undefined = platform.openedAt;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isServerReported = false;
   const checkServer = ({ tracker }: Pick<ShareProgress, "tracker">) => {
     if (tracker !== "up") {
-      downSince ??= world.now();
-      timer ??= setTimeout(reportServer, Math.max(0, downSince + PATIENCE_MS - world.now()));
+      downSince ??= platform.now();
+      timer ??= setTimeout(reportServer, Math.max(0, downSince + PATIENCE_MS - platform.now()));
       return;
     }
     clearTimeout(timer);
@@ -49,12 +49,12 @@ export function warnOfBadConnection(
   const reportServer = () => {
     if (isServerReported) return;
     isServerReported = true;
-    warn(serverUnreached(signal, world));
+    warn(serverUnreached(signal, platform));
   };
 
   let reportedRelayFailure: string | undefined;
   const checkRelays = () => {
-    const { relayFailure } = world;
+    const { relayFailure } = platform;
     // Until the signaling server answers, it may still name a relay.
     if (relayFailure === reportedRelayFailure || share.progress.tracker !== "up") return;
     reportedRelayFailure = relayFailure;

@@ -9,7 +9,7 @@ import type { RunningShare } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { checkLinkIsFor } from "./links.ts";
-import { openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
+import { openNodePlatform, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { EXIT_CODES, untilSignal } from "./signals.ts";
@@ -68,17 +68,17 @@ async function get(
   const signal = await findSignal({ given: values.signal, page: link.page });
   const password = await passwordFor({ given: values.password, ask: link.needsPassword }, terminal);
   const folder = values.out ?? ".";
-  const world = await openNodeWorld();
+  const platform = await openNodePlatform();
   try {
     const share = await receiveShare({
       token: link.token,
       openSink: (id) => FileSink.open(folder, id),
       settings: { ...options, signal, password },
-      world,
+      platform,
       // Otherwise the connections would close before the sender knows that everything arrived.
       seed: true,
     });
-    const endWarnings = warnOfBadConnection(share, { signal, world, output });
+    const endWarnings = warnOfBadConnection(share, { signal, platform, output });
     try {
       return await receive(share, { folder, seed: values.seed === true, output });
     } finally {
@@ -86,7 +86,7 @@ async function get(
       await share.stop();
     }
   } finally {
-    await world.close();
+    await platform.close();
   }
 }
 

@@ -9,14 +9,14 @@ import { openProxies } from "../platform/node/proxy.ts";
 import { SignalingSockets } from "../platform/node/signaling-sockets.ts";
 import { turnServersOf } from "../platform/node/turn.ts";
 import type { NodeWebRtc } from "../platform/node/webrtc.ts";
+import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { TrackerClient } from "../platform/tracker/client.ts";
 import type { Token } from "../platform/tracker/connection.ts";
 import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
-import type { ShareWorld } from "../share/transfer/share.ts";
 import { sha256 } from "./manifest-builder.ts";
 
 /** WebRTC, signaling and the rest of the platform for a peer in Node.js. */
-export interface NodeWorld extends ShareWorld {
+export interface NodePlatform extends PeerPlatform {
   readonly webRtc: NodeWebRtc;
   /** By its own clock, ms. */
   readonly openedAt: number;
@@ -29,7 +29,7 @@ export interface NodeWorld extends ShareWorld {
 }
 
 /** @throws RivuletError `unsupported-browser` when WebRTC is not installed. */
-export async function openNodeWorld(): Promise<NodeWorld> {
+export async function openNodePlatform(): Promise<NodePlatform> {
   // Loaded only here, because WebRTC is large and `manifest` does not need it.
   const [{ loadWebRtc }, { SimplePeerTransport }, { WebSocket }, connect] = await Promise.all([
     import("../platform/node/webrtc.ts"),

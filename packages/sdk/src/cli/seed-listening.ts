@@ -8,7 +8,7 @@ import { keptCertificate, makeCertificate } from "../platform/webrtc-direct/cert
 import type { ListenerOptions, UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { isPrivate } from "../platform/webrtc-direct/private-hosts.ts";
 import type { readArguments } from "./command.ts";
-import type { NodeWorld } from "./node-client.ts";
+import type { NodePlatform } from "./node-client.ts";
 import type { Output } from "./output.ts";
 
 export const LISTEN_ARGUMENTS = {
@@ -98,7 +98,11 @@ function ownHost(): string {
  * @param served the folder whose files anybody can have
  * @throws RivuletError `bad-option`, `file-unreadable`, `file-unwritable`, `connection-failed`.
  */
-export async function listen(world: NodeWorld, listening: Listening, served: string): Promise<UdpListener> {
+export async function listen(
+  platform: NodePlatform,
+  listening: Listening,
+  served: string,
+): Promise<UdpListener> {
   const { keyFile } = listening;
   if (keyFile && (await withoutLinks(resolve(keyFile))).startsWith(join(await realpath(served), sep)))
     throw new RivuletError(
@@ -107,7 +111,7 @@ export async function listen(world: NodeWorld, listening: Listening, served: str
     );
   const certificate = keyFile ? await keptCertificate(keyFile) : makeCertificate();
   const { openListener } = await import("../platform/webrtc-direct/listener.ts");
-  return openListener(world.webRtc, { ...listening, certificate });
+  return openListener(platform.webRtc, { ...listening, certificate });
 }
 
 /** Also for a path whose end does not exist yet. */

@@ -18,8 +18,8 @@ import { SwarmSession } from "../runtime/swarm-session.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { sha256 } from "./manifest-builder.ts";
 import {
-  type NodeWorld,
-  openNodeWorld,
+  type NodePlatform,
+  openNodePlatform,
   parseSignal,
   SWARM_ARGUMENTS,
   SWARM_USAGE,
@@ -126,22 +126,22 @@ async function seed(
     throw new RivuletError("bad-option", `${source} is that of a live stream, whose segments come and go.`);
   const geometry = new Geometry(manifest);
   const folder = await SeededFolder.open(directory, geometry);
-  const world = await openNodeWorld();
+  const platform = await openNodePlatform();
   let listener: UdpListener | undefined;
   try {
     // First, because verifying a large folder takes minutes.
-    listener = listening && (await listen(world, listening, directory));
+    listener = listening && (await listen(platform, listening, directory));
     const { have, ...found } = await verify(folder, geometry, progressStream);
-    const self = await createIdentity(world.hasher, world.randomBytes);
+    const self = await createIdentity(platform.hasher, platform.randomBytes);
     const { token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = swarm;
     const server: OpenTracker = (events) =>
-      world.tracker({
+      platform.tracker({
         url: signal ?? "",
         token,
         ...self,
-        events: reporting(events, { signal, world, report }),
+        events: reporting(events, { signal, platform, report }),
       });
-    const transport = world.transport({ iceServers, iceTransportPolicy });
+    const transport = platform.transport({ iceServers, iceTransportPolicy });
     const files = () => {
       // Hits name no `file:` URL.
       const url = isUrl(source) ? source : pathToFileURL(source).href;
@@ -154,7 +154,7 @@ async function seed(
       listener &&
       openSuperPeer({
         listener,
-        world,
+        platform,
         transport,
         peer: self.peer,
         isConnected: (peer) => session.peers().some((connected) => connected.peer === peer),
@@ -167,9 +167,9 @@ async function seed(
     const session: SwarmSession = new SwarmSession({
       self,
       options: { maxConnections: MAX_CONNECTIONS, uploadSlots: UPLOAD_SLOTS, uploadBytesPerSecond },
-      now: world.now,
-      random: world.random,
-      randomBytes: world.randomBytes,
+      now: platform.now,
+      random: platform.random,
+      randomBytes: platform.randomBytes,
       transport: network?.transport ?? transport,
       signaling: openTracker(network?.tracker ?? server),
       pieces: { verify: async () => undefined, keep: () => undefined, read: (piece) => folder.read(piece) },
@@ -198,7 +198,7 @@ async function seed(
   } finally {
     listener?.close();
     await folder.close();
-    await world.close();
+    await platform.close();
   }
 }
 
@@ -207,9 +207,9 @@ function reporting(
   events: TrackerEvents,
   {
     signal,
-    world,
+    platform,
     report,
-  }: Pick<SeedOptions, "signal"> & Pick<Output, "report"> & { readonly world: NodeWorld },
+  }: Pick<SeedOptions, "signal"> & Pick<Output, "report"> & { readonly platform: NodePlatform },
 ): TrackerEvents {
   return {
     ...events,
@@ -217,12 +217,12 @@ function reporting(
       events.onUp();
       report({ type: "signaling", state: "up" }, `The signaling server ${signal} knows this peer.`);
       // The signaling server may name TURN servers, so their absence is only certain now.
-      const { relayFailure: message } = world;
+      const { relayFailure: message } = platform;
       if (message) report(problemEvent({ code: "connection-failed", message }), message);
     },
     onDown() {
       events.onDown();
-      const reason = world.signalingFailure ?? "it does not answer";
+      const reason = platform.signalingFailure ?? "it does not answer";
       report(
         { type: "signaling", state: "down" },
         `The signaling server cannot be reached: ${reason}. Trying again.`,

@@ -6,7 +6,7 @@ import type { ShareProgress } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { parsePage } from "./links.ts";
-import { openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
+import { openNodePlatform, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { untilSignal } from "./signals.ts";
@@ -67,16 +67,16 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
     terminal,
   );
   const source = await openFileSource(paths, { hidden: values.hidden === true });
-  const world = await openNodeWorld();
+  const platform = await openNodePlatform();
   try {
-    const share = await sendShare({ source, settings: { ...options, signal, password }, world });
+    const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
     const link = page === undefined ? share.token : `${Object.assign(new URL(page), { hash: share.token })}`;
     output.result({ type: "link", link, signal }, [
       page === undefined ? `rivulet get ${share.token} --signal ${signal}` : link,
     ]);
     const leftOut = leftOutSentence(source);
     if (leftOut) output.print(leftOut);
-    const endWarnings = warnOfBadConnection(share, { signal, world, output });
+    const endWarnings = warnOfBadConnection(share, { signal, platform, output });
     try {
       const isAll = source.leftOut.length === 0;
       return await serve(share, { once: values.once === true, isAll, output });
@@ -86,7 +86,7 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
     }
   } finally {
     await source.close();
-    await world.close();
+    await platform.close();
   }
 }
 

@@ -49,7 +49,7 @@ function inPage({ options, environment, problem, transport, hasher }: PlaceParts
       const store = await storeFor(geometry, opening, open);
       const mostHeldBytes = options.store === "indexeddb" && !geometry.live ? MOST_HELD_BYTES : 0;
       const pieces = await openPieces({ geometry, store, hasher, mostHeldBytes });
-      const parts = { ...pieces, content, geometry, world: environment, transport };
+      const parts = { ...pieces, content, geometry, platform: environment, transport };
       return (settings, listener) => new LocalEngine(parts, settings, listener);
     },
     close: () => void opening.then((store) => store.close()),

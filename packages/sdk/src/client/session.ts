@@ -2,7 +2,7 @@ import type { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { PeerId } from "../base/ids.ts";
 import type { EngineEvent, Input } from "../engine/io.ts";
-import type { Conditions, Restraint } from "../platform/conditions.ts";
+import type { Conditions, SharingLimit } from "../platform/conditions.ts";
 import type { Origin } from "../platform/origin/port.ts";
 import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import type { PausableTracker } from "../platform/tracker/pausable.ts";
@@ -204,7 +204,7 @@ export class Session {
 
   /** Has peers send the segments that a player will request next, unless the visitor has to save data or battery. */
   #prefetch(): void {
-    const runs = this.#parts.conditions.restraint === "none" ? this.#predictor.runs : [];
+    const runs = this.#parts.conditions.sharingLimit === "none" ? this.#predictor.runs : [];
     this.#engine.input({ type: "prefetch", content: this.manifest.content, runs });
   }
 
@@ -321,8 +321,8 @@ export class Session {
       onEnd: () => connections.leave(),
       onHidden: () => void unsaved.flush(),
     });
-    this.#restrain(conditions.restraint);
-    const unwatchConditions = conditions.onChange((restraint) => this.#restrain(restraint));
+    this.#limitSharing(conditions.sharingLimit);
+    const unwatchConditions = conditions.onChange((sharingLimit) => this.#limitSharing(sharingLimit));
     return () => {
       silence.close();
       unwatchConditions();
@@ -331,10 +331,10 @@ export class Session {
   }
 
   /** Does what the visitor's conditions ask for, such as data-saver mode. */
-  #restrain(restraint: Restraint): void {
+  #limitSharing(sharingLimit: SharingLimit): void {
     const { options, signaling } = this.#parts;
-    this.#engine.input({ type: "upload-allowed", allowed: restraint === "none" && options.upload });
-    const mayHavePeers = restraint !== "no-peers";
+    this.#engine.input({ type: "upload-allowed", allowed: sharingLimit === "none" && options.upload });
+    const mayHavePeers = sharingLimit !== "no-peers";
     // The tracker first, or the engine would ask it for others when its peers are gone.
     signaling.allow(mayHavePeers);
     this.#engine.connections.allow(mayHavePeers);

@@ -23,5 +23,5 @@ export function sharingOf(
   if (options.uploadSlots === 0) because.push("uploadSlots");
   // Not even one more chunk may be sent.
   if (uploadedBytes + MAX_CHUNK_BYTES > options.maxUploadBytes) because.push("maxUploadBytes");
-  return { downloads: conditions.restraint !== "no-peers", uploads: because.length === 0, because };
+  return { downloads: conditions.sharingLimit !== "no-peers", uploads: because.length === 0, because };
 }

@@ -78,7 +78,7 @@ export async function startSession(
         { ...parts, conditions },
         (events) => loaded?.tracker(events, server) ?? server(events),
       ),
-      conditions.restraint !== "no-peers",
+      conditions.sharingLimit !== "no-peers",
     );
     const dialledAt = (retry ? undefined : environment.dialledAt) ?? environment.now();
     const manifest = await loading;

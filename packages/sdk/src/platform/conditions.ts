@@ -1,5 +1,5 @@
 /** What a page must do without. `no-peers` forbids uploads too. */
-export type Restraint = "none" | "no-uploads" | "no-peers";
+export type SharingLimit = "none" | "no-uploads" | "no-peers";
 
 /** What the site's owner wants under which conditions. */
 export interface ConditionPolicy {
@@ -12,13 +12,13 @@ export interface ConditionPolicy {
 /** What this visitor and this device allow. */
 export interface Conditions {
   /** As of now. */
-  readonly restraint: Restraint;
-  /** The conditions that cause the restraint. */
+  readonly sharingLimit: SharingLimit;
+  /** The conditions that cause the sharing limit. */
   readonly because: readonly (keyof ConditionPolicy)[];
   /** Peers may be reached through TURN servers only. Does not change while the page is open. */
   readonly relayOnly: boolean;
-  /** Calls the listener with the new restraint whenever it changes. Returns a function that removes the listener. */
-  onChange(listener: (restraint: Restraint) => void): () => void;
+  /** Calls the listener with the new sharing limit whenever it changes. Returns a function that removes the listener. */
+  onChange(listener: (sharingLimit: SharingLimit) => void): () => void;
 }
 
 /**
@@ -33,7 +33,7 @@ export function browserConditions(
   const connection = navigator?.connection;
   const privacy = navigator?.globalPrivacyControl === true && policy.globalPrivacyControl;
   let battery: BatteryLike | undefined;
-  const active = (): (readonly [condition: keyof ConditionPolicy, restraint: Restraint])[] => {
+  const active = (): (readonly [condition: keyof ConditionPolicy, sharingLimit: SharingLimit])[] => {
     const onBattery = battery?.charging === false && policy.battery;
     const all: readonly (readonly [keyof ConditionPolicy, unknown])[] = [
       ["globalPrivacyControl", privacy],
@@ -45,7 +45,7 @@ export function browserConditions(
       value === "no-peers" || value === "no-uploads" ? [[condition, value] as const] : [],
     );
   };
-  const restraint = (): Restraint => {
+  const sharingLimit = (): SharingLimit => {
     const all = active().map(([, value]) => value);
     return all.includes("no-peers") ? "no-peers" : (all[0] ?? "none");
   };
@@ -63,17 +63,17 @@ export function browserConditions(
     () => undefined,
   );
   return {
-    get restraint() {
-      return restraint();
+    get sharingLimit() {
+      return sharingLimit();
     },
     get because() {
       return active().map(([condition]) => condition);
     },
     relayOnly: privacy === "relay",
     onChange(listener) {
-      let last = restraint();
+      let last = sharingLimit();
       const check = () => {
-        const now = restraint();
+        const now = sharingLimit();
         if (now === last) return;
         last = now;
         listener(now);

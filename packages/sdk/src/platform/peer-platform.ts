@@ -6,7 +6,7 @@ import { assignedIceServers } from "./tracker/ice-servers.ts";
 import { SimplePeerTransport } from "./webrtc/transport.ts";
 
 /** What a share or a room needs from its platform to meet peers. */
-export interface PeerWorld {
+export interface PeerPlatform {
   /** A monotonic clock, ms. */
   readonly now: () => number;
   readonly random: Random;
@@ -23,7 +23,7 @@ export interface PeerWorld {
 }
 
 /** @throws RivuletError `insecure-context` where there is no Web Crypto. */
-export function browserWorld(): PeerWorld {
+export function browserPlatform(): PeerPlatform {
   const random = mathRandom;
   const ice = assignedIceServers();
   return {

@@ -6,7 +6,7 @@
  * @module
  */
 import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
-import { pageWorld } from "./page-platform.ts";
+import { pagePlatform } from "./page-platform.ts";
 import { openRoom } from "./room.ts";
 
 export { type ErrorCode, RivuletError } from "../base/errors.ts";
@@ -39,5 +39,5 @@ export function joinRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
 ): Room<State> {
-  return openRoom(link, options, pageWorld);
+  return openRoom(link, options, pagePlatform);
 }

@@ -4,9 +4,9 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { openNodeWorld } from "../cli/node-client.ts";
+import { openNodePlatform } from "../cli/node-client.ts";
 import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
-import { openRoom, type RoomWorld } from "./room.ts";
+import { openRoom, type RoomPlatform } from "./room.ts";
 
 export * from "./index.ts";
 
@@ -19,7 +19,7 @@ export function joinRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
 ): Room<State> {
-  return openRoom(link, options, openWorld);
+  return openRoom(link, options, openPlatform);
 }
 
 /** After a room is left. The later ones are for connections that are slow to end. */
@@ -30,12 +30,12 @@ let collections: ReturnType<typeof setTimeout>[] = [];
  * A closed channel of node-datachannel keeps the process alive until it is collected as garbage, which in an idle process
  * may never happen. The binding's own ways to free it lose messages (`onClosed`) or crash (`cleanup`).
  */
-async function openWorld(): Promise<RoomWorld> {
-  const world = await openNodeWorld();
+async function openPlatform(): Promise<RoomPlatform> {
+  const platform = await openNodePlatform();
   return {
-    ...world,
+    ...platform,
     async close() {
-      await world.close();
+      await platform.close();
       for (const timer of collections) clearTimeout(timer);
       collections = COLLECT_AFTER_MS.map((delayMs) => setTimeout(collectGarbage, delayMs).unref());
     },

@@ -1,11 +1,11 @@
 import { RivuletError } from "../base/errors.ts";
-import { browserWorld } from "../platform/peer-platform.ts";
+import { browserPlatform } from "../platform/peer-platform.ts";
 import { webCrypto } from "../platform/secure/keys.ts";
 import { webRtcSupported } from "../platform/webrtc/transport.ts";
-import type { RoomWorld } from "./room.ts";
+import type { RoomPlatform } from "./room.ts";
 
 /** @throws RivuletError `insecure-context`, `unsupported-browser`. */
-export function pageWorld(): RoomWorld {
+export function pagePlatform(): RoomPlatform {
   webCrypto();
   if (!webRtcSupported())
     throw new RivuletError(
@@ -15,7 +15,7 @@ export function pageWorld(): RoomWorld {
   const watching = new AbortController();
   const { signal } = watching;
   return {
-    ...browserWorld(),
+    ...browserPlatform(),
     watch({ onEnd, onWake }) {
       globalThis.addEventListener?.("pagehide", onEnd, { signal });
       globalThis.addEventListener?.("visibilitychange", () => document.hidden || onWake(), { signal });

@@ -4,7 +4,7 @@ import { TokenBucket } from "../base/rates.ts";
 import { second } from "../base/time.ts";
 import { reportListenerError, warnInConsole } from "../platform/console.ts";
 import { createIdentity } from "../platform/crypto.ts";
-import type { PeerWorld } from "../platform/peer-platform.ts";
+import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { deferred } from "../platform/timers.ts";
 import { type StartTimer, startTimer } from "../platform/tracker/connection.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
@@ -27,7 +27,7 @@ import { checkListener, Messages, roomLeft } from "./messages.ts";
 import { checkRoomOptions, type RoomSettings, writeState } from "./options.ts";
 
 /** What a room needs from its platform. The simulator has timers and keys of its own. */
-export interface RoomWorld extends PeerWorld {
+export interface RoomPlatform extends PeerPlatform {
   readonly startTimer?: StartTimer;
   readonly createKeys?: typeof createRoomKeys;
   /** Until `close`: `onEnd` when the program may end at once, `onWake` when it may have slept. */
@@ -35,13 +35,13 @@ export interface RoomWorld extends PeerWorld {
   close?(): void | Promise<void>;
 }
 
-/** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, and what `openWorld` throws at once. */
+/** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, and what `openPlatform` throws at once. */
 export function openRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
-  openWorld: () => RoomWorld | Promise<RoomWorld>,
+  openPlatform: () => RoomPlatform | Promise<RoomPlatform>,
 ): Room<State> {
-  return new OpenRoom(checkRoomOptions(link, options), openWorld()) as unknown as Room<State>;
+  return new OpenRoom(checkRoomOptions(link, options), openPlatform()) as unknown as Room<State>;
 }
 
 type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
@@ -68,7 +68,7 @@ class OpenRoom implements Room {
   readonly #pace = new TokenBucket({ leastBurst: PARTS_PER_SECOND, mostBurst: PARTS_PER_SECOND });
   /** Settles when there is a mesh, or will be none. */
   readonly #started: Promise<void>;
-  #world: RoomWorld | undefined;
+  #platform: RoomPlatform | undefined;
   #mesh: Mesh | undefined;
   /** Until `ready` has settled. */
   #joining: { resolve(): void; reject(error: RivuletError): void; metAt?: number } | undefined;
@@ -77,7 +77,7 @@ class OpenRoom implements Room {
   /** While the last state is too young for another: the one that is to follow. */
   #statePause: { next?: Uint8Array } | undefined;
 
-  constructor(settings: RoomSettings, world: RoomWorld | Promise<RoomWorld>) {
+  constructor(settings: RoomSettings, platform: RoomPlatform | Promise<RoomPlatform>) {
     this.#settings = settings;
     this.link = settings.link;
     this.self = { id: "", key: "", state: readState(settings.state), direct: true, since: Date.now() };
@@ -110,7 +110,7 @@ class OpenRoom implements Room {
       },
       onChange: () => this.#events.emit("library", undefined),
     });
-    this.#started = this.#start(world).catch((cause) =>
+    this.#started = this.#start(platform).catch((cause) =>
       this.#fail(asRivuletError(cause, "unsupported-browser", `The room cannot be joined here: ${cause}`)),
     );
     this.#setCard(0, settings.state);
@@ -119,7 +119,7 @@ class OpenRoom implements Room {
   get rtcConfiguration(): RTCConfiguration {
     const { iceServers, iceTransportPolicy } = this.#settings.servers;
     return {
-      iceServers: [...iceServers, ...(this.#world?.assignedIceServers?.() ?? [])],
+      iceServers: [...iceServers, ...(this.#platform?.assignedIceServers?.() ?? [])],
       iceTransportPolicy,
     };
   }
@@ -159,21 +159,21 @@ class OpenRoom implements Room {
   };
 
   readonly #startTimer: StartTimer = (callback, delayMs) =>
-    (this.#world?.startTimer ?? startTimer)(callback, delayMs);
+    (this.#platform?.startTimer ?? startTimer)(callback, delayMs);
 
   #now(): number {
-    return this.#world?.now() ?? 0;
+    return this.#platform?.now() ?? 0;
   }
 
-  async #start(opening: RoomWorld | Promise<RoomWorld>): Promise<void> {
-    const world = await opening;
-    this.#world = world;
-    const { now, random, randomBytes, createKeys = createRoomKeys } = world;
+  async #start(opening: RoomPlatform | Promise<RoomPlatform>): Promise<void> {
+    const platform = await opening;
+    this.#platform = platform;
+    const { now, random, randomBytes, createKeys = createRoomKeys } = platform;
     const { secret, key, servers, maxMembers } = this.#settings;
     this.#joinedAt = now();
     const [keys, identity] = await Promise.all([
       createKeys(secret, key),
-      createIdentity(world.hasher, randomBytes),
+      createIdentity(platform.hasher, randomBytes),
     ]);
     Object.assign(this.self, { id: keys.self.id, key: keys.self.print });
     const mesh = new Mesh({
@@ -185,9 +185,9 @@ class OpenRoom implements Room {
       maxMembers,
       peer: identity.peer,
       startTimer: this.#startTimer,
-      transport: world.transport(servers),
+      transport: platform.transport(servers),
       openTracker: (events) =>
-        world.tracker({ url: servers.signal, token: servers.token, ...identity, events }),
+        platform.tracker({ url: servers.signal, token: servers.token, ...identity, events }),
       onJoin: (visitor, cards) => this.#join(visitor, cards),
       onLeave: (visitor) => {
         this.members.delete(visitor.id);
@@ -208,7 +208,7 @@ class OpenRoom implements Room {
     });
     this.#mesh = mesh;
     this.#pace.limit(PARTS_PER_SECOND, now());
-    world.watch?.({ onEnd: () => mesh.sayBye(), onWake: () => mesh.dialler.check() });
+    platform.watch?.({ onEnd: () => mesh.sayBye(), onWake: () => mesh.dialler.check() });
   }
 
   #memberOf(visitor: Visitor): Changing<Member> {
@@ -328,7 +328,7 @@ class OpenRoom implements Room {
     this.members.clear();
     this.#setStatus("left");
     this.#events.clear();
-    await this.#world?.close?.();
+    await this.#platform?.close?.();
   }
 }
 

@@ -5,7 +5,7 @@ import { Engine, type PeerReport } from "../engine/engine.ts";
 import type { Input } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
 import type { Hasher, PieceStore, Transport } from "../engine/ports.ts";
-import type { PeerWorld } from "../platform/peer-platform.ts";
+import type { PeerPlatform } from "../platform/peer-platform.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 import { type AfterPage, EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
@@ -55,7 +55,7 @@ export type CreateEngine = (settings: EngineSettings, listener: EngineListener) 
 interface LocalEngineParts {
   readonly content: ContentId;
   readonly geometry: Geometry;
-  readonly world: Pick<PeerWorld, "now" | "random" | "randomBytes">;
+  readonly platform: Pick<PeerPlatform, "now" | "random" | "randomBytes">;
   readonly transport: Transport;
   readonly verified: VerifiedPieces;
   /** The pieces that an earlier visit stored. */
@@ -96,7 +96,7 @@ export class LocalEngine implements RunningEngine {
 
   constructor(parts: LocalEngineParts, settings: EngineSettings, listener: EngineListener) {
     const { transport, verified } = parts;
-    const { now, random, randomBytes } = parts.world;
+    const { now, random, randomBytes } = parts.platform;
     const { input } = this;
     this.#parts = parts;
     this.pieces = verified;
@@ -132,7 +132,7 @@ export class LocalEngine implements RunningEngine {
   }
 
   get company(): boolean | undefined {
-    return this.#engine.hasPeers(this.#parts.content, this.#parts.world.now());
+    return this.#engine.hasPeers(this.#parts.content, this.#parts.platform.now());
   }
 
   /** Undefined before `start`. */
@@ -145,7 +145,7 @@ export class LocalEngine implements RunningEngine {
   }
 
   peers(): PeerReport[] {
-    return this.#engine.peers(this.#parts.world.now());
+    return this.#engine.peers(this.#parts.platform.now());
   }
 
   async offered(run?: PieceRun): Promise<ReadonlySet<number>> {

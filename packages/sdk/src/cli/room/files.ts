@@ -5,12 +5,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
+import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import type { LibraryEntry, Room } from "../../room/api.ts";
 import { FileSink } from "../../share/terminal/file-sink.ts";
 import { openFileSource } from "../../share/terminal/file-source.ts";
 import { receiveShare } from "../../share/transfer/receive.ts";
 import { sendShare } from "../../share/transfer/send.ts";
-import type { RunningShare, ShareSettings, ShareWorld } from "../../share/transfer/share.ts";
+import type { RunningShare, ShareSettings } from "../../share/transfer/share.ts";
 import { FAREWELL_MS } from "../get.ts";
 import { leftOutSentence } from "../send.ts";
 import type { MemberNames } from "./member-names.ts";
@@ -20,7 +21,7 @@ interface FilesParts {
   readonly room: Room;
   readonly screen: Pick<Screen, "print" | "notice" | "setStatus">;
   readonly names: MemberNames;
-  readonly world: ShareWorld;
+  readonly platform: PeerPlatform;
   readonly settings: ShareSettings;
   /** Where taken files go. */
   readonly folder: string;
@@ -48,13 +49,13 @@ export class RoomFiles {
 
   /** Resolves when it is offered. */
   async send(typed: string): Promise<void> {
-    const { room, screen, settings, world } = this.#parts;
+    const { room, screen, settings, platform } = this.#parts;
     const path = pathOf(typed);
     if (path === "") throw new RivuletError("bad-option", "Name a file or a folder: /send PATH.");
     const source = await openFileSource([path]);
     let share: Awaited<ReturnType<typeof sendShare>> | undefined;
     try {
-      share = await sendShare({ source, settings, world });
+      share = await sendShare({ source, settings, platform });
       this.#keep(share);
       room.library.publish(Object.assign(share, { link: share.token }), { title: basename(resolve(path)) });
     } catch (error) {
@@ -80,7 +81,7 @@ export class RoomFiles {
 
   /** Resolves when it is on the disk. */
   async get(which: string): Promise<void> {
-    const { room, screen, settings, world, folder } = this.#parts;
+    const { room, screen, settings, platform, folder } = this.#parts;
     const entry = this.#choose(which);
     const { link } = entry;
     if (entry.holders.includes(room.self.id)) return screen.notice(`You have ${describe(entry)} already.`);
@@ -89,7 +90,7 @@ export class RoomFiles {
     screen.notice(`Taking ${describe(entry)}.`);
     try {
       const share = await room.library.fetch(entry, (token) =>
-        receiveShare({ token, openSink: (id) => FileSink.open(folder, id), settings, world, seed: true }),
+        receiveShare({ token, openSink: (id) => FileSink.open(folder, id), settings, platform, seed: true }),
       );
       this.#taking.set(link, share);
       this.#keep(share);

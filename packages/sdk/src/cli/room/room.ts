@@ -5,7 +5,13 @@ import { openRoom } from "../../room/room.ts";
 import { type Command, readArguments, type Terminal } from "../command.ts";
 import { SERVER_REACHED, serverUnreached } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
-import { type NodeWorld, openNodeWorld, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
+import {
+  type NodePlatform,
+  openNodePlatform,
+  SWARM_ARGUMENTS,
+  SWARM_USAGE,
+  swarmOptions,
+} from "../node-client.ts";
 import { findSignal } from "../share-prompts.ts";
 import { untilSignal } from "../signals.ts";
 import { CHAT_HELP, Chat } from "./chat.ts";
@@ -48,8 +54,8 @@ async function visit(args: readonly string[], { stdout, stderr }: Terminal): Pro
   const name = parseName(values.name);
   const { uploadBytesPerSecond, ...options } = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page });
-  const world = await openNodeWorld();
-  const room: Room = openRoom(link, { ...options, signal, state: { name } }, () => world);
+  const platform = await openNodePlatform();
+  const room: Room = openRoom(link, { ...options, signal, state: { name } }, () => platform);
 
   const screen = new Screen({ stdin: process.stdin, stdout, stderr });
   if (positionals.length === 0) {
@@ -63,9 +69,9 @@ async function visit(args: readonly string[], { stdout, stderr }: Terminal): Pro
   process.once("SIGHUP", onQuit);
   const names = new MemberNames(room);
   const settings = { ...options, signal, uploadBytesPerSecond, password: undefined };
-  const files = new RoomFiles({ room, screen, names, world, settings, folder: values.out ?? "." });
+  const files = new RoomFiles({ room, screen, names, platform, settings, folder: values.out ?? "." });
   const chat = new Chat({ room, screen, names, files, onQuit });
-  reportProblems(room, { signal, world, notice: (text) => quit.signal.aborted || screen.notice(text) });
+  reportProblems(room, { signal, platform, notice: (text) => quit.signal.aborted || screen.notice(text) });
   try {
     return await converse({ room, screen, chat, files, quit: quit.signal });
   } finally {
@@ -142,21 +148,21 @@ function reportProblems(
   room: Room,
   {
     signal,
-    world,
+    platform,
     notice,
-  }: { readonly signal: string; readonly world: NodeWorld; notice(text: string): void },
+  }: { readonly signal: string; readonly platform: NodePlatform; notice(text: string): void },
 ): void {
   // An error that ends the room is printed at the exit, and by then `notice` is silent.
   const noticeSoon = (text: string) => setImmediate(notice, text);
   let isServerDown = false;
   room.on("status", (status) => {
-    if (status === "no-server") noticeSoon(serverUnreached(signal, world));
+    if (status === "no-server") noticeSoon(serverUnreached(signal, platform));
     else if (isServerDown) noticeSoon(SERVER_REACHED);
     isServerDown = status === "no-server";
-    if (status === "joined" && world.relayFailure) noticeSoon(world.relayFailure);
+    if (status === "joined" && platform.relayFailure) noticeSoon(platform.relayFailure);
   });
   room.on("problem", ({ error }) => {
     if (error.code !== "connection-failed") noticeSoon(error.message);
-    else if (!isServerDown) noticeSoon(world.relayFailure ?? error.message);
+    else if (!isServerDown) noticeSoon(platform.relayFailure ?? error.message);
   });
 }

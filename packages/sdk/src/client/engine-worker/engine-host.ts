@@ -42,7 +42,7 @@ export function hostEngineInWorker(): void {
 
 /** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
 class EngineHost implements Questions {
-  readonly #world = browserEnvironment();
+  readonly #environment = browserEnvironment();
   readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
   readonly #readAhead = new ReadAhead({
     read: (delivery) => this.#readForPage(delivery),
@@ -111,12 +111,17 @@ class EngineHost implements Questions {
     const geometry = new Geometry(manifestOf(resources, isLive));
     const store = await this.#store(geometry);
     // Nothing is held back from the store: a worker ends with its page, and gets no time to write it then.
-    const pieces = await openPieces({ geometry, store, hasher: this.#world.hasher(), mostHeldBytes: 0 });
+    const pieces = await openPieces({
+      geometry,
+      store,
+      hasher: this.#environment.hasher(),
+      mostHeldBytes: 0,
+    });
     const parts = {
       ...pieces,
       content,
       geometry,
-      world: this.#world,
+      platform: this.#environment,
       transport: this.#transport,
       afterPage: this.#afterPage,
     };
@@ -156,7 +161,9 @@ class EngineHost implements Questions {
 
   #open(settings: StoreSettings): void {
     const open = (store = settings.store) =>
-      this.#world.store({ ...settings, store }, (error) => this.#send({ type: "problem", error }, true));
+      this.#environment.store({ ...settings, store }, (error) =>
+        this.#send({ type: "problem", error }, true),
+      );
     const opening = open();
     this.#store = (geometry) => storeFor(geometry, opening, open);
   }
@@ -206,7 +213,7 @@ class EngineHost implements Questions {
   /** In a microtask at the earliest, so that all effects of a step go together. */
   #flushSoon(isUrgent: boolean): void {
     if (this.#isDue || (this.#timer !== undefined && !isUrgent)) return;
-    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - this.#world.now();
+    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - this.#environment.now();
     this.#isDue = waitMs <= 0;
     if (this.#isDue) queueMicrotask(() => this.#flush());
     else this.#timer = setTimeout(() => this.#flush(), waitMs);
@@ -224,7 +231,7 @@ class EngineHost implements Questions {
     const text = JSON.stringify(status);
     if (this.#messages.length === 0 && text === this.#known.status) return;
     this.#known.status = text;
-    this.#sentAt = this.#world.now();
+    this.#sentAt = this.#environment.now();
     const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
     postMessage(batch, { transfer: [...this.#buffers] });
     this.#messages = [];

@@ -4,7 +4,7 @@ import { DIAL_ID_BYTES, type DialId, type PeerId, parseDialId } from "../../base
 import { shuffle } from "../../base/random.ts";
 import { minute, second } from "../../base/time.ts";
 import type { Tracker, TrackerEvents, Transport } from "../../engine/ports.ts";
-import type { PeerWorld } from "../../platform/peer-platform.ts";
+import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { SecureConnection, unreachable, untrusted } from "../../platform/secure/connection.ts";
 import type { StartTimer } from "../../platform/tracker/connection.ts";
 import { NONCE_BYTES } from "../../protocol/handshake.ts";
@@ -15,7 +15,7 @@ import { MAX_NEIGHBOURS } from "./frames.ts";
 import type { Roster, Visitor } from "./roster.ts";
 
 /** What a member needs to meet others. */
-export interface Network extends Pick<PeerWorld, "now" | "random" | "randomBytes"> {
+export interface Network extends Pick<PeerPlatform, "now" | "random" | "randomBytes"> {
   readonly keys: RoomKeys;
   readonly peer: PeerId;
   readonly transport: Transport;

@@ -2,7 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { checkRules } from "../../client/option-checks.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
-import { browserWorld } from "../../platform/peer-platform.ts";
+import { browserPlatform } from "../../platform/peer-platform.ts";
 import { pageUrl } from "../../platform/urls.ts";
 import { readShareLink } from "../format/link.ts";
 import { receiveShare } from "../transfer/receive.ts";
@@ -53,7 +53,7 @@ export async function share(
   const worker = openWorker(options);
   try {
     const source = new BrowserShareSource(selected, worker);
-    const running = await sendShare({ source, settings, world: browserWorld() });
+    const running = await sendShare({ source, settings, platform: browserPlatform() });
     link.hash = running.token;
     if (options.keepScreenOn ?? true) keepScreenOn(running);
     // The worker only hashes, and would keep the last blocks in memory.
@@ -94,14 +94,14 @@ const MAX_UNUSED_MS = 14 * 24 * 60 * minute;
 export async function receive(link: string, options: ReceiveOptions): Promise<ReceivedShare> {
   const settings = checkOptions(options, ["seed", "workerUrl"]);
   const { token } = readShareLink(link);
-  const world = browserWorld();
+  const platform = browserPlatform();
   const worker = openWorker(options);
   try {
     const running = await receiveShare({
       token,
       openSink: (id) => openShareSink(worker, id),
       settings,
-      world,
+      platform,
       seed: options.seed ?? true,
     });
     if (options.keepScreenOn ?? true) keepScreenOn(running);

@@ -2,6 +2,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { second } from "../../base/time.ts";
 import type { EngineEvent } from "../../engine/io.ts";
+import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
@@ -11,7 +12,7 @@ import { ManifestExchange } from "./manifest-exchange.ts";
 import { ReceiverPieces } from "./pieces.ts";
 import type { ShareSink } from "./ports.ts";
 import { runningShare, ShareStatus } from "./progress.ts";
-import type { RunningShare, ShareSettings, ShareWorld } from "./share.ts";
+import type { RunningShare, ShareSettings } from "./share.ts";
 import { encodeManifest, ShareManifest } from "./share-manifest.ts";
 import { findPeers, openShareSwarm, openStream } from "./swarm.ts";
 
@@ -21,7 +22,7 @@ interface ReceiveOptions<Sink extends ShareSink> {
   /** Opens the place for the files; `id` is the share's, 64 hex digits. */
   readonly openSink: (id: string) => Promise<Sink>;
   readonly settings: ShareSettings;
-  readonly world: ShareWorld;
+  readonly platform: PeerPlatform;
   /** False: closes the connections as soon as everything is there. */
   readonly seed: boolean;
 }
@@ -74,7 +75,7 @@ class Receiver<Sink extends ShareSink> {
   #lossTimer: ReturnType<typeof setInterval> | undefined;
 
   constructor(options: ReceiveOptions<Sink>, keys: ShareKeys, keyPrint: Uint8Array) {
-    const { world, openSink } = options;
+    const { platform, openSink } = options;
     this.#options = options;
     this.#keys = keys;
     this.#done = new Promise((resolve, reject) => {
@@ -82,7 +83,7 @@ class Receiver<Sink extends ShareSink> {
     });
     this.#done.catch(() => undefined);
     const manifest = new ShareManifest(keys.content, keyPrint);
-    const status = new ShareStatus(keys.content, world.now, "looking");
+    const status = new ShareStatus(keys.content, platform.now, "looking");
     this.#manifest = manifest;
     this.#status = status;
     this.#sink = openSink(keys.content);
@@ -94,7 +95,7 @@ class Receiver<Sink extends ShareSink> {
     this.#pieces = new ReceiverPieces({
       sink: this.#sink,
       manifest,
-      hasher: world.hasher,
+      hasher: platform.hasher,
       exchange: this.#exchange,
       onFailure: (error) => this.#fail(error),
       onProblem: status.reportProblem,
@@ -127,10 +128,10 @@ class Receiver<Sink extends ShareSink> {
   }
 
   async #connect(): Promise<SwarmSession> {
-    const { settings, world } = this.#options;
+    const { settings, platform } = this.#options;
     const swarm = await openShareSwarm({
       settings,
-      world,
+      platform,
       keys: this.#keys,
       exchange: this.#exchange,
       pieces: this.#pieces,

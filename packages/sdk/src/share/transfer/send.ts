@@ -2,6 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
+import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { createSigner, printOfKey } from "../../platform/secure/keys.ts";
 import { within } from "../../platform/timers.ts";
 import { checkFiles } from "../format/file-list.ts";
@@ -12,7 +13,7 @@ import { ManifestExchange } from "./manifest-exchange.ts";
 import { SenderPieces } from "./pieces.ts";
 import type { ShareSource } from "./ports.ts";
 import { runningShare, ShareStatus } from "./progress.ts";
-import type { RunningShare, ShareSettings, ShareWorld } from "./share.ts";
+import type { RunningShare, ShareSettings } from "./share.ts";
 import { ShareManifest } from "./share-manifest.ts";
 import { openShareSwarm, openStream } from "./swarm.ts";
 
@@ -29,11 +30,11 @@ const ANNOUNCE_TIMEOUT_MS = 3 * second;
 export async function sendShare({
   source,
   settings,
-  world,
+  platform,
 }: {
   readonly source: ShareSource;
   readonly settings: ShareSettings;
-  readonly world: ShareWorld;
+  readonly platform: PeerPlatform;
 }): Promise<SendingShare> {
   checkFiles(source.files, source.folders);
   if (source.files.length === 0)
@@ -41,7 +42,7 @@ export async function sendShare({
   const stream = new FileStream(source.files, undefined, source.folders);
   const signer = await createSigner();
   const token: ShareToken = {
-    secret: world.randomBytes(LINK_SECRET_BYTES),
+    secret: platform.randomBytes(LINK_SECRET_BYTES),
     keyPrint: await printOfKey(signer.publicKey),
     needsPassword: Boolean(settings.password),
   };
@@ -50,7 +51,7 @@ export async function sendShare({
   const manifest = new ShareManifest(content, token.keyPrint);
   await manifest.signListing(stream, signer);
 
-  const status = new ShareStatus(content, world.now, "hashing");
+  const status = new ShareStatus(content, platform.now, "hashing");
   const exchange = new ManifestExchange(manifest, { onForged: status.reportProblem });
   const onLost: OnLost = async (files, error) => {
     status.reportProblem(error);
@@ -63,11 +64,11 @@ export async function sendShare({
     source,
     stream,
     manifest,
-    hasher: world.hasher,
+    hasher: platform.hasher,
     onLost,
     onUnreadable: status.addUnreadable,
   });
-  const swarm = await openShareSwarm({ settings, world, keys, exchange, pieces, status });
+  const swarm = await openShareSwarm({ settings, platform, keys, exchange, pieces, status });
   status.setFiles(stream);
   openStream(swarm, keys, stream);
 

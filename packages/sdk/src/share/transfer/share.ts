@@ -6,7 +6,6 @@ import {
   checkSignal,
   type OptionRule,
 } from "../../client/option-checks.ts";
-import type { PeerWorld } from "../../platform/peer-platform.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */
@@ -94,9 +93,6 @@ export interface SharePeer {
   /** Fraction of the content that it has, 0 to 1. */
   readonly complete: number;
 }
-
-/** What a share needs from its platform, apart from the disk. */
-export type ShareWorld = PeerWorld;
 
 /** The checked options of a sender or receiver. */
 export interface ShareSettings {

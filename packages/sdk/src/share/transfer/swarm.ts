@@ -6,6 +6,7 @@ import { HASH_BYTES } from "../../content/limits.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { EngineOptions } from "../../engine/options.ts";
 import { createIdentity } from "../../platform/crypto.ts";
+import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { unreachable, untrusted } from "../../platform/secure/connection.ts";
 import { openTracker } from "../../platform/tracker/pausable.ts";
 import { NONCE_BYTES } from "../../protocol/handshake.ts";
@@ -15,7 +16,7 @@ import type { ShareKeys } from "./keys.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";
 import { RUN_PIECES } from "./pieces.ts";
 import type { ShareStatus } from "./progress.ts";
-import type { ShareSettings, ShareWorld } from "./share.ts";
+import type { ShareSettings } from "./share.ts";
 import { ShareConnection } from "./share-connection.ts";
 import { StripedConnection } from "./stripes/striped-connection.ts";
 import { StripeBudget } from "./stripes/upload-stripes.ts";
@@ -48,7 +49,7 @@ const ENGINE_OPTIONS: Partial<EngineOptions> = {
 
 interface ShareSwarmOptions {
   readonly settings: ShareSettings;
-  readonly world: ShareWorld;
+  readonly platform: PeerPlatform;
   readonly keys: ShareKeys;
   readonly exchange: ManifestExchange;
   readonly pieces: SwarmSessionParts["pieces"];
@@ -58,11 +59,11 @@ interface ShareSwarmOptions {
 
 /** Starts an engine that exchanges data only with peers that have proved to know the link. */
 export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmSession> {
-  const { settings, world, keys, exchange, pieces, status, onEvent } = options;
+  const { settings, platform, keys, exchange, pieces, status, onEvent } = options;
   const { signal: url, token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = settings;
-  const { now, random, randomBytes } = world;
-  const transport = world.transport({ iceServers, iceTransportPolicy });
-  const self = await createIdentity(world.hasher, randomBytes);
+  const { now, random, randomBytes } = platform;
+  const transport = platform.transport({ iceServers, iceTransportPolicy });
+  const self = await createIdentity(platform.hasher, randomBytes);
   const hasPassword = Boolean(settings.password);
   const budget = new StripeBudget(now, () => {
     const uploaded = swarm.peers().reduce((sum, peer) => sum + peer.uploadBytesPerSecond, 0);
@@ -105,7 +106,7 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
             }),
         }),
     },
-    signaling: openTracker((events) => world.tracker({ url, token, ...self, events })),
+    signaling: openTracker((events) => platform.tracker({ url, token, ...self, events })),
     pieces,
     onEvent: (event) => {
       status.onEngineEvent(event);

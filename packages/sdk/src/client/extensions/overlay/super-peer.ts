@@ -6,7 +6,7 @@ import type { NetworkTrackerParts } from "./network-tracker.ts";
 
 interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected"> {
   readonly listener: Listener;
-  readonly world: Pick<NetworkTrackerParts, "now" | "random">;
+  readonly platform: Pick<NetworkTrackerParts, "now" | "random">;
   /** Undefined: there is no signaling server. */
   readonly server?: OpenTracker | undefined;
   /** For the peers that the signaling server or a neighbour introduces. */
@@ -20,8 +20,8 @@ export function openSuperPeer(parts: SuperPeerParts): {
   readonly tracker: OpenTracker;
   readonly transport: Transport;
 } {
-  const { listener, world, peer, isConnected, server, transport, files } = parts;
-  const { now, random } = world;
+  const { listener, platform, peer, isConnected, server, transport, files } = parts;
+  const { now, random } = platform;
   const endpoint = Promise.resolve(listener);
   const findFiles = fileFinder(() => files);
   let trackers: BothTrackers | undefined;
