@@ -1,6 +1,6 @@
 import { startedMedia } from "#sdk/site/http-cache.ts";
 import { equal } from "../contracts/piece-store.ts";
-import { SOUND } from "../support/site/element-page.ts";
+import { AUDIO } from "../support/site/element-page.ts";
 import { describe, it } from "./mocha.ts";
 
 describe("what a document's players have begun to load", () => {
@@ -9,7 +9,7 @@ describe("what a document's players have begun to load", () => {
     document.body.append(box);
     // Nothing fills this source, so that its player stays in the state of loading.
     const loads = player(box, "video", URL.createObjectURL(new MediaSource()));
-    const has = player(box, "audio", URL.createObjectURL(SOUND));
+    const has = player(box, "audio", URL.createObjectURL(AUDIO));
     const waits = player(box, "video", "/waits.mp4", "none");
     box.append(document.createElement("video"));
     const camera = document.createElement("video");

@@ -1,10 +1,10 @@
 import { equal } from "../contracts/piece-store.ts";
-import { onPage, PICTURE, pictureUrl, quiet } from "../support/site/element-page.ts";
+import { IMAGE, imageUrl, onPage, quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 
-const A = pictureUrl("a");
-const B = pictureUrl("b");
+const A = imageUrl("a");
+const B = imageUrl("b");
 
 const stateOf = (element: HTMLElement) => element.dataset.rivuletState;
 
@@ -16,7 +16,7 @@ describe("A page that changes its marked elements", () => {
     it(
       `sees what the mark names by then, ${how}`,
       onPage(async ({ list, add, serve }) => {
-        for (const url of [A, B]) list(url, PICTURE);
+        for (const url of [A, B]) list(url, IMAGE);
         const image = add("img", { "data-rivulet": A });
         serve(Promise.resolve(), Promise.resolve(isControlled));
         await waitFor(() => image.naturalWidth === 3);
@@ -32,13 +32,13 @@ describe("A page that changes its marked elements", () => {
     onPage(async ({ files, list, add, serve }) => {
       let answer = (_: Response): void => undefined;
       files.set(A, { sizeBytes: 1, answer: () => new Promise((resolve) => (answer = resolve)) });
-      list(B, PICTURE);
+      list(B, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve();
       await quiet();
       image.dataset.rivulet = B;
       await waitFor(() => image.naturalWidth === 3);
-      answer(new Response(PICTURE));
+      answer(new Response(IMAGE));
       await quiet();
       equal(image.currentSrc.endsWith("#b"), true);
     }),
@@ -47,7 +47,7 @@ describe("A page that changes its marked elements", () => {
   it(
     "sees a picture that is marked when it is long there",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", {});
       serve();
       await quiet();
@@ -60,7 +60,7 @@ describe("A page that changes its marked elements", () => {
   it(
     "sees what it puts into the element itself",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve();
       await waitFor(() => image.naturalWidth === 3);
@@ -72,7 +72,7 @@ describe("A page that changes its marked elements", () => {
   it(
     "sees the picture in a copy of the element, too",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve();
       await waitFor(() => image.naturalWidth === 3);
@@ -109,7 +109,7 @@ describe("A page that changes its marked elements", () => {
     it(
       `sees pictures in a shadow root that ${when}`,
       onPage(async ({ list, add, serve }) => {
-        list(A, PICTURE);
+        list(A, IMAGE);
         const host = add("div", {});
         const before = prepare?.(host);
         serve();
@@ -128,7 +128,7 @@ describe("Marked elements wait for nothing long", () => {
     "when neither a worker nor an engine comes, they are the browser's, and so are those that come later",
     onPage(async ({ list, add, serve }) => {
       const never = new Promise<never>(() => undefined);
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve(never, never);
       await waitFor(() => stateOf(image) === "origin");

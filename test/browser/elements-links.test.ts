@@ -1,5 +1,5 @@
 import { equal } from "../contracts/piece-store.ts";
-import { onPage, PICTURE, quiet } from "../support/site/element-page.ts";
+import { IMAGE, onPage, quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 
@@ -28,7 +28,7 @@ describe("Marked download links", () => {
   it(
     "a click fetches the file and saves it under its own name",
     onPage(async ({ list, add, serve, fetched, created, revoked, saved, timers }) => {
-      list(URL_A, PICTURE);
+      list(URL_A, IMAGE);
       const link = add("a", { ...MARKED, href: URL_A });
       serve();
       await quiet();
@@ -49,8 +49,8 @@ describe("Marked download links", () => {
     "the name that the link gives goes first, and one that cannot be decoded is taken as it is",
     onPage(async ({ list, add, serve, saved }) => {
       const odd = new URL("/files/100%.pdf", location.href).href;
-      list(URL_A, PICTURE);
-      list(odd, PICTURE);
+      list(URL_A, IMAGE);
+      list(odd, IMAGE);
       const named = add("a", { ...MARKED, href: URL_A, download: "map.stl" });
       const undecodable = add("a", { ...MARKED, href: odd });
       serve();
@@ -65,7 +65,7 @@ describe("Marked download links", () => {
   it(
     "two clicks are one fetch, and a click after that is another",
     onPage(async ({ list, add, serve, fetched, saved }) => {
-      list(URL_A, PICTURE);
+      list(URL_A, IMAGE);
       const link = add("a", { ...MARKED, href: URL_A });
       serve();
       equal(click(link), false);
@@ -96,7 +96,7 @@ describe("Marked download links", () => {
   it(
     "a link without the mark, a download or an address is the browser's, and so is a click that was taken",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(URL_A, PICTURE);
+      list(URL_A, IMAGE);
       const links = [
         add("a", { href: URL_A, download: "" }),
         add("a", { href: URL_A, "data-rivulet": "" }),
@@ -117,7 +117,7 @@ describe("Marked download links", () => {
   it(
     "a click that asks for another tab, or for the browser's own download, is the browser's",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(URL_A, PICTURE);
+      list(URL_A, IMAGE);
       const link = add("a", { ...MARKED, href: URL_A });
       serve();
       const left = leftToBrowser(() => {
@@ -133,7 +133,7 @@ describe("Marked download links", () => {
   it(
     "with a worker a click is fetched all the same, so that the page knows when it is saved",
     onPage(async ({ list, add, serve, fetched, saved }) => {
-      list(URL_A, PICTURE);
+      list(URL_A, IMAGE);
       const link = add("a", { ...MARKED, href: URL_A });
       serve(Promise.resolve(), Promise.resolve(true));
       equal(click(link), false);

@@ -1,11 +1,11 @@
 import { equal } from "../contracts/piece-store.ts";
-import { onPage, PICTURE, pictureUrl, quiet, SOUND } from "../support/site/element-page.ts";
+import { AUDIO, IMAGE, imageUrl, onPage, quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 
-const A = pictureUrl("a");
-const B = pictureUrl("b");
-const C = pictureUrl("c");
+const A = imageUrl("a");
+const B = imageUrl("b");
+const C = imageUrl("c");
 
 const stateOf = (element: HTMLElement) => element.dataset.rivuletState;
 
@@ -19,7 +19,7 @@ describe("Marked pictures, among whose files the browser chooses", () => {
   it(
     "by the width that sizes gives: that file alone is fetched, and has its size on the page",
     onPage(async ({ list, add, serve, fetched }) => {
-      for (const url of [A, B, C]) list(url, PICTURE);
+      for (const url of [A, B, C]) list(url, IMAGE);
       const srcset = `${A} 6w, ${B} 60000w`;
       const image = add("img", { "data-rivulet": C, "data-rivulet-srcset": srcset, sizes: "2px" });
       serve();
@@ -40,7 +40,7 @@ describe("Marked pictures, among whose files the browser chooses", () => {
     it(
       `by whether the source of a picture ${what}`,
       onPage(async ({ list, add, serve, fetched }) => {
-        for (const url of [A, B]) list(url, PICTURE);
+        for (const url of [A, B]) list(url, IMAGE);
         const image = inPicture(
           add("div", {}),
           `${source} data-rivulet-srcset="${B}"`,
@@ -55,7 +55,7 @@ describe("Marked pictures, among whose files the browser chooses", () => {
   it(
     "anew when the page changes a condition",
     onPage(async ({ list, add, serve, fetched }) => {
-      for (const url of [A, B]) list(url, PICTURE);
+      for (const url of [A, B]) list(url, IMAGE);
       const marked = `media="(max-width: 1px)" data-rivulet-srcset="${B}"`;
       const image = inPicture(add("div", {}), marked, `data-rivulet="${A}"`);
       serve();
@@ -69,7 +69,7 @@ describe("Marked pictures, among whose files the browser chooses", () => {
   it(
     "and what it loads by itself is not fetched",
     onPage(async ({ list, add, serve, fetched }) => {
-      for (const url of [A, B]) list(url, PICTURE);
+      for (const url of [A, B]) list(url, IMAGE);
       const image = inPicture(add("div", {}), `srcset="${B}"`, `data-rivulet="${A}"`);
       serve();
       await waitFor(() => stateOf(image) === "origin");
@@ -83,7 +83,7 @@ describe("Marked elements load when the browser would load them", () => {
   it(
     "a lazy picture when the visitor comes near it",
     onPage(async ({ list, add, serve, fetched }) => {
-      for (const url of [A, B]) list(url, PICTURE);
+      for (const url of [A, B]) list(url, IMAGE);
       const near = add("img", { "data-rivulet": A, loading: "lazy" });
       const between = add("p", { style: "height: 9000px" });
       const far = add("img", { "data-rivulet": B, loading: "lazy" });
@@ -99,7 +99,7 @@ describe("Marked elements load when the browser would load them", () => {
   it(
     "a lazy picture at once when it is no longer lazy",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       add("p", { style: "height: 9000px" });
       const image = add("img", { "data-rivulet": A, loading: "lazy" });
       serve();
@@ -113,7 +113,7 @@ describe("Marked elements load when the browser would load them", () => {
     it(
       `a player with preload="${preload}" is the browser's, for it loads little or nothing`,
       onPage(async ({ list, add, serve, fetched }) => {
-        list("/sound.wav", SOUND);
+        list("/sound.wav", AUDIO);
         const audio = add("audio", { "data-rivulet": "/sound.wav", preload });
         serve();
         await waitFor(() => stateOf(audio) === "origin");
@@ -125,8 +125,8 @@ describe("Marked elements load when the browser would load them", () => {
   it(
     "who plays a film does not wait until all of it is there",
     onPage(async ({ files, add, serve }) => {
-      const url = URL.createObjectURL(SOUND);
-      files.set(url, { sizeBytes: SOUND.size, answer: () => new Promise(() => undefined) });
+      const url = URL.createObjectURL(AUDIO);
+      files.set(url, { sizeBytes: AUDIO.size, answer: () => new Promise(() => undefined) });
       const film = add("video", { "data-rivulet": url });
       // Browsers do not let a page play sound without a click.
       film.muted = true;
@@ -142,7 +142,7 @@ describe("Marked elements load when the browser would load them", () => {
   it(
     "the part that a URL names is the part that is shown",
     onPage(async ({ list, add, serve }) => {
-      list("/sound.wav#t=0.05", SOUND);
+      list("/sound.wav#t=0.05", AUDIO);
       const audio = add("audio", { "data-rivulet": "/sound.wav#t=0.05" });
       serve();
       await waitFor(() => audio.currentTime > 0);

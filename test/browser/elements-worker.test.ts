@@ -1,12 +1,12 @@
 import { equal } from "../contracts/piece-store.ts";
-import { onPage, PICTURE, pictureUrl, quiet, SOUND } from "../support/site/element-page.ts";
+import { AUDIO, IMAGE, imageUrl, onPage, quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 
-const A = pictureUrl("a");
-const B = pictureUrl("b");
+const A = imageUrl("a");
+const B = imageUrl("b");
 const STYLE = `data:text/css,${encodeURIComponent("body { --marked: yes }")}`;
-const SOUND_URL = URL.createObjectURL(SOUND);
+const SOUND_URL = URL.createObjectURL(AUDIO);
 
 const READY = Promise.resolve();
 const CONTROLLED = Promise.resolve(true);
@@ -18,7 +18,7 @@ describe("Marked elements where a Service Worker answers", () => {
   it(
     "a picture keeps its own URL, and nothing is fetched or held for it",
     onPage(async ({ list, add, serve, fetched, created }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve(READY, CONTROLLED);
       equal(stateOf(image), "loading");
@@ -42,7 +42,7 @@ describe("Marked elements where a Service Worker answers", () => {
   it(
     "nothing has its URL before it is known whether the worker answers",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve(READY, NEVER);
       await quiet();
@@ -54,7 +54,7 @@ describe("Marked elements where a Service Worker answers", () => {
   it(
     "an engine that never comes does not hold up what the worker answers",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve(NEVER, CONTROLLED);
       await waitFor(() => image.naturalWidth === 3);
@@ -65,7 +65,7 @@ describe("Marked elements where a Service Worker answers", () => {
   it(
     "a picture for each width has its candidates from data-rivulet-srcset",
     onPage(async ({ list, add, serve }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const srcset = `${B} 1x`;
       const image = add("img", { "data-rivulet": A, "data-rivulet-srcset": srcset });
       serve(READY, CONTROLLED);

@@ -1,11 +1,11 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { equal } from "../contracts/piece-store.ts";
-import { onPage, PICTURE, pictureUrl, quiet, SOUND } from "../support/site/element-page.ts";
+import { AUDIO, IMAGE, imageUrl, onPage, quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 
-const A = pictureUrl("a");
-const B = pictureUrl("b");
+const A = imageUrl("a");
+const B = imageUrl("b");
 
 const stateOf = (element: HTMLElement) => element.dataset.rivuletState;
 
@@ -13,7 +13,7 @@ describe("Marked media", () => {
   it(
     "a picture is shown from the source, and has its own URL for those who read it",
     onPage(async ({ list, add, serve, fetched, created }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve();
       equal(stateOf(image), "loading");
@@ -28,8 +28,8 @@ describe("Marked media", () => {
   it(
     "what a picture shows can be shown elsewhere, until it shows something else",
     onPage(async ({ list, add, serve, created, revoked }) => {
-      list(A, PICTURE);
-      list(B, PICTURE);
+      list(A, IMAGE);
+      list(B, IMAGE);
       const image = add("img", { "data-rivulet": A });
       serve();
       await waitFor(() => image.naturalWidth === 3);
@@ -46,7 +46,7 @@ describe("Marked media", () => {
     it(
       `a ${name} plays from the source, and its object URL lives until it has another`,
       onPage(async ({ list, add, serve, created, revoked }) => {
-        list("/sound.wav", SOUND);
+        list("/sound.wav", AUDIO);
         const media = add(name, { "data-rivulet": "/sound.wav" });
         serve();
         await waitFor(() => media.readyState >= HTMLMediaElement.HAVE_METADATA);
@@ -65,7 +65,7 @@ describe("Marked media", () => {
   it(
     "an empty attribute means what src names",
     onPage(async ({ list, add, serve, fetched }) => {
-      list("/sound.wav", SOUND);
+      list("/sound.wav", AUDIO);
       const media = add("audio", { "data-rivulet": "", src: "/sound.wav" });
       serve();
       await waitFor(() => stateOf(media) === "done");
@@ -77,7 +77,7 @@ describe("Marked media", () => {
   it(
     "a picture that is shown already is left alone, and so is one that names nothing",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const shown = add("img", { "data-rivulet": "", src: A });
       const nothing = add("img", { "data-rivulet": "" });
       await waitFor(() => shown.complete);
@@ -93,7 +93,7 @@ describe("Marked media", () => {
   it(
     "a picture that shows a placeholder gets what the attribute names",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(B, PICTURE);
+      list(B, IMAGE);
       const image = add("img", { "data-rivulet": B, src: A });
       await waitFor(() => image.complete);
       serve();
@@ -111,7 +111,7 @@ describe("Marked media", () => {
         async () => new Response(new ReadableStream({ start: (body) => body.error(new Error("broke off")) })),
       ];
       const images = answers.map((answer, index) => {
-        const url = pictureUrl(String(index));
+        const url = imageUrl(String(index));
         files.set(url, { sizeBytes: 10, answer });
         return { url, image: add("img", { "data-rivulet": url }) };
       });
@@ -144,7 +144,7 @@ describe("Marked media", () => {
       serve();
       await waitFor(() => stateOf(unlisted) === "origin");
       equal(unlisted.src, A);
-      list(B, PICTURE);
+      list(B, IMAGE);
       const listed = add("img", { "data-rivulet": B });
       serve(Promise.reject(new Error("no WebRTC")));
       await waitFor(() => stateOf(listed) !== "loading");
@@ -155,7 +155,7 @@ describe("Marked media", () => {
   it(
     "media that is too long for one Blob is the browser's",
     onPage(async ({ files, add, serve, fetched }) => {
-      const answer = async () => new Response(SOUND);
+      const answer = async () => new Response(AUDIO);
       files.set("data:,long", { sizeBytes: 64 * MIB + 1, answer });
       files.set("data:,fits", { sizeBytes: 64 * MIB, answer });
       const long = add("video", { "data-rivulet": "data:,long" });
@@ -170,8 +170,8 @@ describe("Marked media", () => {
   it(
     "elements that come later are served too, also within others, and each but once",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(A, PICTURE);
-      list(B, PICTURE);
+      list(A, IMAGE);
+      list(B, IMAGE);
       serve();
       const late = add("img", { "data-rivulet": A });
       const box = document.createElement("div");
@@ -189,7 +189,7 @@ describe("Marked media", () => {
   it(
     "elements without the mark are left alone",
     onPage(async ({ list, add, serve, fetched }) => {
-      list(A, PICTURE);
+      list(A, IMAGE);
       const image = add("img", { src: A });
       serve();
       await quiet();

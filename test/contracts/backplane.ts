@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import type { Backplane, ConnectBackplane } from "#signaling/cluster/backplane.ts";
 import { BackplaneLog } from "./backplane-ear.ts";
 
-export interface BackplaneWorld {
+export interface BackplaneFixture {
   readonly connect: ConnectBackplane;
 }
 
@@ -13,8 +13,11 @@ interface End {
 }
 
 /** What the cluster requires of every backplane. `world` is called once for each test. */
-export function backplaneContract(name: string, world: (t: TestContext) => Promise<BackplaneWorld>): void {
-  const busTest = (what: string, body: (join: () => Promise<End>, bus: BackplaneWorld) => Promise<void>) => {
+export function backplaneContract(name: string, world: (t: TestContext) => Promise<BackplaneFixture>): void {
+  const busTest = (
+    what: string,
+    body: (join: () => Promise<End>, bus: BackplaneFixture) => Promise<void>,
+  ) => {
     test(`${name}: ${what}`, async (t) => {
       const bus = await world(t);
       const ends: End[] = [];

@@ -57,7 +57,7 @@ export class TrackerLog implements TrackerEvents {
   }
 }
 
-export interface TrackerWorld {
+export interface TrackerFixture {
   /** Another peer with a tracker on the same server. */
   join(): Promise<{ readonly peer: PeerId; readonly tracker: Tracker; readonly log: TrackerLog }>;
   /** Breaks all connections; the server stays. */
@@ -65,15 +65,15 @@ export interface TrackerWorld {
   dispose(): Promise<void>;
 }
 
-const FILM = parseContentId("f1".repeat(32));
+const VIDEO = parseContentId("f1".repeat(32));
 const SONG = parseContentId("50".repeat(32));
 const DIAL = parseDialId("d1".repeat(8));
 const OFFER = { type: "offer", sdp: "v=0" };
 const WANT_ALL = { want: 50, complete: false };
 
 /** What every `Tracker` must do with a signaling server; see `engine/ports.ts`. */
-export function trackerContract(name: string, makeWorld: () => Promise<TrackerWorld>): void {
-  const worldTest = (title: string, body: (world: TrackerWorld) => Promise<void>): void => {
+export function trackerContract(name: string, makeWorld: () => Promise<TrackerFixture>): void {
+  const worldTest = (title: string, body: (world: TrackerFixture) => Promise<void>): void => {
     test(`${name}: ${title}`, { timeout: 30_000 }, async () => {
       const world = await makeWorld();
       try {
@@ -88,29 +88,29 @@ export function trackerContract(name: string, makeWorld: () => Promise<TrackerWo
     const [near, far, other] = [await world.join(), await world.join(), await world.join()];
     other.tracker.announce(SONG, WANT_ALL);
     await other.log.until("peers");
-    far.tracker.announce(FILM, WANT_ALL);
+    far.tracker.announce(VIDEO, WANT_ALL);
     await far.log.until("peers");
-    near.tracker.announce(FILM, WANT_ALL);
-    assert.deepEqual(await near.log.until("peers"), { on: "peers", content: FILM, peers: [far.peer] });
+    near.tracker.announce(VIDEO, WANT_ALL);
+    assert.deepEqual(await near.log.until("peers"), { on: "peers", content: VIDEO, peers: [far.peer] });
     assert.deepEqual(near.log.names, ["up", "peers"]);
   });
 
   worldTest("an introduction reaches its peer, with who sent it", async (world) => {
     const [near, far] = [await world.join(), await world.join()];
     for (const { tracker, log } of [near, far]) {
-      tracker.announce(FILM, WANT_ALL);
+      tracker.announce(VIDEO, WANT_ALL);
       await log.until("peers");
     }
-    near.tracker.introduce({ to: far.peer, content: FILM, dial: DIAL, signal: OFFER });
+    near.tracker.introduce({ to: far.peer, content: VIDEO, dial: DIAL, signal: OFFER });
     const introduction = await far.log.until("introduction");
     assert.deepEqual(introduction, { on: "introduction", from: near.peer, dial: DIAL, signal: OFFER });
   });
 
   worldTest("an introduction to a peer that left is answered with onUnknownPeer", async (world) => {
     const [near, far] = [await world.join(), await world.join()];
-    near.tracker.announce(FILM, WANT_ALL);
+    near.tracker.announce(VIDEO, WANT_ALL);
     await near.log.until("peers");
-    near.tracker.introduce({ to: far.peer, content: FILM, dial: DIAL, signal: OFFER });
+    near.tracker.introduce({ to: far.peer, content: VIDEO, dial: DIAL, signal: OFFER });
     assert.deepEqual(await near.log.until("unknown-peer"), {
       on: "unknown-peer",
       peer: far.peer,
@@ -120,7 +120,7 @@ export function trackerContract(name: string, makeWorld: () => Promise<TrackerWo
 
   worldTest("after a loss it comes back and announces again by itself", async (world) => {
     const near = await world.join();
-    near.tracker.announce(FILM, WANT_ALL);
+    near.tracker.announce(VIDEO, WANT_ALL);
     near.tracker.announce(SONG, WANT_ALL);
     near.tracker.leave(SONG);
     await near.log.until("up");
@@ -130,7 +130,7 @@ export function trackerContract(name: string, makeWorld: () => Promise<TrackerWo
     await near.log.until("up", 2);
     await near.log.until("peers", 2);
     const far = await world.join();
-    far.tracker.announce(FILM, WANT_ALL);
+    far.tracker.announce(VIDEO, WANT_ALL);
     assert.deepEqual((await far.log.until("peers")).peers, [near.peer]);
     far.tracker.announce(SONG, WANT_ALL);
     assert.deepEqual((await far.log.until("peers", 2)).peers, []);
@@ -140,11 +140,11 @@ export function trackerContract(name: string, makeWorld: () => Promise<TrackerWo
     const near = await world.join();
     await near.log.until("up");
     world.breakLinks();
-    near.tracker.introduce({ to: near.peer, content: FILM, dial: DIAL, signal: OFFER });
+    near.tracker.introduce({ to: near.peer, content: VIDEO, dial: DIAL, signal: OFFER });
     await near.log.until("down");
-    near.tracker.introduce({ to: near.peer, content: FILM, dial: DIAL, signal: OFFER });
-    near.tracker.leave(FILM);
-    near.tracker.announce(FILM, WANT_ALL);
+    near.tracker.introduce({ to: near.peer, content: VIDEO, dial: DIAL, signal: OFFER });
+    near.tracker.leave(VIDEO);
+    near.tracker.announce(VIDEO, WANT_ALL);
     await near.log.until("peers");
     assert.deepEqual(near.log.names, ["up", "down", "up", "peers"]);
   });
@@ -153,19 +153,19 @@ export function trackerContract(name: string, makeWorld: () => Promise<TrackerWo
     const near = await world.join();
     await near.log.until("up");
     const signal = { type: "offer", sdp: "x".repeat(100_000) };
-    near.tracker.introduce({ to: near.peer, content: FILM, dial: DIAL, signal });
+    near.tracker.introduce({ to: near.peer, content: VIDEO, dial: DIAL, signal });
     assert.equal((await near.log.until("refused")).code, "message-too-large");
   });
 
   worldTest("after close there is nothing to hear", async (world) => {
     const near = await world.join();
     await near.log.until("up");
-    near.tracker.announce(FILM, WANT_ALL);
+    near.tracker.announce(VIDEO, WANT_ALL);
     near.tracker.close();
     near.tracker.close();
     near.tracker.announce(SONG, WANT_ALL);
     const far = await world.join();
-    far.tracker.announce(FILM, WANT_ALL);
+    far.tracker.announce(VIDEO, WANT_ALL);
     await far.log.until("peers");
     world.breakLinks();
     await far.log.until("down");

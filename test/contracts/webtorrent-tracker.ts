@@ -31,7 +31,7 @@ export async function atTracker<Result>(
 }
 
 /** What WebTorrent's clients require of every tracker. */
-export function introducesWebTorrentPeers(name: string, start: () => Promise<RunningTracker>): void {
+export function webTorrentTrackerContract(name: string, start: () => Promise<RunningTracker>): void {
   const scene = (title: string, play: (arrive: Arrive) => Promise<void>) =>
     test(`${name}: ${title}`, () => atTracker(start, play));
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
 test("a signal that has aborted rejects with its reason, and asks nobody", async (t) => {
   const { origin, visit } = await openSite(t);
@@ -37,7 +37,7 @@ test("an abort amid the body errors it with the reason, and stops the origin", a
   const abort = new AbortController();
   const response = await rivulet.fetch("/film.bin", { signal: abort.signal });
   const reader = response.body?.getReader() ?? assert.fail();
-  assert.deepEqual((await reader.read()).value, FILM.slice(0, PIECE_BYTES));
+  assert.deepEqual((await reader.read()).value, VIDEO.slice(0, PIECE_BYTES));
   const reading = reader.read();
   const reason = new Error("seen enough");
   abort.abort(reason);
@@ -52,8 +52,8 @@ test("an abort after the last byte changes nothing", async (t) => {
   const abort = new AbortController();
   const body = await bytesIn(await rivulet.fetch("/film.bin", { signal: abort.signal }));
   abort.abort();
-  assert.deepEqual(body, FILM);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(body, VIDEO);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
 });
 
 test("cancelling the body stops the origin, and the next fetch works", async (t) => {
@@ -63,5 +63,5 @@ test("cancelling the body stops the origin, and the next fetch works", async (t)
   const response = await rivulet.fetch("/film.bin");
   await response.body?.cancel();
   while (!origin.log.requests("/film.bin").every(({ closed }) => closed)) await settled();
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
 });

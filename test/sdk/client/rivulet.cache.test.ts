@@ -7,7 +7,7 @@ import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { openStore } from "#sdk/platform/store/open.ts";
 import { bytesOf, PIECE_BYTES, resourceOf, sha256 } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
 
 /** What a store that outlives its page promises the next visit. */
@@ -30,13 +30,13 @@ async function site(t: TestContext, store: PieceStore = new MemoryStore({ quotaB
 }
 
 async function nameOf(piece: number): Promise<string> {
-  return toHex(await sha256(FILM.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES)));
+  return toHex(await sha256(VIDEO.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES)));
 }
 
 test("a new deployment re-uses every piece that did not change, under whatever name and place", async (t) => {
   const { origin, visited } = await site(t);
   await visited();
-  const next = FILM.slice();
+  const next = VIDEO.slice();
   next.fill(7, 3 * PIECE_BYTES, 3 * PIECE_BYTES + 9);
   const resources = [await resourceOf("a/new.bin", bytesOf(99)), await resourceOf("film-v2.bin", next)];
   const manifest = new TextEncoder().encode(formatManifest({ base: undefined, resources }));
@@ -44,7 +44,7 @@ test("a new deployment re-uses every piece that did not change, under whatever n
   origin.files.set("/film-v2.bin", next);
   const { bytes, storeBytes, originBytes } = await visited("/film-v2.bin", "/next.json");
   assert.deepEqual(bytes, next);
-  assert.deepEqual([storeBytes, originBytes], [FILM.length - PIECE_BYTES, PIECE_BYTES]);
+  assert.deepEqual([storeBytes, originBytes], [VIDEO.length - PIECE_BYTES, PIECE_BYTES]);
   assert.equal(origin.log.bytes("/film-v2.bin"), PIECE_BYTES);
 });
 
@@ -53,13 +53,13 @@ test("a stored piece that is damaged is dropped, fetched again and stored right,
   await visited();
   const [damaged, short] = [await nameOf(2), await nameOf(5)];
   await store.put(damaged, bytesOf(PIECE_BYTES, 77));
-  await store.put(short, FILM.slice(0, 9));
+  await store.put(short, VIDEO.slice(0, 9));
   const { bytes, storeBytes, problems } = await visited();
-  assert.deepEqual(bytes, FILM);
-  assert.equal(storeBytes, FILM.length - 2 * PIECE_BYTES);
+  assert.deepEqual(bytes, VIDEO);
+  assert.equal(storeBytes, VIDEO.length - 2 * PIECE_BYTES);
   assert.equal(origin.log.bytes("/film.bin"), 2 * PIECE_BYTES);
   assert.deepEqual(problems, []);
-  assert.deepEqual(await store.get(damaged), FILM.slice(2 * PIECE_BYTES, 3 * PIECE_BYTES));
+  assert.deepEqual(await store.get(damaged), VIDEO.slice(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   assert.deepEqual((await visited()).originBytes, 0);
 });
 
@@ -70,17 +70,17 @@ test("where storage is forbidden the page gets its bytes all the same, and one p
     openStore({ ...options, kind: options.store, onProblem });
   const { rivulet, of } = visit({ options: { store: "indexeddb" }, environment: { store } });
   for (const turn of [1, 2])
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM, `${turn}`);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO, `${turn}`);
   assert.deepEqual(
     of("problem").map(({ code }) => code),
     ["storage-unavailable"],
   );
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length, "The second time it is read from memory.");
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length, "The second time it is read from memory.");
 });
 
 test("a disk that never answers a write keeps no byte from the page", async (t) => {
   const { visited } = await site(t, storeWith({ put: () => new Promise<void>(() => undefined) }));
-  assert.deepEqual((await visited()).bytes, FILM);
+  assert.deepEqual((await visited()).bytes, VIDEO);
 });
 
 test("what the disk says it has and cannot read is fetched again", async (t) => {
@@ -96,6 +96,6 @@ test("what the disk says it has and cannot read is fetched again", async (t) => 
     return inner.get(hash);
   };
   const { bytes, originBytes } = await (await site(t, storeWith({ put, get }, inner))).visited();
-  assert.deepEqual(bytes, FILM);
-  assert.equal(originBytes, FILM.length);
+  assert.deepEqual(bytes, VIDEO);
+  assert.equal(originBytes, VIDEO.length);
 });

@@ -4,7 +4,7 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { deferred, PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("destroy amid a body errors it, ends what runs, and leaves the page its own fetch", async (t) => {
@@ -21,7 +21,7 @@ test("destroy amid a body errors it, ends what runs, and leaves the page its own
   assert.deepEqual(network.peers, []);
   assert.equal(rivulet.state, "destroyed");
   assert.deepEqual([rivulet.stats.tracker, rivulet.lists("/film.bin")], ["off", false]);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
   assert.deepEqual(plain, ["/film.bin"]);
 });
 
@@ -35,7 +35,7 @@ test("destroy between any two steps of a fetch leaves none of them waiting", asy
     await rivulet.destroy();
     const got = await fetching.catch((error: unknown) => error);
     if (got instanceof RivuletError) assert.equal(got.code, "destroyed");
-    else assert.deepEqual(got, FILM);
+    else assert.deepEqual(got, VIDEO);
   }
 });
 
@@ -55,7 +55,7 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   await visitor.rivulet.destroy();
   opened.resolve();
   await assert.rejects(visitor.rivulet.ready, { code: "destroyed" });
-  assert.deepEqual(await bytesIn(await early), FILM);
+  assert.deepEqual(await bytesIn(await early), VIDEO);
   await closed.promise;
   assert.deepEqual(network.peers, []);
   assert.deepEqual(visitor.events, []);

@@ -6,7 +6,7 @@ import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
 test("the tracker's states and refusals are events, also those from before the engine ran", async (t) => {
   const { network, visit } = await openSite(t);
@@ -50,7 +50,7 @@ test("a store's problem is an event, and nothing else breaks", async (t) => {
       },
     },
   });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
   assert.ok(wasTold);
 });
 
@@ -64,7 +64,7 @@ test("figures are emitted when they changed, at most each half second, and only 
   assert.equal(visitor.of("stats").length, 0);
   t.mock.timers.tick(1);
   assert.equal(visitor.of("stats").length, 1);
-  assert.equal(visitor.of("stats")[0]?.originBytes, FILM.length);
+  assert.equal(visitor.of("stats")[0]?.originBytes, VIDEO.length);
   t.mock.timers.tick(5000);
   assert.equal(visitor.of("stats").length, 1, "Nothing had changed.");
   await bytesIn(await visitor.rivulet.fetch("/data.json"));
@@ -86,10 +86,10 @@ test("a listener that throws is reported on the console, and neither the others 
     for (const name of names) rivulet.on(name, angry);
   };
   const first = visit({ onMade });
-  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), VIDEO);
   const second = visit({ onMade, options: { patienceMs: 60_000, minBytesPerSecond: 1 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
-  assert.equal(second.rivulet.stats.peerBytes, FILM.length);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
   assert.equal(second.of("piece").length, 9, "The page's other listener got less.");
   const said = t.mock.method(console, "error").mock;
   assert.equal(said.callCount(), 0);
@@ -109,7 +109,7 @@ test("a listener that throws at a problem does not keep the page from the origin
       }),
   });
   await assert.rejects(visitor.rivulet.ready, { code: "bad-option" });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
 });
 
 test("a listener may destroy it amid an event, and nothing is dialled or sent after that", async (t) => {
@@ -121,7 +121,7 @@ test("a listener may destroy it amid an event, and nothing is dialled or sent af
   // Whether the fetch had begun by then is a matter of luck; it ends either way.
   const got = await second.rivulet.fetch("/film.bin").then(bytesIn, (error: unknown) => error);
   if (got instanceof RivuletError) assert.equal(got.code, "destroyed");
-  else assert.deepEqual(got, FILM);
+  else assert.deepEqual(got, VIDEO);
   await first.first("peer-disconnected");
   await settled();
   assert.deepEqual(network.peers, [first.rivulet.stats.peer]);

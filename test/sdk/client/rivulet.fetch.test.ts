@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toBase64Url } from "#sdk/base/bytes.ts";
 import { bytesOf, PIECE_BYTES, sha256 } from "../../support/client/sample.ts";
-import { bytesIn, FILES, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, FILES, openSite, VIDEO } from "../../support/client/site.ts";
 
 test("a fetch of a listed URL is a Response like the origin's own", async (t) => {
   const { origin, visit } = await openSite(t);
@@ -14,13 +14,13 @@ test("a fetch of a listed URL is a Response like the origin's own", async (t) =>
   assert.deepEqual([response.status, response.ok, response.statusText], [200, true, "OK"]);
   assert.equal(response.url, `${origin.url}/film.bin`);
   assert.equal(response.headers.get("content-type"), "video/mp4");
-  assert.equal(response.headers.get("content-length"), String(FILM.length));
+  assert.equal(response.headers.get("content-length"), String(VIDEO.length));
   assert.equal(response.headers.get("accept-ranges"), "bytes");
   const clone = response.clone();
   assert.equal(clone.url, response.url);
   const [own, cloned] = await Promise.all([bytesIn(response), bytesIn(clone)]);
-  assert.deepEqual(own, FILM);
-  assert.deepEqual(cloned, FILM);
+  assert.deepEqual(own, VIDEO);
+  assert.deepEqual(cloned, VIDEO);
   assert.ok(response.bodyUsed);
   assert.deepEqual(plain, []);
 });
@@ -50,7 +50,7 @@ test("ranges are served as the origin would, and only what they need is fetched"
   const { origin, visit } = await openSite(t);
   // With `patienceMs` ranges are rounded to pieces.
   const { rivulet, plain } = visit({ options: { patienceMs: 0 } });
-  const { length } = FILM;
+  const { length } = VIDEO;
   const cases: readonly [string, number, number][] = [
     ["bytes=5-14", 5, 15],
     [`bytes=${PIECE_BYTES - 1}-${PIECE_BYTES}`, PIECE_BYTES - 1, PIECE_BYTES + 1],
@@ -63,7 +63,7 @@ test("ranges are served as the origin would, and only what they need is fetched"
     assert.equal(response.status, 206, range);
     assert.equal(response.headers.get("content-range"), `bytes ${start}-${end - 1}/${length}`);
     assert.equal(response.headers.get("content-length"), String(end - start));
-    assert.deepEqual(await bytesIn(response), FILM.slice(start, end), range);
+    assert.deepEqual(await bytesIn(response), VIDEO.slice(start, end), range);
   }
   // Pieces 0 and 1, the last whole one and the rest.
   assert.ok(origin.log.bytes("/film.bin") < 4 * PIECE_BYTES);
@@ -83,16 +83,16 @@ test("what peers cannot answer is the page's own fetch", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, plain } = visit();
   await rivulet.ready;
-  const integrity = `sha256-${Buffer.from(await sha256(FILM)).toString("base64")}`;
+  const integrity = `sha256-${Buffer.from(await sha256(VIDEO)).toString("base64")}`;
   const head = await rivulet.fetch("/film.bin", { method: "HEAD" });
   assert.deepEqual([head.status, (await bytesIn(head)).length], [200, 0]);
   const post = await rivulet.fetch("/film.bin", { method: "POST", body: "x" });
   assert.equal(post.status, 405);
   for (const init of [{ cache: "no-store" }, { integrity }, { headers: { "X-Own": "1" } }] as const) {
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", init)), FILM);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", init)), VIDEO);
   }
   const request = new Request(`${origin.url}/film.bin`, { headers: { "X-Own": "2" } });
-  assert.deepEqual(await bytesIn(await rivulet.fetch(request)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch(request)), VIDEO);
   assert.equal(origin.log.requests("/film.bin").at(-1)?.headers["x-own"], "2");
   assert.deepEqual(plain, Array(6).fill("/film.bin"));
   assert.equal(rivulet.stats.resources.length, 0);
@@ -103,7 +103,7 @@ test("a URL that is not listed, or has a query, is the page's own fetch", async 
   const { rivulet, plain } = visit();
   assert.equal((await rivulet.fetch("/other.txt")).status, 200);
   assert.equal((await rivulet.fetch("/none.txt")).status, 404);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?v=2")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?v=2")), VIDEO);
   assert.deepEqual(plain, ["/other.txt", "/none.txt", "/film.bin?v=2"]);
   await assert.rejects(rivulet.fetch("http://["), TypeError);
 });
@@ -112,7 +112,7 @@ test("a URL object and a Request with a range are served too", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, plain } = visit();
   const url = new URL("/film.bin", origin.url);
-  assert.deepEqual(await bytesIn(await rivulet.fetch(url)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch(url)), VIDEO);
   const request = new Request(url, { headers: { Range: "bytes=0-9" } });
   const response = await rivulet.fetch(request);
   assert.deepEqual([response.status, (await bytesIn(response)).length], [206, 10]);
@@ -125,8 +125,8 @@ test("one URL fetched five times at once leaves the origin once", async (t) => {
   const bodies = await Promise.all(
     Array.from({ length: 5 }, async () => bytesIn(await rivulet.fetch("/film.bin"))),
   );
-  for (const body of bodies) assert.deepEqual(body, FILM);
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length);
+  for (const body of bodies) assert.deepEqual(body, VIDEO);
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
 });
 
 test("it says what the manifest lists, and how long that is", async (t) => {
@@ -136,7 +136,7 @@ test("it says what the manifest lists, and how long that is", async (t) => {
   assert.equal(rivulet.sizeOf("/film.bin"), undefined, "Nothing is known while it starts.");
   await rivulet.ready;
   assert.equal(rivulet.state, "running");
-  assert.equal(rivulet.sizeOf("film.bin"), FILM.length);
+  assert.equal(rivulet.sizeOf("film.bin"), VIDEO.length);
   assert.equal(rivulet.sizeOf(`${origin.url}/empty.txt#x`), 0);
   assert.ok(rivulet.lists("/empty.txt") && !rivulet.lists("/other.txt") && !rivulet.lists("/film.bin?x"));
   assert.ok(!rivulet.lists("http://["), "What is no URL is not listed.");

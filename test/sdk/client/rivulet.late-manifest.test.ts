@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Environment } from "#sdk/client/environment.ts";
 import { deferred } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 /** A visitor whose requests for the manifest get these responses first. Undefined is the real manifest. */
@@ -28,12 +28,12 @@ test("a file does not wait for a slow manifest without a bound, and the manifest
   const gate = deferred();
   t.after(() => gate.resolve());
   const { rivulet, request } = await visitWith(t, [() => gate.promise.then(() => undefined)]);
-  assert.deepEqual(await request(), FILM);
+  assert.deepEqual(await request(), VIDEO);
   assert.equal(rivulet.state, "starting");
   gate.resolve();
   await rivulet.ready;
   await request();
-  assert.equal(rivulet.stats.originBytes, FILM.length);
+  assert.equal(rivulet.stats.originBytes, VIDEO.length);
 });
 
 test("after a 404, a 503 and a dropped connection the manifest is used, with one problem and no dials between", async (t) => {
@@ -48,7 +48,7 @@ test("after a 404, a 503 and a dropped connection the manifest is used, with one
   const dials = trackers.mock.callCount();
   while (rivulet.state !== "running") {
     const { error } = rivulet;
-    assert.deepEqual(await request(), FILM);
+    assert.deepEqual(await request(), VIDEO);
     await waitFor(() => rivulet.error !== error);
   }
   assert.deepEqual([rivulet.error, recovered, of("problem").length], [undefined, [{ state: "running" }], 1]);

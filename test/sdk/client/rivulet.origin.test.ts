@@ -6,7 +6,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { bytesOf, PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 const isSame = (some: Uint8Array, other: Uint8Array) => Buffer.from(some).equals(other);
@@ -29,7 +29,7 @@ test("a response that nobody reads pauses its download, and holds up no other re
   const { rivulet, of } = visit();
   const unread = await rivulet.fetch("/large.zip");
   await waitFor(() => of("piece").length >= (15 * MIB) / PIECE_BYTES);
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), FILM));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
   assert.ok(of("piece").length < (20 * MIB) / PIECE_BYTES);
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
   assert.ok(isSame(await bytesIn(unread), large));
@@ -46,7 +46,7 @@ test("each try of the page is one request, and gets the origin's own error", asy
     await bytesIn(response);
     assert.equal(origin.log.requests("/film.bin").length, count);
   }
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), FILM));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
   assert.ok(rivulet.has("/film.bin"));
 });
 
@@ -54,13 +54,13 @@ test("small ranges go out as they are, and together become pieces that are seede
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   const step = PIECE_BYTES / 2 + 7;
-  for (let start = 0; start < FILM.length; start += step) {
+  for (let start = 0; start < VIDEO.length; start += step) {
     const response = await rivulet.fetch("/film.bin", {
       headers: { range: `bytes=${start}-${start + step - 1}` },
     });
-    assert.ok(isSame(await bytesIn(response), FILM.subarray(start, start + step)));
+    assert.ok(isSame(await bytesIn(response), VIDEO.subarray(start, start + step)));
   }
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length);
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
   await waitFor(() => rivulet.has("/film.bin"));
 });
 
@@ -69,10 +69,10 @@ test("a small range is not rounded to pieces where a peer has them and the origi
   await bytesIn(await visit().rivulet.fetch("/film.bin"));
   const { rivulet, first } = visit();
   await first("peer-connected");
-  await waitFor(async () => (await rivulet.availability("/film.bin", 0, FILM.length)) === "all");
+  await waitFor(async () => (await rivulet.availability("/film.bin", 0, VIDEO.length)) === "all");
   const response = await rivulet.fetch("/film.bin", { headers: { range: "bytes=100-199" } });
-  assert.ok(isSame(await bytesIn(response), FILM.subarray(100, 200)));
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length + 100);
+  assert.ok(isSame(await bytesIn(response), VIDEO.subarray(100, 200)));
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length + 100);
 });
 
 test("a file whose stored pieces are gone takes a few requests, not one a piece", async (t) => {
@@ -84,7 +84,7 @@ test("a file whose stored pieces are gone takes a few requests, not one a piece"
   await waitFor(() => rivulet.unsaved().length === 0);
   for (const call of put.mock.calls) await store.delete(call.arguments[0]);
   origin.log.reset();
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), FILM));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
   assert.ok(
     origin.log.requests().length <= 3,
     origin.log
@@ -106,11 +106,11 @@ test("a download that began from a peer is completed by it when the origin gets 
 });
 
 test("a file that is stored compressed, and unpacked by the browser, is no stale manifest", async (t) => {
-  const packed = gzipSync(FILM);
+  const packed = gzipSync(VIDEO);
   const { origin, visit } = await openSite(t, { "game.data": packed });
   origin.faults.set("/game.data", { headers: { "Content-Encoding": "gzip" } });
   const { rivulet, of } = visit();
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/game.data")), FILM));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/game.data")), VIDEO));
   assert.deepEqual(of("problem"), []);
 });
 
@@ -165,7 +165,7 @@ test("a stalled request that the page gives up does not hold up its next one", a
   await settled();
   abort.abort();
   await stalled;
-  assert.ok(isSame(await bytesIn(await next), FILM));
+  assert.ok(isSame(await bytesIn(await next), VIDEO));
 });
 
 test("a compressed file with a stored middle is requested once, and whole", async (t) => {

@@ -5,7 +5,7 @@ import type { Environment } from "#sdk/client/environment.ts";
 import { Session } from "#sdk/client/session.ts";
 import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { deferred, settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
 
 const NOW = { playback: { dueInMs: 0 } };
@@ -49,10 +49,10 @@ test("signed URLs of two viewers meet, and the origin is asked with each viewer'
   const urls: string[] = [];
   const alice = visit({ environment: noted(urls) });
   await alice.rivulet.ready;
-  assert.deepEqual(await bytesIn(await alice.rivulet.fetch("/film.bin?token=alice", NOW)), FILM);
+  assert.deepEqual(await bytesIn(await alice.rivulet.fetch("/film.bin?token=alice", NOW)), VIDEO);
   assert.deepEqual([...new Set(urls)], ["/film.bin?token=alice"]);
   const bob = visit({ environment: noted(urls), options: PATIENT });
-  assert.deepEqual(await bytesIn(await bob.rivulet.fetch("/film.bin?token=bob", SOON)), FILM);
+  assert.deepEqual(await bytesIn(await bob.rivulet.fetch("/film.bin?token=bob", SOON)), VIDEO);
   assert.ok(bob.rivulet.stats.peerBytes > 0);
   assert.deepEqual([...alice.plain, ...bob.plain], []);
   const carol = visit({ environment: noted(urls), options: { upload: false } });
@@ -76,9 +76,9 @@ test("where a query names another segment, media is found with its query only", 
   const { visit } = await openSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "match" } });
   await rivulet.ready;
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?part=2", NOW)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?part=2", NOW)), VIDEO);
   assert.deepEqual(plain, ["/film.bin?part=2"]);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", NOW)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", NOW)), VIDEO);
   assert.deepEqual(plain, ["/film.bin?part=2"]);
 });
 
@@ -102,10 +102,10 @@ test("media that is needed now does not wait for a manifest that is slow to come
     fileCame = true;
   });
   const media = await rivulet.fetch("/film.bin", NOW);
-  assert.deepEqual(await bytesIn(media), FILM);
+  assert.deepEqual(await bytesIn(media), VIDEO);
   assert.deepEqual([plain, fileCame], [["/film.bin"], false]);
   release();
-  assert.deepEqual(await bytesIn(await file), FILM);
+  assert.deepEqual(await bytesIn(await file), VIDEO);
   assert.deepEqual(plain, ["/film.bin"]);
 });
 
@@ -117,7 +117,7 @@ test("media that is needed later waits for the manifest, for a while", async (t)
   assert.deepEqual(plain, ["/data.json"]);
   await settled();
   release();
-  assert.deepEqual(await bytesIn(await later), FILM);
+  assert.deepEqual(await bytesIn(await later), VIDEO);
   assert.deepEqual(plain, ["/data.json"]);
 });
 
@@ -172,7 +172,7 @@ test("when all came from the store so far, the line is taken for one of 5 Mbit/s
   const { rivulet } = visit({ environment });
   await rivulet.ready;
   await bytesIn(await rivulet.fetch("/film.bin", NOW));
-  assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [FILM.length, 0]);
+  assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [VIDEO.length, 0]);
   const { line } = rivulet;
   assert.deepEqual(line, { bytesPerSecond: 625_000, firstByteMs: 0 });
 });

@@ -7,13 +7,13 @@ import { browserConditions, type ConditionPolicy } from "#sdk/platform/condition
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
 import { PIECE_BYTES } from "../../support/client/sample.ts";
-import { bytesIn, FILES, FILM, openSite, type Visitor } from "../../support/client/site.ts";
+import { bytesIn, FILES, openSite, VIDEO, type Visitor } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
 async function film({ rivulet }: Visitor): Promise<void> {
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
 }
 
 /** Waits for what takes turns and no time. */
@@ -37,13 +37,13 @@ test("a page that is to know no peers asks no tracker, and its store and its ori
   origin.log.reset();
   await film(alone);
   const { originBytes, peerBytes, uploadedBytes, tracker, peers } = alone.rivulet.stats;
-  assert.deepEqual([originBytes, peerBytes, uploadedBytes], [FILM.length, 0, 0]);
+  assert.deepEqual([originBytes, peerBytes, uploadedBytes], [VIDEO.length, 0, 0]);
   assert.deepEqual([tracker, peers, alone.plain], ["off", [], []]);
   assert.deepEqual([network.peers, alone.of("peer-connected")], [[known], []]);
   await alone.rivulet.destroy();
   const again = visit({ environment });
   await film(again);
-  assert.deepEqual([again.rivulet.stats.storeBytes, network.peers], [FILM.length, [known]]);
+  assert.deepEqual([again.rivulet.stats.storeBytes, network.peers], [VIDEO.length, [known]]);
 });
 
 test("a page that is to know no peers any more says goodbye, and comes back when it may", async (t) => {
@@ -84,7 +84,7 @@ test("conditions that change while the manifest loads are obeyed", async (t) => 
 
 test("what is excluded, not included or too small is as if it were not listed", async (t) => {
   const { visit } = await openSite(t);
-  const [small, film] = [FILES["data.json"].length, FILM.length];
+  const [small, film] = [FILES["data.json"].length, VIDEO.length];
   for (const [options, sizes] of [
     [{}, [film, small]],
     [{ exclude: ["*.json"] }, [film, undefined]],
@@ -121,13 +121,13 @@ test("a page uploads what it may in one visit, and then no more", async (t) => {
   const part = async (from: number, to: number, init?: RivuletRequestInit) => {
     const headers = { range: `bytes=${from}-${to - 1}` };
     const response = await second.rivulet.fetch("/film.bin", { headers, ...init });
-    assert.deepEqual(await bytesIn(response), FILM.subarray(from, to));
+    assert.deepEqual(await bytesIn(response), VIDEO.subarray(from, to));
   };
   await part(0, 3 * PIECE_BYTES);
   assert.equal(first.rivulet.stats.uploadedBytes, 3 * PIECE_BYTES);
-  await part(3 * PIECE_BYTES, FILM.length, { playback: { dueInMs: 1000 } });
+  await part(3 * PIECE_BYTES, VIDEO.length, { playback: { dueInMs: 1000 } });
   const { peerBytes, originBytes, peers } = second.rivulet.stats;
-  assert.deepEqual([peerBytes, originBytes], [3 * PIECE_BYTES, FILM.length - 3 * PIECE_BYTES]);
+  assert.deepEqual([peerBytes, originBytes], [3 * PIECE_BYTES, VIDEO.length - 3 * PIECE_BYTES]);
   assert.equal(peers.length, 1, "The connection is there still.");
   const third = visit({ options: { patienceMs: 50, maxConnections: 1 } });
   await film(third);

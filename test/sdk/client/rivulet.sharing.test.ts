@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ChangingConditions } from "../../support/client/changing-conditions.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
 
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
@@ -12,20 +12,20 @@ const CHUNK_CODE = 0x0a;
 test("the second visitor gets from the first what the first got from the origin", async (t) => {
   const { origin, visit } = await openSite(t);
   const first = visit();
-  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), FILM);
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length);
+  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
   const second = visit(PATIENT);
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
-  assert.equal(origin.log.bytes("/film.bin"), FILM.length, "The origin sent something twice.");
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length, "The origin sent something twice.");
   assert.deepEqual([...first.plain, ...second.plain], []);
   const { peerBytes, originBytes, offloadRatio, resources, peer, tracker } = second.rivulet.stats;
-  assert.deepEqual([peerBytes, originBytes, offloadRatio, tracker], [FILM.length, 0, 1, "up"]);
+  assert.deepEqual([peerBytes, originBytes, offloadRatio, tracker], [VIDEO.length, 0, 1, "up"]);
   const { peer: seeder, uploadedBytes } = first.rivulet.stats;
-  assert.equal(uploadedBytes, FILM.length);
-  assert.deepEqual(resources[0]?.peers, { [seeder]: FILM.length });
+  assert.equal(uploadedBytes, VIDEO.length);
+  assert.deepEqual(resources[0]?.peers, { [seeder]: VIDEO.length });
   assert.deepEqual(
     second.rivulet.stats.peers.map((one) => [one.peer, one.downloadedBytes]),
-    [[seeder, FILM.length]],
+    [[seeder, VIDEO.length]],
   );
   assert.deepEqual(first.of("peer-connected"), [{ peer }]);
   assert.deepEqual(second.of("peer-connected"), [{ peer: seeder }]);
@@ -42,7 +42,7 @@ test("three visitors who come together share what each of them gets", async (t) 
   const bodies = await Promise.all(
     visitors.map(async ({ rivulet }) => bytesIn(await rivulet.fetch("/film.bin"))),
   );
-  for (const body of bodies) assert.deepEqual(body, FILM);
+  for (const body of bodies) assert.deepEqual(body, VIDEO);
 });
 
 test("when the first visitor leaves amid the film, the second one gets the rest from the origin", async (t) => {
@@ -54,7 +54,7 @@ test("when the first visitor leaves amid the film, the second one gets the rest 
   second.rivulet.on("piece", () => {
     if (left.length === 0) left.push(first.rivulet.destroy());
   });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
   await Promise.all(left);
   const gone = await second.first("peer-disconnected");
   assert.equal(gone.peer, second.of("peer-connected")[0]?.peer);
@@ -71,7 +71,7 @@ test("a wire that changes bytes gets its peer banned, and the page the right byt
     return frame;
   };
   const second = visit(PATIENT);
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
   const banned = await second.first("peer-banned");
   assert.equal(banned.peer, first.rivulet.stats.peer);
   assert.ok(banned.reason.length > 0);
@@ -89,9 +89,9 @@ test("what an earlier visit stored is read from there, and not asked of anybody"
   await first.rivulet.destroy();
   origin.log.reset();
   const { rivulet } = visit({ environment: keeping });
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
   assert.equal(origin.log.bytes("/film.bin"), 0);
-  assert.equal(rivulet.stats.storeBytes, FILM.length);
+  assert.equal(rivulet.stats.storeBytes, VIDEO.length);
 });
 
 test("a page that may not upload does not", async (t) => {
@@ -102,7 +102,7 @@ test("a page that may not upload does not", async (t) => {
   for (const { rivulet } of [byOption, byConditions]) await bytesIn(await rivulet.fetch("/film.bin"));
   origin.log.reset();
   const second = visit({ options: { patienceMs: 100 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, 0);
   assert.equal(byOption.rivulet.stats.uploadedBytes + byConditions.rivulet.stats.uploadedBytes, 0);
 });
@@ -111,9 +111,9 @@ test("without an answer from the tracker everything comes from the origin, verif
   const { network, visit } = await openSite(t);
   network.trackerAnswers = false;
   const { rivulet, plain } = visit();
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
   assert.deepEqual(plain, []);
-  assert.deepEqual([rivulet.stats.tracker, rivulet.stats.originBytes], ["connecting", FILM.length]);
+  assert.deepEqual([rivulet.stats.tracker, rivulet.stats.originBytes], ["connecting", VIDEO.length]);
 });
 
 test("a tracker that is reached in time has as long to welcome as to answer an announce", async (t) => {
@@ -126,7 +126,7 @@ test("a tracker that is reached in time has as long to welcome as to answer an a
   network.reachedAfterMs = 450;
   network.welcomeAfterMs = 850;
   const second = visit({ options: { patienceMs: 2500 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
   assert.deepEqual(origin.log.requests("/film.bin"), []);
 });
 

@@ -9,7 +9,7 @@ import { webCryptoSha256 } from "#sdk/platform/crypto.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { SimplePeerTransport } from "#sdk/platform/webrtc/transport.ts";
 import { PIECE_BYTES, settled } from "../../support/client/sample.ts";
-import { bytesIn, FILM, openSite, type Site } from "../../support/client/site.ts";
+import { bytesIn, openSite, type Site, VIDEO } from "../../support/client/site.ts";
 
 interface Trouble {
   readonly code: ErrorCode;
@@ -85,7 +85,7 @@ for (const [what, { code, options = {}, environment = {}, prepare }] of Object.e
       visitor.of("problem").map((error) => error.code),
       [code],
     );
-    assert.deepEqual(await bytesIn(await early), FILM);
+    assert.deepEqual(await bytesIn(await early), VIDEO);
     const range = await rivulet.fetch("/film.bin", { headers: { Range: "bytes=0-9" } });
     assert.deepEqual([range.status, (await bytesIn(range)).length], [206, 10]);
     assert.deepEqual(plain, ["/film.bin", "/film.bin"]);
@@ -109,7 +109,7 @@ test("hashes that do not add up make a problem, and the resource comes from the 
   parseManifest(changed);
   site.origin.files.set("/rivulet.json", text(changed));
   const visitor = site.visit();
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
   assert.deepEqual(visitor.plain, ["/film.bin"]);
   assert.deepEqual(
     visitor.of("problem").map(({ code }) => code),
@@ -121,7 +121,7 @@ test("hashes that do not add up make a problem, and the resource comes from the 
 
 test("a file that is not what the manifest says comes from the origin as it is, and is reported as a problem", async (t) => {
   const { origin, visit } = await openSite(t);
-  const changed = FILM.map((byte) => byte ^ 1);
+  const changed = VIDEO.map((byte) => byte ^ 1);
   origin.files.set("/film.bin", changed);
   const visitor = visit();
   assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), changed);
@@ -132,7 +132,7 @@ test("a file that is not what the manifest says comes from the origin as it is, 
 test("a file that became shorter comes from the origin as it is, and is reported as one problem", async (t) => {
   const { origin, visit } = await openSite(t);
   // Shorter than its first piece: of a longer one the page may have got a part by the time it shows.
-  const shorter = FILM.subarray(0, 10);
+  const shorter = VIDEO.subarray(0, 10);
   origin.files.set("/film.bin", shorter);
   const visitor = visit();
   assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), shorter);

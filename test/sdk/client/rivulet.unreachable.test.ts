@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Transport } from "#sdk/engine/ports.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("a page whose dial is answered and never connects says why, also when an earlier page dialled in vain", async (t) => {
@@ -26,7 +26,7 @@ test("a page whose dial is answered and never connects says why, also when an ea
   await bytesIn(await site.visit({ environment }).rivulet.fetch("/film.bin"));
   const timers = t.mock.method(globalThis, "setTimeout");
   const visitor = site.visit({ environment });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
   await waitFor(() => answers > 0);
   // The dial's timeout, and the time to confirm it.
   for (const delayMs of [15_000, 2_000])

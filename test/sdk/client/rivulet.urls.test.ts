@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Mock, type TestContext, test } from "node:test";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { startTestOrigin, type TestOrigin } from "../../support/test-origin.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 const SEGMENT = { playback: { dueInMs: 0 } };
 /** As long as the listed file, and the same up to its last byte. */
-const ADVERT = FILM.map((byte, at) => (at === FILM.length - 1 ? byte ^ 1 : byte));
+const ADVERT = VIDEO.map((byte, at) => (at === VIDEO.length - 1 ? byte ^ 1 : byte));
 
 async function secondHost(t: TestContext, path: string, bytes: Uint8Array): Promise<TestOrigin> {
   const host = await startTestOrigin({ files: new Map([[path, bytes]]) });
@@ -43,16 +43,16 @@ test("a look-alike on another host or with a query gets its own bytes, whole and
 
 test("a declared mirror and version come from peers, without a request", async (t) => {
   const { visit } = await openSite(t);
-  const host = await secondHost(t, "/cdn/film.bin", FILM);
+  const host = await secondHost(t, "/cdn/film.bin", VIDEO);
   const first = visit();
   await first.rivulet.ready;
   await bytesIn(await first.rivulet.fetch("/film.bin"));
   const { rivulet } = visit({ options: { ...PATIENT, mirrors: [`${host.url}/cdn`], ignoreQuery: ["v"] } });
   const url = `${host.url}/cdn/film.bin?v=2`;
-  assert.deepEqual(await bytesIn(await rivulet.fetch(url)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch(url)), VIDEO);
   assert.deepEqual(
     [rivulet.stats.peerBytes, rivulet.sizeOf(url), host.log.bytes()],
-    [FILM.length, FILM.length, 0],
+    [VIDEO.length, VIDEO.length, 0],
   );
 });
 
@@ -80,7 +80,7 @@ test('with mediaQuery "ignore" any query of a segment is the listed one', async 
   const { visit } = await openSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "ignore" } });
   await rivulet.ready;
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?session=1", SEGMENT)), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?session=1", SEGMENT)), VIDEO);
   assert.deepEqual(plain, []);
 });
 

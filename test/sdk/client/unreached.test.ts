@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Party, Unreached } from "#sdk/client/unreached.ts";
 import type { Transport } from "#sdk/engine/ports.ts";
-import { bytesIn, FILM, openSite } from "../../support/client/site.ts";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
 /** What a browser keeps from one page to the next; the test waits for it to change. */
 class Kept implements Unreached {
@@ -74,7 +74,7 @@ test("dials that lead nowhere are waited for by one page, not by the next, until
     const { rivulet } = visit({ options: PATIENT, environment: { unreached, transport } });
     await dialling;
     company.push(rivulet.company);
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
     assert.equal(rivulet.stats.peerBytes, 0);
     await unreached.until(["peers"]);
     assert.equal(rivulet.company, false);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
-import { type Arrive, atTracker, introducesWebTorrentPeers } from "../../contracts/webtorrent-tracker.ts";
+import { type Arrive, atTracker, webTorrentTrackerContract } from "../../contracts/webtorrent-tracker.ts";
 import { hashNo, offerIdNo } from "../../support/signaling/tracker-texts.ts";
 import { startBittorrentTracker } from "../../support/third-party/bittorrent-tracker.ts";
 
@@ -15,8 +15,8 @@ const theirTracker = async () => {
   return { url: `ws://127.0.0.1:${port}/announce`, close };
 };
 
-introducesWebTorrentPeers("Rivulet", rivulet);
-introducesWebTorrentPeers("bittorrent-tracker", theirTracker);
+webTorrentTrackerContract("Rivulet", rivulet);
+webTorrentTrackerContract("bittorrent-tracker", theirTracker);
 
 /** Differences that are meant: docs/signaling/webtorrent.md has their reasons. */
 const differs = (

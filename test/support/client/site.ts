@@ -18,7 +18,7 @@ export const FILES = {
   "data.json": new TextEncoder().encode(JSON.stringify({ hello: "world", list: [1, 2, 3] })),
   "empty.txt": new Uint8Array(),
 } as const;
-export const FILM = FILES["film.bin"];
+export const VIDEO = FILES["film.bin"];
 
 const NAMES = [
   "stats",
@@ -65,7 +65,7 @@ export async function openSite(
   more: Readonly<Record<string, Uint8Array>> = {},
 ): Promise<Site> {
   const resources = [
-    await resourceOf("film.bin", FILM, "video/mp4"),
+    await resourceOf("film.bin", VIDEO, "video/mp4"),
     await resourceOf("data.json", FILES["data.json"], "application/json"),
     await resourceOf("empty.txt", FILES["empty.txt"]),
     ...(await Promise.all(Object.entries(more).map(([name, bytes]) => resourceOf(name, bytes)))),

@@ -8,7 +8,7 @@ import { constantRandom, FakeServer, FakeTimers } from "./tracker-fakes.ts";
 export const PEER = parsePeerId("aa".repeat(16));
 export const OTHER = parsePeerId("bb".repeat(16));
 export const SECRET = "cc".repeat(32);
-export const FILM = parseContentId("f1".repeat(32));
+export const VIDEO = parseContentId("f1".repeat(32));
 export const SONG = parseContentId("50".repeat(32));
 export const DIAL = parseDialId("d1".repeat(8));
 

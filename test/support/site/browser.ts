@@ -8,9 +8,9 @@ import { bytesOf } from "../client/sample.ts";
 import { FakeEngine, type Files } from "./fake-engine.ts";
 import { FakeLocks } from "./fake-locks.ts";
 
-export const FILM_BYTES = bytesOf(12_345);
+export const VIDEO_BYTES = bytesOf(12_345);
 const PAGE = "https://site.example/page.html";
-export const FILM = "https://site.example/film.bin";
+export const VIDEO = "https://site.example/film.bin";
 
 let sites = 0;
 
@@ -41,7 +41,7 @@ export function openBrowser(t: TestContext): FakeBrowser {
     locks: new FakeLocks(),
     room: `rivulet 2 ${new URL(manifest, PAGE).href}`,
     onLead: [],
-    next: { files: new Map([[FILM, FILM_BYTES]]), version: 1, starts: true },
+    next: { files: new Map([[VIDEO, VIDEO_BYTES]]), version: 1, starts: true },
     open(overrides = {}, options = {}) {
       class Engine extends FakeEngine {
         constructor() {

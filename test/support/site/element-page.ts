@@ -3,12 +3,12 @@ import { type AssetSource, serveElements } from "#sdk/site/elements/elements.ts"
 export const SVG = '<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"/>';
 
 /** A picture that browsers show without a request. Each name gives another URL. */
-export function pictureUrl(name: string): string {
+export function imageUrl(name: string): string {
   return `data:image/svg+xml,${encodeURIComponent(SVG)}#${name}`;
 }
 
-export const PICTURE = new Blob([SVG], { type: "image/svg+xml" });
-export const SOUND = new Blob([silence(800)], { type: "audio/wav" });
+export const IMAGE = new Blob([SVG], { type: "image/svg+xml" });
+export const AUDIO = new Blob([silence(800)], { type: "audio/wav" });
 
 /** A WAV file (RIFF, PCM, one channel of 8 bits at 8 kHz), which video elements take as well. */
 function silence(samples: number): ArrayBuffer {

@@ -4,7 +4,7 @@ import type { LeaderTab } from "#sdk/site/tabs/leader-tab.ts";
 import { RemoteFetchClient, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
 import { WorkerClient } from "#sdk/site/tabs/service-worker-client.ts";
 import type { OriginRequests } from "#sdk/site/tabs/tab-role.ts";
-import { FILM } from "./browser.ts";
+import { VIDEO } from "./browser.ts";
 import type { FakeEngine } from "./fake-engine.ts";
 
 export const WORKER_URL = "https://site.example/rivulet-sw.js";
@@ -97,7 +97,7 @@ export function linkedPage(
     url,
     manifest: MANIFEST,
     mayStore: keep,
-    startedMedia: () => [FILM],
+    startedMedia: () => [VIDEO],
   });
   const stops: (() => void)[] = [];
   t.after(() => {

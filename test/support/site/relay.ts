@@ -8,7 +8,7 @@ import {
 } from "#sdk/site/tabs/remote-fetch.ts";
 
 export const URL_A = "https://site.example/a.bin";
-export const QUESTION = { url: URL_A, range: null };
+export const REQUEST = { url: URL_A, range: null };
 /** Longer than a test takes. */
 export const PATIENT_MS = 60_000;
 
@@ -70,14 +70,14 @@ function bytesIn(sent: readonly RemoteFetchReply[]): number {
 }
 
 /** The answer. Throws when there is none. */
-export async function answered(asking: ReturnType<RemoteFetchClient["fetch"]>): Promise<RemoteAnswer> {
+export async function responseOf(asking: ReturnType<RemoteFetchClient["fetch"]>): Promise<RemoteAnswer> {
   const answer = await asking;
   if (typeof answer !== "object") throw new Error(`There is no answer: ${answer}.`);
   return answer;
 }
 
 /** All bytes of an answer, one after the other. */
-export async function bytesOfAnswer(answer: Pick<RemoteAnswer, "read">): Promise<number[]> {
+export async function bytesOfResponse(answer: Pick<RemoteAnswer, "read">): Promise<number[]> {
   const all: number[] = [];
   for (let bytes = await answer.read(); bytes; bytes = await answer.read()) all.push(...bytes);
   return all;

@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesOf, deferred, PIECE_BYTES, settled } from "../../../support/client/sample.ts";
-import { bytesIn, FILES, FILM, openSite } from "../../../support/client/site.ts";
+import { bytesIn, FILES, openSite, VIDEO } from "../../../support/client/site.ts";
 import { storeWith } from "../../../support/client/store-with.ts";
 
 const PATIENT = { options: { patienceMs: 60_000, minBytesPerSecond: 1 } };
-const WRONG = bytesOf(FILM.length, 99);
+const WRONG = bytesOf(VIDEO.length, 99);
 
 test("adopted bytes are the page's without a byte from the origin, and count as the store's", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  assert.equal(await rivulet.adopt("/film.bin", FILM), FILM.length);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.equal(await rivulet.adopt("/film.bin", VIDEO), VIDEO.length);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
   assert.deepEqual(origin.log.requests("/film.bin"), []);
-  assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [FILM.length, 0]);
+  assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [VIDEO.length, 0]);
   assert.ok(of("piece").every(({ source }) => source.from === "store"));
   assert.equal(of("piece").length, 9);
 });
@@ -26,11 +26,11 @@ test("what one visitor adopted another gets from it", async (t) => {
   const second = visit(PATIENT);
   // When they connect, the other has nothing yet.
   await second.first("peer-connected");
-  await first.rivulet.adopt("/film.bin", FILM);
+  await first.rivulet.adopt("/film.bin", VIDEO);
   // New pieces are announced to neighbours together, every 50 ms.
   await new Promise((resolve) => setTimeout(resolve, 250));
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), FILM);
-  assert.equal(second.rivulet.stats.peerBytes, FILM.length);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
   assert.deepEqual(origin.log.requests("/film.bin"), []);
 });
 
@@ -38,12 +38,12 @@ test("of a part of a resource the whole pieces are adopted, and once", async (t)
   const { visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  const part = FILM.subarray(PIECE_BYTES - 5, 4 * PIECE_BYTES - 1);
+  const part = VIDEO.subarray(PIECE_BYTES - 5, 4 * PIECE_BYTES - 1);
   assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 2 * PIECE_BYTES);
   assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 0, "They are had already.");
-  assert.equal(await rivulet.adopt("/film.bin", FILM.subarray(0, 9)), 0);
+  assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(0, 9)), 0);
   const end = 8 * PIECE_BYTES;
-  assert.equal(await rivulet.adopt("/film.bin", FILM.subarray(end), end), 77, "The last piece is short.");
+  assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(end), end), 77, "The last piece is short.");
   assert.equal(of("piece").length, 3);
 });
 
@@ -51,10 +51,10 @@ test("two calls that adopt the same at once adopt it once together", async (t) =
   const { visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  const adopted = await Promise.all([1, 2].map(() => rivulet.adopt("/film.bin", FILM)));
+  const adopted = await Promise.all([1, 2].map(() => rivulet.adopt("/film.bin", VIDEO)));
   assert.equal(
     adopted.reduce((sum, bytes) => sum + bytes, 0),
-    FILM.length,
+    VIDEO.length,
   );
   assert.equal(of("piece").length, 9);
 });
@@ -63,25 +63,25 @@ test("wrong pieces are left out silently, and nothing is adopted for what is not
   const { origin, visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  const mixed = FILM.slice();
+  const mixed = VIDEO.slice();
   mixed.set(WRONG.subarray(0, 9), 3 * PIECE_BYTES);
-  assert.equal(await rivulet.adopt("/film.bin", mixed), FILM.length - PIECE_BYTES);
+  assert.equal(await rivulet.adopt("/film.bin", mixed), VIDEO.length - PIECE_BYTES);
   for (const [url, bytes, offset] of [
     ["/film.bin", WRONG, 0],
-    ["/film.bin", FILM, 1],
-    ["/film.bin", FILM, -PIECE_BYTES],
-    ["/film.bin", FILM, 1e9],
-    ["/film.bin", FILM, Number.NaN],
+    ["/film.bin", VIDEO, 1],
+    ["/film.bin", VIDEO, -PIECE_BYTES],
+    ["/film.bin", VIDEO, 1e9],
+    ["/film.bin", VIDEO, Number.NaN],
     ["/film.bin", new Uint8Array(), 0],
-    ["/film.bin?other", FILM, 0],
+    ["/film.bin?other", VIDEO, 0],
     ["/other.txt", bytesOf(9), 0],
-    ["/empty.txt", FILM, 0],
-    ["http://", FILM, 0],
+    ["/empty.txt", VIDEO, 0],
+    ["http://", VIDEO, 0],
   ] as const)
     assert.equal(await rivulet.adopt(url, bytes, offset), 0, `${url} from ${offset} on`);
   assert.deepEqual(of("problem"), []);
   assert.equal(rivulet.stats.wastedBytes, 0);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
   assert.equal(origin.log.bytes("/film.bin"), PIECE_BYTES);
 });
 
@@ -91,28 +91,28 @@ test("the bytes stay the caller's, who may change them afterwards, or while they
     origin.log.reset();
     const { rivulet, first } = visit({ options: { upload: false } });
     await rivulet.ready;
-    const bytes = FILM.slice();
+    const bytes = VIDEO.slice();
     const adopting = rivulet.adopt("/film.bin", bytes);
     await (amid ? first("piece") : adopting);
     bytes.fill(0);
     await adopting;
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), FILM);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
     assert.ok(rivulet.stats.storeBytes > 0);
-    assert.equal(origin.log.bytes("/film.bin"), FILM.length - rivulet.stats.storeBytes);
-    if (!amid) assert.equal(rivulet.stats.storeBytes, FILM.length);
+    assert.equal(origin.log.bytes("/film.bin"), VIDEO.length - rivulet.stats.storeBytes);
+    if (!amid) assert.equal(rivulet.stats.storeBytes, VIDEO.length);
   }
 });
 
 test("nothing is adopted before the manifest is there, nor after the page called destroy", async (t) => {
   const { visit } = await openSite(t);
   const { rivulet } = visit();
-  assert.equal(await rivulet.adopt("/film.bin", FILM), 0);
+  assert.equal(await rivulet.adopt("/film.bin", VIDEO), 0);
   assert.deepEqual(rivulet.unsaved(), []);
   rivulet.used("/film.bin", 0, 1);
   await rivulet.ready;
-  const adopting = rivulet.adopt("/film.bin", FILM);
+  const adopting = rivulet.adopt("/film.bin", VIDEO);
   await rivulet.destroy();
-  assert.ok((await adopting) < FILM.length);
+  assert.ok((await adopting) < VIDEO.length);
   assert.equal(await rivulet.adopt("/data.json", FILES["data.json"]), 0);
 });
 
@@ -126,7 +126,7 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
   const unsaved = closing.unsaved();
   assert.equal(unsaved.length, 9);
   assert.ok(unsaved.every(({ url }) => new URL(url).pathname === "/film.bin"));
-  assert.deepEqual(unsaved[2]?.bytes, FILM.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
+  assert.deepEqual(unsaved[2]?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   disk.resolve();
   for (let turn = 0; turn < 100 && closing.unsaved().length > 0; turn++)
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -171,7 +171,7 @@ test("what a page used without fetch counts as used in the store", async (t) => 
   const store = storeWith({ touch: (hashes) => touched.push([...hashes]) });
   const { rivulet } = visit({ environment: { store: async () => store } });
   await rivulet.ready;
-  await rivulet.adopt("/film.bin", FILM);
+  await rivulet.adopt("/film.bin", VIDEO);
   rivulet.used("/film.bin", PIECE_BYTES - 1, 2 * PIECE_BYTES + 1);
   rivulet.used("/other.txt", 0, 9);
   assert.deepEqual([touched.length, touched[0]?.length], [1, 3]);

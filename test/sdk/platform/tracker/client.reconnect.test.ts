@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { constantRandom, type FakeTimers } from "../../../support/platform/tracker-fakes.ts";
-import { FILM, SONG, stage, stageUp, TIMEOUT } from "../../../support/platform/tracker-stage.ts";
+import { SONG, stage, stageUp, TIMEOUT, VIDEO } from "../../../support/platform/tracker-stage.ts";
 
 test(
   "waits 0.5 to 2 s for as long as a restart takes, then up to 15 s, and reports the loss once",
@@ -51,9 +51,9 @@ test(
   TIMEOUT,
   async (t) => {
     const { server, timers, log, tracker } = await stageUp(t);
-    tracker.announce(FILM, { want: 30, complete: false });
+    tracker.announce(VIDEO, { want: 30, complete: false });
     tracker.announce(SONG, { want: 30, complete: false });
-    tracker.announce(FILM, { want: 900, complete: true });
+    tracker.announce(VIDEO, { want: 900, complete: true });
     tracker.leave(SONG);
     await server.received(5);
     server.socket.terminate();
@@ -61,7 +61,12 @@ test(
     timers.fire();
     await server.received(6);
     server.welcome();
-    assert.deepEqual(await server.received(7), { type: "announce", content: FILM, want: 50, complete: true });
+    assert.deepEqual(await server.received(7), {
+      type: "announce",
+      content: VIDEO,
+      want: 50,
+      complete: true,
+    });
   },
 );
 
@@ -166,7 +171,7 @@ test("a check pings the server at once, and reconnects unless it answers", TIMEO
   assert.deepEqual(await server.received(2), { type: "ping" });
   assert.equal(timers.delayMs, 2000);
   server.send({ type: "pong" });
-  server.send({ type: "error", code: "room-full", message: "Full.", about: { content: FILM } });
+  server.send({ type: "error", code: "room-full", message: "Full.", about: { content: VIDEO } });
   await log.until("refused");
   timers.fire();
   assert.equal(timers.delayMs, usualMs);

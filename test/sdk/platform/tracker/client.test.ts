@@ -7,7 +7,6 @@ import { createIdentity } from "#sdk/platform/crypto.ts";
 import { TrackerLog } from "#test/contracts/tracker.ts";
 import {
   DIAL,
-  FILM,
   OTHER,
   PEER,
   SECRET,
@@ -15,17 +14,18 @@ import {
   stage,
   stageUp,
   TIMEOUT,
+  VIDEO,
 } from "../../../support/platform/tracker-stage.ts";
 
 test("says hello first, and is up only when welcomed", TIMEOUT, async (t) => {
   const { server, log, tracker } = await stage(t);
-  tracker.announce(FILM, { want: 5, complete: false });
+  tracker.announce(VIDEO, { want: 5, complete: false });
   assert.deepEqual(await server.received(1), { type: "hello", version: 1, peer: PEER, secret: SECRET });
   assert.deepEqual(log.names, []);
   assert.equal(log.reached, 1);
   server.welcome();
   await log.until("up");
-  assert.deepEqual(await server.received(2), { type: "announce", content: FILM, want: 5, complete: false });
+  assert.deepEqual(await server.received(2), { type: "announce", content: VIDEO, want: 5, complete: false });
 });
 
 test("a malformed message is reported and ignored", TIMEOUT, async (t) => {
@@ -34,7 +34,7 @@ test("a malformed message is reported and ignored", TIMEOUT, async (t) => {
   for (const text of bad) server.send(text);
   server.socket.send(Buffer.from([1, 2, 3]));
   await log.until("refused", bad.length + 1);
-  server.send({ type: "introduce", from: OTHER, content: FILM, dial: DIAL, signal: { type: "offer" } });
+  server.send({ type: "introduce", from: OTHER, content: VIDEO, dial: DIAL, signal: { type: "offer" } });
   assert.equal((await log.until("introduction")).from, OTHER);
   const codes = log.received.flatMap((event) => (event.on === "refused" ? [event.code] : []));
   assert.deepEqual(codes, [
@@ -47,9 +47,9 @@ test("a malformed message is reported and ignored", TIMEOUT, async (t) => {
 
 test("peers of a content that was left meanwhile are ignored", TIMEOUT, async (t) => {
   const { server, log, tracker } = await stageUp(t);
-  for (const content of [FILM, SONG]) tracker.announce(content, { want: 5, complete: false });
-  tracker.leave(FILM);
-  for (const content of [FILM, SONG]) {
+  for (const content of [VIDEO, SONG]) tracker.announce(content, { want: 5, complete: false });
+  tracker.leave(VIDEO);
+  for (const content of [VIDEO, SONG]) {
     server.send({
       type: "peers",
       content,
@@ -63,7 +63,7 @@ test("peers of a content that was left meanwhile are ignored", TIMEOUT, async (t
 
 test("a refusal of one request keeps the connection", TIMEOUT, async (t) => {
   const { server, log } = await stageUp(t);
-  server.send({ type: "error", code: "room-full", message: "Full.", about: { content: FILM } });
+  server.send({ type: "error", code: "room-full", message: "Full.", about: { content: VIDEO } });
   await log.until("refused");
   server.send({ type: "error", code: "unknown-peer", message: "Gone.", about: { to: OTHER, dial: DIAL } });
   assert.deepEqual(await log.until("unknown-peer"), { on: "unknown-peer", peer: OTHER, dial: DIAL });
@@ -78,8 +78,8 @@ test("introductions are dropped while the socket does not drain; announces are n
     }
   }
   const { server, tracker } = await stageUp(t, { WebSocket: StuckWebSocket });
-  tracker.introduce({ to: OTHER, content: FILM, dial: DIAL, signal: { type: "offer" } });
-  tracker.announce(FILM, { want: 1, complete: false });
+  tracker.introduce({ to: OTHER, content: VIDEO, dial: DIAL, signal: { type: "offer" } });
+  tracker.announce(VIDEO, { want: 1, complete: false });
   assert.equal((await server.received(2)).type, "announce");
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { IceServer } from "#sdk/protocol/index.ts";
-import { FILM, stage, stageUp, TIMEOUT } from "../../../support/platform/tracker-stage.ts";
+import { stage, stageUp, TIMEOUT, VIDEO } from "../../../support/platform/tracker-stage.ts";
 
 test("a token is added to the URL's query", TIMEOUT, async (t) => {
   const { server, tracker } = await stage(t, { token: "a+b/c=" });
@@ -140,13 +140,13 @@ test(
   async (t) => {
     const { server, timers, log, tracker } = await stageUp(t);
     const announcement = { want: 3, complete: false, have: "00000000000000ff", free: 4 };
-    tracker.announce(FILM, announcement);
-    assert.deepEqual(await server.received(2), { type: "announce", content: FILM, ...announcement });
+    tracker.announce(VIDEO, announcement);
+    assert.deepEqual(await server.received(2), { type: "announce", content: VIDEO, ...announcement });
     server.socket.terminate();
     await log.until("down");
     timers.fire();
     await server.received(3);
     server.welcome();
-    assert.deepEqual(await server.received(4), { type: "announce", content: FILM, ...announcement });
+    assert.deepEqual(await server.received(4), { type: "announce", content: VIDEO, ...announcement });
   },
 );

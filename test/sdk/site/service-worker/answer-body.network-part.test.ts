@@ -3,16 +3,16 @@ import { test } from "node:test";
 import { networkPart } from "#sdk/site/service-worker/answer-body.ts";
 import type { BodyPart } from "#sdk/site/tabs/resumable-body.ts";
 import { PIECE_BYTES } from "../../../support/client/sample.ts";
-import { bodyOfChunks, bytesOfAnswer } from "../../../support/site/relay.ts";
-import { FILM_BYTES, listedOf } from "../../../support/site/worker-stage.ts";
+import { bodyOfChunks, bytesOfResponse } from "../../../support/site/relay.ts";
+import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-const listed = await listedOf(FILM_BYTES);
-const END = FILM_BYTES.length;
+const listed = await listedOf(VIDEO_BYTES);
+const END = VIDEO_BYTES.length;
 
 /** Reads bytes [start, end) from a response that begins with byte `from`, in chunks of `chunkBytes`. */
 function part(
   { start = 0, end = END, from = 0, strict = false, chunkBytes = 7000 },
-  bytes: Uint8Array = FILM_BYTES,
+  bytes: Uint8Array = VIDEO_BYTES,
   canPeersContinue: () => boolean = () => false,
 ) {
   function* chunks() {
@@ -22,7 +22,7 @@ function part(
   const source = bodyOfChunks(chunks());
   const adopted: number[] = [];
   const adopt = (offset: number, piece: Uint8Array) => {
-    assert.deepEqual(piece, FILM_BYTES.slice(offset, offset + PIECE_BYTES));
+    assert.deepEqual(piece, VIDEO_BYTES.slice(offset, offset + PIECE_BYTES));
     adopted.push(offset / PIECE_BYTES);
   };
   const response = new Response(source.body);
@@ -31,13 +31,13 @@ function part(
   return { body, adopted, source };
 }
 
-const all = async (body: BodyPart) => Uint8Array.from(await bytesOfAnswer(body));
+const all = async (body: BodyPart) => Uint8Array.from(await bytesOfResponse(body));
 
 for (const strict of [false, true]) {
   const how = strict ? "verified" : "as it comes";
   test(`the whole is read ${how}, and each piece is adopted`, async () => {
     const { body, adopted } = part({ strict });
-    assert.deepEqual(await all(body), FILM_BYTES);
+    assert.deepEqual(await all(body), VIDEO_BYTES);
     assert.deepEqual(adopted, [0, 1, 2, 3]);
   });
 
@@ -45,19 +45,19 @@ for (const strict of [false, true]) {
     const [start, end] = [PIECE_BYTES + 100, 3 * PIECE_BYTES + 5];
     for (const from of [PIECE_BYTES, 0]) {
       const { body, adopted } = part({ start, end, from, strict });
-      assert.deepEqual(await all(body), FILM_BYTES.slice(start, end));
+      assert.deepEqual(await all(body), VIDEO_BYTES.slice(start, end));
       assert.deepEqual(adopted.slice(from === 0 ? 1 : 0, 2 + (from === 0 ? 1 : 0)), [1, 2]);
     }
   });
 
   test(`chunks of any size are read ${how}`, async () => {
     for (const chunkBytes of [1000, PIECE_BYTES, END])
-      assert.deepEqual(await all(part({ strict, chunkBytes }).body), FILM_BYTES);
+      assert.deepEqual(await all(part({ strict, chunkBytes }).body), VIDEO_BYTES);
   });
 
   test(`a part that somebody else can go on with ends after a piece, ${how}`, async () => {
     let may = false;
-    const { body } = part({ strict }, FILM_BYTES, () => may);
+    const { body } = part({ strict }, VIDEO_BYTES, () => may);
     await body.read();
     may = true;
     const rest = await all(body);
@@ -66,23 +66,23 @@ for (const strict of [false, true]) {
   });
 
   test(`an origin that sends too little ends it, ${how}`, async () => {
-    const short = FILM_BYTES.slice(0, PIECE_BYTES + 10);
+    const short = VIDEO_BYTES.slice(0, PIECE_BYTES + 10);
     const expected = strict ? short.slice(0, PIECE_BYTES) : short;
     assert.deepEqual(await all(part({ strict }, short).body), expected);
   });
 }
 
 test("a piece that is wrong goes no further where pieces were right before", async () => {
-  const wrong = FILM_BYTES.slice();
+  const wrong = VIDEO_BYTES.slice();
   wrong[PIECE_BYTES + 9] = (wrong[PIECE_BYTES + 9] ?? 0) ^ 1;
   const { body, adopted } = part({ strict: true }, wrong);
-  assert.deepEqual(await body.read(), FILM_BYTES.slice(0, PIECE_BYTES));
+  assert.deepEqual(await body.read(), VIDEO_BYTES.slice(0, PIECE_BYTES));
   await assert.rejects(body.read(), /film\.bin is not what the manifest says/);
   assert.deepEqual(adopted, [0]);
 });
 
 test("the origin's own answer is the page's, right or wrong, but wrong pieces and what follows are not adopted", async () => {
-  const wrong = FILM_BYTES.slice();
+  const wrong = VIDEO_BYTES.slice();
   wrong[PIECE_BYTES + 9] = (wrong[PIECE_BYTES + 9] ?? 0) ^ 1;
   const { body, adopted } = part({}, wrong, () => false);
   assert.deepEqual(await all(body), wrong);
@@ -91,7 +91,7 @@ test("the origin's own answer is the page's, right or wrong, but wrong pieces an
 
 test("after a seek into a piece, the following ones are adopted, but no other source continues", async () => {
   const { body, adopted } = part({ start: 100, from: 100 });
-  assert.deepEqual(await all(body), FILM_BYTES.slice(100));
+  assert.deepEqual(await all(body), VIDEO_BYTES.slice(100));
   assert.deepEqual([adopted, body.canBeContinued()], [[1, 2, 3], false]);
 });
 

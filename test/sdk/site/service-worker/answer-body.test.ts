@@ -4,12 +4,12 @@ import { toHex } from "#sdk/base/bytes.ts";
 import type { ByteRange } from "#sdk/client/responses/response.ts";
 import { gapEnd, storedPart } from "#sdk/site/service-worker/answer-body.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
-import { bytesOfAnswer } from "../../../support/site/relay.ts";
-import { FILM_BYTES, listedOf } from "../../../support/site/worker-stage.ts";
+import { bytesOfResponse } from "../../../support/site/relay.ts";
+import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-const listed = await listedOf(FILM_BYTES);
-const pieceAt = (piece: number) => FILM_BYTES.slice(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
-const END = FILM_BYTES.length;
+const listed = await listedOf(VIDEO_BYTES);
+const pieceAt = (piece: number) => VIDEO_BYTES.slice(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
+const END = VIDEO_BYTES.length;
 
 /** The part of IndexedDB that reads pieces, and what is stored, by the pieces' hashes. */
 const stored = new Map<string, unknown>();
@@ -42,13 +42,13 @@ async function store(
 async function read(range: ByteRange) {
   const used: ByteRange[] = [];
   const part = await storedPart(listed, range, (one) => used.push(one));
-  return part && { bytes: Uint8Array.from(await bytesOfAnswer(part)), used, part };
+  return part && { bytes: Uint8Array.from(await bytesOfResponse(part)), used, part };
 }
 
 test("what is stored is read in one transaction, and counted as used", async (t) => {
   await store(t, [0, 1, 2, 3]);
   const found = await read({ start: 0, end: END });
-  assert.deepEqual(found?.bytes, FILM_BYTES);
+  assert.deepEqual(found?.bytes, VIDEO_BYTES);
   assert.deepEqual(found?.used, [{ start: 0, end: END }]);
   assert.equal(transactions, 1);
   found?.part.cancel();
@@ -59,14 +59,14 @@ test("a range is cut from the pieces that it lies in", async (t) => {
   await store(t, [1, 2]);
   const range = { start: PIECE_BYTES + 5, end: 2 * PIECE_BYTES + 9 };
   const found = await read(range);
-  assert.deepEqual(found?.bytes, FILM_BYTES.slice(range.start, range.end));
+  assert.deepEqual(found?.bytes, VIDEO_BYTES.slice(range.start, range.end));
   assert.deepEqual(found?.used, [range]);
 });
 
 test("it ends where a piece is missing, and there is none of it when that is the first", async (t) => {
   await store(t, [0, 2, 3]);
   const found = await read({ start: 100, end: END });
-  assert.deepEqual(found?.bytes, FILM_BYTES.slice(100, PIECE_BYTES));
+  assert.deepEqual(found?.bytes, VIDEO_BYTES.slice(100, PIECE_BYTES));
   assert.deepEqual(found?.used, [{ start: 100, end: PIECE_BYTES }]);
   assert.equal(await read({ start: PIECE_BYTES, end: END }), undefined);
 });

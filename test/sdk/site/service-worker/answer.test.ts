@@ -11,19 +11,19 @@ import { bytesIn } from "../../../support/client/site.ts";
 import { fakeNetwork } from "../../../support/site/fake-network.ts";
 import { bodyOfChunks } from "../../../support/site/relay.ts";
 import {
-  FILM,
-  FILM_BYTES,
   type LeadingPage,
   listedOf,
   MANIFEST,
   OTHER_BYTES,
   openWorker,
+  VIDEO,
+  VIDEO_BYTES,
 } from "../../../support/site/worker-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
-const listed = await listedOf(FILM_BYTES, "video/mp4");
+const listed = await listedOf(VIDEO_BYTES, "video/mp4");
 const other = await listedOf(OTHER_BYTES, "video/mp4");
-const LAST = FILM_BYTES.length - 1;
+const LAST = VIDEO_BYTES.length - 1;
 
 /** An engine that has these bytes. Its bodies break off after `breaksAt` bytes, or stop there. */
 function engine(bytes: Uint8Array, of: ListedFile, { breaksAt = Infinity, waits = false } = {}): FetchListed {
@@ -58,12 +58,12 @@ interface Asking {
 /** A worker, a network, and a function with which a page requests the film. */
 function stage(t: TestContext) {
   const worker = openWorker(t);
-  const network = fakeNetwork(t, FILM_BYTES);
+  const network = fakeNetwork(t, VIDEO_BYTES);
   const heads = new OriginHeads();
   const keepAlive = { begin: () => () => undefined, passedOn: () => undefined };
   const { leaders } = worker;
   const ask = async ({ range: header, isPlayer = false, pageId = "another", as }: Asking = {}) => {
-    const request = new Request(FILM, header === undefined ? {} : { headers: { range: header } });
+    const request = new Request(VIDEO, header === undefined ? {} : { headers: { range: header } });
     const range = answerFor(listed, header ?? null)?.range ?? assert.fail();
     const parts = { request, range, leaders, heads, keepAlive, isPlayer, listed: { ...listed, ...as } };
     return new Answer({ ...parts, pageId }).get();
@@ -109,37 +109,37 @@ async function repliesOf(page: LeadingPage, count: number): Promise<void> {
 test("the leading page answers with the heads that the origin sends, who is asked for one byte", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.headers = { "content-disposition": "inline", "content-type": "video/mp4; codecs=x", "x-own": "1" };
-  const page = lead("a", engine(FILM_BYTES, listed));
+  const page = lead("a", engine(VIDEO_BYTES, listed));
   const { response, isMade } = await ask();
   assert.deepEqual([response.status, isMade], [200, true]);
   assert.deepEqual(Object.fromEntries(response.headers), {
     ...network.headers,
-    "content-length": String(FILM_BYTES.length),
+    "content-length": String(VIDEO_BYTES.length),
     etag: '"of the origin"',
   });
-  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
   assert.deepEqual([ranges(), network.requests[0]?.cache], [[ONE_BYTE], "no-store"]);
   const part = await ask({ range: "bytes=70000-139999" });
   assert.deepEqual(
     [part.response.status, part.response.headers.get("content-range")],
-    [206, `bytes 70000-139999/${FILM_BYTES.length}`],
+    [206, `bytes 70000-139999/${VIDEO_BYTES.length}`],
   );
-  assert.deepEqual(await bytesIn(part.response), FILM_BYTES.slice(70_000, 140_000));
+  assert.deepEqual(await bytesIn(part.response), VIDEO_BYTES.slice(70_000, 140_000));
   assert.deepEqual(page.asked, [
-    [FILM, null],
-    [FILM, "bytes=70000-139999"],
+    [VIDEO, null],
+    [VIDEO, "bytes=70000-139999"],
   ]);
 });
 
 test("a file that is known is asked for anew when it has to be, and its heads are those of the last answer", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
-  lead("a", engine(FILM_BYTES, listed));
+  lead("a", engine(VIDEO_BYTES, listed));
   await (await ask()).response.arrayBuffer();
   const { response } = await ask();
   assert.deepEqual([ranges(), response.headers.get("age")], [[ONE_BYTE, '"of the origin"'], "5"]);
-  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
   network.answer = () => Promise.reject(new TypeError("It is down."));
-  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES, "what it said last holds");
+  assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES, "what it said last holds");
   network.answer = async () => new Response("gone", { status: 404 });
   assert.equal((await ask()).response.status, 404);
 });
@@ -147,7 +147,7 @@ test("a file that is known is asked for anew when it has to be, and its heads ar
 test("a file that may be kept for a while is not asked for anew", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.headers = { "cache-control": "max-age=60" };
-  lead("a", engine(FILM_BYTES, listed));
+  lead("a", engine(VIDEO_BYTES, listed));
   for (const _turn of [1, 2]) await (await ask()).response.arrayBuffer();
   assert.deepEqual(ranges(), [ONE_BYTE]);
 });
@@ -160,10 +160,10 @@ for (const [what, headers] of [
   test(`where the origin's file is ${what}, the page gets the network's own answer`, async (t) => {
     const { lead, network, ask, ranges } = stage(t);
     network.headers = headers;
-    const page = lead("a", engine(FILM_BYTES, listed));
+    const page = lead("a", engine(VIDEO_BYTES, listed));
     const { response, isMade } = await ask();
     assert.deepEqual([ranges(), isMade], [[ONE_BYTE, null], false]);
-    assert.deepEqual(await bytesIn(response), FILM_BYTES);
+    assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
     assert.deepEqual(page.asked, []);
   });
 
@@ -179,7 +179,7 @@ for (const [what, as, isMade] of [
   test(`a text can change and keep its length: one that is ${what}`, async (t) => {
     const { lead, network, ask } = stage(t);
     network.headers = DATED;
-    lead("a", engine(FILM_BYTES, listed));
+    lead("a", engine(VIDEO_BYTES, listed));
     assert.equal((await ask({ as: { ...TEXT, ...as } })).isMade, isMade);
   });
 
@@ -188,7 +188,7 @@ test("a player that jumps waits for its first bytes, and no other answer is in s
   const dueInMs: (number | undefined)[] = [];
   lead("a", (url, init) => {
     dueInMs.push(init.playback?.dueInMs);
-    return engine(FILM_BYTES, listed)(url, init);
+    return engine(VIDEO_BYTES, listed)(url, init);
   });
   for (const [range, isPlayer] of [
     ["bytes=100-", true],
@@ -202,10 +202,10 @@ test("a player that jumps waits for its first bytes, and no other answer is in s
 test("where nobody leads the network's answer is the page's at once, and what is right of it the next leader's", async (t) => {
   const { lead, network, ask } = stage(t);
   const { response } = await ask();
-  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
   assert.deepEqual(
     network.requests.map(({ url, range }) => [url, range]),
-    [[FILM, null]],
+    [[VIDEO, null]],
   );
   const page = lead("a");
   await waitFor(() => page.received.length === 5);
@@ -221,14 +221,14 @@ test("other viewers who turn up before the network has answered are asked, and t
   const asking = ask({ range: "bytes=100-" });
   await waitFor(() => network.requests.length === 1);
   network.delay = Promise.resolve();
-  const page = lead("a", engine(FILM_BYTES, listed), { company: null, availability: "all" });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { company: null, availability: "all" });
   await settled();
   assert.equal(network.requests[0]?.signal?.aborted, false, "it is not known whether there are any");
   page.reportCompany(true);
-  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES.slice(100));
+  assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES.slice(100));
   assert.equal(network.requests[0]?.signal?.aborted, true);
   assert.deepEqual(ranges(), ["bytes=100-", ONE_BYTE]);
-  assert.deepEqual(page.asked, [[FILM, `bytes=100-${LAST}`]]);
+  assert.deepEqual(page.asked, [[VIDEO, `bytes=100-${LAST}`]]);
 });
 
 test("a player's request is aborted too when other viewers turn up, and has its range", async (t) => {
@@ -237,8 +237,8 @@ test("a player's request is aborted too when other viewers turn up, and has its 
   const asking = ask({ range: "bytes=0-", isPlayer: true });
   await waitFor(() => network.requests.length === 1);
   network.delay = Promise.resolve();
-  lead("a", engine(FILM_BYTES, listed));
-  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  lead("a", engine(VIDEO_BYTES, listed));
+  assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES);
   assert.equal(network.requests[0]?.signal?.aborted, true);
   assert.deepEqual(ranges(), ["bytes=0-", ONE_BYTE]);
 });
@@ -258,7 +258,7 @@ test("a leader that was too busy to take the request goes on from the network on
   const { lead, leaders, network, ask } = stage(t);
   const [resume, busy] = [deferred(), deferred()];
   Object.assign(network, { waitsAt: 80_000, resume: resume.promise });
-  const page = lead("a", engine(FILM_BYTES, listed), { busyUntil: busy.promise });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { busyUntil: busy.promise });
   const body = readerOf((await ask()).response);
   await body.atLeast(80_000);
   busy.resolve();
@@ -266,13 +266,13 @@ test("a leader that was too busy to take the request goes on from the network on
   resume.resolve();
   await body.atLeast(2 * PIECE_BYTES + 1);
   await repliesOf(page, 2);
-  assert.deepEqual(await body.rest(), FILM_BYTES);
-  assert.deepEqual(page.asked, [[FILM, `bytes=${3 * PIECE_BYTES}-${LAST}`]]);
+  assert.deepEqual(await body.rest(), VIDEO_BYTES);
+  assert.deepEqual(page.asked, [[VIDEO, `bytes=${3 * PIECE_BYTES}-${LAST}`]]);
 });
 
 test("a busy leader has longer for the files of its own page than for another's or a player's jump", async (t) => {
   const { lead, leaders, ask } = stage(t);
-  lead("a", engine(FILM_BYTES, listed));
+  lead("a", engine(VIDEO_BYTES, listed));
   const asked = t.mock.method(leaders.get(MANIFEST)?.remote ?? assert.fail(), "fetch");
   for (const asking of [{ pageId: "a" }, {}, { pageId: "a", range: "bytes=100-", isPlayer: true }])
     await (await ask(asking)).response.arrayBuffer();
@@ -284,8 +284,8 @@ test("a busy leader has longer for the files of its own page than for another's 
 
 test("a leader that stays silent is not asked again", async (t) => {
   const { lead, ask, ranges } = stage(t);
-  lead("a", engine(FILM_BYTES, listed), { busyUntil: new Promise(() => undefined) });
-  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+  lead("a", engine(VIDEO_BYTES, listed), { busyUntil: new Promise(() => undefined) });
+  assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
   assert.deepEqual(ranges(), [null]);
 });
 
@@ -295,15 +295,15 @@ test("a page without other viewers does not take over what the network is asked 
   network.delay = delay.promise;
   const asking = ask();
   await waitFor(() => network.requests.length === 1);
-  const page = lead("a", engine(FILM_BYTES, listed), { company: false });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { company: false });
   await settled();
   delay.resolve();
-  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES);
   assert.deepEqual([ranges(), page.asked], [[null], []]);
 });
 
 for (const [availability, asked] of [
-  ["all", [[FILM, `bytes=${3 * PIECE_BYTES}-${LAST}`]]],
+  ["all", [[VIDEO, `bytes=${3 * PIECE_BYTES}-${LAST}`]]],
   ["some", []],
   ["none", []],
 ] as const)
@@ -311,10 +311,10 @@ for (const [availability, asked] of [
     const { lead, network, ask, ranges } = stage(t);
     const body = readerOf((await ask()).response);
     await body.atLeast(80_000);
-    const page = lead("a", engine(FILM_BYTES, listed), { availability });
+    const page = lead("a", engine(VIDEO_BYTES, listed), { availability });
     await body.atLeast(2 * PIECE_BYTES + 1);
     await repliesOf(page, 1);
-    assert.deepEqual(await body.rest(), FILM_BYTES);
+    assert.deepEqual(await body.rest(), VIDEO_BYTES);
     assert.deepEqual([page.asked, ranges()], [asked, [null]]);
     if (asked.length) assert.equal(network.requests[0]?.cancelled, true);
   });
@@ -324,19 +324,19 @@ test("a slow origin is not given up for peers that lack the file", async (t) => 
   const delay = deferred();
   network.delay = delay.promise;
   const asking = ask();
-  const page = lead("a", engine(FILM_BYTES, listed), { availability: "none" });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "none" });
   await repliesOf(page, 2);
   delay.resolve();
-  assert.deepEqual(await bytesIn((await asking).response), FILM_BYTES);
+  assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES);
   assert.deepEqual([ranges(), page.asked], [[null], []]);
 });
 
 test("when the leader breaks off, the network goes on with whole pieces that are right", async (t) => {
   const { lead, network, ask } = stage(t);
-  const page = lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000, waits: true }));
+  const page = lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000, waits: true }));
   const { response } = await ask();
   lead("b");
-  assert.deepEqual(await bytesIn(response), FILM_BYTES);
+  assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
   assert.equal(page.asked.length, 1);
   const [, rest] = network.requests;
   assert.ok(rest);
@@ -347,11 +347,11 @@ test("when the leader breaks off, the network goes on with whole pieces that are
 
 test("when the leader closes in the middle, the next one goes on, without the network", async (t) => {
   const { leaders, lead, ask, ranges } = stage(t);
-  lead("a", engine(FILM_BYTES, listed, { breaksAt: 100_000, waits: true }));
+  lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 100_000, waits: true }));
   const body = readerOf((await ask()).response);
   await body.atLeast(1);
-  const next = lead("b", engine(FILM_BYTES, listed));
-  assert.deepEqual(await body.rest(), FILM_BYTES);
+  const next = lead("b", engine(VIDEO_BYTES, listed));
+  assert.deepEqual(await body.rest(), VIDEO_BYTES);
   assert.equal(next.asked.length, 1);
   assert.equal(leaders.get(MANIFEST)?.pageId, "b");
   assert.deepEqual(ranges(), [ONE_BYTE]);
@@ -365,7 +365,7 @@ for (const [what, fetch] of [
   test(`a leader that ${what} is asked once, and the page's own request follows`, async (t) => {
     const { lead, ask, ranges } = stage(t);
     const page = lead("a", fetch);
-    assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+    assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
     assert.deepEqual([page.asked.length, ranges()], [1, [ONE_BYTE, null]]);
   });
 
@@ -387,7 +387,7 @@ for (const company of [undefined, false, true])
     test(`${status ?? "a network error"} reaches the page after one request and no timer, with company ${company}`, async (t) => {
       const { lead, network, ask, ranges } = stage(t);
       network.answer = async () => (status ? new Response("later", { status }) : assert.fail("It is down."));
-      if (company !== undefined) lead("a", engine(FILM_BYTES, listed), { company, availability: "none" });
+      if (company !== undefined) lead("a", engine(VIDEO_BYTES, listed), { company, availability: "none" });
       t.mock.timers.enable({ apis: ["setTimeout"] });
       if (status) assert.equal((await ask()).response.status, status);
       else await assert.rejects(ask(), /It is down/);
@@ -397,17 +397,17 @@ for (const company of [undefined, false, true])
 test("an error for the probe is the page's when peers have only a part, and they bring a whole file", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.answer = async () => new Response("later", { status: 503 });
-  const page = lead("a", engine(FILM_BYTES, listed), { availability: "some" });
+  const page = lead("a", engine(VIDEO_BYTES, listed), { availability: "some" });
   assert.deepEqual([(await ask()).response.status, ranges(), page.asked], [503, [ONE_BYTE], []]);
   page.availability = "all";
-  assert.deepEqual(await bytesIn((await ask()).response), FILM_BYTES);
+  assert.deepEqual(await bytesIn((await ask()).response), VIDEO_BYTES);
 });
 
 for (const control of ["max-age=0, must-revalidate", "no-cache", "no-store"])
   test(`a file with ${control} is not served stale while the origin fails`, async (t) => {
     const { lead, network, ask } = stage(t);
     network.headers = { "cache-control": control };
-    lead("a", engine(FILM_BYTES, listed));
+    lead("a", engine(VIDEO_BYTES, listed));
     await (await ask()).response.arrayBuffer();
     network.answer = async () => new Response("later", { status: 503 });
     assert.equal((await ask()).response.status, 503);
@@ -418,30 +418,30 @@ for (const control of ["max-age=0, must-revalidate", "no-cache", "no-store"])
 test("the engine is not asked for a pre-compressed file, which it would call stale", async (t) => {
   const { lead, network, heads, ask } = stage(t);
   network.headers = { "content-encoding": "gzip" };
-  const page = lead("a", engine(FILM_BYTES, listed));
+  const page = lead("a", engine(VIDEO_BYTES, listed));
   heads.lastWasListed = true;
-  const { isMade } = await ask({ as: { listedUrl: `${FILM}.gz`, isMarked: true } });
-  await (await ask({ as: { url: `${FILM}?2` }, range: "bytes=0-9" })).response.arrayBuffer();
+  const { isMade } = await ask({ as: { listedUrl: `${VIDEO}.gz`, isMarked: true } });
+  await (await ask({ as: { url: `${VIDEO}?2` }, range: "bytes=0-9" })).response.arrayBuffer();
   assert.deepEqual([isMade, page.asked], [false, []]);
 });
 
 test("a part that is shorter than the range is the page's as it is", async (t) => {
   const { network, ask } = stage(t);
-  network.headers = { "content-range": `bytes 0-999/${FILM_BYTES.length}` };
+  network.headers = { "content-range": `bytes 0-999/${VIDEO_BYTES.length}` };
   const { response } = await ask({ range: "bytes=0-" });
   assert.equal(response.headers.get("content-range"), network.headers["content-range"]);
 });
 
 test("bytes of another deployment never follow the leader's: the body fails instead", async (t) => {
   const { lead, network, ask } = stage(t);
-  lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000, waits: true }));
+  lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000, waits: true }));
   network.bytes = OTHER_BYTES;
   const body = readerOf((await ask()).response);
   await body.atLeast(1);
   lead("b");
   await assert.rejects(body.rest(), /is not what the manifest says/);
   const { length } = body.got();
-  assert.deepEqual(body.got(), FILM_BYTES.slice(0, length));
+  assert.deepEqual(body.got(), VIDEO_BYTES.slice(0, length));
   assert.ok(length <= 70_000);
 });
 
@@ -454,7 +454,7 @@ for (const [what, breaksAt] of [
     Object.assign(network, { bytes: OTHER_BYTES, breaksAt });
     const body = readerOf((await ask()).response);
     await body.atLeast(1);
-    const page = lead("a", engine(FILM_BYTES, listed));
+    const page = lead("a", engine(VIDEO_BYTES, listed));
     await assert.rejects(body.rest(), /The line broke/);
     assert.deepEqual(body.got(), OTHER_BYTES.slice(0, breaksAt));
     assert.deepEqual(page.asked, []);
@@ -469,7 +469,7 @@ test("a body that breaks off does so for the page, and is not requested again", 
 
 test("what the engine could not get from the origin, the worker does not request again", async (t) => {
   const { lead, ask, ranges } = stage(t);
-  lead("a", engine(FILM_BYTES, listed, { breaksAt: 70_000 }), { availability: "some" });
+  lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000 }), { availability: "some" });
   await assert.rejects(bytesIn((await ask()).response), /It broke/);
   assert.deepEqual(ranges(), [ONE_BYTE]);
 });
@@ -477,12 +477,12 @@ test("what the engine could not get from the origin, the worker does not request
 for (const isSame of [true, false])
   test(`peers ${isSame ? "continue" : "do not continue"} a body that broke off within a piece of ${isSame ? "the listed" : "another"} version`, async (t) => {
     const { lead, network, ask, ranges } = stage(t);
-    const bytes = FILM_BYTES.map((byte, at) => (isSame || at < PIECE_BYTES ? byte : byte ^ 1));
+    const bytes = VIDEO_BYTES.map((byte, at) => (isSame || at < PIECE_BYTES ? byte : byte ^ 1));
     Object.assign(network, { bytes, breaksAt: PIECE_BYTES + 7000 });
     const body = readerOf((await ask()).response);
     await body.atLeast(PIECE_BYTES + 1);
-    lead("a", engine(FILM_BYTES, listed));
-    if (isSame) assert.deepEqual(await body.rest(), FILM_BYTES);
+    lead("a", engine(VIDEO_BYTES, listed));
+    if (isSame) assert.deepEqual(await body.rest(), VIDEO_BYTES);
     else await assert.rejects(body.rest(), /The line broke/);
     assert.deepEqual(ranges(), [null]);
   });
@@ -491,18 +491,18 @@ test("the whole file in response to the probe is not given up for peers", async 
   const { lead, network, ask, ranges } = stage(t);
   const resumed = deferred();
   Object.assign(network, { ranges: false, waitsAt: 10_000, resume: resumed.promise });
-  const page = lead("a", engine(FILM_BYTES, listed));
+  const page = lead("a", engine(VIDEO_BYTES, listed));
   const body = readerOf((await ask()).response);
   await body.atLeast(1);
   await page.flush();
   resumed.resolve();
-  assert.deepEqual(await body.rest(), FILM_BYTES);
+  assert.deepEqual(await body.rest(), VIDEO_BYTES);
   assert.deepEqual([ranges(), page.asked], [[ONE_BYTE], []]);
 });
 
 test("a page that goes away ends it all", async (t) => {
   const { lead, ask } = stage(t);
-  const page = lead("a", engine(FILM_BYTES, listed, { breaksAt: 100_000, waits: true }));
+  const page = lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 100_000, waits: true }));
   const body = readerOf((await ask()).response);
   await body.atLeast(1);
   await body.cancel();

@@ -4,11 +4,11 @@ import { MIB } from "#sdk/base/bytes.ts";
 import { VERSION } from "#sdk/base/version.ts";
 import type { WorkerMessage } from "#sdk/site/service-worker/messages.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
-import { answered, PATIENT_MS } from "../../../support/site/relay.ts";
-import { FILM, MANIFEST, openWorker } from "../../../support/site/worker-stage.ts";
+import { PATIENT_MS, responseOf } from "../../../support/site/relay.ts";
+import { MANIFEST, openWorker, VIDEO } from "../../../support/site/worker-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
-const QUESTION = { url: FILM, range: null };
+const QUESTION = { url: VIDEO, range: null };
 const endless = async () => new Response(new ReadableStream());
 const silent = () => new Promise<undefined>(() => undefined);
 
@@ -18,9 +18,9 @@ test("the page that leads is told that it is heard, and asked", async (t) => {
   const page = lead("a", async () => new Response("answer"));
   const leader = leaders.get(MANIFEST);
   assert.equal(leader?.pageId, "a");
-  assert.equal((await answered(leader?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail())).status, 200);
+  assert.equal((await responseOf(leader?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail())).status, 200);
   assert.deepEqual(page.received[0], { type: "serving", version: VERSION });
-  assert.deepEqual(page.asked, [[FILM, null]]);
+  assert.deepEqual(page.asked, [[VIDEO, null]]);
   assert.equal(leaders.get("https://site.example/other.json"), undefined);
 });
 
@@ -68,7 +68,7 @@ test("a page that introduces itself anew goes on from there", async (t) => {
   const second = lead("a", async () => new Response("answer"));
   assert.equal(await asking, "gone");
   const asked = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail();
-  assert.equal((await answered(asked)).status, 200);
+  assert.equal((await responseOf(asked)).status, 200);
   assert.deepEqual([first.asked.length, second.asked.length], [1, 1]);
 });
 
@@ -79,7 +79,7 @@ test("what came from the network before anybody led waits for who does, up to 24
     string,
   ];
   const adopt = (bytes: number, offset: number, manifest = MANIFEST) =>
-    leaders.adopt(manifest, { url: FILM, offset, bytes: new Uint8Array(bytes) });
+    leaders.adopt(manifest, { url: VIDEO, offset, bytes: new Uint8Array(bytes) });
   const sent = ({ received }: ReturnType<typeof lead>) =>
     received
       .filter((message): message is Extract<WorkerMessage, { type: "adopt" }> => message.type === "adopt")
@@ -91,7 +91,7 @@ test("what came from the network before anybody led waits for who does, up to 24
   await waitFor(() => sent(page).length === 3);
   // Messages do not wait any more.
   adopt(5, 6);
-  leaders.used(MANIFEST, { url: FILM, start: 1, end: 2, from: "store" });
+  leaders.used(MANIFEST, { url: VIDEO, start: 1, end: 2, from: "store" });
   await waitFor(() => page.received.at(-1)?.type === "used");
   assert.deepEqual(sent(page), [
     [0, 7 * MIB],
@@ -109,7 +109,7 @@ test("what came from the network before anybody led waits for who does, up to 24
 
 test("what the worker read before anybody led is told to who does", async (t) => {
   const { leaders, lead } = openWorker(t);
-  const used = { url: FILM, start: 0, end: 9, from: "store" } as const;
+  const used = { url: VIDEO, start: 0, end: 9, from: "store" } as const;
   leaders.used(MANIFEST, used);
   const page = lead("a", silent);
   await waitFor(() => page.received.length >= 2);
@@ -123,7 +123,7 @@ test("the answers of a page that is gone break off while they are under way", as
   const { leaders, lead, pages } = openWorker(t);
   lead("a", endless);
   const asking = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail();
-  const answer = await answered(asking);
+  const answer = await responseOf(asking);
   leaders.watchPages();
   leaders.watchPages();
   let failed = false;
@@ -162,7 +162,7 @@ test("nobody looks after pages that owe no answer", async (t) => {
   const { leaders, lead, pages } = openWorker(t);
   lead("a", endless);
   const asking = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail();
-  const answer = await answered(asking);
+  const answer = await responseOf(asking);
   leaders.watchPages();
   await waitFor(() => pages.looks === 1);
   answer.cancel();

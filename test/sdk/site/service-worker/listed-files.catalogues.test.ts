@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import { KnownManifests } from "#sdk/site/service-worker/listed-files.ts";
-import { FILM, FILM_BYTES, listedOf, MANIFEST } from "../../../support/site/worker-stage.ts";
+import { listedOf, MANIFEST, VIDEO, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
 /*
  * Node has no IndexedDB, as browsers where storage is forbidden: only what pages report is known.
  * test/browser and test/e2e test what a worker reads that an earlier one wrote.
  */
 
-const { url, sizeBytes, pieceBytes, root, hashes } = await listedOf(FILM_BYTES);
+const { url, sizeBytes, pieceBytes, root, hashes } = await listedOf(VIDEO_BYTES);
 const entry = [url, sizeBytes, pieceBytes, "video/mp4", root, hashes] as const;
 
 /** What a page with a manifest reports. */
@@ -24,33 +24,33 @@ async function knowing() {
 
 test("what a page lists is found, however its URL is written, and nothing else", async () => {
   const catalogues = await knowing();
-  const found = catalogues.find(FILM.replace("film", "fil%6D"));
-  assert.deepEqual(found, { ...(await listedOf(FILM_BYTES, "video/mp4")), publishedAt: 5 });
-  assert.deepEqual(catalogues.find(`${FILM}#t=10`), found);
-  assert.equal(catalogues.find(`${FILM}?other`), undefined);
+  const found = catalogues.find(VIDEO.replace("film", "fil%6D"));
+  assert.deepEqual(found, { ...(await listedOf(VIDEO_BYTES, "video/mp4")), publishedAt: 5 });
+  assert.deepEqual(catalogues.find(`${VIDEO}#t=10`), found);
+  assert.equal(catalogues.find(`${VIDEO}?other`), undefined);
 });
 
 test("another URL names a listed file only by the rules that came with the manifest", async () => {
   const catalogues = await knowing();
-  assert.equal(catalogues.find(`${FILM}?v=2`), undefined);
-  const rules = { folder: new URL(".", FILM).href, mirrors: [], ignoreQuery: ["v"], ignorePath: [] };
+  assert.equal(catalogues.find(`${VIDEO}?v=2`), undefined);
+  const rules = { folder: new URL(".", VIDEO).href, mirrors: [], ignoreQuery: ["v"], ignorePath: [] };
   catalogues.update(MANIFEST, { ...CATALOGUE, rules });
-  const found = catalogues.find(`${FILM}?v=2`);
-  assert.deepEqual([found?.url, found?.listedUrl], [`${FILM}?v=2`, FILM]);
-  assert.equal(catalogues.find(`${FILM}?v=2&w=200`), undefined);
+  const found = catalogues.find(`${VIDEO}?v=2`);
+  assert.deepEqual([found?.url, found?.listedUrl], [`${VIDEO}?v=2`, VIDEO]);
+  assert.equal(catalogues.find(`${VIDEO}?v=2&w=200`), undefined);
 });
 
 test("what a page marked is known as marked", async () => {
   const catalogues = await knowing();
-  catalogues.mark([`${FILM}#t=10`]);
-  assert.equal(catalogues.find(FILM)?.isMarked, true);
+  catalogues.mark([`${VIDEO}#t=10`]);
+  assert.equal(catalogues.find(VIDEO)?.isMarked, true);
 });
 
 test("of a live stream nothing is learnt", async () => {
   const catalogues = new KnownManifests();
   assert.equal(catalogues.update(MANIFEST, { content: "", entries: [entry] }), false);
   await catalogues.loaded;
-  assert.equal(catalogues.find(FILM), undefined);
+  assert.equal(catalogues.find(VIDEO), undefined);
 });
 
 for (const [what, answer, isUsed, isLeft] of [
@@ -65,5 +65,5 @@ for (const [what, answer, isUsed, isLeft] of [
     const catalogues = await knowing();
     await catalogues.dropUnpublished(() => isUsed);
     assert.equal(asked.mock.callCount(), isUsed ? 0 : 1);
-    assert.equal(catalogues.find(FILM) !== undefined, isLeft);
+    assert.equal(catalogues.find(VIDEO) !== undefined, isLeft);
   });

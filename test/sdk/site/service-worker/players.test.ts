@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Players } from "#sdk/site/service-worker/players.ts";
-import { FILM } from "../../../support/site/worker-stage.ts";
+import { VIDEO } from "../../../support/site/worker-stage.ts";
 
 /*
  * Node has no IndexedDB, as browsers where storage is forbidden. What outlives a worker is tested in
  * test/e2e/site/worker-media.test.ts.
  */
 
-const VIDEO = { mediaType: "video/mp4", isMarked: false };
-const FIRST = { url: FILM, range: "bytes=0-" };
-const JUMP = { url: FILM, range: "bytes=1000-" };
-const WHOLE = { url: FILM, range: null };
+const MP4 = { mediaType: "video/mp4", isMarked: false };
+const FIRST = { url: VIDEO, range: "bytes=0-" };
+const JUMP = { url: VIDEO, range: "bytes=1000-" };
+const WHOLE = { url: VIDEO, range: null };
 
 async function playersOf(...open: string[]) {
   const pages = { matchAll: async () => open.map((id) => ({ id, postMessage: () => undefined })) };
@@ -22,14 +22,14 @@ async function playersOf(...open: string[]) {
 
 test("while it is not known what an earlier worker did, nothing can be said", async () => {
   const { players } = await playersOf();
-  assert.equal(new Players({ matchAll: async () => [] }).isWorkers("page", FIRST, VIDEO), undefined);
-  assert.equal(players.isWorkers("page", FIRST, VIDEO), true);
+  assert.equal(new Players({ matchAll: async () => [] }).isWorkers("page", FIRST, MP4), undefined);
+  assert.equal(players.isWorkers("page", FIRST, MP4), true);
 });
 
 test("what is listed is the worker's, and remains so when it is listed no more", async () => {
   const { players } = await playersOf("page");
   for (const first of [FIRST, WHOLE]) {
-    assert.equal(players.isWorkers("page", first, VIDEO), true);
+    assert.equal(players.isWorkers("page", first, MP4), true);
     assert.equal(players.isWorkers("page", JUMP, undefined), true);
   }
 });
@@ -37,23 +37,23 @@ test("what is listed is the worker's, and remains so when it is listed no more",
 test("what was not listed when it began remains the network's, however its URL is written", async () => {
   const { players } = await playersOf("page", "other");
   assert.equal(players.isWorkers("page", FIRST, undefined), false);
-  assert.equal(players.isWorkers("page", JUMP, VIDEO), false);
-  assert.equal(players.isWorkers("page", { ...FIRST, url: FILM.replace("film", "fil%6D") }, VIDEO), false);
-  assert.equal(players.isWorkers("other", FIRST, VIDEO), true, "another page's player is another");
+  assert.equal(players.isWorkers("page", JUMP, MP4), false);
+  assert.equal(players.isWorkers("page", { ...FIRST, url: VIDEO.replace("film", "fil%6D") }, MP4), false);
+  assert.equal(players.isWorkers("other", FIRST, MP4), true, "another page's player is another");
 });
 
 test("on a page that was there before the worker, that is its own which begins before its eyes", async () => {
   const { players } = await playersOf("page");
   players.addLatePage("page", []);
-  assert.equal(players.isWorkers("page", JUMP, VIDEO), false);
+  assert.equal(players.isWorkers("page", JUMP, MP4), false);
   assert.equal(
-    players.isWorkers("page", FIRST, VIDEO),
+    players.isWorkers("page", FIRST, MP4),
     false,
     "it has begun: a player asks for its beginning again",
   );
-  const other = FILM.replace("film", "other");
-  assert.equal(players.isWorkers("page", { ...FIRST, url: other }, VIDEO), true);
-  assert.equal(players.isWorkers("page", { ...JUMP, url: other }, VIDEO), true);
+  const other = VIDEO.replace("film", "other");
+  assert.equal(players.isWorkers("page", { ...FIRST, url: other }, MP4), true);
+  assert.equal(players.isWorkers("page", { ...JUMP, url: other }, MP4), true);
 });
 
 test("of what nothing is known of, a jump is left to the network when it is not listed", async () => {
@@ -63,18 +63,18 @@ test("of what nothing is known of, a jump is left to the network when it is not 
 
 test("what a page says that it has begun remains the network's, from its first byte on", async () => {
   const { players } = await playersOf("page");
-  players.addLatePage("page", [`${FILM}#t=10`]);
-  assert.equal(players.isWorkers("page", FIRST, VIDEO), false);
+  players.addLatePage("page", [`${VIDEO}#t=10`]);
+  assert.equal(players.isWorkers("page", FIRST, MP4), false);
 });
 
 test("what the network was seen to begin is its own", async () => {
   const { players } = await playersOf("page");
   players.startedByNetwork("page", FIRST);
-  assert.equal(players.isWorkers("page", JUMP, VIDEO), false);
-  const other = FILM.replace("film", "other");
+  assert.equal(players.isWorkers("page", JUMP, MP4), false);
+  const other = VIDEO.replace("film", "other");
   players.startedByNetwork("page", { ...JUMP, url: other });
   assert.equal(
-    players.isWorkers("page", { ...JUMP, url: other }, VIDEO),
+    players.isWorkers("page", { ...JUMP, url: other }, MP4),
     true,
     "an error in the middle begins nothing",
   );
@@ -89,32 +89,32 @@ test("what is known of pages that are gone is forgotten", async (t) => {
   const { players, open } = await playersOf("page", "other");
   assert.equal(players.isWorkers("page", FIRST, undefined), false);
   await tidied();
-  assert.equal(players.isWorkers("page", JUMP, VIDEO), false, "it is open still");
+  assert.equal(players.isWorkers("page", JUMP, MP4), false, "it is open still");
   open.shift();
   players.addLatePage("other", []);
   await tidied();
-  assert.equal(players.isWorkers("page", JUMP, VIDEO), true);
+  assert.equal(players.isWorkers("page", JUMP, MP4), true);
 });
 
 for (const playlist of ["/film/index.m3u8?token=1.mp4", "/play?id=1", "https://cdn.example/a.mp4/index.m3u8"])
   test(`native HLS from ${playlist} gets all segments from the network, whatever their names`, async () => {
     const { players } = await playersOf("page", "other");
-    assert.equal(players.isWorkers("page", FIRST, VIDEO), true);
-    players.loads("page", new URL(playlist, FILM).href, undefined);
-    const request = (name: string) => ({ ...FIRST, url: new URL(name, FILM).href });
-    assert.equal(players.isWorkers("page", request("init.mp4"), VIDEO), false);
-    assert.equal(players.isWorkers("page", JUMP, VIDEO), true, "a video that has begun continues");
-    assert.equal(players.isWorkers("page", request("marked.mp4"), { ...VIDEO, isMarked: true }), true);
+    assert.equal(players.isWorkers("page", FIRST, MP4), true);
+    players.loads("page", new URL(playlist, VIDEO).href, undefined);
+    const request = (name: string) => ({ ...FIRST, url: new URL(name, VIDEO).href });
+    assert.equal(players.isWorkers("page", request("init.mp4"), MP4), false);
+    assert.equal(players.isWorkers("page", JUMP, MP4), true, "a video that has begun continues");
+    assert.equal(players.isWorkers("page", request("marked.mp4"), { ...MP4, isMarked: true }), true);
     const marked = { mediaType: "application/vnd.apple.mpegurl", isMarked: true };
     assert.equal(players.isWorkers("page", request("marked.m3u8"), marked), false);
-    assert.equal(players.isWorkers("other", request("init.mp4"), VIDEO), true);
+    assert.equal(players.isWorkers("other", request("init.mp4"), MP4), true);
   });
 
 test("a video file is no sign of a stream, and a late page that told nothing may play one", async () => {
   const { players } = await playersOf("page", "other");
   players.loads("page", "https://cdn.example/intro.WEBM#t=1", undefined);
-  players.loads("page", FILM, "video/mp4");
-  assert.equal(players.isWorkers("page", FIRST, VIDEO), true);
+  players.loads("page", VIDEO, "video/mp4");
+  assert.equal(players.isWorkers("page", FIRST, MP4), true);
   players.addLatePage("other", undefined);
-  assert.equal(players.isWorkers("other", FIRST, VIDEO), false);
+  assert.equal(players.isWorkers("other", FIRST, MP4), false);
 });

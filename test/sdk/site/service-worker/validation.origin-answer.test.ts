@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { compareResponse } from "#sdk/site/service-worker/validation.ts";
-import { FILM_BYTES, listedOf } from "../../../support/site/worker-stage.ts";
+import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-const LISTED = { ...(await listedOf(FILM_BYTES)), publishedAt: Date.parse("2026-05-04T08:00:00Z") };
-const BYTES = String(FILM_BYTES.length);
+const LISTED = { ...(await listedOf(VIDEO_BYTES)), publishedAt: Date.parse("2026-05-04T08:00:00Z") };
+const BYTES = String(VIDEO_BYTES.length);
 
 const answer = (headers: Record<string, string>, status = 200, more: Partial<Response> = {}) =>
   ({ status, headers: new Headers(headers), redirected: false, type: "basic", ...more }) as Response;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isFresh, OriginHeads } from "#sdk/site/service-worker/validation.ts";
-import { FILM_BYTES, listedOf, OTHER_BYTES } from "../../../support/site/worker-stage.ts";
+import { listedOf, OTHER_BYTES, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-const listed = await listedOf(FILM_BYTES);
+const listed = await listedOf(VIDEO_BYTES);
 const NOW = Date.parse("2026-05-04T08:00:00Z");
 const ago = (seconds: number) => new Date(NOW - seconds * 1000).toUTCString();
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { OriginHeads, Validation } from "#sdk/site/service-worker/validation.ts";
-import { FILM, FILM_BYTES, listedOf } from "../../../support/site/worker-stage.ts";
+import { listedOf, VIDEO, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";
 
-const listed = await listedOf(FILM_BYTES, "video/mp4");
+const listed = await listedOf(VIDEO_BYTES, "video/mp4");
 const PART = {
-  "content-range": `bytes 0-0/${FILM_BYTES.length}`,
+  "content-range": `bytes 0-0/${VIDEO_BYTES.length}`,
   "content-type": "video/mp4",
   etag: '"1"',
 };
@@ -22,7 +22,7 @@ function stage(t: TestContext, answers: readonly (Response | undefined)[]) {
     return answer;
   });
   const heads = new OriginHeads();
-  return { heads, asked, validation: new Validation(new Request(FILM), listed, heads) };
+  return { heads, asked, validation: new Validation(new Request(VIDEO), listed, heads) };
 }
 
 const movedTo = (url: string, response: Response) =>

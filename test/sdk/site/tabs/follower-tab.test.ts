@@ -5,7 +5,7 @@ import type { RivuletEvents } from "#sdk/client/events.ts";
 import { NO_STATS } from "#sdk/client/statistics.ts";
 import { deferred } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";
-import { FILM, FILM_BYTES, openBrowser } from "../../../support/site/browser.ts";
+import { openBrowser, VIDEO, VIDEO_BYTES } from "../../../support/site/browser.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 const A_STATS = { ...NO_STATS, peerBytes: 700, tracker: "up" } as const;
@@ -21,10 +21,10 @@ test("the first tab leads, and a second one asks it, byte for byte", async (t) =
   const own = await leader.fetch("/film.bin");
   const relayed = await follower.fetch("/film.bin");
   assert.equal(relayed.status, 200);
-  assert.equal(relayed.url, FILM);
+  assert.equal(relayed.url, VIDEO);
   assert.deepEqual(Object.fromEntries(relayed.headers), Object.fromEntries(own.headers));
-  assert.deepEqual(await bytesIn(relayed), FILM_BYTES);
-  assert.deepEqual(await bytesIn(own), FILM_BYTES);
+  assert.deepEqual(await bytesIn(relayed), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(own), VIDEO_BYTES);
   assert.equal(engines.length, 1);
 });
 
@@ -36,8 +36,8 @@ test("a follower's Range is the leader's answer, with its status and its place",
   const part = await ranged("bytes=4000-9999");
   assert.deepEqual([part.status, part.statusText], [206, "Partial Content"]);
   assert.equal(part.headers.get("content-range"), "bytes 4000-9999/12345");
-  assert.deepEqual(await bytesIn(part), FILM_BYTES.slice(4000, 10_000));
-  assert.deepEqual(await bytesIn(await ranged("bytes=-45")), FILM_BYTES.slice(12_300));
+  assert.deepEqual(await bytesIn(part), VIDEO_BYTES.slice(4000, 10_000));
+  assert.deepEqual(await bytesIn(await ranged("bytes=-45")), VIDEO_BYTES.slice(12_300));
   const none = await ranged("bytes=99999-");
   assert.deepEqual([none.status, none.statusText], [416, "Range Not Satisfiable"]);
   assert.equal((await bytesIn(none)).byteLength, 0);
@@ -49,7 +49,7 @@ test("a follower's Range is the leader's answer, with its status and its place",
 
 test("an answer of no bytes is one", async (t) => {
   const browser = openBrowser(t);
-  browser.next.files = new Map([[FILM, new Uint8Array()]]);
+  browser.next.files = new Map([[VIDEO, new Uint8Array()]]);
   browser.open();
   const answer = await browser.open().fetch("/film.bin");
   assert.deepEqual([answer.status, (await bytesIn(answer)).byteLength], [200, 0]);
@@ -74,9 +74,9 @@ test("a follower knows what is listed, however its URL is written", async (t) =>
   const follower = open();
   await follower.ready;
   for (const tab of [leader, follower]) {
-    assert.equal(tab.sizeOf("/film.bin"), FILM_BYTES.length);
-    assert.equal(tab.sizeOf("fil%6D.bin#t=10"), FILM_BYTES.length);
-    assert.equal(tab.lists(FILM), true);
+    assert.equal(tab.sizeOf("/film.bin"), VIDEO_BYTES.length);
+    assert.equal(tab.sizeOf("fil%6D.bin#t=10"), VIDEO_BYTES.length);
+    assert.equal(tab.lists(VIDEO), true);
     assert.equal(tab.lists("/film.bin?other"), false);
     assert.equal(tab.lists("https://"), false);
   }
@@ -94,15 +94,15 @@ test("a follower has the leader retry a manifest that did not load, and uses it 
   const needs = engine.manifestNeeds;
   assert.equal(await (await follower.fetch("/film.bin")).text(), "the origin's own");
   await waitFor(() => engine.manifestNeeds > needs);
-  engine.rules = { folder: new URL(".", FILM).href, mirrors: [], ignoreQuery: ["v"], ignorePath: [] };
+  engine.rules = { folder: new URL(".", VIDEO).href, mirrors: [], ignoreQuery: ["v"], ignorePath: [] };
   engine.recover();
   await waitFor(() => follower.state === "running");
   assert.equal(follower.error, undefined);
   assert.deepEqual(
-    ["?v=2", "?t=2"].map((query) => follower.lists(FILM + query)),
+    ["?v=2", "?t=2"].map((query) => follower.lists(VIDEO + query)),
     [true, false],
   );
-  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), VIDEO_BYTES);
 });
 
 test("a follower's figures, state and line are the leader's", async (t) => {
@@ -158,7 +158,7 @@ test("a follower that greets twice, as one does that took its leader to sleep, h
   assert.ok(engine);
   await waitFor(() => engine.listeners.get("piece") === 1);
   for (const greeting of greetings) room.postMessage(greeting);
-  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), VIDEO_BYTES);
   assert.equal(engine.listeners.get("piece"), 1);
   engine.emitter.emit("piece", { path: "a", bytes: 1, source: { from: "store" } });
   await waitFor(() => received.length > 0);
@@ -211,7 +211,7 @@ test("followers that wait for a first leader are answered by it", async (t) => {
   const fetching = follower.fetch("/film.bin");
   await waitFor(() => browser.engines.length > 0);
   browser.engines[0]?.start();
-  assert.deepEqual(await bytesIn(await fetching), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await fetching), VIDEO_BYTES);
   assert.deepEqual(browser.plain, []);
 });
 

@@ -5,13 +5,13 @@ import type { RemoteFetchRequest } from "#sdk/site/tabs/messages.ts";
 import { type FetchListed, RemoteFetchClient, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import {
-  answered,
   bodyOfChunks,
-  bytesOfAnswer,
+  bytesOfResponse,
   callRelay,
   channelRelay,
   PATIENT_MS,
-  QUESTION,
+  REQUEST,
+  responseOf,
   URL_A,
 } from "../../../support/site/relay.ts";
 
@@ -32,10 +32,10 @@ for (const [what, relayOf] of [
     const { body } = bodyOfChunks([chunk(1, 2), chunk(3), chunk(4, 5)]);
     const headers = { "content-range": "bytes 10-14/20", etag: '"x"' };
     const { client, sent } = relayOf(t, answer(body, { status: 206, headers }));
-    const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+    const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
     assert.equal(got.status, 206);
     assert.deepEqual(Object.fromEntries(got.headers), headers);
-    assert.deepEqual(await bytesOfAnswer(got), [1, 2, 3, 4, 5]);
+    assert.deepEqual(await bytesOfResponse(got), [1, 2, 3, 4, 5]);
     assert.equal(await got.read(), undefined);
     assert.deepEqual(
       sent.map(({ type }) => type),
@@ -46,7 +46,7 @@ for (const [what, relayOf] of [
 
   test(`over ${what} no more than there is room for is on its way, and reading makes room`, async (t) => {
     const { client, asked, sentBytes } = relayOf(t, answer(bodyOfChunks(endless(64 * KIB)).body));
-    const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+    const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
     // By then everything is sent that can be.
     for (let turn = 0; turn < 40; turn++) await settled();
     assert.equal(sentBytes(), 2 * MIB);
@@ -63,7 +63,7 @@ for (const [what, relayOf] of [
   test(`over ${what} an answer that nobody wants any more is read no further`, async (t) => {
     const source = bodyOfChunks(endless(512 * KIB));
     const { client, sentBytes } = relayOf(t, answer(source.body));
-    const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+    const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
     for (let turn = 0; turn < 10; turn++) await settled();
     got.cancel();
     for (let turn = 0; turn < 10; turn++) await settled();
@@ -76,7 +76,7 @@ for (const [what, relayOf] of [
 
 test("an empty body is an answer too", async () => {
   const { client } = callRelay(answer(null, { status: 416 }));
-  const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+  const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
   assert.equal(got.status, 416);
   assert.equal(await got.read(), undefined);
 });
@@ -88,8 +88,8 @@ test("the leader is asked for the URL, the range and what the player knows, and 
     return new Response(bodyOfChunks(endless(MIB)).body);
   });
   const playback = { dueInMs: 700 };
-  const got = await answered(client.fetch({ url: URL_A, range: "bytes=5-", playback }, PATIENT_MS));
-  await answered(client.fetch(QUESTION, PATIENT_MS));
+  const got = await responseOf(client.fetch({ url: URL_A, range: "bytes=5-", playback }, PATIENT_MS));
+  await responseOf(client.fetch(REQUEST, PATIENT_MS));
   const [[url, init], [, plain]] = asked as [Parameters<FetchListed>, Parameters<FetchListed>];
   assert.equal(url, URL_A);
   assert.deepEqual(new Headers(init.headers).get("range"), "bytes=5-");
@@ -105,22 +105,22 @@ test("a view of a larger buffer is sent as a copy, and a buffer of its own is gi
   const larger = Uint8Array.from({ length: 8 }, (_, at) => at);
   const own = chunk(9);
   const { client } = channelRelay(t, answer(bodyOfChunks([larger.subarray(2, 4), own]).body));
-  assert.deepEqual(await bytesOfAnswer(await answered(client.fetch(QUESTION, PATIENT_MS))), [2, 3, 9]);
+  assert.deepEqual(await bytesOfResponse(await responseOf(client.fetch(REQUEST, PATIENT_MS))), [2, 3, 9]);
   assert.deepEqual([larger.byteLength, own.byteLength], [8, 0]);
 });
 
 test("what the leader refuses, or cannot fetch, has no answer", async () => {
   const refusing = callRelay(async () => undefined);
-  assert.equal(await refusing.client.fetch(QUESTION, PATIENT_MS), undefined);
+  assert.equal(await refusing.client.fetch(REQUEST, PATIENT_MS), undefined);
   const failing = callRelay(() => Promise.reject(new TypeError("The line is down.")));
-  assert.equal(await failing.client.fetch(QUESTION, PATIENT_MS), undefined);
+  assert.equal(await failing.client.fetch(REQUEST, PATIENT_MS), undefined);
   assert.deepEqual([refusing.client.pendingCount, failing.client.pendingCount], [0, 0]);
 });
 
 test("a leader that does not take the question in time is asked no more", async () => {
   const asked: RemoteFetchRequest[] = [];
   const client = new RemoteFetchClient({ post: (message) => void asked.push(message) });
-  assert.equal(await client.fetch(QUESTION, 1), undefined);
+  assert.equal(await client.fetch(REQUEST, 1), undefined);
   assert.deepEqual(
     asked.map(({ type, id }) => [type, id]),
     [
@@ -137,10 +137,10 @@ test("a leader that does not take the question in time is asked no more", async 
 test("a leader that has taken the question may take its time for as long as it is awake", async () => {
   const late = deferred<Response>();
   const { client, server, asked } = callRelay(() => late.promise);
-  const asking = client.fetch(QUESTION, 5);
+  const asking = client.fetch(REQUEST, 5);
   while (asked.length < 5) await new Promise((resolve) => setTimeout(resolve, 1));
   late.resolve(new Response(bodyOfChunks(endless(MIB)).body));
-  const got = await answered(asking);
+  const got = await responseOf(asking);
   assert.equal(got.status, 200);
   got.cancel();
   server.close();
@@ -158,8 +158,8 @@ test("a leader that falls asleep over a question owes no answer, and one in the 
     { post: (message) => server.receive(message) },
     () => silent.push(client.pendingCount),
   );
-  const asking = client.fetch(QUESTION, 20);
-  const got = await answered(client.fetch({ url: `${URL_A}?b`, range: null }, 20));
+  const asking = client.fetch(REQUEST, 20);
+  const got = await responseOf(client.fetch({ url: `${URL_A}?b`, range: null }, 20));
   isAwake = false;
   assert.equal(await asking, undefined);
   const reading = async () => {
@@ -172,7 +172,7 @@ test("a leader that falls asleep over a question owes no answer, and one in the 
 
 test("when the leader closes before it answered, it is gone", async () => {
   const { client } = callRelay(() => new Promise(() => undefined));
-  const asking = client.fetch(QUESTION, PATIENT_MS);
+  const asking = client.fetch(REQUEST, PATIENT_MS);
   client.close();
   assert.equal(await asking, "gone");
 });
@@ -180,7 +180,7 @@ test("when the leader closes before it answered, it is gone", async () => {
 test("when the leader closes in the middle, what came may be read, and then the answer fails", async () => {
   const { body } = bodyOfChunks(endless(MIB));
   const { client } = callRelay(answer(body));
-  const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+  const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
   await settled();
   const waiting = (async () => {
     await got.read();
@@ -194,7 +194,7 @@ test("when the leader closes in the middle, what came may be read, and then the 
 test("an answer that fails in the middle says with what", async () => {
   const { body } = bodyOfChunks([chunk(1, 2)], new TypeError("The line broke."));
   const { client } = callRelay(answer(body));
-  const got = await answered(client.fetch(QUESTION, PATIENT_MS));
+  const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
   assert.deepEqual(await got.read(), chunk(1, 2));
   await assert.rejects(got.read(), /TypeError: The line broke\./);
 });
@@ -207,7 +207,7 @@ test("a leader that closes stops all that it is answering, and says nothing more
     const { value } = bodies.next();
     return value ? Promise.resolve(new Response(value.body)) : late.promise;
   });
-  for (let i = 0; i < 3; i++) void client.fetch(QUESTION, PATIENT_MS);
+  for (let i = 0; i < 3; i++) void client.fetch(REQUEST, PATIENT_MS);
   await settled();
   server.close();
   late.resolve(new Response(bodyOfChunks([chunk(1)]).body));
@@ -226,7 +226,7 @@ test("answers do not mix, however they interleave", async (t) => {
     return new Response(bodyOfChunks([chunk(digit), chunk(digit, digit)]).body);
   });
   const all = [1, 2, 3].map(async (digit) =>
-    bytesOfAnswer(await answered(client.fetch({ url: `${URL_A}?${digit}`, range: null }, PATIENT_MS))),
+    bytesOfResponse(await responseOf(client.fetch({ url: `${URL_A}?${digit}`, range: null }, PATIENT_MS))),
   );
   assert.deepEqual(await Promise.all(all), [
     [1, 1, 1],

@@ -4,10 +4,10 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { VERSION } from "#sdk/base/version.ts";
 import { OriginRequests } from "#sdk/site/tabs/tab-role.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
-import { FILM, FILM_BYTES } from "../../../support/site/browser.ts";
+import { VIDEO, VIDEO_BYTES } from "../../../support/site/browser.ts";
 import { linkedPage, MANIFEST, WORKER_URL, workerEnd } from "../../../support/site/fake-container.ts";
 import { FakeEngine } from "../../../support/site/fake-engine.ts";
-import { answered, bytesOfAnswer, PATIENT_MS } from "../../../support/site/relay.ts";
+import { bytesOfResponse, PATIENT_MS, responseOf } from "../../../support/site/relay.ts";
 // The module opens its database once, and keeps it.
 import "#test/support/own-process.ts";
 import { waitFor } from "../../../support/wait-for.ts";
@@ -15,7 +15,7 @@ import { waitFor } from "../../../support/wait-for.ts";
 const READY = { ready: Promise.resolve(), role: "follower" } as const;
 
 function engineOf({ starts = true } = {}): FakeEngine {
-  const engine = new FakeEngine(new Map([[FILM, FILM_BYTES]]), 1);
+  const engine = new FakeEngine(new Map([[VIDEO, VIDEO_BYTES]]), 1);
   if (starts) engine.start();
   return engine;
 }
@@ -37,7 +37,7 @@ test("the worker is registered, and asked to take a page that was there before i
   assert.equal(container.started, true);
   await waitFor(() => container.types.includes("claim"));
   assert.deepEqual(container.registered, [WORKER_URL]);
-  assert.deepEqual(container.sent, [{ rivulet: "claim", media: [FILM], keep: false }]);
+  assert.deepEqual(container.sent, [{ rivulet: "claim", media: [VIDEO], keep: false }]);
   container.control();
   assert.equal(await workerClient.serves(READY), true);
 });
@@ -92,7 +92,7 @@ test("a page introduces itself when its engine runs, and not before", async (t) 
       ...TELLS,
     },
   ]);
-  assert.deepEqual(container.playing, [FILM], "a worker that starts again learns of a stream first");
+  assert.deepEqual(container.playing, [VIDEO], "a worker that starts again learns of a stream first");
 });
 
 test("the worker hears whether there are other viewers", async (t) => {
@@ -118,7 +118,7 @@ test("the worker is told how much of a range the engine and its peers have", asy
   lead(Object.assign(engineOf(), { availability: async () => "some" as const }));
   await waitFor(() => container.ports.length === 1);
   const { post, available } = workerEnd(container.ports[0] ?? assert.fail());
-  post({ type: "available?", id: 0, url: FILM, start: 0, end: 1 });
+  post({ type: "available?", id: 0, url: VIDEO, start: 0, end: 1 });
   await waitFor(() => available.length === 1);
   assert.deepEqual(available, ["some"]);
 });
@@ -126,11 +126,11 @@ test("the worker is told how much of a range the engine and its peers have", asy
 test("the worker hears what is stored as a whole, when the page begins to lead and when it ends", async (t) => {
   const { container, lead } = linkedPage(t);
   const engine = engineOf();
-  engine.whole = [FILM];
+  engine.whole = [VIDEO];
   const stop = lead(engine);
   await waitFor(() => container.sent.length === 2);
   const [, had] = container.sent;
-  assert.deepEqual(had, { rivulet: "had", urls: [FILM], isCached: false });
+  assert.deepEqual(had, { rivulet: "had", urls: [VIDEO], isCached: false });
   stop();
   assert.deepEqual(container.sent.slice(2), [had, { rivulet: "leave", manifest: MANIFEST }]);
 });
@@ -143,13 +143,13 @@ test("a page answers a worker that has to stay awake", async (t) => {
 
 test("a page asks the worker for a file in the browser's cache, and tells it what it marked", async (t) => {
   const { container, workerClient } = linkedPage(t);
-  const found = workerClient.read(FILM);
-  container.ports[0]?.postMessage(FILM_BYTES.buffer);
-  assert.deepEqual(new Uint8Array((await found) ?? assert.fail()), FILM_BYTES);
-  const missing = workerClient.read(FILM);
+  const found = workerClient.read(VIDEO);
+  container.ports[0]?.postMessage(VIDEO_BYTES.buffer);
+  assert.deepEqual(new Uint8Array((await found) ?? assert.fail()), VIDEO_BYTES);
+  const missing = workerClient.read(VIDEO);
   container.ports[1]?.postMessage(null);
   assert.equal(await missing, undefined);
-  const marking = workerClient.mark([FILM]);
+  const marking = workerClient.mark([VIDEO]);
   container.ports[2]?.postMessage("marked");
   await marking;
   assert.deepEqual(container.types, ["read", "read", "mark"]);
@@ -157,19 +157,19 @@ test("a page asks the worker for a file in the browser's cache, and tells it wha
 
 test("a page introduces itself again to a worker that asks who leads, and to another worker", async (t) => {
   const { container, engine, client, post } = await leadingPage(t);
-  const asking = client.fetch({ url: FILM, range: null }, PATIENT_MS);
-  await answered(asking);
+  const asking = client.fetch({ url: VIDEO, range: null }, PATIENT_MS);
+  await responseOf(asking);
   container.emitMessage({ rivulet: "who" });
   container.control();
   for (const foreign of [undefined, null, "who", { type: "who" }, { rivulet: "other" }])
     container.emitMessage(foreign);
   assert.deepEqual(container.types, ["lead", "lead", "lead"]);
   // Only the last port is used.
-  post({ type: "used", url: FILM, start: 0, end: 1, from: "store" });
+  post({ type: "used", url: VIDEO, start: 0, end: 1, from: "store" });
   const last = workerEnd(container.ports[2] ?? assert.fail());
-  last.post({ type: "used", url: FILM, start: 0, end: 2, from: "store" });
+  last.post({ type: "used", url: VIDEO, start: 0, end: 2, from: "store" });
   await waitFor(() => engine.usedParts.length > 0);
-  assert.deepEqual(engine.usedParts, [[FILM, 0, 2, "store"]]);
+  assert.deepEqual(engine.usedParts, [[VIDEO, 0, 2, "store"]]);
   client.close();
 });
 
@@ -199,12 +199,12 @@ test("a leading page's elements wait until the worker says that it answers", asy
 
 test("what the worker asks for is answered by the engine, byte for byte", async (t) => {
   const { engine, client } = await leadingPage(t);
-  const whole = await answered(client.fetch({ url: FILM, range: null }, PATIENT_MS));
-  assert.deepEqual(await bytesOfAnswer(whole), [...FILM_BYTES]);
-  const part = await answered(client.fetch({ url: FILM, range: "bytes=100-199" }, PATIENT_MS));
+  const whole = await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS));
+  assert.deepEqual(await bytesOfResponse(whole), [...VIDEO_BYTES]);
+  const part = await responseOf(client.fetch({ url: VIDEO, range: "bytes=100-199" }, PATIENT_MS));
   assert.deepEqual([part.status, part.headers.get("content-range")], [206, "bytes 100-199/12345"]);
-  assert.deepEqual(await bytesOfAnswer(part), [...FILM_BYTES.slice(100, 200)]);
-  assert.equal(await client.fetch({ url: `${FILM}?other`, range: null }, PATIENT_MS), undefined);
+  assert.deepEqual(await bytesOfResponse(part), [...VIDEO_BYTES.slice(100, 200)]);
+  assert.equal(await client.fetch({ url: `${VIDEO}?other`, range: null }, PATIENT_MS), undefined);
   assert.equal(engine.asked.length, 3);
 });
 
@@ -212,35 +212,35 @@ test("what this page is asking the origin for, for want of a better answer, the 
   const originRequests = new OriginRequests();
   const { engine, client } = await leadingPage(t, originRequests);
   const answer = deferred();
-  const ways = [`${FILM}#t=10`, FILM.replace("film", "fil%6D")];
+  const ways = [`${VIDEO}#t=10`, VIDEO.replace("film", "fil%6D")];
   const passed = ways.map((url) => originRequests.track(url, () => answer.promise));
-  assert.equal(await client.fetch({ url: FILM, range: null }, PATIENT_MS), undefined);
+  assert.equal(await client.fetch({ url: VIDEO, range: null }, PATIENT_MS), undefined);
   assert.equal(engine.asked.length, 0);
   answer.resolve();
   await Promise.all(passed);
   await assert.rejects(
-    originRequests.track(FILM, () => Promise.reject(new TypeError("The origin is down."))),
+    originRequests.track(VIDEO, () => Promise.reject(new TypeError("The origin is down."))),
   );
-  (await answered(client.fetch({ url: FILM, range: null }, PATIENT_MS))).cancel();
-  assert.equal(originRequests.has(FILM), false);
+  (await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS))).cancel();
+  assert.equal(originRequests.has(VIDEO), false);
 });
 
 test("what the network brought is adopted and counted, and what the store had is used", async (t) => {
   const { engine, post } = await leadingPage(t);
-  post({ type: "adopt", url: FILM, offset: 100, bytes: FILM_BYTES.slice(100, 300) });
-  post({ type: "used", url: FILM, start: 5, end: 9, from: "store" });
+  post({ type: "adopt", url: VIDEO, offset: 100, bytes: VIDEO_BYTES.slice(100, 300) });
+  post({ type: "used", url: VIDEO, start: 5, end: 9, from: "store" });
   await waitFor(() => engine.usedParts.length === 2);
-  assert.deepEqual(engine.adopted, [[FILM, 100, FILM_BYTES.slice(100, 300)]]);
+  assert.deepEqual(engine.adopted, [[VIDEO, 100, VIDEO_BYTES.slice(100, 300)]]);
   assert.deepEqual(engine.usedParts, [
-    [FILM, 100, 300, "origin"],
-    [FILM, 5, 9, "store"],
+    [VIDEO, 100, 300, "origin"],
+    [VIDEO, 5, 9, "store"],
   ]);
 });
 
 test("a page that leads no more takes its leave, and answers nothing more", async (t) => {
   const { container, engine, stop, client } = await leadingPage(t);
   engine.stopsAt = 5000;
-  await answered(client.fetch({ url: FILM, range: null }, PATIENT_MS));
+  await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS));
   stop();
   assert.deepEqual(container.types, ["lead", "leave"]);
   assert.equal(engine.inits[0]?.signal?.aborted, true);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesIn } from "../../../support/client/site.ts";
-import { type FakeBrowser, FILM, FILM_BYTES, openBrowser } from "../../../support/site/browser.ts";
+import { type FakeBrowser, openBrowser, VIDEO, VIDEO_BYTES } from "../../../support/site/browser.ts";
 import type { FakeEngine } from "../../../support/site/fake-engine.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
@@ -24,7 +24,7 @@ test("when the leader closes, the tab that came next leads, and the others follo
   assert.equal(engine.state, "destroyed");
   assert.equal(browser.onLead[0]?.over, true);
   await waitFor(() => browser.engines.length === 2);
-  assert.deepEqual(await bytesIn(await (last?.fetch("/film.bin") ?? assert.fail())), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await (last?.fetch("/film.bin") ?? assert.fail())), VIDEO_BYTES);
   assert.deepEqual([next?.role, last?.role], ["leader", "follower"]);
   assert.equal(browser.engines[1]?.asked.length, 1);
   assert.deepEqual(browser.plain, []);
@@ -34,8 +34,8 @@ test("what the leader had verified and not saved is the next one's, once it runs
   const browser = openBrowser(t);
   const { leader, engine } = await withFollowers(browser, 1);
   const pieces = [
-    { url: FILM, offset: 0, bytes: FILM_BYTES.slice(0, 100) },
-    { url: FILM, offset: 4000, bytes: FILM_BYTES.slice(4000, 4100) },
+    { url: VIDEO, offset: 0, bytes: VIDEO_BYTES.slice(0, 100) },
+    { url: VIDEO, offset: 4000, bytes: VIDEO_BYTES.slice(4000, 4100) },
   ];
   engine.unsavedPieces = pieces;
   browser.next.starts = false;
@@ -54,7 +54,7 @@ test("what the leader had verified and not saved is the next one's, once it runs
 test("what one leader left is not the second next one's", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers, engine } = await withFollowers(browser, 2);
-  engine.unsavedPieces = [{ url: FILM, offset: 0, bytes: FILM_BYTES.slice(0, 100) }];
+  engine.unsavedPieces = [{ url: VIDEO, offset: 0, bytes: VIDEO_BYTES.slice(0, 100) }];
   await leader.destroy();
   await waitFor(() => browser.engines[1]?.adopted.length === 1);
   await followers[0]?.destroy();
@@ -75,11 +75,11 @@ for (const [who, reads] of [
     const reading = bytesIn(answer);
     await waitFor(() => browser.engines[0]?.asked.length === 1);
     await leader.destroy();
-    assert.deepEqual(await reading, FILM_BYTES.slice(100));
+    assert.deepEqual(await reading, VIDEO_BYTES.slice(100));
     // The first 5,000 bytes of its body were sent before it closed; how many of them were read by then varies.
     assert.equal(browser.engines[1]?.asked.length, 1);
     const [url, range] = browser.engines[1]?.asked[0] ?? [];
-    assert.equal(url, FILM);
+    assert.equal(url, VIDEO);
     const [, start] = /^bytes=(\d+)-12344$/.exec(range ?? "") ?? [];
     assert.ok(Number(start) >= 100 && Number(start) <= 5100 && Number(start) % 1000 === 100, `${range}`);
     assert.deepEqual(browser.plain, []);
@@ -96,7 +96,7 @@ test("a fetch that the leader took and did not answer is the next one's", async 
   const fetching = followers[1]?.fetch("/film.bin") ?? assert.fail();
   await waitFor(() => taken);
   await leader.destroy();
-  assert.deepEqual(await bytesIn(await fetching), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await fetching), VIDEO_BYTES);
   assert.equal(browser.engines[1]?.asked.length, 1);
 });
 
@@ -127,7 +127,7 @@ test("a body of one deployment does not go on with another's", async (t) => {
   const answer = await (followers[0]?.fetch("/film.bin") ?? assert.fail());
   const reader = answer.body?.getReader() ?? assert.fail();
   const { value } = await reader.read();
-  assert.deepEqual(value, FILM_BYTES.slice(0, 1000));
+  assert.deepEqual(value, VIDEO_BYTES.slice(0, 1000));
   browser.next.version = 2;
   await leader.destroy();
   const rest = (async () => {
@@ -135,7 +135,7 @@ test("a body of one deployment does not go on with another's", async (t) => {
     for (;;) {
       const { done, value } = await reader.read();
       if (done) return assert.fail(`It ended after ${bytes} bytes.`);
-      assert.deepEqual(value, FILM_BYTES.slice(bytes, bytes + value.byteLength));
+      assert.deepEqual(value, VIDEO_BYTES.slice(bytes, bytes + value.byteLength));
       bytes += value.byteLength;
       assert.ok(bytes <= 5000, "Bytes came from the other deployment.");
     }
@@ -169,7 +169,7 @@ test("an engine's script that does not come leaves the page to the origin, and t
   );
   await next.ready;
   assert.equal(next.role, "leader");
-  assert.deepEqual(await bytesIn(await next.fetch("/film.bin")), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await next.fetch("/film.bin")), VIDEO_BYTES);
 });
 
 test("a leader of an earlier deployment stands down for a tab that comes later, and follows it", async (t) => {
@@ -195,7 +195,7 @@ test("a leader of an earlier deployment stands down for a tab that comes later, 
   assert.notEqual(etag, begun.headers.get("etag"));
   // Answers to its own page may continue for a while.
   assert.equal(engine.state, "running");
-  assert.deepEqual(await bytesIn(begun), FILM_BYTES);
+  assert.deepEqual(await bytesIn(begun), VIDEO_BYTES);
   for (const late of browser.lateTimers.splice(0)) late();
   await waitFor(() => engine.state === "destroyed");
 });

@@ -4,12 +4,12 @@ import { Consent } from "#sdk/site/consent.ts";
 import type { TabEnvironment } from "#sdk/site/tabs/tab-role.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";
-import { FILM_BYTES, openBrowser } from "../../../support/site/browser.ts";
+import { openBrowser, VIDEO_BYTES } from "../../../support/site/browser.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
 test("a tab that was just made is asked at once", async (t) => {
   const { open, plain } = openBrowser(t);
-  assert.deepEqual(await bytesIn(await open().fetch("/film.bin")), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await open().fetch("/film.bin")), VIDEO_BYTES);
   assert.deepEqual(plain, []);
 });
 
@@ -32,7 +32,7 @@ test("before the visitor agrees nothing is joined, and the page fetches as witho
   consent.give();
   await tab.ready;
   assert.deepEqual([tab.role, consent.isGiven], ["leader", true]);
-  assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), FILM_BYTES);
+  assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), VIDEO_BYTES);
 });
 
 test("a tab that was destroyed before the visitor agreed does not join when they do", async (t) => {
@@ -161,7 +161,7 @@ for (const [what, leaves, returns] of [
     assert.equal(other.role, "leader");
     page.dispatchEvent(new Event(returns));
     await waitFor(() => tab.state === "running");
-    assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), FILM_BYTES);
+    assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), VIDEO_BYTES);
     await within(page, () => tab.destroy());
     page.dispatchEvent(new Event(returns));
     assert.equal(tab.role, undefined);

@@ -3,14 +3,14 @@ import { describe, type TestContext, test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
-import { bytesIn, FILM, openSite, type Site } from "#test/support/client/site.ts";
+import { bytesIn, openSite, type Site, VIDEO } from "#test/support/client/site.ts";
 import { CHUNK_BYTES, importToIpfs, LEAVES, NODES, startGateway } from "#test/support/ipfs.ts";
 
 type Given = NonNullable<Parameters<Site["visit"]>[0]>;
 
 async function stage(
   t: TestContext,
-  files: Parameters<typeof importToIpfs>[0] = { "a b/film.mp4": FILM, empty: bytesOf(0) },
+  files: Parameters<typeof importToIpfs>[0] = { "a b/film.mp4": VIDEO, empty: bytesOf(0) },
 ) {
   const imported = await importToIpfs(files);
   const site = await openSite(t);
@@ -51,8 +51,8 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
       const { rivulet, of } = visit([liar, good], given);
       const part = await rivulet.fetch(new Request(film, { headers: { range: "bytes=70000-200000" } }), init);
       assert.deepEqual([part.status, part.headers.get("content-type")], [206, "video/mp4"]);
-      assert.deepEqual(await bytesIn(part), FILM.slice(70_000, 200_001));
-      assert.deepEqual(await bytesIn(await rivulet.fetch(film, init)), FILM);
+      assert.deepEqual(await bytesIn(part), VIDEO.slice(70_000, 200_001));
+      assert.deepEqual(await bytesIn(await rivulet.fetch(film, init)), VIDEO);
       assert.equal(await (await rivulet.fetch(`${root}/empty`, init)).text(), "");
       for (const path of ["", "/a b", "/none", "/empty/below"])
         assert.equal((await rivulet.fetch(root + path, init)).status, 404);
@@ -75,7 +75,7 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
 
   test("gets a body that breaks off before a wrong piece", async (t) => {
     const { film, gateway, visit } = await stage(t);
-    const third = await importToIpfs(FILM.slice(2 * CHUNK_BYTES, 3 * CHUNK_BYTES));
+    const third = await importToIpfs(VIDEO.slice(2 * CHUNK_BYTES, 3 * CHUNK_BYTES));
     const { rivulet } = visit([await gateway(third.cid)]);
     for (const cache of ["default", "no-store"] as const)
       await assert.rejects(bytesIn(await rivulet.fetch(film, { cache })));
@@ -98,12 +98,12 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     site.origin.files.set("/rivulet.json", Buffer.from(stdout));
     const { rivulet, first } = visit([liar], { options: { manifest: "/rivulet.json", patienceMs: 60_000 } });
     await first("peer-connected");
-    assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), FILM);
-    assert.equal(rivulet.stats.peerBytes, FILM.length);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), VIDEO);
+    assert.equal(rivulet.stats.peerBytes, VIDEO.length);
   });
 
   test("fetches a single file, large or small, by the CID alone", async (t) => {
-    for (const bytes of [FILM, bytesOf(10)]) {
+    for (const bytes of [VIDEO, bytesOf(10)]) {
       const { root, gateway, visit } = await stage(t, bytes);
       const { rivulet } = visit([await gateway()]);
       assert.deepEqual(await bytesIn(await rivulet.fetch(root)), bytes);
@@ -134,9 +134,9 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
   });
 
   test("gets a file while the listing still waits for another", async (t) => {
-    const { root, gateway, visit } = await stage(t, { film: FILM, small: bytesOf(10) });
+    const { root, gateway, visit } = await stage(t, { film: VIDEO, small: bytesOf(10) });
     const slow = await gateway();
-    slow.faults.set(`/ipfs/${(await importToIpfs(FILM)).cid}`, { silent: true });
+    slow.faults.set(`/ipfs/${(await importToIpfs(VIDEO)).cid}`, { silent: true });
     const { rivulet } = visit([slow], { options: { patienceMs: 10 } });
     assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/small`)), bytesOf(10));
     assert.equal(rivulet.state, "starting");
@@ -152,7 +152,7 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     const { film, gateway, visit } = await stage(t);
     const { rivulet } = visit([await gateway()]);
     const head = await rivulet.fetch(film, { method: "HEAD" });
-    assert.deepEqual([head.headers.get("content-length"), await head.text()], [String(FILM.length), ""]);
+    assert.deepEqual([head.headers.get("content-length"), await head.text()], [String(VIDEO.length), ""]);
     for (const init of [{ method: "POST" }, { integrity: "sha256-a" }])
       await assert.rejects(rivulet.fetch(film, init), { code: "bad-option" });
     const abort = new AbortController();
