@@ -91,11 +91,23 @@ test("a feature that imports the front door points upward", () => {
   assertOne(broken, /from players to index\.ts/);
 });
 
-test("a feature that imports another is found; the format of shares is for all", () => {
-  const shares = { "sdk/share/browser/b.ts": "\n", "sdk/share/format/c.ts": "\n" };
-  const broken = check({ ...shares, "sdk/site/a.ts": 'import "../share/browser/b.ts";\n' });
-  assertOne(broken, /imports its neighbour share/);
-  assert.deepEqual(check({ ...shares, "sdk/site/a.ts": 'import "../share/format/c.ts";\n' }), []);
+test("folders on one floor that import each other are found", () => {
+  for (const [from, to] of [
+    ["room", "runtime"],
+    ["share", "client"],
+    ["cli", "site"],
+  ]) {
+    const broken = check({ [`sdk/${from}/a.ts`]: `import "../${to}/b.ts";\n`, [`sdk/${to}/b.ts`]: "\n" });
+    assertOne(broken, new RegExp(`imports its neighbour ${to}`));
+  }
+});
+
+test("the format of shares may import only pure code", () => {
+  const importing = (path: string) =>
+    check({ "sdk/share/format/a.ts": `import "../../${path}";\n`, [`sdk/${path}`]: "\n" });
+  assert.deepEqual(importing("protocol/b.ts"), []);
+  assertOne(importing("platform/b.ts"), /which is not pure/);
+  assertOne(importing("share/browser/b.ts"), /which is not pure/);
 });
 
 test("parts that are to meet elsewhere and import each other are found", () => {
@@ -123,7 +135,7 @@ test("a circle is found, type imports included", () => {
 for (const specifier of ["node:fs", "fs", "simple-peer", "@rivulet/signaling", "#sdk/base/bytes.ts"]) {
   test(`${specifier} in the engine is found`, () => {
     const broken = check({ "sdk/engine/a.ts": `import "${specifier}";\n` });
-    assert.match(broken[0] ?? "", /engine\/a\.ts:1 imports .*: up to the engine nothing knows packages/);
+    assert.match(broken[0] ?? "", /engine\/a\.ts:1 imports .*: pure code knows neither packages/);
   });
 }
 

@@ -10,14 +10,12 @@ const SDK_FLOORS: Floors = [
   ["base"],
   ["protocol"],
   ["content"],
-  ["share/format"],
   ["engine"],
   ["overlay"],
   ["platform"],
-  ["runtime"],
-  ["client"],
-  ["players", "site", "share", "room"],
-  ["cli"],
+  ["runtime", "room"],
+  ["client", "share"],
+  ["players", "site", "cli"],
   ["index.ts"],
 ];
 const SIGNALING_FLOORS: Floors = [
@@ -35,6 +33,8 @@ const SIGNALING_FLOORS: Floors = [
 ];
 /** Up to here nothing knows a browser, Node, a clock or a package. */
 const LAST_PURE = SDK_FLOORS.findIndex(([folder]) => folder === "overlay");
+/** Pure too, although the rest of `share` is not. */
+const SHARE_FORMAT = `${SDK}share/format/`;
 /** The engine's parts meet in its handlers, and nowhere else. */
 const ENGINE_PART = new RegExp(`^${SDK}engine/(transfer|peers|swarm)/`);
 const EMPTY_NAMES = /^(utils?|types?|helpers?)$/;
@@ -64,9 +64,7 @@ interface Place {
 function placeOf(path: string): Place | undefined {
   const [root, floors] = path.startsWith(SDK) ? [SDK, SDK_FLOORS] : [SIGNALING, SIGNALING_FLOORS];
   const inside = path.slice(root.length);
-  const names = floors.flat().filter((name) => inside === name || inside.startsWith(`${name}/`));
-  // `share/format` is lower than the rest of `share`.
-  const name = names.sort((one, other) => other.length - one.length)[0];
+  const name = floors.flat().find((each) => inside === each || inside.startsWith(`${each}/`));
   if (name === undefined) return undefined;
   return { floor: floors.findIndex((floor) => floor.includes(name)), name };
 }
@@ -95,11 +93,16 @@ function engineParts(file: SourceFile, { target }: ResolvedImport): string | und
   return `imports ${other} from ${own}: they meet in handlers`;
 }
 
-function impure(file: SourceFile, { specifier, target }: ResolvedImport): string | undefined {
-  const own = file.path.startsWith(SDK) ? placeOf(file.path) : undefined;
-  if (own === undefined || own.floor > LAST_PURE) return undefined;
-  if (target === undefined) return `imports ${specifier}: up to the engine nothing knows packages or Node`;
-  return placeOf(target) === undefined ? `imports ${target}, which is on no floor` : undefined;
+function isPure(path: string): boolean {
+  const floor = path.startsWith(SDK) ? placeOf(path)?.floor : undefined;
+  return path.startsWith(SHARE_FORMAT) || (floor !== undefined && floor <= LAST_PURE);
+}
+
+function impure(file: SourceFile, found: ResolvedImport): string | undefined {
+  const { specifier, target } = found;
+  if (!isPure(file.path) || upward(file, found) !== undefined) return undefined;
+  if (target === undefined) return `imports ${specifier}: pure code knows neither packages nor Node`;
+  return isPure(target) ? undefined : `imports ${target}, which is not pure`;
 }
 
 /** Packages meet at their published doors only. */

@@ -1,4 +1,4 @@
-import { openNodePlatform } from "#sdk/cli/node-client.ts";
+import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
 import type { RoomOptions } from "#sdk/room/api.ts";
 import { newRoomLink } from "#sdk/room/link.ts";
 import { openRoom } from "#sdk/room/room.ts";

@@ -1,7 +1,7 @@
 import { type WebSocket as Socket, WebSocket, WebSocketServer } from "ws";
 import { type PeerId, parsePeerId } from "#sdk/base/ids.ts";
-import { openNodePlatform } from "#sdk/cli/node-client.ts";
 import type { Connection } from "#sdk/engine/ports.ts";
+import { openNodePlatform } from "#sdk/platform/node/peer-platform.ts";
 
 interface Introduce {
   readonly type: "introduce";

@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
-import {
-  checkOptions,
-  LEAST_MEMORY_BYTES,
-  LEAST_UPLOAD_BYTES_PER_SECOND,
-} from "#sdk/client/option-checks.ts";
+import { checkOptions, LEAST_MEMORY_BYTES } from "#sdk/client/option-checks.ts";
 import { DEFAULTS, type RivuletOptions } from "#sdk/client/options.ts";
+import { LEAST_UPLOAD_BYTES_PER_SECOND } from "#sdk/platform/option-rules.ts";
 
 const PAGE = "https://site.example/shop/page.html";
 const NEEDED = { signal: "wss://signal.example", manifest: "/rivulet.json" };

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import type { NodePlatform } from "../platform/node/peer-platform.ts";
 import type { RunningShare, ShareProgress } from "../share/transfer/share.ts";
-import type { NodePlatform } from "./node-client.ts";
 import { type Output, problemEvent } from "./output.ts";
 
 /** A server that restarts, or a network that changes, is back within this time. */

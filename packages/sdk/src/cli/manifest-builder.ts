@@ -19,6 +19,7 @@ import {
 } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
 import { fingerprint, type ListedFile, listFiles, parseInclusion } from "../platform/node/list-files.ts";
+import { sha256 } from "../platform/node/peer-platform.ts";
 import { readAhead, readFully } from "../share/terminal/open-files.ts";
 import { isPlaylist, Playlists } from "./watch/playlists.ts";
 
@@ -174,10 +175,6 @@ export async function hashResource(options: HashOptions): Promise<Resource> {
   const hashes = await hashFile(options, pieceBytes);
   const root = await merkleRoot(hashes, sha256);
   return { path, sizeBytes, pieceBytes, mediaType: mediaTypeOf(name), root, hashes };
-}
-
-export async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
-  return new Uint8Array(createHash("sha256").update(bytes).digest());
 }
 
 /** Returns the SHA-256 of each piece, one after the other. */

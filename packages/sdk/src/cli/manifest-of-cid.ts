@@ -2,8 +2,8 @@ import { formatBytes } from "../base/bytes.ts";
 import { checkGateways, Gateways } from "../client/extensions/ipfs/gateways.ts";
 import { checkCid, manifestOf } from "../client/extensions/ipfs/listing.ts";
 import { formatManifest, parseManifest } from "../content/manifest.ts";
+import { sha256 } from "../platform/node/peer-platform.ts";
 import type { Terminal } from "./command.ts";
-import { sha256 } from "./manifest-builder.ts";
 import { outputLocation, writeAtomically } from "./output-file.ts";
 
 interface CidOptions {

@@ -4,11 +4,11 @@ import { homedir, networkInterfaces } from "node:os";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { RivuletError } from "../base/errors.ts";
 import { formatAddress, isHost, MAX_PORT } from "../overlay/address.ts";
+import type { NodePlatform } from "../platform/node/peer-platform.ts";
 import { keptCertificate, makeCertificate } from "../platform/webrtc-direct/certificate.ts";
 import type { ListenerOptions, UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { isPrivate } from "../platform/webrtc-direct/private-hosts.ts";
 import type { readArguments } from "./command.ts";
-import type { NodePlatform } from "./node-client.ts";
 import type { Output } from "./output.ts";
 
 export const LISTEN_ARGUMENTS = {

@@ -12,20 +12,12 @@ import { loadManifest } from "../client/manifest/manifest-loader.ts";
 import { Geometry } from "../content/geometry.ts";
 import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
+import { type NodePlatform, openNodePlatform, sha256 } from "../platform/node/peer-platform.ts";
 import { openTracker } from "../platform/tracker/pausable.ts";
 import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { SwarmSession } from "../runtime/swarm-session.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
-import { sha256 } from "./manifest-builder.ts";
-import {
-  type NodePlatform,
-  openNodePlatform,
-  parseSignal,
-  SWARM_ARGUMENTS,
-  SWARM_USAGE,
-  type SwarmOptions,
-  swarmOptions,
-} from "./node-client.ts";
+import { parseSignal, SWARM_ARGUMENTS, SWARM_USAGE, type SwarmOptions, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import {
   LISTEN_ARGUMENTS,

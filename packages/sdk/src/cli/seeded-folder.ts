@@ -4,9 +4,9 @@ import { equalBytes } from "../base/bytes.ts";
 import type { Bitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
+import { sha256 } from "../platform/node/peer-platform.ts";
 import { OpenFiles, readFully } from "../share/terminal/open-files.ts";
 import type { Terminal } from "./command.ts";
-import { sha256 } from "./manifest-builder.ts";
 import { startProgress } from "./progress.ts";
 
 interface VerifiedFolder {

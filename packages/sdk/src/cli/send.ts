@@ -1,12 +1,13 @@
 import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
+import { openNodePlatform } from "../platform/node/peer-platform.ts";
 import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { parsePage } from "./links.ts";
-import { openNodePlatform, SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
+import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { untilSignal } from "./signals.ts";

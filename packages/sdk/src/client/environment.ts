@@ -2,15 +2,15 @@ import type { RivuletError } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
 import type { Hasher, PieceStore, Tracker, Transport } from "../engine/ports.ts";
 import { browserConditions, type ConditionPolicy, type Conditions } from "../platform/conditions.ts";
-import { mathRandom, webCryptoSha256 } from "../platform/crypto.ts";
+import { webCryptoSha256 } from "../platform/crypto.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
+import { browserPlatformWithoutHasher } from "../platform/peer-platform.ts";
 import { openStore } from "../platform/store/open.ts";
-import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/client.ts";
+import type { TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
-import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
 import { pageUrl } from "../platform/urls.ts";
-import { SimplePeerTransport, webRtcSupported } from "../platform/webrtc/transport.ts";
+import { webRtcSupported } from "../platform/webrtc/transport.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
 import type { LoadExtension } from "./extensions/index.ts";
 import type { CheckedOptions } from "./options.ts";
@@ -50,32 +50,24 @@ export interface Environment {
 
 /** What a browser gives. `early`: a socket to the signaling server, dialled at `dialledAt` by `performance.now()`. */
 export function browserEnvironment(early?: WebSocket, dialledAt?: number): Environment {
-  const randomBytes = (length: number) => crypto.getRandomValues(new Uint8Array(length));
-  const random = mathRandom;
   const fetch = globalThis.fetch.bind(globalThis);
-  const ice = assignedIceServers();
   const sockets = early && { WebSocket: reuseSocket(early, WebSocket) };
+  const { assignedIceServers, ...platform } = browserPlatformWithoutHasher(sockets);
   return {
+    ...platform,
     get pageUrl() {
       return pageUrl();
     },
     isServer: pageUrl() === "" && !webRtcSupported(),
     fetch,
-    now: () => performance.now(),
-    random,
-    randomBytes,
     dialledAt,
     unreached: storedUnreached,
     bandwidthHistory: browserBandwidthHistory,
     worker: (url) => (url ? startWorker(url) : undefined),
     conditions: (policy) => browserConditions(policy),
-    iceServers: ice.after,
+    iceServers: (own) => () => [...own, ...assignedIceServers()],
     hasher: webCryptoSha256,
-    transport: ({ iceServers, iceTransportPolicy }) =>
-      new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy }),
-    tracker: (options) =>
-      new TrackerClient({ ...options, ...sockets, random, onIceServers: ice.onIceServers }),
-    origin: () => new FetchOrigin({ fetch, random }),
+    origin: () => new FetchOrigin({ fetch, random: platform.random }),
     store: ({ store, quotaBytes, memoryBytes }, onProblem) =>
       openStore({ kind: store, quotaBytes, memoryBytes, onProblem }),
   };

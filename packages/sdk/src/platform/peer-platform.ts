@@ -24,16 +24,26 @@ export interface PeerPlatform {
 
 /** @throws RivuletError `insecure-context` where there is no Web Crypto. */
 export function browserPlatform(): PeerPlatform {
+  return { ...browserPlatformWithoutHasher(), hasher: webCryptoSha256() };
+}
+
+/**
+ * Never throws, so it also serves an insecure page and server-side rendering.
+ * @param sockets replaces the global `WebSocket` for signaling
+ */
+export function browserPlatformWithoutHasher(
+  sockets?: Pick<TrackerClientOptions, "WebSocket">,
+): Required<Omit<PeerPlatform, "hasher">> {
   const random = mathRandom;
   const ice = assignedIceServers();
   return {
     now: () => performance.now(),
     random,
     randomBytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
-    hasher: webCryptoSha256(),
     transport: ({ iceServers, iceTransportPolicy }) =>
       new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy }),
-    tracker: (options) => new TrackerClient({ ...options, random, onIceServers: ice.onIceServers }),
+    tracker: (options) =>
+      new TrackerClient({ ...options, ...sockets, random, onIceServers: ice.onIceServers }),
     assignedIceServers: ice.after([]),
   };
 }

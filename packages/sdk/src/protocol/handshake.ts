@@ -17,6 +17,10 @@ export type RefusalReason = "version" | "unknown" | "intercepted";
 
 export const HANDSHAKE_VERSION = 1;
 export const NONCE_BYTES = 32;
+/** An uncompressed point of P-256. */
+export const PUBLIC_KEY_BYTES = 65;
+/** A key fingerprint: the first bytes of the SHA-256 of a public key. */
+export const KEY_PRINT_BYTES = 16;
 /** HMAC-SHA-256. */
 const MAC_BYTES = 32;
 

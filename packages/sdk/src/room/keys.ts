@@ -13,7 +13,7 @@ import {
   utf8,
   webCrypto,
 } from "../platform/secure/keys.ts";
-import { PUBLIC_KEY_BYTES } from "../share/format/messages.ts";
+import { PUBLIC_KEY_BYTES } from "../protocol/handshake.ts";
 import type { MemberId } from "./api.ts";
 
 /** The keys of one visit to a room. docs/protocol/room.md describes what is derived from what. */

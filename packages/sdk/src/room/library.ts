@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { minute } from "../base/time.ts";
-import { checkRules } from "../client/option-checks.ts";
+import { checkRules } from "../platform/option-rules.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
 import type { Library, LibraryEntry, LibraryShare, MemberId, RoomServers } from "./api.ts";
 import { type Frame, LAST_SLOT, MAX_CARD_BYTES, NOTHING, readJson } from "./mesh/frames.ts";

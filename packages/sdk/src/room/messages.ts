@@ -1,8 +1,8 @@
 import { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { checkNames, checkRules, type OptionRule } from "../client/option-checks.ts";
 import { reportListenerError } from "../platform/console.ts";
+import { checkNames, checkRules, type OptionRule } from "../platform/option-rules.ts";
 import { utf8 } from "../platform/secure/keys.ts";
 import { abortable } from "../platform/timers.ts";
 import type { StartTimer } from "../platform/tracker/connection.ts";

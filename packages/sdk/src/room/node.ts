@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { openNodePlatform } from "../cli/node-client.ts";
+import { openNodePlatform } from "../platform/node/peer-platform.ts";
 import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
 import { openRoom, type RoomPlatform } from "./room.ts";
 

@@ -1,5 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
-import { CONNECTION_RULES, checkNames, checkRules, checkSignal } from "../client/option-checks.ts";
+import { CONNECTION_RULES, checkNames, checkRules, checkSignal } from "../platform/option-rules.ts";
 import { pageUrl } from "../platform/urls.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
 import type { PublicRoom, RoomOptions, RoomServers } from "./api.ts";

@@ -1,17 +1,12 @@
 import { RivuletError } from "../../base/errors.ts";
+import { type NodePlatform, openNodePlatform } from "../../platform/node/peer-platform.ts";
 import type { Room } from "../../room/api.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
 import { openRoom } from "../../room/room.ts";
 import { type Command, readArguments, type Terminal } from "../command.ts";
 import { SERVER_REACHED, serverUnreached } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
-import {
-  type NodePlatform,
-  openNodePlatform,
-  SWARM_ARGUMENTS,
-  SWARM_USAGE,
-  swarmOptions,
-} from "../node-client.ts";
+import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
 import { findSignal } from "../share-prompts.ts";
 import { untilSignal } from "../signals.ts";
 import { CHAT_HELP, Chat } from "./chat.ts";

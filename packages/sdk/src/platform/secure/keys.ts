@@ -1,6 +1,6 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { KEY_PRINT_BYTES } from "../../share/format/link.ts";
+import { KEY_PRINT_BYTES } from "../../protocol/handshake.ts";
 import { unshared } from "../crypto.ts";
 
 /** What a link leads to. It is a part of all keys and proofs, so that none of one kind fits the other. */

@@ -1,5 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
-import { checkNames } from "../../client/option-checks.ts";
+import { checkNames } from "../../platform/option-rules.ts";
 
 /** @throws RivuletError `bad-option`. */
 export function demand(holds: unknown, otherwise: string): asserts holds {

@@ -1,6 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
-import { checkRules } from "../../client/option-checks.ts";
+import { checkRules } from "../../platform/option-rules.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { browserPlatform } from "../../platform/peer-platform.ts";
 import { pageUrl } from "../../platform/urls.ts";

@@ -1,5 +1,6 @@
 import { fromBase64Url, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { KEY_PRINT_BYTES } from "../../protocol/handshake.ts";
 
 /** The part of a link behind its `#`, which browsers do not send to any server. */
 export interface ShareToken {
@@ -11,7 +12,6 @@ export interface ShareToken {
 }
 
 export const LINK_SECRET_BYTES = 16;
-export const KEY_PRINT_BYTES = 16;
 /** The first byte has the version, 1, in its upper half and flags in its lower half. */
 const VERSION = 0x10;
 const NEEDS_PASSWORD = 0x01;

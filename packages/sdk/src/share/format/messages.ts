@@ -58,8 +58,6 @@ export interface SignedHashes {
 
 /** ECDSA with P-256: r and s, 32 bytes each (IEEE P1363). */
 export const SIGNATURE_BYTES = 64;
-/** An uncompressed point of P-256. */
-export const PUBLIC_KEY_BYTES = 65;
 
 /** How much of the listing one message holds. */
 export const MAX_LISTING_PART_BYTES = 48 * KIB;

@@ -3,6 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { CheckSignature, Signer } from "../../platform/secure/keys.ts";
+import { PUBLIC_KEY_BYTES } from "../../protocol/handshake.ts";
 import { readListing, writeListing } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import {
@@ -10,7 +11,6 @@ import {
   type LossReason,
   MAX_HASHES_PER_MESSAGE,
   MAX_LISTING_BYTES,
-  PUBLIC_KEY_BYTES,
   readLostFiles,
   readShareMessage,
   SIGNATURE_BYTES,

@@ -5,7 +5,7 @@ import {
   checkRules,
   checkSignal,
   type OptionRule,
-} from "../../client/option-checks.ts";
+} from "../../platform/option-rules.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */

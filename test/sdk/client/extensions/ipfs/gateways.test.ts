@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { MIB } from "#sdk/base/bytes.ts";
-import { sha256 } from "#sdk/cli/manifest-builder.ts";
 import { rawCid } from "#sdk/client/extensions/ipfs/blocks.ts";
 import { checkGateways, type GatewayParts, Gateways } from "#sdk/client/extensions/ipfs/gateways.ts";
+import { sha256 } from "#sdk/platform/node/peer-platform.ts";
 
 const BLOCK = Uint8Array.of(1, 2, 3);
 

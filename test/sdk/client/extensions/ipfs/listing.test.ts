@@ -6,10 +6,10 @@ import { fixedSize } from "ipfs-unixfs-importer/chunker";
 import { balanced, trickle } from "ipfs-unixfs-importer/layout";
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { sha256 } from "#sdk/cli/manifest-builder.ts";
 import { type Cid, FILE, FOLDER, formatCid, SYMLINK } from "#sdk/client/extensions/ipfs/blocks.ts";
 import { checkCid, manifestOf } from "#sdk/client/extensions/ipfs/listing.ts";
 import { formatManifest, type Manifest, parseManifest } from "#sdk/content/manifest.ts";
+import { sha256 } from "#sdk/platform/node/peer-platform.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { CHUNK_BYTES, type Imported, importToIpfs } from "#test/support/ipfs.ts";
 

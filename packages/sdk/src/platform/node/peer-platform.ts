@@ -1,0 +1,85 @@
+import { createHash, randomBytes, randomInt } from "node:crypto";
+import { seededRandom } from "../../base/random.ts";
+import type { PeerPlatform } from "../peer-platform.ts";
+import { TrackerClient } from "../tracker/client.ts";
+import { assignedIceServers } from "../tracker/ice-servers.ts";
+import { watchNetworks } from "./networks.ts";
+import { openProxies } from "./proxy.ts";
+import { SignalingSockets } from "./signaling-sockets.ts";
+import { turnServersOf } from "./turn.ts";
+import type { NodeWebRtc } from "./webrtc.ts";
+
+/** WebRTC, signaling and the rest of the platform for a peer in Node.js. */
+export interface NodePlatform extends PeerPlatform {
+  readonly webRtc: NodeWebRtc;
+  /** By its own clock, ms. */
+  readonly openedAt: number;
+  /** Why the signaling server was not reached the last time, as the end of a sentence. */
+  readonly signalingFailure: string | undefined;
+  /** Why a peer that may only use relays reaches nobody, as a sentence; undefined while no problem is known. */
+  readonly relayFailure: string | undefined;
+  /** Closes all connections. Those that still have something to send close a little later. */
+  close(): Promise<void>;
+}
+
+/** @throws RivuletError `unsupported-browser` when WebRTC is not installed. */
+export async function openNodePlatform(): Promise<NodePlatform> {
+  // Loaded only here, because WebRTC is large and `manifest` does not need it.
+  const [{ loadWebRtc }, { SimplePeerTransport }, { WebSocket }, connect] = await Promise.all([
+    import("./webrtc.ts"),
+    import("../webrtc/transport.ts"),
+    import("ws"),
+    openProxies(),
+  ]);
+  const sockets = new SignalingSockets({ WebSocket, connect });
+  const webRtc = await loadWebRtc();
+  const random = seededRandom(randomInt(2 ** 32));
+  const ice = assignedIceServers();
+  let lacksRelay = () => false;
+  // `TrackerClient` checks its connection, or connects again at once, on this event, as it does in a browser.
+  const online = new EventTarget();
+  const endWatch = watchNetworks((isGone) => {
+    sockets.drop(isGone);
+    webRtc.drop(isGone);
+    online.dispatchEvent(new Event("online"));
+  });
+  return {
+    webRtc,
+    openedAt: performance.now(),
+    now: () => performance.now(),
+    random,
+    randomBytes: (length) => new Uint8Array(randomBytes(length)),
+    hasher: sha256,
+    assignedIceServers: ice.after([]),
+    transport: ({ iceServers, iceTransportPolicy }) => {
+      const all = ice.after(iceServers);
+      lacksRelay = () => iceTransportPolicy === "relay" && turnServersOf(all()).length === 0;
+      return new SimplePeerTransport({ iceServers: all, iceTransportPolicy, wrtc: webRtc.wrtc });
+    },
+    tracker: (options) =>
+      new TrackerClient({
+        ...options,
+        WebSocket: sockets.open,
+        online,
+        random,
+        onIceServers: ice.onIceServers,
+      }),
+    get signalingFailure() {
+      return sockets.failure;
+    },
+    get relayFailure() {
+      if (lacksRelay())
+        return "--relay needs a TURN server, and neither --ice nor the signaling server names one: nobody can be reached.";
+      const { relayFailure } = webRtc;
+      return relayFailure && `--relay reaches nobody: ${relayFailure} Give another by --ice.`;
+    },
+    close: () => {
+      endWatch();
+      return webRtc.close();
+    },
+  };
+}
+
+export async function sha256(bytes: Uint8Array): Promise<Uint8Array> {
+  return new Uint8Array(createHash("sha256").update(bytes).digest());
+}
