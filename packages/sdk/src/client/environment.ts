@@ -15,7 +15,7 @@ import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/band
 import type { LoadExtension } from "./extensions/index.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
-import { storedUnreached, type Unreached } from "./unreached.ts";
+import { storedUnreached, type Unreached } from "./unreachable.ts";
 
 export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
 

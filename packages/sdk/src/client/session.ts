@@ -31,7 +31,7 @@ import { Responder } from "./responses/responder.ts";
 import { OpenStreams } from "./responses/response.ts";
 import { type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, Statistics } from "./statistics.ts";
-import { SilenceWatch, type Unreached } from "./unreached.ts";
+import { SilenceWatch, type Unreached } from "./unreachable.ts";
 
 /** What a session is made of, once its manifest is loaded; see `startSession`. */
 export interface SessionParts {

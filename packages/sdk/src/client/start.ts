@@ -5,7 +5,7 @@ import { within } from "../platform/timers.ts";
 import { openTracker, type PausableTracker } from "../platform/tracker/pausable.ts";
 import { isIpfs } from "../platform/urls.ts";
 import { signalingTimeoutMs, superPeerTimeoutMs } from "./deadlines.ts";
-import { placeEngine } from "./engine-place.ts";
+import { placeEngine } from "./engine-placement.ts";
 import { loadExtension } from "./extensions/index.ts";
 import type { Ipfs } from "./extensions/ipfs/index.ts";
 import type { PageNetwork } from "./extensions/overlay/index.ts";

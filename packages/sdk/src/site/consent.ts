@@ -1,6 +1,6 @@
 import { second } from "../base/time.ts";
 import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
-import { PARTIES, storedUnreached } from "../client/unreached.ts";
+import { PARTIES, storedUnreached } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./page-policy.ts";

@@ -2,7 +2,7 @@ import { second } from "../base/time.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { startWorker } from "../client/start-worker.ts";
-import { storedUnreached } from "../client/unreached.ts";
+import { storedUnreached } from "../client/unreachable.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";

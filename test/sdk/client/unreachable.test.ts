@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Party, Unreached } from "#sdk/client/unreached.ts";
+import type { Party, Unreached } from "#sdk/client/unreachable.ts";
 import type { Transport } from "#sdk/engine/ports.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
