@@ -172,7 +172,7 @@ export class SimOrigin {
   #headArrived(run: Run): void {
     if (run.isAnswered || run.flow.closed) return;
     run.isAnswered = true;
-    run.host.bandwidth.originAnswered(run.requestedAt);
+    run.host.bandwidth.originResponded(run.requestedAt);
   }
 
   #piece(

@@ -54,7 +54,7 @@ export class SimPlayer {
     const lengthBytes = geometry.resource(resource).sizeBytes;
     const dueInMs = Math.max(0, (this.#emptyAt ?? 0) - queue.now);
     const since = queue.now;
-    const { patience, took } = this.#deadlines.next(this.host.bandwidth.line, {
+    const { patience, took } = this.#deadlines.next(this.host.bandwidth.estimate, {
       dueInMs,
       lengthBytes,
     });

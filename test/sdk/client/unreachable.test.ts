@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Party, Unreached } from "#sdk/client/unreachable.ts";
+import type { Party, Unreachable } from "#sdk/client/unreachable.ts";
 import type { Transport } from "#sdk/engine/ports.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
 /** What a browser keeps from one page to the next; the test waits for it to change. */
-class Kept implements Unreached {
+class Kept implements Unreachable {
   readonly parties = new Set<Party>();
   #changed = (): void => undefined;
 
@@ -13,8 +13,8 @@ class Kept implements Unreached {
     return this.parties.has(party);
   }
 
-  set(party: Party, isUnreached: boolean): void {
-    if (isUnreached) this.parties.add(party);
+  set(party: Party, isUnreachable: boolean): void {
+    if (isUnreachable) this.parties.add(party);
     else this.parties.delete(party);
     this.#changed();
   }
@@ -42,28 +42,28 @@ const PATIENT = { patienceMs: 60_000 };
 
 test("a signaling server that never answers is waited for by one page, not by the next, until it answers", async (t) => {
   const { network, visit } = await openSite(t);
-  const unreached = new Kept();
+  const unreachable = new Kept();
   network.trackerAnswers = false;
   const open = async () => {
-    const { rivulet } = visit({ environment: { unreached } });
+    const { rivulet } = visit({ environment: { unreached: unreachable } });
     await rivulet.ready;
     return rivulet;
   };
   const first = await open();
   assert.equal(first.company, undefined, "there may be somebody");
-  await unreached.until(["tracker"]);
+  await unreachable.until(["tracker"]);
   await first.destroy();
   assert.equal((await open()).company, false);
   network.trackerAnswers = true;
   await open();
-  await unreached.until([]);
+  await unreachable.until([]);
 });
 
 test("dials that lead nowhere are waited for by one page, not by the next, until one leads somewhere", async (t) => {
   const { network, visit } = await openSite(t);
   const seeder = visit();
   await bytesIn(await seeder.rivulet.fetch("/film.bin"));
-  const unreached = new Kept();
+  const unreachable = new Kept();
   const company: (boolean | undefined)[] = [];
   for (const _ of ["first", "next"]) {
     let dialled = (): void => undefined;
@@ -71,27 +71,27 @@ test("dials that lead nowhere are waited for by one page, not by the next, until
       dialled = resolve;
     });
     const transport = () => walled(network.transport(), dialled);
-    const { rivulet } = visit({ options: PATIENT, environment: { unreached, transport } });
+    const { rivulet } = visit({ options: PATIENT, environment: { unreached: unreachable, transport } });
     await dialling;
     company.push(rivulet.company);
     assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
     assert.equal(rivulet.stats.peerBytes, 0);
-    await unreached.until(["peers"]);
+    await unreachable.until(["peers"]);
     assert.equal(rivulet.company, false);
     await rivulet.destroy();
   }
   assert.deepEqual(company, [true, false], "while they are being dialled");
-  const { first } = visit({ options: PATIENT, environment: { unreached } });
+  const { first } = visit({ options: PATIENT, environment: { unreached: unreachable } });
   await first("peer-connected");
-  assert.deepEqual([...unreached.parties], []);
+  assert.deepEqual([...unreachable.parties], []);
 });
 
 test("a page that keeps nothing on disk keeps nothing of this either, and goes by nothing", async (t) => {
   const { network, visit } = await openSite(t);
-  const unreached = new Kept();
-  unreached.set("tracker", true);
+  const unreachable = new Kept();
+  unreachable.set("tracker", true);
   network.trackerAnswers = false;
-  const { rivulet } = visit({ options: { store: "memory" }, environment: { unreached } });
+  const { rivulet } = visit({ options: { store: "memory" }, environment: { unreached: unreachable } });
   await rivulet.ready;
   assert.equal(rivulet.company, undefined);
 });

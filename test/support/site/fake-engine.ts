@@ -3,7 +3,7 @@ import type { RivuletError } from "#sdk/base/errors.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { RivuletRequestInit } from "#sdk/client/playback.ts";
-import { answerFor, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
+import { planResponse, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { NO_STATS } from "#sdk/client/statistics.ts";
 import { keyOf } from "#sdk/platform/urls.ts";
@@ -118,7 +118,7 @@ export class FakeEngine implements Engine {
     const bytes = this.#files.get(keyOf(url));
     if (!bytes) return undefined;
     const resource = { sizeBytes: bytes.byteLength, mediaType: "text/plain", root: this.#root };
-    const answer = answerFor(resource, range);
+    const answer = planResponse(resource, range);
     if (!answer) return unsatisfiable(resource, url);
     const { start, end } = answer.range;
     return respond(this.#body(bytes.subarray(start, end), init.signal ?? undefined), answer, { url });

@@ -178,7 +178,7 @@ export function elementTimeoutMs({ patienceMs = 0 }: WaitOptions): number {
 }
 
 /** How long the Service Worker waits to hear that the visitor is alone, so that such an element's own request is sent. */
-export const MARKED_WAIT_MS = 100;
+export const ELEMENT_WAIT_MS = 100;
 
 /** How long the start waits for the engine's worker once the manifest is there. */
 export function workerTimeoutMs(options: WaitOptions): number {

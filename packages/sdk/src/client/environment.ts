@@ -15,7 +15,7 @@ import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/band
 import type { LoadExtension } from "./extensions/index.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
-import { storedUnreached, type Unreached } from "./unreachable.ts";
+import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
 export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
 
@@ -31,8 +31,8 @@ export interface Environment {
   readonly randomBytes: (length: number) => Uint8Array;
   /** When the signaling server was dialled, by `now`; undefined: it has not been. */
   readonly dialledAt?: number | undefined;
-  /** Undefined: nothing is remembered from one page to the next. */
-  readonly unreached?: Unreached | undefined;
+  /** Undefined: nothing is remembered between pages. `rivulet-network.js` of any release reads it by this name. */
+  readonly unreached?: Unreachable | undefined;
   readonly bandwidthHistory?: BandwidthHistory | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
@@ -61,7 +61,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     isServer: pageUrl() === "" && !webRtcSupported(),
     fetch,
     dialledAt,
-    unreached: storedUnreached,
+    unreached: storedUnreachable,
     bandwidthHistory: browserBandwidthHistory,
     worker: (url) => (url ? startWorker(url) : undefined),
     conditions: (policy) => browserConditions(policy),

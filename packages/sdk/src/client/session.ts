@@ -31,7 +31,7 @@ import { Responder } from "./responses/responder.ts";
 import { OpenStreams } from "./responses/response.ts";
 import { type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, Statistics } from "./statistics.ts";
-import { SilenceWatch, type Unreached } from "./unreachable.ts";
+import { SilenceWatch, type Unreachable } from "./unreachable.ts";
 
 /** What a session is made of, once its manifest is loaded; see `startSession`. */
 export interface SessionParts {
@@ -55,7 +55,7 @@ export interface SessionParts {
   /** Undefined without super peers. */
   readonly network: Promise<PageNetwork | undefined>;
   /** Undefined where nothing may be kept for the next page. */
-  readonly unreached: Unreached | undefined;
+  readonly unreachable: Unreachable | undefined;
   /** How long the tracker may take to be reached before no peers are expected from it, ms. 0: none are. */
   readonly trackerGraceMs: number;
 }
@@ -90,7 +90,7 @@ export class Session {
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
-    const { options, environment, file, manifest, signaling, unreached } = parts;
+    const { options, environment, file, manifest, signaling, unreachable } = parts;
     const { now } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond } = options;
     this.#statistics = new Statistics(parts.statistics);
@@ -106,7 +106,7 @@ export class Session {
       uplinkFreeBytesPerSecond: UNPACED_UPLINK,
       ...(options.superPeers.length > 0 && { announceGraceMs: superPeerTimeoutMs(options) }),
       leastConnectMs: connectTimeoutMs(options),
-      dialledInVain: unreached?.has("peers") ?? false,
+      dialledInVain: unreachable?.has("peers") ?? false,
     };
     const engine = parts.createEngine(
       { self: parts.peer, options: engineOptions },
@@ -160,7 +160,7 @@ export class Session {
       streams: this.#streams,
       adoption: this.adoption,
       statistics: this.#statistics,
-      line: (playback) => this.#meter.line ?? playback.line ?? this.line,
+      line: (playback) => this.#meter.estimate ?? playback.line ?? this.line,
       onSegment: (segment) => {
         this.#predictor.requested(segment);
         this.#prefetch();
@@ -245,7 +245,7 @@ export class Session {
 
   /** What the page's connection was seen to do; a guess when only the store was read yet. */
   get line(): Line | undefined {
-    return this.#meter.line ?? (this.#statistics.storeBytes > 0 ? UNKNOWN_LINE : undefined);
+    return this.#meter.estimate ?? (this.#statistics.storeBytes > 0 ? UNKNOWN_LINE : undefined);
   }
 
   /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
@@ -302,9 +302,9 @@ export class Session {
 
   /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
   #watch(): () => void {
-    const { conditions, emitter, problem, signaling, trackerGraceMs, unreached } = this.#parts;
+    const { conditions, emitter, problem, signaling, trackerGraceMs, unreachable } = this.#parts;
     const { input, connections, unsaved } = this.#engine;
-    const silence = new SilenceWatch(unreached);
+    const silence = new SilenceWatch(unreachable);
     signaling.listen(
       trackerInputs({
         input,
@@ -342,7 +342,7 @@ export class Session {
 
   /** Turns the engine's events into the page's events and figures. */
   #onEvent(event: EngineEvent): void {
-    const { emitter, problem, unreached } = this.#parts;
+    const { emitter, problem, unreachable } = this.#parts;
     this.#lookup.live?.chain?.onEvent(event);
     switch (event.type) {
       case "piece": {
@@ -362,9 +362,9 @@ export class Session {
         return;
       }
       case "dials-in-vain":
-        return unreached?.set("peers", true);
+        return unreachable?.set("peers", true);
       case "peer-connected":
-        unreached?.set("peers", false);
+        unreachable?.set("peers", false);
         return emitter.emit("peer-connected", { peer: event.peer });
       case "peer-banned":
       case "peer-disconnected":

@@ -86,8 +86,8 @@ export async function startSession(
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = Math.max(await loadingMs, networkMs(options.manifest));
     const createEngine = await place.load(manifest);
-    const unreached = options.store === "indexeddb" ? environment.unreached : undefined;
-    const trackerGraceMs = unreached?.has("tracker")
+    const unreachable = options.store === "indexeddb" ? environment.unreached : undefined;
+    const trackerGraceMs = unreachable?.has("tracker")
       ? 0
       : signalingTimeoutMs({ manifestMs, sinceDialledMs: environment.now() - dialledAt });
     return new Session({
@@ -101,7 +101,7 @@ export async function startSession(
       peer,
       signaling,
       network,
-      unreached,
+      unreachable,
       trackerGraceMs,
     });
   } catch (error) {

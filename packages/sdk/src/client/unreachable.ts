@@ -5,9 +5,9 @@ import type { TrackerStatus } from "../platform/tracker/pausable.ts";
 export type Party = "tracker" | "peers" | "others";
 
 /** Remembers for whom earlier pages of this browser waited in vain, so that the next one does not. */
-export interface Unreached {
+export interface Unreachable {
   has(party: Party): boolean;
-  set(party: Party, isUnreached: boolean): void;
+  set(party: Party, isUnreachable: boolean): void;
 }
 
 export const PARTIES: readonly Party[] = ["tracker", "peers", "others"];
@@ -15,7 +15,7 @@ export const PARTIES: readonly Party[] = ["tracker", "peers", "others"];
 const keyOf = (party: Party): string => `rivulet: ${party} out of reach`;
 
 /** Kept in `localStorage` for the whole site, until somebody is reached. Where that is forbidden, nothing is kept. */
-export const storedUnreached: Unreached = {
+export const storedUnreachable: Unreachable = {
   has(party) {
     try {
       return localStorage.getItem(keyOf(party)) !== null;
@@ -23,11 +23,11 @@ export const storedUnreached: Unreached = {
       return false;
     }
   },
-  set(party, isUnreached) {
+  set(party, isUnreachable) {
     // Each write is an event in the site's other tabs.
-    if (isUnreached === storedUnreached.has(party)) return;
+    if (isUnreachable === storedUnreachable.has(party)) return;
     try {
-      if (isUnreached) localStorage.setItem(keyOf(party), "1");
+      if (isUnreachable) localStorage.setItem(keyOf(party), "1");
       else localStorage.removeItem(keyOf(party));
     } catch {
       // Where the storage is full or forbidden, the next page waits again, for a short time.
@@ -43,18 +43,18 @@ const SILENT_MS = 1 * second;
  * wait, but a firewall may also swallow the connection, or accept it and never answer.
  */
 export class SilenceWatch {
-  readonly #unreached: Unreached | undefined;
+  readonly #unreachable: Unreachable | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(unreached: Unreached | undefined) {
-    this.#unreached = unreached;
+  constructor(unreachable: Unreachable | undefined) {
+    this.#unreachable = unreachable;
   }
 
   onState(state: TrackerStatus): void {
     clearTimeout(this.#timer);
     if (state === "connecting")
-      this.#timer = setTimeout(() => this.#unreached?.set("tracker", true), SILENT_MS);
-    else if (state === "up") this.#unreached?.set("tracker", false);
+      this.#timer = setTimeout(() => this.#unreachable?.set("tracker", true), SILENT_MS);
+    else if (state === "up") this.#unreachable?.set("tracker", false);
   }
 
   close(): void {

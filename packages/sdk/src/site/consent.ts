@@ -1,6 +1,6 @@
 import { second } from "../base/time.ts";
 import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
-import { PARTIES, storedUnreached } from "../client/unreachable.ts";
+import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./page-policy.ts";
@@ -46,7 +46,7 @@ export async function forget(current: SharedRivulet | undefined): Promise<void> 
       .filter(({ active }) => hasRivuletName(active))
       .map((registration) => registration.unregister()),
   );
-  for (const party of PARTIES) storedUnreached.set(party, false);
+  for (const party of PARTIES) storedUnreachable.set(party, false);
   browserBandwidthHistory.write(undefined);
   // Where storage is forbidden there is nothing to remove.
   await clearAll().catch(() => undefined);

@@ -2,7 +2,7 @@ import { second } from "../base/time.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { startWorker } from "../client/start-worker.ts";
-import { storedUnreached } from "../client/unreachable.ts";
+import { storedUnreachable } from "../client/unreachable.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { dialEarly } from "../platform/tracker/early-dial.ts";
@@ -38,7 +38,7 @@ export class Site {
     this.#options = options;
     this.#siteOptions = siteOptions;
     this.#mayStore = options.store !== "memory";
-    this.#wasAlone = this.#mayStore && storedUnreached.has("others");
+    this.#wasAlone = this.#mayStore && storedUnreachable.has("others");
   }
 
   environment(consent: Promise<void>): TabEnvironment {
@@ -96,7 +96,7 @@ export class Site {
             if (tab.state !== "running") return;
             const stop = watchCompany(tab.engine, (company, hadCompany) => {
               this.#worker?.reportCompany(company);
-              if (company !== undefined && this.#mayStore) storedUnreached.set("others", !hadCompany);
+              if (company !== undefined && this.#mayStore) storedUnreachable.set("others", !hadCompany);
             });
             stops.push(stop);
           });

@@ -21,24 +21,24 @@ function metered() {
   const answer = (ms: number, bytesPerSecond: number, firstByteMs = 0) => {
     const askedAt = now;
     wait(firstByteMs);
-    meter.originAnswered(askedAt);
+    meter.originResponded(askedAt);
     during(ms, bytesPerSecond, origin);
     meter.originEnded();
   };
-  const rate = () => Math.round(meter.line?.bytesPerSecond ?? 0);
+  const rate = () => Math.round(meter.estimate?.bytesPerSecond ?? 0);
   return { meter, now: () => now, wait, during, origin, peers, answer, rate };
 }
 
 test("nothing is known of a line before anything came", () => {
   const { meter, answer } = metered();
-  assert.equal(meter.line, undefined);
+  assert.equal(meter.estimate, undefined);
   answer(0, 0, 80);
-  assert.equal(meter.line, undefined, "an answer without a body");
+  assert.equal(meter.estimate, undefined, "an answer without a body");
 });
 
 test("a line is as fast as an answer's body comes, and known while it still does", () => {
   const { meter, during, origin, rate, now } = metered();
-  meter.originAnswered(now());
+  meter.originResponded(now());
   during(100, 200_000, origin);
   assert.equal(rate(), 200_000);
   during(5000, 200_000, origin);
@@ -57,7 +57,7 @@ test("the time in which nothing was asked for is not the line's", () => {
 
 test("a pause in mid-answer is the line's", () => {
   const { meter, now, during, origin, wait, rate } = metered();
-  meter.originAnswered(now());
+  meter.originResponded(now());
   during(1000, 100_000, origin);
   wait(3000);
   during(1000, 100_000, origin);
@@ -67,8 +67,8 @@ test("a pause in mid-answer is the line's", () => {
 
 test("several answers at once count as what they bring together, and one that ends does not end the others", () => {
   const { meter, now, during, origin, wait, rate } = metered();
-  meter.originAnswered(now());
-  meter.originAnswered(now());
+  meter.originResponded(now());
+  meter.originResponded(now());
   during(1000, 200_000, origin);
   assert.equal(rate(), 200_000);
   meter.originEnded();
@@ -97,11 +97,11 @@ test("between chunks of peers a short pause is the line's, and a long one nobody
 
 test("a body that comes in one moment out of some buffer is no sign of a line without limits", () => {
   const { meter, now, origin, wait, rate } = metered();
-  meter.originAnswered(now());
+  meter.originResponded(now());
   origin(500_000);
   wait(20);
   origin(500_000);
-  assert.equal(meter.line, undefined, "it may be only the start");
+  assert.equal(meter.estimate, undefined, "it may be only the start");
   meter.originEnded();
   assert.ok(rate() > 0 && rate() <= 20_000_000, `${rate()}`);
 });
@@ -148,17 +148,17 @@ test("what ends a long pause between chunks of peers came in it, and is not coun
     wait(turn % 2 === 0 ? 390 : 410);
     peers(65_536);
   }
-  const rate = meter.line?.bytesPerSecond ?? 0;
+  const rate = meter.estimate?.bytesPerSecond ?? 0;
   assert.ok(rate > 150_000 && rate < 180_000, `${rate} of 164,000`);
 });
 
 test("the origin's first byte is smoothed over its answers, and peers have none", () => {
   const { meter, answer } = metered();
   answer(300, 100_000, 100);
-  assert.equal(meter.line?.firstByteMs, 100);
+  assert.equal(meter.estimate?.firstByteMs, 100);
   answer(300, 100_000, 300);
-  assert.equal(meter.line?.firstByteMs, 200);
+  assert.equal(meter.estimate?.firstByteMs, 200);
   const alone = metered();
   alone.during(1000, 100_000, alone.peers);
-  assert.equal(alone.meter.line?.firstByteMs, 0);
+  assert.equal(alone.meter.estimate?.firstByteMs, 0);
 });

@@ -205,7 +205,7 @@ test("each answer is measured from its request to its end, however it ends, and 
     let now = 1000;
     const reported: string[] = [];
     class Noted extends BandwidthEstimator {
-      override originAnswered(askedAt: number): void {
+      override originResponded(askedAt: number): void {
         reported.push(`answered after ${now - askedAt}`);
       }
       override originSent(bytes: number): void {

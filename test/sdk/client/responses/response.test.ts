@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toBase64Url } from "#sdk/base/bytes.ts";
-import { answerFor, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
+import { planResponse, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
 import { bytesOf, resourceOf } from "../../../support/client/sample.ts";
 
 const URL_A = "https://site.example/a.png";
@@ -20,7 +20,7 @@ function bodyOf(bytes: Uint8Array): ReadableStream<Uint8Array> {
 }
 
 test("the whole is a 200 with the head that a good origin gives", () => {
-  const answer = answerFor(resource, null);
+  const answer = planResponse(resource, null);
   assert.ok(answer);
   assert.equal(answer.status, 200);
   assert.deepEqual(answer.range, { start: 0, end: 1000 });
@@ -33,7 +33,7 @@ test("the whole is a 200 with the head that a good origin gives", () => {
 });
 
 test("a range is a 206 that says which", () => {
-  const answer = answerFor(resource, "bytes=-100");
+  const answer = planResponse(resource, "bytes=-100");
   assert.ok(answer);
   assert.equal(answer.status, 206);
   assert.deepEqual(answer.range, { start: 900, end: 1000 });
@@ -47,13 +47,13 @@ test("a range is a 206 that says which", () => {
 });
 
 test("a range that may be ignored is the whole, and one that nothing satisfies is no answer", () => {
-  assert.equal(answerFor(resource, "bytes=0-1,5-6")?.status, 200);
-  assert.equal(answerFor(resource, "bytes=1000-"), undefined);
-  assert.equal(answerFor(empty, "bytes=0-"), undefined);
+  assert.equal(planResponse(resource, "bytes=0-1,5-6")?.status, 200);
+  assert.equal(planResponse(resource, "bytes=1000-"), undefined);
+  assert.equal(planResponse(empty, "bytes=0-"), undefined);
 });
 
 test("an empty resource of no known type is octets, none of them", () => {
-  const answer = answerFor(empty, null);
+  const answer = planResponse(empty, null);
   assert.equal(answer?.headers.get("content-length"), "0");
   assert.equal(answer?.headers.get("content-type"), "application/octet-stream");
 });
@@ -70,7 +70,7 @@ test("a 416 says how long the resource is, and its URL", async () => {
 });
 
 test("a Response knows its URL without the fragment, and so do its clones", async () => {
-  const answer = answerFor(resource, null);
+  const answer = planResponse(resource, null);
   assert.ok(answer);
   const response = respond(bodyOf(BYTES), answer, { url: `${URL_A}#top` });
   assert.ok(response instanceof Response);
@@ -87,7 +87,7 @@ test("a Response knows its URL without the fragment, and so do its clones", asyn
 });
 
 test("a Response's blob has the resource's type", async () => {
-  const answer = answerFor(resource, "bytes=0-9");
+  const answer = planResponse(resource, "bytes=0-9");
   assert.ok(answer);
   const response = respond(bodyOf(BYTES.subarray(0, 10)), answer, { url: URL_A });
   assert.deepEqual([response.status, response.statusText, response.ok], [206, "Partial Content", true]);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { concatBytes } from "#sdk/base/bytes.ts";
-import { answerFor } from "#sdk/client/responses/response.ts";
+import { planResponse } from "#sdk/client/responses/response.ts";
 import { Answer } from "#sdk/site/service-worker/answer.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
@@ -28,7 +28,7 @@ const LAST = VIDEO_BYTES.length - 1;
 /** An engine that has these bytes. Its bodies break off after `breaksAt` bytes, or stop there. */
 function engine(bytes: Uint8Array, of: ListedFile, { breaksAt = Infinity, waits = false } = {}): FetchListed {
   return async (_url, init) => {
-    const head = answerFor(of, new Headers(init.headers).get("range")) ?? assert.fail();
+    const head = planResponse(of, new Headers(init.headers).get("range")) ?? assert.fail();
     const { start, end } = head.range;
     const { status, headers } = head;
     function* chunks() {
@@ -64,7 +64,7 @@ function stage(t: TestContext) {
   const { leaders } = worker;
   const ask = async ({ range: header, isPlayer = false, pageId = "another", as }: Asking = {}) => {
     const request = new Request(VIDEO, header === undefined ? {} : { headers: { range: header } });
-    const range = answerFor(listed, header ?? null)?.range ?? assert.fail();
+    const range = planResponse(listed, header ?? null)?.range ?? assert.fail();
     const parts = { request, range, leaders, heads, keepAlive, isPlayer, listed: { ...listed, ...as } };
     return new Answer({ ...parts, pageId }).get();
   };

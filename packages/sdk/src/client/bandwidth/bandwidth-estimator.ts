@@ -25,7 +25,7 @@ export class BandwidthEstimator {
   }
 
   /** The origin answered a request that was made at `requestedAt`: a body follows until `originEnded`. */
-  originAnswered(requestedAt: number): void {
+  originResponded(requestedAt: number): void {
     const ms = this.#now() - requestedAt;
     this.#firstByteMs = this.#firstByteMs === undefined ? ms : (this.#firstByteMs + ms) / 2;
     this.#origin.begin(this.#now());
@@ -57,7 +57,7 @@ export class BandwidthEstimator {
    * Undefined until anything was measured. The origin's rate counts while it is fresh, because the origin is what is
    * left when peers go; after that, peers may show that the connection can do more.
    */
-  get line(): Line | undefined {
+  get estimate(): Line | undefined {
     const { bytesPerSecond: origin, lastAt } = this.#origin;
     const isFresh = origin > 0 && this.#now() - lastAt < FRESH_MS;
     const bytesPerSecond = isFresh ? origin : Math.max(origin, this.#peers.bytesPerSecond);

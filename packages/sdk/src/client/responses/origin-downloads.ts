@@ -195,7 +195,7 @@ export class OriginDownloads {
       onFailure: (outcome) => response?.fail(outcome) ?? false,
       onAnswer: ({ kind, response: head }) => {
         download.isAnswered = true;
-        meter.originAnswered(requestedAt);
+        meter.originResponded(requestedAt);
         if (response) response.head = head;
         if (head && mayDiffer(head, listed, manifest.publishedAt)) this.#excused.add(listed);
         if (kind !== "whole") return;

@@ -4,7 +4,7 @@ import { deferred } from "../../platform/timers.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { Delivered } from "../statistics.ts";
 import { OriginResponse } from "./origin-response.ts";
-import { type Answer, respond, type WantStream } from "./response.ts";
+import { type ResponsePlan, respond, type WantStream } from "./response.ts";
 
 /** An origin fetch reads at most this far ahead of the page. */
 const READ_AHEAD_BYTES = 16 * MIB;
@@ -54,7 +54,7 @@ export class PageRequests {
 interface PageRequestParts {
   readonly request: PlainGet;
   readonly resource: number;
-  readonly answer: Answer;
+  readonly answer: ResponsePlan;
   readonly avoidsRounding: boolean;
   readonly requests: PageRequests;
   /** See `restOfChanged`. */
@@ -71,7 +71,7 @@ interface PageRequestParts {
 export class PageRequest {
   readonly request: PlainGet;
   readonly resource: number;
-  readonly answer: Answer;
+  readonly answer: ResponsePlan;
   /** If its first bytes have to come from the origin, the page sends its own request in place of one for whole pieces. */
   readonly avoidsRounding: boolean;
   /** The page has the bytes before this one of the resource. */
@@ -263,7 +263,7 @@ export class PageRequest {
 }
 
 /** The origin's headers. Those of the length are the answer's, unless the origin sent the very same body. */
-function withHead(answer: Answer, head: Response): Pick<Response, "status" | "headers"> {
+function withHead(answer: ResponsePlan, head: Response): Pick<Response, "status" | "headers"> {
   if (head.status !== 206 && answer.status === 200) return head;
   const headers = new Headers(head.headers);
   for (const name of ["content-length", "content-range", "content-encoding"]) {

@@ -15,10 +15,10 @@ import type { OriginDownloads } from "./origin-downloads.ts";
 import { PageRequest, type PageRequests } from "./page-request.ts";
 import { restOfChanged } from "./refetch.ts";
 import {
-  type Answer,
-  answerFor,
   type ByteRange,
   type OpenStreams,
+  planResponse,
+  type ResponsePlan,
   unsatisfiable,
   WantStream,
 } from "./response.ts";
@@ -65,7 +65,7 @@ export class Responder {
     if (this.#changed.has(resource)) return undefined;
     // A Service Worker of release 0.2.0 does not know the engine's own request, and passes it back.
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
-    const answer = answerFor(resource, request.range);
+    const answer = planResponse(resource, request.range);
     if (!answer) return unsatisfiable(resource, request.url);
     const rounding = this.#rounding(index, answer, request);
     const ownRange = () =>
@@ -136,7 +136,7 @@ export class Responder {
    * The bytes of a small range's missing pieces, divided by its own. 1 where that does not count: a player's next segment
    * follows in the same piece, and an owner who sets `patienceMs` waits for peers.
    */
-  #rounding(index: number, { range: { start, end }, status }: Answer, { playback }: PlainGet): number {
+  #rounding(index: number, { range: { start, end }, status }: ResponsePlan, { playback }: PlainGet): number {
     const { options, manifest, engine } = this.#parts;
     const { geometry, base } = manifest;
     if (status !== 206 || playback || fixedWaitMs(options) !== undefined) return 1;
@@ -162,7 +162,7 @@ export class Responder {
   }
 
   /** The page's own request. The pieces that its response completes are verified and seeded. */
-  async #fetchRange(request: PlainGet, { range: { start, end } }: Answer): Promise<Response> {
+  async #fetchRange(request: PlainGet, { range: { start, end } }: ResponsePlan): Promise<Response> {
     const { adoption } = this.#parts;
     const { url } = request;
     const response = await this.#fetchOwn(request);

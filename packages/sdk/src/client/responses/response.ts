@@ -7,7 +7,7 @@ import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Delivered } from "../statistics.ts";
 
 /** How a request for a resource is answered: with which bytes, and with which head. */
-export interface Answer {
+export interface ResponsePlan {
   readonly status: 200 | 206;
   readonly range: ByteRange;
   readonly headers: Headers;
@@ -17,7 +17,10 @@ export interface Answer {
 type DescribedResource = Pick<Resource, "sizeBytes" | "mediaType" | "root">;
 
 /** The answer to a request, as a good origin would give it; undefined for a range that cannot be satisfied. */
-export function answerFor(resource: DescribedResource, rangeHeader: string | null): Answer | undefined {
+export function planResponse(
+  resource: DescribedResource,
+  rangeHeader: string | null,
+): ResponsePlan | undefined {
   const { sizeBytes, mediaType, root } = resource;
   const requested = rangeHeader === null ? "ignored" : readRange(rangeHeader, sizeBytes);
   if (requested === "unsatisfiable") return undefined;

@@ -1,10 +1,10 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { isPassingStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
-import { MARKED_WAIT_MS } from "../../client/deadlines.ts";
+import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import type { Playback } from "../../client/playback.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
-import { answerFor, type ByteRange } from "../../client/responses/response.ts";
+import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { within } from "../../platform/timers.ts";
 import type { RemoteAnswer } from "../tabs/remote-fetch.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../tabs/resumable-body.ts";
@@ -112,7 +112,7 @@ export class Answer {
   async get(): Promise<PageAnswer> {
     const known = this.#heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
-    if (!known && this.#listed.isMarked) await within(MARKED_WAIT_MS, this.#leaderReady());
+    if (!known && this.#listed.isMarked) await within(ELEMENT_WAIT_MS, this.#leaderReady());
     if (!known && !this.#hasCompany) return this.#fromNetwork();
     const isAvailable =
       (await this.#isStored(this.#range)) || (await this.#availability(this.#range)) !== "none";
@@ -238,7 +238,7 @@ export class Answer {
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
     if (!isUsable || PRECOMPRESSED.test(this.#listed.listedUrl)) return undefined;
-    return answerFor(this.#listed, null)?.headers;
+    return planResponse(this.#listed, null)?.headers;
   }
 
   /** Without a leader, a store that has the first and the last piece most likely has all. */
@@ -339,7 +339,7 @@ export class Answer {
     this.#leaders.watchPages();
     const playback = this.#playback;
     const answer = await leader.remote.fetch({ url, range, playback }, this.#takenWithinMs(leader));
-    const etag = answerFor(this.#listed, null)?.headers.get("etag");
+    const etag = planResponse(this.#listed, null)?.headers.get("etag");
     // A page that was opened before the last deployment may have an older version.
     if (answer && answer !== "gone" && answer.headers.get("etag") === etag) {
       this.#answeredBy = leader;

@@ -1,5 +1,5 @@
 import { minute, second } from "../../base/time.ts";
-import { answerFor, type ByteRange } from "../../client/responses/response.ts";
+import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { ALONE } from "../../platform/store/indexeddb-records.ts";
 import { within } from "../../platform/timers.ts";
 import { mayFetchSite } from "../page-policy.ts";
@@ -278,7 +278,7 @@ function aloneMs(manifest: string): number {
 
 /** The requested bytes; undefined when there are none, or several ranges, which only the origin answers. */
 function rangeOf({ range }: FileRequest, listed: ListedFile): ByteRange | undefined {
-  const answer = answerFor(listed, range);
+  const answer = planResponse(listed, range);
   if (!answer || (range !== null && answer.status !== 206)) return undefined;
   return answer.range.end > answer.range.start ? answer.range : undefined;
 }

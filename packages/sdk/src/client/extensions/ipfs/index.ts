@@ -7,7 +7,7 @@ import { normalizePath } from "../../../content/url-path.ts";
 import { webCryptoSha256 } from "../../../platform/crypto.ts";
 import type { Origin } from "../../../platform/origin/port.ts";
 import { abortable } from "../../../platform/timers.ts";
-import { answerFor, type ByteRange, respond, unsatisfiable } from "../../responses/response.ts";
+import { type ByteRange, planResponse, respond, unsatisfiable } from "../../responses/response.ts";
 import { type Cid, rawCid } from "./blocks.ts";
 import { checkGateways, Gateways } from "./gateways.ts";
 import { type BlockSource, checkCid, findFile, manifestOf } from "./listing.ts";
@@ -99,7 +99,7 @@ export class Ipfs {
       signal,
     );
     if (!resource) return new Response(null, { status: 404, statusText: "Not Found" });
-    const answer = answerFor(resource, headers.get("range"));
+    const answer = planResponse(resource, headers.get("range"));
     if (!answer) return unsatisfiable(resource, url);
     const parts = this.#read(resource, method === "GET" ? answer.range : { start: 0, end: 0 }, signal);
     let first: IteratorResult<Uint8Array> | undefined = await abortable(parts.next(), signal);

@@ -17,7 +17,7 @@ import { superPeerTimeoutMs } from "../../deadlines.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../../options.ts";
 import type { Sharing } from "../../sharing.ts";
-import type { Unreached } from "../../unreachable.ts";
+import type { Unreachable } from "../../unreachable.ts";
 import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
 import { fileFinder, filesOf } from "./files.ts";
 
@@ -34,7 +34,7 @@ interface PageNetworkParts {
   readonly environment: {
     readonly now: () => number;
     readonly random: Random;
-    readonly unreached?: Unreached | undefined;
+    readonly unreached?: Unreachable | undefined;
     readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
   };
   readonly conditions: { readonly relayOnly: boolean };
