@@ -16,18 +16,26 @@ import { pathToFileURL } from "node:url";
 import { root } from "../root.mjs";
 import { SetupError } from "../setup/download.mjs";
 
-/** Test files below test/ whose path contains one of the patterns, or all of them; `/`-separated, from the root. */
-export function findTests(patterns) {
+/**
+ * Test files below test/ whose path contains one of the patterns, or all of them; `/`-separated, from the root.
+ * A `*.full.test.ts` file is included with `isFull`, or when a pattern matches no other kind.
+ */
+export function findTests(patterns, isFull) {
   const wanted = patterns.map((pattern) => {
     const path = resolve(pattern);
     if (!path.startsWith(root) || !existsSync(path)) return pattern;
     return toPath(relative(root, path)) + (statSync(path).isDirectory() ? "/" : "");
   });
-  return readdirSync(join(root, "test"), { recursive: true })
+  const all = readdirSync(join(root, "test"), { recursive: true })
     .map((file) => `test/${toPath(file)}`)
     .filter((file) => file.endsWith(".test.ts") && !file.includes("/node_modules/"))
-    .filter((file) => wanted.length === 0 || wanted.some((pattern) => file.includes(pattern)))
     .sort();
+  const found = (wanted.length === 0 ? [""] : wanted).flatMap((pattern) => {
+    const matches = all.filter((file) => file.includes(pattern));
+    const quick = matches.filter((file) => !file.endsWith(".full.test.ts"));
+    return isFull || quick.length === 0 ? matches : quick;
+  });
+  return all.filter((file) => found.includes(file));
 }
 
 const toPath = (file) => file.replaceAll("\\", "/");

@@ -55,7 +55,9 @@ async function runAll() {
   const stages = STAGES.filter(({ name, isFull }) =>
     request.only.length > 0 ? request.only.includes(name) : !isFull || request.full || !isWhole,
   );
-  const files = findTests(request.paths).filter((file) => stages.some(({ takes }) => takes?.(file)));
+  const files = findTests(request.paths, request.full).filter((file) =>
+    stages.some(({ takes }) => takes?.(file)),
+  );
   if (!isWhole && files.length === 0)
     throw new SetupError(`No test file's path contains "${request.paths}".`);
   // Whole pages and command lines are tested as they are shipped.

@@ -1,11 +1,18 @@
+import { type TestContext, test } from "node:test";
+
 /**
- * `npm test -- --full` has the long repetitions: many seeds, large worlds, large files. Without it there is one case of
- * each kind. What only --full has must repeat a check at length, never be the only one of something,
- * unless it needs the registry, as test/install does.
+ * `npm test -- --full` adds long and repeated scenarios: many seeds, large swarms and files, real timeouts. Every feature
+ * keeps a test without it. A file that has only such tests is named `*.full.test.ts`, so that it is not loaded and its
+ * programs are not installed.
  */
 export const isFull = process.env.RIVULET_TEST_FULL === "1";
 
 /** All cases with `--full`, otherwise the first `usual` of them. */
 export function casesOf<Case>(all: readonly Case[], usual = 1): readonly Case[] {
   return isFull ? all : all.slice(0, usual);
+}
+
+/** Declares a test that exists only with `--full`. */
+export function fullTest(name: string, run: (t: TestContext) => void | Promise<void>): void {
+  if (isFull) test(name, run);
 }
