@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import { placeAt, pointOf } from "#sdk/overlay/places.ts";
+import { placeAt, pointOf } from "#sdk/overlay/node-ids.ts";
 import type { Place } from "#sdk/overlay/ports.ts";
 import { MAX_HOLDERS } from "#sdk/protocol/network-frame.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseDialId } from "#sdk/base/ids.ts";
 import { minute, second } from "#sdk/base/time.ts";
 import { toBytes } from "#sdk/engine/signals.ts";
-import { around, spotOf } from "#sdk/overlay/places.ts";
+import { around, spotOf } from "#sdk/overlay/node-ids.ts";
 import type { Place } from "#sdk/overlay/ports.ts";
 import { MOST_RECORDS, Records } from "#sdk/overlay/records.ts";
 import { CAN_LOOKUP } from "#sdk/protocol/capabilities.ts";

@@ -2,10 +2,10 @@ import type { DialId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { second } from "#sdk/base/time.ts";
 import { fileFinder } from "#sdk/client/extensions/overlay/files.ts";
-import type { Wire } from "#sdk/overlay/links.ts";
+import type { Wire } from "#sdk/overlay/connections.ts";
 import { KEYS } from "#sdk/overlay/lookup.ts";
 import { NetworkNode, TICK_MS } from "#sdk/overlay/node.ts";
-import { placeAt, pointOf } from "#sdk/overlay/places.ts";
+import { placeAt, pointOf } from "#sdk/overlay/node-ids.ts";
 import type { Place } from "#sdk/overlay/ports.ts";
 import {
   type Holder,

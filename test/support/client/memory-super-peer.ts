@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parsePeerId } from "#sdk/base/ids.ts";
-import { BothTrackers } from "#sdk/client/extensions/overlay/both-trackers.ts";
+import { BothTrackers } from "#sdk/client/extensions/overlay/combined-tracker.ts";
 import type { Connection, ConnectionEvents, TrackerEvents } from "#sdk/engine/ports.ts";
 import type { Dialler, Listener } from "#sdk/overlay/ports.ts";
 import { mathRandom } from "#sdk/platform/crypto.ts";

@@ -4,7 +4,7 @@ import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { someOf } from "../base/names.ts";
 import { savedEncoding } from "../base/saved-text.ts";
-import type { OpenTracker } from "../client/extensions/overlay/both-trackers.ts";
+import type { OpenTracker } from "../client/extensions/overlay/combined-tracker.ts";
 import { filesOf } from "../client/extensions/overlay/files.ts";
 import { openSuperPeer } from "../client/extensions/overlay/super-peer.ts";
 import { ManifestIndex } from "../client/manifest/manifest-index.ts";

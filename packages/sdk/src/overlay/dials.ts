@@ -3,7 +3,7 @@ import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
 import { second } from "../base/time.ts";
 import { fromBytes, isOffer, toBytes } from "../engine/signals.ts";
 import type { Purpose, Routed } from "../protocol/network-frame.ts";
-import type { Links, Wire } from "./links.ts";
+import type { Links, Wire } from "./connections.ts";
 import type { Place } from "./ports.ts";
 import type { Router } from "./router.ts";
 

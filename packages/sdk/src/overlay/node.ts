@@ -1,8 +1,8 @@
 import { second } from "../base/time.ts";
 import type { Routed } from "../protocol/network-frame.ts";
 import { Dials } from "./dials.ts";
-import { Entrance } from "./entrance.ts";
-import { Links, type Wire } from "./links.ts";
+import { Entrance } from "./bootstrap.ts";
+import { Links, type Wire } from "./connections.ts";
 import { Lookup } from "./lookup.ts";
 import type { Place } from "./ports.ts";
 import { Ring } from "./ring.ts";

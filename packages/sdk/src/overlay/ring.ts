@@ -2,9 +2,9 @@ import { second } from "../base/time.ts";
 import { BanList } from "../engine/swarm/membership.ts";
 import { MAX_NEIGHBOURS, type Purpose, type Routed } from "../protocol/network-frame.ts";
 import type { Dials } from "./dials.ts";
-import type { Entrance } from "./entrance.ts";
-import type { Link, Links, Wire } from "./links.ts";
-import { around, clockwise, distance, placeAt, pointOf, type Spot, spotOf } from "./places.ts";
+import type { Entrance } from "./bootstrap.ts";
+import type { Link, Links, Wire } from "./connections.ts";
+import { around, clockwise, distance, placeAt, pointOf, type Spot, spotOf } from "./node-ids.ts";
 import type { Place } from "./ports.ts";
 import { type Router, wayBack } from "./router.ts";
 

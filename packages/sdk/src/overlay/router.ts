@@ -7,8 +7,8 @@ import {
   type Purpose,
   type Routed,
 } from "../protocol/network-frame.ts";
-import type { Link, Links, Wire } from "./links.ts";
-import { distance, pointOf } from "./places.ts";
+import type { Link, Links, Wire } from "./connections.ts";
+import { distance, pointOf } from "./node-ids.ts";
 import type { Place } from "./ports.ts";
 
 /** One signal of a dial, for the peer at `to`. */

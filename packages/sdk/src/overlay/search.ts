@@ -10,7 +10,7 @@ import {
   type SearchHit,
   textBytes,
 } from "../protocol/network-frame.ts";
-import type { Links, Wire } from "./links.ts";
+import type { Links, Wire } from "./connections.ts";
 import type { Router } from "./router.ts";
 
 /** How many steps one query takes in all its branches, and so how many peers it asks at most. */

@@ -5,7 +5,7 @@ import { reportListenerError, warnInConsole } from "../../platform/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";
-import { Pace } from "./pace.ts";
+import { Pace } from "./backoff.ts";
 import { Pair } from "./pair.ts";
 import { Playback } from "./playback.ts";
 import {

@@ -18,7 +18,7 @@ import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../../options.ts";
 import type { Sharing } from "../../sharing.ts";
 import type { Unreachable } from "../../unreachable.ts";
-import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
+import { BothTrackers, type OpenTracker } from "./combined-tracker.ts";
 import { fileFinder, filesOf } from "./files.ts";
 
 export { VERSION as version } from "../../../base/version.ts";

@@ -3,7 +3,7 @@ import type { RivuletError } from "../../../base/errors.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Connection, ConnectionEvents } from "../../../engine/ports.ts";
 import { placeOf } from "../../../overlay/address.ts";
-import type { Wire } from "../../../overlay/links.ts";
+import type { Wire } from "../../../overlay/connections.ts";
 import { NetworkNode, type NodeParts, TICK_MS } from "../../../overlay/node.ts";
 import type { Dialler, Listener, Place, SuperPeerAddress } from "../../../overlay/ports.ts";
 import { type NetworkFrame, readNetworkFrame, writeNetworkFrame } from "../../../protocol/network-frame.ts";

@@ -1,8 +1,8 @@
 import type { Transport } from "../../../engine/ports.ts";
 import type { Listener } from "../../../overlay/ports.ts";
-import { BothTrackers, type OpenTracker } from "./both-trackers.ts";
+import { BothTrackers, type OpenTracker } from "./combined-tracker.ts";
 import { fileFinder, type NamedFile } from "./files.ts";
-import type { NetworkTrackerParts } from "./network-tracker.ts";
+import type { NetworkTrackerParts } from "./overlay-tracker.ts";
 
 interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected"> {
   readonly listener: Listener;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Pace } from "#sdk/room/call/pace.ts";
+import { Pace } from "#sdk/room/call/backoff.ts";
 
 function secondsWith(happens: (now: number) => boolean, seconds: number): number[] {
   return Array.from({ length: seconds }, (_, at) => at).filter((at) => happens(at * 1000));

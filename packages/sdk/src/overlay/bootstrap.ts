@@ -1,7 +1,7 @@
 import { shuffle } from "../base/random.ts";
 import { minute, second } from "../base/time.ts";
 import type { ByeReason } from "../protocol/frames/bye.ts";
-import type { Links, Wire } from "./links.ts";
+import type { Links, Wire } from "./connections.ts";
 import type { Place } from "./ports.ts";
 
 /** Super peers that are dialled at once: one may be dead, and a page that reaches two joins their rings. */

@@ -4,7 +4,7 @@ import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { dropOldest } from "../../../engine/swarm/membership.ts";
 import { deferred } from "../../../platform/timers.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
-import { NetworkTracker, type NetworkTrackerParts } from "./network-tracker.ts";
+import { NetworkTracker, type NetworkTrackerParts } from "./overlay-tracker.ts";
 
 export type OpenTracker = (events: TrackerEvents) => Tracker;
 

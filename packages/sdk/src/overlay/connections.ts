@@ -5,7 +5,7 @@ import { CAN_LOOKUP, CAN_SEARCH } from "../protocol/capabilities.ts";
 import type { ByeReason } from "../protocol/frames/bye.ts";
 import { PROTOCOL_VERSION } from "../protocol/limits.ts";
 import type { NetworkFrame, Routed } from "../protocol/network-frame.ts";
-import { pointOf, type Spot } from "./places.ts";
+import { pointOf, type Spot } from "./node-ids.ts";
 import type { Place } from "./ports.ts";
 
 /** What a node does to the world. Results come later, as calls of the `NetworkNode`. */
