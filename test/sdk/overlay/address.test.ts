@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatAddress, parseAddress, placeOf } from "#sdk/overlay/address.ts";
+import { formatAddress, nodeIdOf, parseAddress } from "#sdk/overlay/address.ts";
 
 const certificate = `${"fb".repeat(16)}${"01".repeat(16)}`;
 const HASH = Buffer.from(certificate, "hex").toString("base64url");
@@ -11,7 +11,7 @@ test("an address is read, written as it was, and names a place", () => {
     const address = parseAddress(text);
     assert.deepEqual(address, { host: written.replace(/[[\]]/g, ""), port: 4433, certificate });
     assert.equal(formatAddress(address), text);
-    assert.equal(placeOf(address), "fb".repeat(16));
+    assert.equal(nodeIdOf(address), "fb".repeat(16));
   }
 });
 

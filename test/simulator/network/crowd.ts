@@ -1,6 +1,6 @@
 import { second } from "#sdk/base/time.ts";
-import { placeAt, pointOf } from "#sdk/overlay/node-ids.ts";
-import type { Place } from "#sdk/overlay/ports.ts";
+import { nodeIdAt, pointOf } from "#sdk/overlay/node-ids.ts";
+import type { NodeId } from "#sdk/overlay/ports.ts";
 import { MAX_HOLDERS } from "#sdk/protocol/network-frame.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
 
@@ -47,28 +47,28 @@ export class Crowd {
 
   /** Pages that are in the network, and honest. */
   get present(): SimPeer[] {
-    return this.world.pages.filter((page) => page.node.isInside && !this.enemies.has(page));
+    return this.world.pages.filter((page) => page.node.isConnected && !this.enemies.has(page));
   }
 
   /**
    * Enemies take the places next to some keys of a content, and never leave. They keep up the ring, swallow the content's
    * notes and all offers of engines, and answer its seeks with holders that they invent.
    */
-  besiege(keys: readonly Place[], { count, keysTaken }: { count: number; keysTaken: number }): void {
+  besiege(keys: readonly NodeId[], { count, keysTaken }: { count: number; keysTaken: number }): void {
     const { world } = this;
     for (let index = 0; index < count; index++) {
       const offset = (world.random.next() - 0.5) / this.#size / 10;
-      const enemy = world.add({ place: placeAt(pointOf(keys[index % keysTaken] as Place) + offset) });
+      const enemy = world.add({ place: nodeIdAt(pointOf(keys[index % keysTaken] as NodeId) + offset) });
       this.enemies.add(enemy);
       enemy.intercept = (frame, from) => {
         const isAimedAt = (frame.type === "note" || frame.type === "seek") && keys.includes(frame.to);
         if (!isAimedAt && !(frame.type === "carry" && frame.purpose === "swarm")) return false;
-        enemy.node.links.receive(from, { type: "alive", handle: 0, request: 0 });
+        enemy.node.connections.receive(from, { type: "alive", handle: 0, request: 0 });
         enemy.send(from, { type: "taken", handle: 0, request: 0 });
         if (frame.type !== "seek") return true;
-        const places = Array.from({ length: MAX_HOLDERS }, () => world.newPlace());
+        const places = Array.from({ length: MAX_HOLDERS }, () => world.newNodeId());
         const holders = places.map((place) => ({ place, via: place, peer: place, complete: true }));
-        enemy.node.router.answer(frame, { type: "sought", steps: 1, last: true, holders });
+        enemy.node.router.respond(frame, { type: "sought", steps: 1, last: true, holders });
         return true;
       };
       world.run((10 * second) / count);

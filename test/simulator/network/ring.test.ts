@@ -3,16 +3,16 @@ import { test } from "node:test";
 import { parseDialId } from "#sdk/base/ids.ts";
 import { minute, second } from "#sdk/base/time.ts";
 import { toBytes } from "#sdk/engine/signals.ts";
-import { around, spotOf } from "#sdk/overlay/node-ids.ts";
-import type { Place } from "#sdk/overlay/ports.ts";
-import { MOST_RECORDS, Records } from "#sdk/overlay/records.ts";
+import { around, positionOf } from "#sdk/overlay/node-ids.ts";
+import type { NodeId } from "#sdk/overlay/ports.ts";
+import { MAX_RECORDS, Records } from "#sdk/overlay/records.ts";
 import { CAN_LOOKUP } from "#sdk/protocol/capabilities.ts";
 import type { Holder, NetworkFrame } from "#sdk/protocol/network-frame.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
 
 const newWorld = (options = {}) => new SimNetwork({ meterEvery: 10, ...options });
 
-function seek(world: SimNetwork, asker: SimPeer, keys: readonly Place[]): Holder[] {
+function seek(world: SimNetwork, asker: SimPeer, keys: readonly NodeId[]): Holder[] {
   const found: Holder[] = [];
   let ends = 0;
   asker.node.lookup.seek(keys, { onFound: (holders) => found.push(...holders), onEnd: () => ends++ });
@@ -39,8 +39,9 @@ function assertMeets(world: SimNetwork, asker: SimPeer, holder: SimPeer): void {
 
 function assertRing({ peers }: SimNetwork): void {
   for (const { place, node } of peers.values()) {
-    const others = [...peers.keys()].filter((other) => other !== place).map(spotOf);
-    for (const next of around(spotOf(place).point, others, 1)) assert.ok(node.links.all.has(next.place));
+    const others = [...peers.keys()].filter((other) => other !== place).map(positionOf);
+    for (const next of around(positionOf(place).point, others, 1))
+      assert.ok(node.connections.all.has(next.place));
   }
 }
 
@@ -83,7 +84,7 @@ test("a super peer that comes back without its links is in the ring again, and l
   world.run(minute);
   const newcomer = world.add();
   world.run(16 * second);
-  assert.ok(newcomer.node.entrance.hasFailed && !newcomer.node.isInside);
+  assert.ok(newcomer.node.bootstrap.hasFailed && !newcomer.node.isConnected);
   world.add({ place: superPeer.place, superPeers: [] });
   world.run(2 * minute);
   assertRing(world);
@@ -95,7 +96,7 @@ test("the one living super peer of five is found within seconds", () => {
   for (const dead of world.superPeers.slice(1)) dead.vanish();
   const pages = Array.from({ length: 10 }, () => world.add());
   world.run(5 * second);
-  assert.ok(pages.every(({ node }) => node.isInside));
+  assert.ok(pages.every(({ node }) => node.isConnected));
 });
 
 test("a page that may no longer serve keeps two links, gets no frames of others, and still finds", () => {
@@ -107,7 +108,7 @@ test("a page that may no longer serve keeps two links, gets no frames of others,
   world.run(10 * second);
   const heard = heardBy(guest);
   world.run(minute);
-  assert.ok(guest.node.links.all.size <= 2);
+  assert.ok(guest.node.connections.all.size <= 2);
   assert.deepEqual(
     heard.filter((frame) => "to" in frame && frame.to !== guest.place),
     [],
@@ -130,8 +131,10 @@ test("a frame goes round a neighbour that has just vanished", () => {
   const world = newWorld();
   const pages = world.gather(60);
   const asker = world.pick(pages);
-  const { place } = pages.find((one) => one !== asker && !asker.node.links.all.has(one.place)) as SimPeer;
-  world.peers.get(asker.node.router.nearest(place, [])?.place as Place)?.vanish();
+  const { place } = pages.find(
+    (one) => one !== asker && !asker.node.connections.all.has(one.place),
+  ) as SimPeer;
+  world.peers.get(asker.node.router.nearest(place, [])?.place as NodeId)?.vanish();
   assert.equal(offer(world, asker, { place, via: place }), true);
 });
 
@@ -186,7 +189,7 @@ test("a super peer keeps 400 links", () => {
   const world = newWorld();
   for (let count = 0; count < 420; count++) world.add();
   world.run(2 * second);
-  assert.equal(world.pick(world.superPeers).node.links.all.size, 400);
+  assert.equal(world.pick(world.superPeers).node.connections.all.size, 400);
 });
 
 function pair() {
@@ -214,7 +217,7 @@ test("a flood from one link is answered only in part", () => {
 test("who leaves itself out of a frame's path loses its link", () => {
   const { world, superPeer, page, question, heard } = pair();
   world.run(2 * second);
-  page.send(superPeer.place, { ...question, path: [world.newPlace()] });
+  page.send(superPeer.place, { ...question, path: [world.newNodeId()] });
   world.run(second / 2);
   assert.deepEqual(heard.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
 });
@@ -238,29 +241,29 @@ test("a peer gets only the frames that its hello announces, and unknown bits do 
 
 test("one neighbour cannot replace another's records of a key, and all records are bounded", () => {
   const world = newWorld();
-  const [key, honest, liar] = world.newKeys() as [Place, Place, Place];
-  const holderAt = (place: Place) => ({ place, via: place, peer: place, complete: true });
+  const [key, honest, liar] = world.newKeys() as [NodeId, NodeId, NodeId];
+  const holderAt = (place: NodeId) => ({ place, via: place, peer: place, complete: true });
   const records = new Records();
-  records.add(key, { holder: holderAt(honest), link: honest }, 0);
+  records.add(key, { holder: holderAt(honest), connection: honest }, 0);
   for (let count = 0; count < 100; count++)
-    records.add(key, { holder: holderAt(world.newPlace()), link: liar }, 0);
+    records.add(key, { holder: holderAt(world.newNodeId()), connection: liar }, 0);
   assert.deepEqual([records.size, records.holders(key, 0)[0]?.place], [9, honest]);
   for (let count = 0; count < 5000; count++)
-    records.add(world.newPlace(), { holder: holderAt(liar), link: liar }, 0);
-  assert.equal(records.size, MOST_RECORDS);
+    records.add(world.newNodeId(), { holder: holderAt(liar), connection: liar }, 0);
+  assert.equal(records.size, MAX_RECORDS);
 });
 
 test("pages that an outage has left alone together find the others again", () => {
   const world = newWorld();
   const pages = world.gather(30);
   const [one, superPeer] = [world.pick(pages), world.pick(world.superPeers)];
-  const island = [one, pages.find(({ place }) => one.node.links.all.has(place)) as SimPeer];
-  for (const { node } of island) node.links.hangUp(superPeer.place, "full");
-  const isOnIsland = (place: Place) => island.some((page) => page.place === place);
+  const island = [one, pages.find(({ place }) => one.node.connections.all.has(place)) as SimPeer];
+  for (const { node } of island) node.connections.disconnect(superPeer.place, "full");
+  const isOnIsland = (place: NodeId) => island.some((page) => page.place === place);
   for (const peer of world.peers.values())
     peer.intercept = (_, from) => isOnIsland(from) !== isOnIsland(peer.place);
   world.run(15 * second);
-  assert.equal(one.node.links.members.length, 1);
+  assert.equal(one.node.connections.members.length, 1);
   for (const peer of world.peers.values()) peer.intercept = undefined;
   world.run(2 * minute);
   assertRing(world);
@@ -289,7 +292,7 @@ test("strangers' offers make a page begin 16 connections at once, and no more", 
   for (let count = 0; count < 100; count++)
     superPeer.send(page.place, {
       ...offer,
-      path: [world.newPlace(), superPeer.place],
+      path: [world.newNodeId(), superPeer.place],
       signal: toBytes({ type: "offer" }),
     });
   world.run(second / 2);

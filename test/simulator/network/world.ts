@@ -2,11 +2,11 @@ import type { DialId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { second } from "#sdk/base/time.ts";
 import { fileFinder } from "#sdk/client/extensions/overlay/files.ts";
-import type { Wire } from "#sdk/overlay/connections.ts";
+import type { NodeIo } from "#sdk/overlay/connections.ts";
 import { KEYS } from "#sdk/overlay/lookup.ts";
-import { NetworkNode, TICK_MS } from "#sdk/overlay/node.ts";
-import { placeAt, pointOf } from "#sdk/overlay/node-ids.ts";
-import type { Place } from "#sdk/overlay/ports.ts";
+import { OverlayNode, TICK_MS } from "#sdk/overlay/node.ts";
+import { nodeIdAt, pointOf } from "#sdk/overlay/node-ids.ts";
+import type { NodeId } from "#sdk/overlay/ports.ts";
 import {
   type Holder,
   type NetworkFrame,
@@ -32,9 +32,9 @@ interface End {
 }
 
 interface PeerOptions {
-  readonly place?: Place;
+  readonly place?: NodeId;
   /** None: it is a super peer. */
-  readonly superPeers?: readonly Place[];
+  readonly superPeers?: readonly NodeId[];
   readonly files?: readonly string[];
 }
 
@@ -42,7 +42,7 @@ interface PeerOptions {
 export class SimNetwork {
   readonly queue = new EventQueue();
   readonly random: Random;
-  readonly peers = new Map<Place, SimPeer>();
+  readonly peers = new Map<NodeId, SimPeer>();
   readonly superPeers: SimPeer[] = [];
   /** The share of pairs of pages that cannot connect. */
   readonly cutShare: number;
@@ -62,7 +62,7 @@ export class SimNetwork {
 
   add(options: PeerOptions = {}): SimPeer {
     const superPeers = this.superPeers.map(({ place }) => place);
-    const peer = new SimPeer(this, { place: this.newPlace(), superPeers, files: [], ...options });
+    const peer = new SimPeer(this, { place: this.newNodeId(), superPeers, files: [], ...options });
     this.peers.set(peer.place, peer);
     return peer;
   }
@@ -77,12 +77,12 @@ export class SimNetwork {
     return pages;
   }
 
-  newPlace(): Place {
-    return placeAt(this.random.next() + this.random.next() / 2 ** 32);
+  newNodeId(): NodeId {
+    return nodeIdAt(this.random.next() + this.random.next() / 2 ** 32);
   }
 
-  newKeys(): Place[] {
-    return Array.from({ length: KEYS }, () => this.newPlace());
+  newKeys(): NodeId[] {
+    return Array.from({ length: KEYS }, () => this.newNodeId());
   }
 
   pick<Item>(items: readonly Item[]): Item {
@@ -94,23 +94,23 @@ export class SimNetwork {
   }
 }
 
-export class SimPeer implements Wire {
-  readonly place: Place;
+export class SimPeer implements NodeIo {
+  readonly place: NodeId;
   readonly random: Random;
-  readonly node: NetworkNode;
+  readonly node: OverlayNode;
   readonly isSuperPeer: boolean;
   readonly isMetered: boolean;
   readonly cameAt: number;
   leftAt = Number.POSITIVE_INFINITY;
   mayServe = true;
   /** Of the content that it holds. */
-  keys: readonly Place[] = [];
+  keys: readonly NodeId[] = [];
   sentBytes = 0;
   connectionsMade = 0;
   /** Sees each frame that arrives; true: the node does not. */
-  intercept: ((frame: NetworkFrame, from: Place) => boolean | undefined) | undefined;
+  intercept: ((frame: NetworkFrame, from: NodeId) => boolean | undefined) | undefined;
   readonly #world: SimNetwork;
-  readonly #ends = new Map<Place, End>();
+  readonly #ends = new Map<NodeId, End>();
   /** To the middle of the Internet, one way. */
   readonly #delayMs: number;
   readonly #offers = new Map<DialId, (isAnswered: boolean) => void>();
@@ -123,11 +123,11 @@ export class SimPeer implements Wire {
     this.isSuperPeer = superPeers.length === 0;
     this.isMetered = this.random.below(world.meterEvery) === 0;
     this.#delayMs = 5 + this.random.below(36);
-    this.node = new NetworkNode(this, {
+    this.node = new OverlayNode(this, {
       superPeers,
       mayServe: () => this.mayServe,
       findFiles: fileFinder(() => files.map((name) => ({ name, sizeBytes: 1 }))),
-      onLinked: () => undefined,
+      onConnected: () => undefined,
       onCarried: (frame) => this.#onCarried(frame),
     });
     const tick = () => {
@@ -142,14 +142,14 @@ export class SimPeer implements Wire {
     return this.leftAt <= this.now();
   }
 
-  hold(keys: readonly Place[]): void {
+  hold(keys: readonly NodeId[]): void {
     this.keys = keys;
     this.node.lookup.hold(keys, { peer: this.place, complete: true });
   }
 
   /** Has an offer carried to a holder, as the engine would. */
   offer({ place, via }: Pick<Holder, "place" | "via">, onReply: (isAnswered: boolean) => void): void {
-    const dial = this.#world.newPlace().slice(0, 16) as DialId;
+    const dial = this.#world.newNodeId().slice(0, 16) as DialId;
     this.#offers.set(dial, onReply);
     const signal = new Uint8Array(SDP.length);
     this.node.router.carry({ to: place, dial, purpose: "swarm", signal, route: via === place ? [] : [via] });
@@ -158,7 +158,7 @@ export class SimPeer implements Wire {
   /** Lets time pass until the search has ended. */
   search(words: string, most = 20): SearchHit[] | undefined {
     let found: SearchHit[] | undefined;
-    this.node.search.ask(words, most, (hits) => {
+    this.node.search.query(words, most, (hits) => {
       found = hits;
     });
     this.#world.queue.run(this.now() + 10 * second, () => found !== undefined);
@@ -182,31 +182,35 @@ export class SimPeer implements Wire {
     return this.#world.queue.now;
   }
 
-  enter(place: Place): void {
+  enter(place: NodeId): void {
     const end = this.#newEnd(place);
     const other = this.#world.peers.get(place);
     if (other) {
-      if (other.#ends.has(this.place)) other.node.links.end(this.place);
+      if (other.#ends.has(this.place)) other.node.connections.end(this.place);
       this.#join(other, end, other.#newEnd(this.place));
     }
-    this.#whileCurrent(CONNECT_TIMEOUT_MS, end, () => end.state === "open" || this.node.links.end(place));
+    this.#whileCurrent(
+      CONNECT_TIMEOUT_MS,
+      end,
+      () => end.state === "open" || this.node.connections.end(place),
+    );
   }
 
-  connect(place: Place, initiator: boolean): void {
+  connect(place: NodeId, initiator: boolean): void {
     this.#whileCurrent(10, this.#newEnd(place), () => {
       for (const signal of [{ type: initiator ? "offer" : "answer", sdp: SDP }, CANDIDATE, CANDIDATE])
         this.node.dials.signalled(place, signal);
     });
   }
 
-  signal(place: Place, signal: { type?: string }): void {
+  signal(place: NodeId, signal: { type?: string }): void {
     const other = this.#world.peers.get(place);
     if (signal.type !== "answer" || !other || this.#isCut(other)) return;
     const [ours, theirs] = [this.#ends.get(place), other.#ends.get(this.place)];
     if (ours && theirs && !ours.other && !theirs.other) this.#join(other, ours, theirs);
   }
 
-  send(place: Place, sent: NetworkFrame): void {
+  send(place: NodeId, sent: NetworkFrame): void {
     let frame = sent;
     if (this.isMetered) {
       const bytes = writeNetworkFrame(sent).slice();
@@ -215,28 +219,28 @@ export class SimPeer implements Wire {
     }
     this.#reach(
       place,
-      (other) => other.intercept?.(frame, this.place) || other.node.links.receive(this.place, frame),
+      (other) => other.intercept?.(frame, this.place) || other.node.connections.receive(this.place, frame),
     );
   }
 
-  hangUp(place: Place): void {
-    this.#reach(place, (other) => other.node.links.end(this.place));
+  disconnect(place: NodeId): void {
+    this.#reach(place, (other) => other.node.connections.end(this.place));
     this.#close(place);
   }
 
-  #reach(place: Place, arrive: (other: SimPeer) => void): void {
+  #reach(place: NodeId, arrive: (other: SimPeer) => void): void {
     const far = this.#ends.get(place)?.other;
     if (far?.state === "open")
       this.#whileCurrent(this.#delayMs + far.owner.#delayMs, far, () => arrive(far.owner));
   }
 
-  #close(place: Place): void {
+  #close(place: NodeId): void {
     const end = this.#ends.get(place);
     if (end) end.state = "closed";
     this.#ends.delete(place);
   }
 
-  #newEnd(place: Place): End {
+  #newEnd(place: NodeId): End {
     this.#close(place);
     const end: End = { owner: this, state: "connecting", other: undefined };
     this.connectionsMade++;
@@ -270,6 +274,6 @@ export class SimPeer implements Wire {
     const { type, dial, purpose, signal } = frame;
     const onReply = this.#offers.get(dial);
     if (onReply) onReply(signal.byteLength > 0);
-    else if (signal.byteLength > 0) this.node.router.answer(frame, { type, dial, purpose, signal });
+    else if (signal.byteLength > 0) this.node.router.respond(frame, { type, dial, purpose, signal });
   }
 }

@@ -68,7 +68,7 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
       progress(0.1 + (0.9 * load.length) / 185, doing);
       const before = sentBytes();
       const present = crowd.present.filter(({ cameAt }) => cameAt <= world.queue.now - NOTED_MS);
-      for (const { node } of present) mostLinks = Math.max(mostLinks, node.links.all.size);
+      for (const { node } of present) mostLinks = Math.max(mostLinks, node.connections.all.size);
       for (let count = 0; count < perSecond; count++) {
         const [asker, other] = [world.pick(present), holder?.(present)];
         if (asker && other && other !== asker && !asker.hasLeft) trials.push(tryLookup(asker, other));
@@ -85,7 +85,7 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
   pass(5, "lookups");
   const pages = world.pages.length;
   const outside = world.pages.filter(
-    (page) => page.cameAt <= page.now() - NOTED_MS && !page.node.isInside,
+    (page) => page.cameAt <= page.now() - NOTED_MS && !page.node.isConnected,
   ).length;
   const upkeep = percentile(load.slice(20, 40), 0.5);
   const visitMs = crowd.metered.reduce(

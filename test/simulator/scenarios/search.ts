@@ -29,7 +29,7 @@ export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
     const [counts, values]: [number[], number[]] = [[], []];
     for (let count = 0; count < Math.min(SEARCHES, peers / 10); count++) {
       const since = world.queue.now;
-      world.pick(pages).node.search.ask(word, LIMIT, (hits) => {
+      world.pick(pages).node.search.query(word, LIMIT, (hits) => {
         counts.push(hits.length);
         values.push(world.queue.now - since);
       });

@@ -1,14 +1,14 @@
 import { randomBytes } from "node:crypto";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parsePeerId } from "#sdk/base/ids.ts";
-import { BothTrackers } from "#sdk/client/extensions/overlay/combined-tracker.ts";
+import { CombinedTracker } from "#sdk/client/extensions/overlay/combined-tracker.ts";
 import type { Connection, ConnectionEvents, TrackerEvents } from "#sdk/engine/ports.ts";
 import type { Dialler, Listener } from "#sdk/overlay/ports.ts";
 import { mathRandom } from "#sdk/platform/crypto.ts";
 import { TrackerLog } from "#test/contracts/tracker.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 
-type Parts = ConstructorParameters<typeof BothTrackers>[0];
+type Parts = ConstructorParameters<typeof CombinedTracker>[0];
 
 const newId = () => parsePeerId(randomBytes(16).toString("hex"));
 
@@ -16,7 +16,7 @@ const newId = () => parsePeerId(randomBytes(16).toString("hex"));
 export class MemorySuperPeer {
   readonly wires = new MemoryNetwork();
   readonly #place = newId();
-  readonly #trackers: BothTrackers[] = [];
+  readonly #trackers: CombinedTracker[] = [];
   readonly #ends: (readonly [Connection, ConnectionEvents])[] = [];
   #accepting!: ConnectionEvents;
 
@@ -42,7 +42,7 @@ export class MemorySuperPeer {
       isConnected: () => false,
       findFiles: () => [],
     };
-    const tracker = new BothTrackers({ ...defaults, peer, ...parts }, log);
+    const tracker = new CombinedTracker({ ...defaults, peer, ...parts }, log);
     this.#trackers.push(tracker);
     return { peer, tracker, log };
   }

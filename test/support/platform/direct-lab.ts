@@ -1,5 +1,5 @@
 import type { ConnectionEvents, Transport } from "#sdk/engine/ports.ts";
-import type { Dialler, Place, SuperPeerAddress } from "#sdk/overlay/ports.ts";
+import type { Dialler, NodeId, SuperPeerAddress } from "#sdk/overlay/ports.ts";
 import { openDialler } from "#sdk/platform/webrtc-direct/dialler.ts";
 import { MAX_FRAME_BYTES } from "#sdk/protocol/limits.ts";
 
@@ -24,7 +24,7 @@ function sending(settle: (outcome: string) => void): ConnectionEvents {
 }
 
 /** With `relays` it uses nothing else. */
-export async function open(relays?: RTCIceServer[]): Promise<Place> {
+export async function open(relays?: RTCIceServer[]): Promise<NodeId> {
   dialler = await openDialler({
     iceServers: () => relays ?? [],
     iceTransportPolicy: relays ? "relay" : "all",
@@ -36,7 +36,7 @@ export function dial(address: SuperPeerAddress): Promise<string> {
   return new Promise((resolve) => dialler.dial(address, sending(resolve)));
 }
 
-export function connect(peer: Place, initiator: boolean): void {
+export function connect(peer: NodeId, initiator: boolean): void {
   carried?.close();
   outcome = undefined;
   signals.length = 0;

@@ -1,7 +1,7 @@
 import { fromBase64Url, fromHex, toBase64Url, toHex } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { PEER_ID_BYTES } from "../base/ids.ts";
-import type { Place, SuperPeerAddress } from "./ports.ts";
+import type { NodeId, SuperPeerAddress } from "./ports.ts";
 
 const ADDRESS = /^(?:\[([^\]]*)\]|([^:/]*)):(\d+)\/(.*)$/;
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)\.){4}$/;
@@ -39,8 +39,8 @@ export function hostAndPort({ host, port }: Pick<SuperPeerAddress, "host" | "por
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-export function placeOf({ certificate }: Pick<SuperPeerAddress, "certificate">): Place {
-  return certificate.slice(0, 2 * PEER_ID_BYTES) as Place;
+export function nodeIdOf({ certificate }: Pick<SuperPeerAddress, "certificate">): NodeId {
+  return certificate.slice(0, 2 * PEER_ID_BYTES) as NodeId;
 }
 
 /** Whether this is an IP address, other than the one of all zeros, which names no machine. */

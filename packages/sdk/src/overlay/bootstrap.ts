@@ -1,8 +1,8 @@
 import { shuffle } from "../base/random.ts";
 import { minute, second } from "../base/time.ts";
 import type { ByeReason } from "../protocol/frames/bye.ts";
-import type { Links, Wire } from "./connections.ts";
-import type { Place } from "./ports.ts";
+import type { NodeIo, OverlayConnections } from "./connections.ts";
+import type { NodeId } from "./ports.ts";
 
 /** Super peers that are dialled at once: one may be dead, and a page that reaches two joins their rings. */
 const ENTRIES = 2;
@@ -21,25 +21,25 @@ interface SuperPeer {
 }
 
 /** Decides when to dial which super peer. */
-export class Entrance {
-  readonly #wire: Wire;
-  readonly #links: Links;
-  readonly #superPeers = new Map<Place, SuperPeer>();
+export class Bootstrap {
+  readonly #io: NodeIo;
+  readonly #connections: OverlayConnections;
+  readonly #superPeers = new Map<NodeId, SuperPeer>();
   #nextAt = 0;
   #watchAt = 0;
 
-  constructor(wire: Wire, links: Links, places: readonly Place[]) {
-    this.#wire = wire;
-    this.#links = links;
-    for (const place of shuffle([...places], wire.random))
+  constructor(io: NodeIo, connections: OverlayConnections, places: readonly NodeId[]) {
+    this.#io = io;
+    this.#connections = connections;
+    for (const place of shuffle([...places], io.random))
       this.#superPeers.set(place, { isDialled: false, notBefore: 0, pauseMs: FIRST_PAUSE_MS });
   }
 
-  has(place: Place): boolean {
+  has(place: NodeId): boolean {
     return this.#superPeers.has(place);
   }
 
-  isDialling(place: Place): boolean {
+  isDialling(place: NodeId): boolean {
     return this.#superPeers.get(place)?.isDialled ?? false;
   }
 
@@ -49,17 +49,17 @@ export class Entrance {
   }
 
   /** A link is open, and its peer has shown that it speaks our protocol. */
-  linked(place: Place): void {
+  connected(place: NodeId): void {
     const one = this.#superPeers.get(place);
     if (one) Object.assign(one, { isDialled: false, pauseMs: FIRST_PAUSE_MS });
   }
 
-  ended(place: Place, reason: ByeReason | undefined): void {
+  ended(place: NodeId, reason: ByeReason | undefined): void {
     const one = this.#superPeers.get(place);
     if (!one) return;
     const pauseMs = reason === "full" ? FULL_PAUSE_MS : one.pauseMs;
     one.isDialled = false;
-    one.notBefore = this.#wire.now() + pauseMs * (0.5 + this.#wire.random.next());
+    one.notBefore = this.#io.now() + pauseMs * (0.5 + this.#io.random.next());
     one.pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * one.pauseMs);
   }
 
@@ -76,21 +76,21 @@ export class Entrance {
    * For a member. A super peer that is missing from our ring may have another one, after a restart or an outage. The
    * member nearest to its place dials it, and so joins the two.
    */
-  watch(now: number, isNearest: (place: Place) => boolean): void {
+  watch(now: number, isNearest: (place: NodeId) => boolean): void {
     if (now < this.#watchAt) return;
     this.#watchAt = now + WATCH_EVERY_MS;
     for (const place of this.#free(now).filter(isNearest)) this.#dial(place);
   }
 
-  #free(now: number): Place[] {
-    const free: Place[] = [];
+  #free(now: number): NodeId[] {
+    const free: NodeId[] = [];
     for (const [place, { isDialled, notBefore }] of this.#superPeers)
-      if (!isDialled && now >= notBefore && !this.#links.all.has(place)) free.push(place);
+      if (!isDialled && now >= notBefore && !this.#connections.all.has(place)) free.push(place);
     return free;
   }
 
-  #dial(place: Place): void {
+  #dial(place: NodeId): void {
     (this.#superPeers.get(place) as SuperPeer).isDialled = true;
-    this.#wire.enter(place);
+    this.#io.enter(place);
   }
 }

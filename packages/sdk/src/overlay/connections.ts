@@ -5,22 +5,22 @@ import { CAN_LOOKUP, CAN_SEARCH } from "../protocol/capabilities.ts";
 import type { ByeReason } from "../protocol/frames/bye.ts";
 import { PROTOCOL_VERSION } from "../protocol/limits.ts";
 import type { NetworkFrame, Routed } from "../protocol/network-frame.ts";
-import { pointOf, type Spot } from "./node-ids.ts";
-import type { Place } from "./ports.ts";
+import { pointOf, type RingPosition } from "./node-ids.ts";
+import type { NodeId } from "./ports.ts";
 
 /** What a node does to the world. Results come later, as calls of the `NetworkNode`. */
-export interface Wire {
-  readonly place: Place;
+export interface NodeIo {
+  readonly place: NodeId;
   readonly random: Random;
   /** ms, never going back. */
   now(): number;
   /** Dials a super peer at its address. */
-  enter(place: Place): void;
+  enter(place: NodeId): void;
   /** Begins a connection by signals, in place of one that is under way. */
-  connect(place: Place, initiator: boolean): void;
-  signal(place: Place, signal: object): void;
-  send(place: Place, frame: NetworkFrame): void;
-  hangUp(place: Place): void;
+  connect(place: NodeId, initiator: boolean): void;
+  signal(place: NodeId, signal: object): void;
+  send(place: NodeId, frame: NetworkFrame): void;
+  disconnect(place: NodeId): void;
 }
 
 const ALIVE_EVERY_MS = 4 * second;
@@ -34,8 +34,8 @@ const UNITS_PER_SECOND = 100;
 const BURST_UNITS = 400;
 
 /** An open connection to another peer of the network. */
-export class Link implements Spot {
-  readonly place: Place;
+export class OverlayConnection implements RingPosition {
+  readonly place: NodeId;
   readonly point: number;
   /** Undefined before its hello. */
   capabilities: number | undefined;
@@ -45,14 +45,14 @@ export class Link implements Spot {
   /** It is late in confirming a frame. */
   isLate = false;
   /** The members that it is linked with, and where they stand. */
-  neighbours: readonly Place[] = [];
+  neighbours: readonly NodeId[] = [];
   points: readonly number[] = [];
   heardAt: number;
   sentAt: number;
   readonly unconfirmed: { readonly at: number; retry: (() => void) | undefined }[] = [];
   readonly allowance: TokenBucket;
 
-  constructor(place: Place, now: number) {
+  constructor(place: NodeId, now: number) {
     this.place = place;
     this.point = pointOf(place);
     this.heardAt = now;
@@ -66,114 +66,122 @@ export class Link implements Spot {
   }
 }
 
-interface LinkEvents {
-  onHello(link: Link): void;
-  onNeighbours(link: Link, isFirst: boolean): void;
+interface ConnectionHandlers {
+  onHello(connection: OverlayConnection): void;
+  onNeighbours(connection: OverlayConnection, isFirst: boolean): void;
   onRouted(frame: Routed): void;
   /** `reason`: that of either side's goodbye, if there was one. */
-  onEnd(place: Place, reason: ByeReason | undefined): void;
+  onEnd(place: NodeId, reason: ByeReason | undefined): void;
 }
 
 /** The life of links: hello, confirmations, silence, limits and goodbye. */
-export class Links {
+export class OverlayConnections {
   /** The oldest first. */
-  readonly all = new Map<Place, Link>();
-  readonly #wire: Wire;
-  readonly #events: LinkEvents;
+  readonly all = new Map<NodeId, OverlayConnection>();
+  readonly #io: NodeIo;
+  readonly #events: ConnectionHandlers;
 
-  constructor(wire: Wire, events: LinkEvents) {
-    this.#wire = wire;
+  constructor(io: NodeIo, events: ConnectionHandlers) {
+    this.#io = io;
     this.#events = events;
   }
 
   /** Those that pass frames on. */
-  get members(): Link[] {
+  get members(): OverlayConnection[] {
     return [...this.all.values()].filter(({ isMember }) => isMember);
   }
 
-  opened(place: Place): void {
-    const link = new Link(place, this.#wire.now());
-    this.all.set(place, link);
+  opened(place: NodeId): void {
+    const connection = new OverlayConnection(place, this.#io.now());
+    this.all.set(place, connection);
     const request = CAN_LOOKUP | CAN_SEARCH;
-    this.send(link, { type: "hello", handle: 0, request, version: PROTOCOL_VERSION, peer: this.#wire.place });
+    this.send(connection, {
+      type: "hello",
+      handle: 0,
+      request,
+      version: PROTOCOL_VERSION,
+      peer: this.#io.place,
+    });
   }
 
   /** The one way out, so that nobody gets a frame that it has not announced. */
-  send(link: Link, frame: NetworkFrame): void {
-    if (!link.takes(frame.type)) return;
-    link.sentAt = this.#wire.now();
-    this.#wire.send(link.place, frame);
+  send(connection: OverlayConnection, frame: NetworkFrame): void {
+    if (!connection.takes(frame.type)) return;
+    connection.sentAt = this.#io.now();
+    this.#io.send(connection.place, frame);
   }
 
   /** Sends a frame one step further. `retry` is called if it may not have arrived. */
-  pass(link: Link, frame: Routed, retry?: () => void): void {
-    if (!link.takes(frame.type) || link.unconfirmed.length >= MOST_UNCONFIRMED) return;
-    link.unconfirmed.push({ at: this.#wire.now(), retry });
-    this.send(link, { ...frame, path: [...frame.path, this.#wire.place] });
+  pass(connection: OverlayConnection, frame: Routed, retry?: () => void): void {
+    if (!connection.takes(frame.type) || connection.unconfirmed.length >= MOST_UNCONFIRMED) return;
+    connection.unconfirmed.push({ at: this.#io.now(), retry });
+    this.send(connection, { ...frame, path: [...frame.path, this.#io.place] });
   }
 
-  receive(place: Place, frame: NetworkFrame): void {
-    const link = this.all.get(place);
-    if (!link) return;
-    const now = this.#wire.now();
-    link.heardAt = now;
+  receive(place: NodeId, frame: NetworkFrame): void {
+    const connection = this.all.get(place);
+    if (!connection) return;
+    const now = this.#io.now();
+    connection.heardAt = now;
     if (frame.type === "bye") return this.end(place, frame.reason);
-    if ((frame.type === "hello") !== (link.capabilities === undefined))
-      return this.hangUp(place, "violation");
+    if ((frame.type === "hello") !== (connection.capabilities === undefined))
+      return this.disconnect(place, "violation");
     switch (frame.type) {
       case "hello":
-        link.capabilities = frame.request;
-        if (frame.version !== PROTOCOL_VERSION || !link.takes("seek")) return this.hangUp(place, "version");
-        return this.#events.onHello(link);
+        connection.capabilities = frame.request;
+        if (frame.version !== PROTOCOL_VERSION || !connection.takes("seek"))
+          return this.disconnect(place, "version");
+        return this.#events.onHello(connection);
       case "alive":
         return;
       case "taken":
-        link.unconfirmed.shift();
-        link.isLate = false;
+        connection.unconfirmed.shift();
+        connection.isLate = false;
         return;
       case "neighbours": {
-        const isFirst = !link.isReady;
-        link.isReady = true;
-        link.isMember = frame.member;
-        link.neighbours = frame.places;
-        link.points = frame.places.map(pointOf);
-        return this.#events.onNeighbours(link, isFirst);
+        const isFirst = !connection.isReady;
+        connection.isReady = true;
+        connection.isMember = frame.member;
+        connection.neighbours = frame.places;
+        connection.points = frame.places.map(pointOf);
+        return this.#events.onNeighbours(connection, isFirst);
       }
       default:
-        if (frame.path.at(-1) !== place) return this.hangUp(place, "violation");
-        this.send(link, { type: "taken", handle: 0, request: 0 });
+        if (frame.path.at(-1) !== place) return this.disconnect(place, "violation");
+        this.send(connection, { type: "taken", handle: 0, request: 0 });
         // Too much is dropped and no offence: the neighbour may only pass on what others send.
-        if (tryTake(link.allowance, unitsOf(frame), now)) this.#events.onRouted(frame);
+        if (tryTake(connection.allowance, unitsOf(frame), now)) this.#events.onRouted(frame);
     }
   }
 
-  hangUp(place: Place, reason: ByeReason): void {
-    const link = this.all.get(place);
-    if (link) this.send(link, { type: "bye", handle: 0, request: 0, reason });
+  disconnect(place: NodeId, reason: ByeReason): void {
+    const connection = this.all.get(place);
+    if (connection) this.send(connection, { type: "bye", handle: 0, request: 0, reason });
     this.end(place, reason);
   }
 
   /** A connection is over, or was never made. */
-  end(place: Place, reason?: ByeReason): void {
-    const link = this.all.get(place);
+  end(place: NodeId, reason?: ByeReason): void {
+    const connection = this.all.get(place);
     this.all.delete(place);
-    this.#wire.hangUp(place);
+    this.#io.disconnect(place);
     this.#events.onEnd(place, reason);
-    if (link) retryAll(link);
+    if (connection) retryAll(connection);
   }
 
   tick(now: number): void {
-    for (const link of this.all.values()) {
-      if (now >= link.heardAt + SILENT_MS) this.hangUp(link.place, "silent");
-      else if (now >= link.sentAt + ALIVE_EVERY_MS) this.send(link, { type: "alive", handle: 0, request: 0 });
-      if (link.isLate || now < (link.unconfirmed[0]?.at ?? now) + CONFIRM_MS) continue;
-      link.isLate = true;
-      retryAll(link);
+    for (const connection of this.all.values()) {
+      if (now >= connection.heardAt + SILENT_MS) this.disconnect(connection.place, "silent");
+      else if (now >= connection.sentAt + ALIVE_EVERY_MS)
+        this.send(connection, { type: "alive", handle: 0, request: 0 });
+      if (connection.isLate || now < (connection.unconfirmed[0]?.at ?? now) + CONFIRM_MS) continue;
+      connection.isLate = true;
+      retryAll(connection);
     }
   }
 }
 
-function retryAll({ unconfirmed }: Link): void {
+function retryAll({ unconfirmed }: OverlayConnection): void {
   for (const sent of [...unconfirmed]) {
     const { retry } = sent;
     sent.retry = undefined;

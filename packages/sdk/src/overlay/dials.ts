@@ -3,8 +3,8 @@ import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
 import { second } from "../base/time.ts";
 import { fromBytes, isOffer, toBytes } from "../engine/signals.ts";
 import type { Purpose, Routed } from "../protocol/network-frame.ts";
-import type { Links, Wire } from "./connections.ts";
-import type { Place } from "./ports.ts";
+import type { NodeIo, OverlayConnections } from "./connections.ts";
+import type { NodeId } from "./ports.ts";
 import type { Router } from "./router.ts";
 
 export interface Dial {
@@ -12,7 +12,7 @@ export interface Dial {
   readonly purpose: Purpose;
   /** We made the offer. */
   readonly ours: boolean;
-  readonly route: readonly Place[];
+  readonly route: readonly NodeId[];
   readonly since: number;
 }
 
@@ -23,25 +23,25 @@ const DIAL_EVERY_MS = second;
 
 /** Links that are being made, by signals that the network carries. */
 export class Dials {
-  readonly all = new Map<Place, Dial>();
-  readonly #wire: Wire;
-  readonly #links: Links;
+  readonly all = new Map<NodeId, Dial>();
+  readonly #io: NodeIo;
+  readonly #connections: OverlayConnections;
   readonly #router: Router;
   readonly #ours: TokenBucket;
   readonly #theirs: TokenBucket;
 
-  constructor(wire: Wire, links: Links, router: Router) {
-    this.#wire = wire;
-    this.#links = links;
+  constructor(io: NodeIo, connections: OverlayConnections, router: Router) {
+    this.#io = io;
+    this.#connections = connections;
     this.#router = router;
-    this.#ours = limiter(BURST_DIALS, DIAL_EVERY_MS, wire.now());
-    this.#theirs = limiter(BURST_DIALS, DIAL_EVERY_MS, wire.now());
+    this.#ours = limiter(BURST_DIALS, DIAL_EVERY_MS, io.now());
+    this.#theirs = limiter(BURST_DIALS, DIAL_EVERY_MS, io.now());
   }
 
-  dial(place: Place, purpose: Purpose, route: readonly Place[]): void {
-    if (!tryTake(this.#ours, 1, this.#wire.now())) return;
+  dial(place: NodeId, purpose: Purpose, route: readonly NodeId[]): void {
+    if (!tryTake(this.#ours, 1, this.#io.now())) return;
     const half = () =>
-      this.#wire.random
+      this.#io.random
         .below(2 ** 32)
         .toString(16)
         .padStart(8, "0");
@@ -49,12 +49,12 @@ export class Dials {
   }
 
   /** Our side of a dial has a signal for the other. */
-  signalled(to: Place, signal: object): void {
+  signalled(to: NodeId, signal: object): void {
     const known = this.all.get(to);
     if (known) this.#router.carry({ ...known, to, signal: toBytes(signal) });
   }
 
-  receive(frame: Routed<"carry">, isWelcome: (place: Place) => boolean): void {
+  receive(frame: Routed<"carry">, isWelcome: (place: NodeId) => boolean): void {
     const {
       dial,
       purpose,
@@ -62,27 +62,27 @@ export class Dials {
     } = frame;
     const signal = fromBytes(frame.signal);
     if (!signal || !from) {
-      for (const [place, known] of this.all) if (known.dial === dial) this.#links.end(place);
+      for (const [place, known] of this.all) if (known.dial === dial) this.#connections.end(place);
       return;
     }
     const known = this.all.get(from);
     if (known?.dial !== dial) {
       // When two dial each other, the offer of the lower place stands.
-      if (!isOffer(signal) || (known && (!known.ours || this.#wire.place < from))) return;
-      if (!(known || isWelcome(from)) || !tryTake(this.#theirs, 1, this.#wire.now()))
+      if (!isOffer(signal) || (known && (!known.ours || this.#io.place < from))) return;
+      if (!(known || isWelcome(from)) || !tryTake(this.#theirs, 1, this.#io.now()))
         return this.#router.refuse(frame);
       this.#begin(from, { dial, purpose, route: [], ours: false });
     }
     this.#router.remember(frame);
-    this.#wire.signal(from, signal);
+    this.#io.signal(from, signal);
   }
 
   tick(now: number): void {
-    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#links.end(place);
+    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#connections.end(place);
   }
 
-  #begin(place: Place, dial: Omit<Dial, "since">): void {
-    this.all.set(place, { ...dial, since: this.#wire.now() });
-    this.#wire.connect(place, dial.ours);
+  #begin(place: NodeId, dial: Omit<Dial, "since">): void {
+    this.all.set(place, { ...dial, since: this.#io.now() });
+    this.#io.connect(place, dial.ours);
   }
 }

@@ -2,9 +2,9 @@ import { shuffle } from "../base/random.ts";
 import { second } from "../base/time.ts";
 import type { Candidate } from "../engine/io.ts";
 import { type Holder, MAX_HOLDERS, MAX_STEPS, type Routed } from "../protocol/network-frame.ts";
-import type { Links, Wire } from "./connections.ts";
+import type { NodeIo, OverlayConnections } from "./connections.ts";
 import { around, pointOf } from "./node-ids.ts";
-import type { Place } from "./ports.ts";
+import type { NodeId } from "./ports.ts";
 import { Records } from "./records.ts";
 import type { Router } from "./router.ts";
 
@@ -38,17 +38,17 @@ interface Seek {
 }
 
 interface Held {
-  readonly keys: readonly Place[];
+  readonly keys: readonly NodeId[];
   self: Candidate;
   /** Where the last notes said that we are reached. */
-  via?: Place;
+  via?: NodeId;
   turn: number;
   noteAt: number;
 }
 
 interface LookupParts {
-  readonly wire: Wire;
-  readonly links: Links;
+  readonly io: NodeIo;
+  readonly connections: OverlayConnections;
   readonly router: Router;
   readonly ring: { readonly isMember: boolean };
 }
@@ -61,7 +61,7 @@ export class Lookup {
   readonly #parts: LookupParts;
   readonly #records = new Records();
   /** By their first keys. */
-  readonly #held = new Map<Place | undefined, Held>();
+  readonly #held = new Map<NodeId | undefined, Held>();
   readonly #seeks = new Set<Seek>();
 
   constructor(parts: LookupParts) {
@@ -69,14 +69,14 @@ export class Lookup {
   }
 
   /** Lets others find us by these keys; without `self`, no longer. */
-  hold(keys: readonly Place[], self: Candidate | undefined): void {
+  hold(keys: readonly NodeId[], self: Candidate | undefined): void {
     if (self) this.#held.set(keys[0], { keys, turn: 0, noteAt: 0, ...this.#held.get(keys[0]), self });
     else this.#held.delete(keys[0]);
-    this.note(this.#parts.wire.now());
+    this.note(this.#parts.io.now());
   }
 
-  seek(keys: readonly Place[], events: SeekEvents): void {
-    const { wire, router } = this.#parts;
+  seek(keys: readonly NodeId[], events: SeekEvents): void {
+    const { io, router } = this.#parts;
     const walks = this.#walks([...keys, ...keys.slice(0, 1)]).map((walk) => ({
       ...walk,
       request: router.newRequest(),
@@ -86,27 +86,27 @@ export class Lookup {
       walks: new Map(walks.map(({ request }) => [request, MAX_HOLDERS])),
       open: new Set(walks.map(({ request }) => request)),
       found: new Set(),
-      until: wire.now() + SEEK_MS,
+      until: io.now() + SEEK_MS,
     };
     this.#seeks.add(seek);
-    for (const key of keys) this.#report(seek, this.#holders(key, wire.place), 0);
+    for (const key of keys) this.#report(seek, this.#holders(key, io.place), 0);
     for (const { key, ...envelope } of walks) router.send(key, { type: "seek" }, envelope);
   }
 
   /** Keeps the record. False when the note goes no further. */
   onNote({ to, holder, path, request }: Routed<"note">): boolean {
-    const { wire } = this.#parts;
-    const link = path.at(-1) ?? wire.place;
-    const count = this.#records.add(to, { holder, link }, wire.now());
-    return request !== COPY && (count <= ENOUGH_HOLDERS || wire.random.next() < CROWDED_SHARE);
+    const { io } = this.#parts;
+    const connection = path.at(-1) ?? io.place;
+    const count = this.#records.add(to, { holder, connection }, io.now());
+    return request !== COPY && (count <= ENOUGH_HOLDERS || io.random.next() < CROWDED_SHARE);
   }
 
   /** We are the nearest to the key. Those beside us get copies, for when we have left. */
   onNoteEnd(frame: Routed<"note">): void {
-    const { links } = this.#parts;
+    const { connections } = this.#parts;
     if (frame.path.length >= MAX_STEPS) return;
-    for (const link of around(pointOf(frame.to), links.members, 1))
-      if (!frame.path.includes(link.place)) links.pass(link, { ...frame, request: COPY });
+    for (const connection of around(pointOf(frame.to), connections.members, 1))
+      if (!frame.path.includes(connection.place)) connections.pass(connection, { ...frame, request: COPY });
   }
 
   /** Answers with what is known here. False when the seek goes no further. */
@@ -114,12 +114,12 @@ export class Lookup {
     const holders = this.#holders(frame.to, frame.path[0]);
     const last = holders.length >= ENOUGH_HOLDERS;
     if (holders.length > 0)
-      this.#parts.router.answer(frame, { type: "sought", steps: frame.path.length, last, holders });
+      this.#parts.router.respond(frame, { type: "sought", steps: frame.path.length, last, holders });
     return !last;
   }
 
   onSeekEnd(frame: Routed<"seek">): void {
-    this.#parts.router.answer(frame, { type: "sought", steps: frame.path.length, last: true, holders: [] });
+    this.#parts.router.respond(frame, { type: "sought", steps: frame.path.length, last: true, holders: [] });
   }
 
   onSought({ request, holders, steps, last }: Routed<"sought">): void {
@@ -144,7 +144,7 @@ export class Lookup {
 
   /** Sends the notes that are due; all of them when we are reached in another way than before. */
   note(now: number, all = false): void {
-    const { wire, router } = this.#parts;
+    const { io, router } = this.#parts;
     const via = this.#via;
     if (!via) return;
     for (const held of this.#held.values()) {
@@ -154,19 +154,19 @@ export class Lookup {
       const keys = isRenewal ? held.keys.slice(turn, turn + 1) : held.keys;
       held.via = via;
       held.noteAt = now + NOTE_EVERY_MS;
-      const holder = { ...held.self, place: wire.place, via };
+      const holder = { ...held.self, place: io.place, via };
       for (const { key, route } of this.#walks(keys)) router.send(key, { type: "note", holder }, { route });
     }
   }
 
-  get #via(): Place | undefined {
-    const { wire, links, ring } = this.#parts;
-    return ring.isMember ? wire.place : links.members[0]?.place;
+  get #via(): NodeId | undefined {
+    const { io, connections, ring } = this.#parts;
+    return ring.isMember ? io.place : connections.members[0]?.place;
   }
 
   /** Each walk begins with another neighbour, as far as there are any: one of them may lie. */
-  #walks(keys: readonly Place[]): { readonly key: Place; readonly route: Place[] }[] {
-    const used: Place[] = [];
+  #walks(keys: readonly NodeId[]): { readonly key: NodeId; readonly route: NodeId[] }[] {
+    const used: NodeId[] = [];
     return keys.map((key) => {
       const first = this.#parts.router.nearest(key, used);
       if (first) used.push(first.place);
@@ -174,15 +174,15 @@ export class Lookup {
     });
   }
 
-  #holders(key: Place, asker: Place | undefined): Holder[] {
-    const { wire, links } = this.#parts;
-    const own = wire.place;
+  #holders(key: NodeId, asker: NodeId | undefined): Holder[] {
+    const { io, connections } = this.#parts;
+    const own = io.place;
     // Of our own guests we know whether they are still there.
     const noted = this.#records
-      .holders(key, wire.now())
-      .filter(({ place, via }) => via !== own || links.all.has(place));
+      .holders(key, io.now())
+      .filter(({ place, via }) => via !== own || connections.all.has(place));
     const held = [...this.#held.values()].filter(({ keys }) => keys.includes(key));
-    return [...held.map(({ self }) => ({ ...self, place: own, via: own })), ...shuffle(noted, wire.random)]
+    return [...held.map(({ self }) => ({ ...self, place: own, via: own })), ...shuffle(noted, io.random)]
       .filter(({ place }) => place !== asker)
       .slice(0, MAX_HOLDERS);
   }

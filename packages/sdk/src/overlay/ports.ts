@@ -5,7 +5,7 @@ import type { Connection, ConnectionEvents, Transport } from "../engine/ports.ts
  * A point on the ring. A peer's place is the first 16 bytes of the SHA-256 of its DTLS certificate, so that a connection
  * proves it. It has the shape of a peer id, and is what transports know the other end by.
  */
-export type Place = PeerId;
+export type NodeId = PeerId;
 
 /** Where a super peer listens; written `203.0.113.7:4433/HASH`, with the hash as base64url. */
 export interface SuperPeerAddress {
@@ -18,7 +18,7 @@ export interface SuperPeerAddress {
 
 /** Makes the connections of the network with one certificate. None opens unless the other end has that of `peer`. */
 export interface Endpoint extends Transport {
-  readonly place: Place;
+  readonly place: NodeId;
 }
 
 /** A page's endpoint. */

@@ -1,12 +1,12 @@
 import { second } from "../base/time.ts";
 import { BanList } from "../engine/swarm/membership.ts";
 import { MAX_NEIGHBOURS, type Purpose, type Routed } from "../protocol/network-frame.ts";
+import type { Bootstrap } from "./bootstrap.ts";
+import type { NodeIo, OverlayConnection, OverlayConnections } from "./connections.ts";
 import type { Dials } from "./dials.ts";
-import type { Entrance } from "./bootstrap.ts";
-import type { Link, Links, Wire } from "./connections.ts";
-import { around, clockwise, distance, placeAt, pointOf, type Spot, spotOf } from "./node-ids.ts";
-import type { Place } from "./ports.ts";
-import { type Router, wayBack } from "./router.ts";
+import { around, clockwise, distance, nodeIdAt, pointOf, positionOf, type RingPosition } from "./node-ids.ts";
+import type { NodeId } from "./ports.ts";
+import { type Router, returnRoute } from "./router.ts";
 
 /** Links to the next members on either side. */
 const NEAR = 2;
@@ -27,16 +27,16 @@ const LONGEST_REST_MS = 300 * second;
 const FAILURES_BEFORE_REST = 6;
 
 interface RingParts {
-  readonly wire: Wire;
-  readonly links: Links;
+  readonly io: NodeIo;
+  readonly connections: OverlayConnections;
   readonly router: Router;
   readonly dials: Dials;
-  readonly entrance: Entrance;
+  readonly bootstrap: Bootstrap;
   readonly isSuperPeer: boolean;
 }
 
-interface Known extends Spot {
-  readonly route: readonly Place[];
+interface Known extends RingPosition {
+  readonly route: readonly NodeId[];
 }
 
 /**
@@ -48,7 +48,7 @@ export class Ring {
   readonly #point: number;
   readonly #avoided = new BanList();
   /** True for those that we made. */
-  readonly #shortcuts = new Map<Place, boolean>();
+  readonly #shortcuts = new Map<NodeId, boolean>();
   #state: "guest" | "locating" | "joining" | "member";
   /** Who stood around our place when we last asked. */
   #located: readonly Known[] = [];
@@ -61,7 +61,7 @@ export class Ring {
 
   constructor(parts: RingParts) {
     this.#parts = parts;
-    this.#point = pointOf(parts.wire.place);
+    this.#point = pointOf(parts.io.place);
     this.#state = parts.isSuperPeer ? "member" : "guest";
   }
 
@@ -69,18 +69,18 @@ export class Ring {
     return this.#state === "member";
   }
 
-  opened(place: Place): void {
-    const { dials, links, isSuperPeer } = this.#parts;
+  opened(place: NodeId): void {
+    const { dials, connections, isSuperPeer } = this.#parts;
     const dial = dials.all.get(place);
     dials.all.delete(place);
     if (dial) this.#failures = 0;
     if (dial?.purpose === "far") this.#shortcuts.set(place, dial.ours);
-    if (links.all.size >= (isSuperPeer ? SUPER_PEER_LINKS : PAGE_LINKS)) this.#makeRoom();
+    if (connections.all.size >= (isSuperPeer ? SUPER_PEER_LINKS : PAGE_LINKS)) this.#makeRoom();
   }
 
-  ended(place: Place): void {
-    const { wire, dials } = this.#parts;
-    const now = wire.now();
+  ended(place: NodeId): void {
+    const { io, dials } = this.#parts;
+    const now = io.now();
     if (dials.all.get(place)?.ours && ++this.#failures >= FAILURES_BEFORE_REST)
       this.#restUntil =
         now + Math.min(LONGEST_REST_MS, second * 2 ** (this.#failures - FAILURES_BEFORE_REST));
@@ -92,8 +92,8 @@ export class Ring {
   }
 
   /** Says whether we are a member, and whom we are linked with. */
-  tell(link: Link, places = this.#neighbours(this.#point)): void {
-    this.#parts.links.send(link, {
+  tell(connection: OverlayConnection, places = this.#neighbours(this.#point)): void {
+    this.#parts.connections.send(connection, {
       type: "neighbours",
       handle: 0,
       request: 0,
@@ -102,17 +102,17 @@ export class Ring {
     });
   }
 
-  isWelcome(place: Place, purpose: Purpose): boolean {
+  isWelcome(place: NodeId, purpose: Purpose): boolean {
     if (this.#state === "guest" || this.#isEngaged(place)) return false;
     if (purpose === "far") return this.#countShortcuts(false) < TAKEN_SHORTCUTS;
     // One more than we would dial, since the other may not reach one who stands between us.
-    const spot = spotOf(place);
-    return around(this.#point, [spot, ...this.#parts.links.members], NEAR + 1).includes(spot);
+    const position = positionOf(place);
+    return around(this.#point, [position, ...this.#parts.connections.members], NEAR + 1).includes(position);
   }
 
   onLocate(frame: Routed<"locate">): void {
     if (frame.path.length > 0)
-      this.#parts.router.answer(frame, {
+      this.#parts.router.respond(frame, {
         type: "located",
         hasRoom: this.#countShortcuts(false) < TAKEN_SHORTCUTS,
         places: this.#neighbours(pointOf(frame.to), NEAR + 1),
@@ -126,10 +126,10 @@ export class Ring {
       path: [from],
     } = frame;
     if (!from || this.#state === "guest") return;
-    const route = wayBack(frame);
+    const route = returnRoute(frame);
     if (request === this.#locating.request) {
-      const others = places.map((place) => ({ ...spotOf(place), route: [...route, from] }));
-      this.#located = [{ ...spotOf(from), route }, ...others];
+      const others = places.map((place) => ({ ...positionOf(place), route: [...route, from] }));
+      this.#located = [{ ...positionOf(from), route }, ...others];
       if (this.#state === "locating") this.#state = "joining";
     } else if (
       request === this.#drawing.request &&
@@ -144,49 +144,50 @@ export class Ring {
 
   /** `mayJoin`: this peer may work for others. */
   tick(now: number, mayJoin: boolean): void {
-    const { links, isSuperPeer } = this.#parts;
+    const { connections, isSuperPeer } = this.#parts;
     if (now < this.#planAt || (this.#state === "guest" && !mayJoin)) return;
-    const { members } = links;
+    const { members } = connections;
     if (!isSuperPeer && (!mayJoin || members.length === 0)) this.#withdraw(members);
     else if (members.length > 0) {
       if (this.#state === "guest") this.#state = "locating";
       this.#locate(now, members);
       if (this.#state !== "locating" && now >= this.#restUntil) {
-        this.#linkNear(members);
+        this.#connectNear(members);
         if (this.isMember) this.#drawShortcut(now, members);
       }
     }
     const places = this.#neighbours(this.#point);
     const told = `${this.isMember}${places}`;
     if (told !== this.#told)
-      for (const link of links.all.values()) if (link.isMember || !isSuperPeer) this.tell(link, places);
+      for (const connection of connections.all.values())
+        if (connection.isMember || !isSuperPeer) this.tell(connection, places);
     this.#told = told;
     if (this.isMember) this.#planAt = now + PLAN_EVERY_MS;
   }
 
   /** Becomes a guest of the two oldest links. */
-  #withdraw(members: readonly Link[]): void {
+  #withdraw(members: readonly OverlayConnection[]): void {
     if (this.#state === "guest") return;
-    const { links, dials } = this.#parts;
+    const { connections, dials } = this.#parts;
     this.#state = "guest";
     this.#locating.nextAt = 0;
     const kept = members.slice(0, 2).map(({ place }) => place);
-    for (const place of [...links.all.keys(), ...dials.all.keys()])
-      if (!kept.includes(place)) links.hangUp(place, "full");
+    for (const place of [...connections.all.keys(), ...dials.all.keys()])
+      if (!kept.includes(place)) connections.disconnect(place, "full");
   }
 
-  #locate(now: number, members: readonly Link[]): void {
-    const { wire, router } = this.#parts;
+  #locate(now: number, members: readonly OverlayConnection[]): void {
+    const { io, router } = this.#parts;
     if (now < this.#locating.nextAt) return;
     const request = router.newRequest();
     this.#locating = { request, nextAt: now + (this.#state === "locating" ? 2 * SOON_MS : LOCATE_EVERY_MS) };
-    const first = members[wire.random.below(members.length)] as Link;
-    router.send(wire.place, { type: "locate" }, { request, route: [first.place] });
+    const first = members[io.random.below(members.length)] as OverlayConnection;
+    router.send(io.place, { type: "locate" }, { request, route: [first.place] });
   }
 
-  #linkNear(members: readonly Link[]): void {
-    const { wire, links, dials } = this.#parts;
-    const known = new Map<Place, Known>();
+  #connectNear(members: readonly OverlayConnection[]): void {
+    const { io, connections, dials } = this.#parts;
+    const known = new Map<NodeId, Known>();
     const near = around(
       this.#point,
       members.filter(({ isLate }) => !isLate),
@@ -195,50 +196,56 @@ export class Ring {
     for (const { place, point } of near) known.set(place, { place, point, route: [] });
     const isBetween = between(near);
     const consider = (one: Known) => {
-      if (one.place !== wire.place && !known.has(one.place) && !this.#isAvoided(one.place))
+      if (one.place !== io.place && !known.has(one.place) && !this.#isAvoided(one.place))
         known.set(one.place, one);
     };
     for (const { place, neighbours, points } of members)
       points.forEach((point, at) => {
-        if (isBetween(point)) consider({ place: neighbours[at] as Place, point, route: [place] });
+        if (isBetween(point)) consider({ place: neighbours[at] as NodeId, point, route: [place] });
       });
     for (const one of this.#located) consider(one);
     for (const { place, route } of around(this.#point, known.values(), NEAR)) {
-      if (links.all.has(place)) this.#state = "member";
+      if (connections.all.has(place)) this.#state = "member";
       else if (!this.#isEngaged(place)) dials.dial(place, "near", route);
     }
     // A member hears of its surroundings from its links, which know who has left since.
     if (this.isMember) this.#located = [];
   }
 
-  #drawShortcut(now: number, members: readonly Link[]): void {
-    const { wire, router } = this.#parts;
+  #drawShortcut(now: number, members: readonly OverlayConnection[]): void {
+    const { io, router } = this.#parts;
     const { nextAt, pauseMs } = this.#drawing;
     if (now < nextAt || this.#countShortcuts(true) >= OWN_SHORTCUTS) return;
     // How far the near links reach tells how many members there are.
     const reaches = around(this.#point, members, NEAR).map(({ point }) => distance(point, this.#point));
     const least = 2 * (reaches.sort((a, b) => a - b)[reaches.length >> 1] ?? 0);
-    const length = (least ** wire.random.next() / 2) * (wire.random.below(2) ? 1 : -1);
+    const length = (least ** io.random.next() / 2) * (io.random.below(2) ? 1 : -1);
     const request = router.newRequest();
     // In a small ring most draws meet somebody who is linked already.
     this.#drawing = { request, nextAt: now + pauseMs, pauseMs: Math.min(LOCATE_EVERY_MS, 1.5 * pauseMs) };
-    router.send(placeAt(this.#point + length), { type: "locate" }, { request });
+    router.send(nodeIdAt(this.#point + length), { type: "locate" }, { request });
   }
 
   /** Ends the oldest link of those that are missed least. */
   #makeRoom(): void {
-    const { links } = this.#parts;
-    const near = around(this.#point, links.members, NEAR);
+    const { connections } = this.#parts;
+    const near = around(this.#point, connections.members, NEAR);
     // A guest has no other way in, and a member has.
-    const worth = (link: Link) =>
-      near.includes(link) ? 3 : this.#shortcuts.has(link.place) ? 2 : Number(!link.isMember);
-    const least = [...links.all.values()].reduce((one, other) => (worth(other) < worth(one) ? other : one));
-    links.hangUp(least.place, "full");
+    const worth = (connection: OverlayConnection) =>
+      near.includes(connection)
+        ? 3
+        : this.#shortcuts.has(connection.place)
+          ? 2
+          : Number(!connection.isMember);
+    const least = [...connections.all.values()].reduce((one, other) =>
+      worth(other) < worth(one) ? other : one,
+    );
+    connections.disconnect(least.place, "full");
   }
 
-  #neighbours(point: number, count = MAX_NEIGHBOURS / 2): Place[] {
+  #neighbours(point: number, count = MAX_NEIGHBOURS / 2): NodeId[] {
     if (!this.isMember) return [];
-    const members = this.#parts.links.members.filter(({ isLate }) => !isLate);
+    const members = this.#parts.connections.members.filter(({ isLate }) => !isLate);
     return around(point, members, count).map(({ place }) => place);
   }
 
@@ -249,18 +256,20 @@ export class Ring {
     return dialled.length + [...this.#shortcuts.values()].filter((isOurs) => isOurs === ours).length;
   }
 
-  #isEngaged(place: Place): boolean {
-    const { wire, links, dials, entrance } = this.#parts;
-    return place === wire.place || links.all.has(place) || dials.all.has(place) || entrance.isDialling(place);
+  #isEngaged(place: NodeId): boolean {
+    const { io, connections, dials, bootstrap } = this.#parts;
+    return (
+      place === io.place || connections.all.has(place) || dials.all.has(place) || bootstrap.isDialling(place)
+    );
   }
 
-  #isAvoided(place: Place): boolean {
-    return this.#avoided.has(place, this.#parts.wire.now());
+  #isAvoided(place: NodeId): boolean {
+    return this.#avoided.has(place, this.#parts.io.now());
   }
 }
 
 /** Whether a point lies within the reach of the near links, as `around` gives them. */
-function between(near: readonly Spot[]): (point: number) => boolean {
+function between(near: readonly RingPosition[]): (point: number) => boolean {
   const [ahead, behind] = [near[NEAR - 1], near[NEAR]];
   if (!ahead || !behind || near.length < 2 * NEAR) return () => true;
   const width = clockwise(behind.point, ahead.point);

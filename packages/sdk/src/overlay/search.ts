@@ -10,7 +10,7 @@ import {
   type SearchHit,
   textBytes,
 } from "../protocol/network-frame.ts";
-import type { Links, Wire } from "./connections.ts";
+import type { NodeIo, OverlayConnections } from "./connections.ts";
 import type { Router } from "./router.ts";
 
 /** How many steps one query takes in all its branches, and so how many peers it asks at most. */
@@ -27,8 +27,8 @@ const FULL_BRANCHES = 12;
 export type FindFiles = (words: string, most: number) => SearchHit[];
 
 interface SearchParts {
-  readonly wire: Wire;
-  readonly links: Links;
+  readonly io: NodeIo;
+  readonly connections: OverlayConnections;
   readonly router: Router;
   readonly ring: { readonly isMember: boolean };
   readonly findFiles: FindFiles;
@@ -56,22 +56,22 @@ export class Search {
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
-    this.#answers = limiter(BURST_ANSWERS, ANSWER_EVERY_MS, parts.wire.now());
+    this.#answers = limiter(BURST_ANSWERS, ANSWER_EVERY_MS, parts.io.now());
   }
 
-  ask(words: string, most: number, onEnd: Query["onEnd"]): void {
-    const { wire, router } = this.#parts;
+  query(words: string, most: number, onEnd: Query["onEnd"]): void {
+    const { io, router } = this.#parts;
     const request = router.newRequest();
-    const envelope = { handle: 0, request, to: wire.place, path: [], route: [] };
+    const envelope = { handle: 0, request, to: io.place, path: [], route: [] };
     const budget = this.#spread({ ...envelope, type: "query", words, most, budget: SEARCH_BUDGET });
     if (budget === 0) onEnd([]);
-    else this.#queries.set(request, { words, most, onEnd, budget, hits: [], until: wire.now() + SEARCH_MS });
+    else this.#queries.set(request, { words, most, onEnd, budget, hits: [], until: io.now() + SEARCH_MS });
   }
 
   onQuery(frame: Routed<"query">): void {
-    const { wire, router, ring, findFiles } = this.#parts;
+    const { io, router, ring, findFiles } = this.#parts;
     const name = `${frame.path[0]}${frame.request}`;
-    const mayAnswer = !this.#answered.has(name) && tryTake(this.#answers, 1, wire.now());
+    const mayAnswer = !this.#answered.has(name) && tryTake(this.#answers, 1, io.now());
     const hits = mayAnswer ? fitting(findFiles(frame.words, frame.most)) : [];
     this.#answered.add(name);
     dropOldest(this.#answered, MOST_REMEMBERED);
@@ -79,7 +79,7 @@ export class Search {
     const budget = Math.min(frame.budget, SEARCH_BUDGET) - 1;
     const goesOn = ring.isMember && most > 0 && budget > 0 && frame.path.length < MAX_STEPS;
     const passed = goesOn ? this.#spread({ ...frame, most, budget }) : 0;
-    router.answer(frame, { type: "hits", spent: frame.budget - passed, hits });
+    router.respond(frame, { type: "hits", spent: frame.budget - passed, hits });
   }
 
   onHits({ request, spent, hits }: Routed<"hits">): void {
@@ -102,18 +102,18 @@ export class Search {
 
   /** Gives each neighbour one step, and members the rest. Returns how many steps it gave away. */
   #spread(frame: Routed<"query">): number {
-    const { wire, links } = this.#parts;
-    const able = [...links.all.values()].filter(
-      (link) => link.takes("query") && !frame.path.includes(link.place),
+    const { io, connections } = this.#parts;
+    const able = [...connections.all.values()].filter(
+      (connection) => connection.takes("query") && !frame.path.includes(connection.place),
     );
-    const chosen = shuffle(able, wire.random).slice(0, frame.budget);
+    const chosen = shuffle(able, io.random).slice(0, frame.budget);
     let members = chosen.filter(({ isMember }) => isMember).length;
     const most = Math.ceil(frame.most * Math.min(1, FULL_BRANCHES / chosen.length));
     let rest = frame.budget - chosen.length;
-    for (const link of chosen) {
-      const share = link.isMember ? Math.ceil(rest / members--) : 0;
+    for (const connection of chosen) {
+      const share = connection.isMember ? Math.ceil(rest / members--) : 0;
       rest -= share;
-      links.pass(link, { ...frame, to: link.place, most, budget: 1 + share });
+      connections.pass(connection, { ...frame, to: connection.place, most, budget: 1 + share });
     }
     return frame.budget - rest;
   }
@@ -128,7 +128,7 @@ export function fold(text: string): string {
 }
 
 /** Each word costs a pass over all names. */
-export const MOST_WORDS = 8;
+export const MAX_WORDS = 8;
 
 export function wordsOf(text: string): string[] {
   return fold(text).match(/\S+/g) ?? [];
@@ -136,7 +136,7 @@ export function wordsOf(text: string): string[] {
 
 /** Whether a folded name has all the words. */
 export function matcher(text: string): (folded: string) => boolean {
-  const words = wordsOf(text).slice(0, MOST_WORDS);
+  const words = wordsOf(text).slice(0, MAX_WORDS);
   return (folded) => words.length > 0 && words.every((word) => folded.includes(word));
 }
 

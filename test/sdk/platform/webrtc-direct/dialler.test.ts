@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
-import type { Place, SuperPeerAddress } from "#sdk/overlay/ports.ts";
+import type { NodeId, SuperPeerAddress } from "#sdk/overlay/ports.ts";
 import { loadWebRtc, type NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
 import { makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
 import type { UdpListener } from "#sdk/platform/webrtc-direct/listener.ts";
@@ -19,7 +19,7 @@ import { bundleForBrowser } from "../../../../scripts/build/browser.mjs";
 
 declare const directLab: typeof Lab;
 
-const STRANGER = "ab".repeat(16) as Place;
+const STRANGER = "ab".repeat(16) as NodeId;
 const BROWSERS = {
   "Chromium that forbids changed ICE names": () =>
     launchChromium({ args: ["--force-fieldtrials=WebRTC-NoSdpMangleUfrag/Enabled/"] }),
@@ -48,7 +48,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
   describe(`${name}, and a listener behind a forwarded port`, { timeout: 180_000 }, () => {
     let running: Chromium;
     let page: Page;
-    let place: Place;
+    let place: NodeId;
     before(async () => {
       running = await launch();
       page = await running.browser.newPage();
@@ -62,7 +62,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
     /** Carries signals until the page has its outcome or the listener refuses. With no place for the page it is the swarm's. */
     async function carry(
       listener: UdpListener,
-      expected: { page?: Place; listener: Place },
+      expected: { page?: NodeId; listener: NodeId },
       initiator: boolean,
     ) {
       const { log, signals, events } = echoing();

@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Place } from "#sdk/overlay/ports.ts";
+import type { NodeId } from "#sdk/overlay/ports.ts";
 import { loadWebRtc, type NodeWebRtc } from "#sdk/platform/node/webrtc.ts";
 import { makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
 import { writeDescription } from "#sdk/platform/webrtc-direct/description.ts";
@@ -16,7 +16,7 @@ import { echoing, forwardedListener } from "#test/support/platform/direct-stage.
 import { startUdpForwarder } from "#test/support/udp-forwarder.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-const peer = "ab".repeat(16) as Place;
+const peer = "ab".repeat(16) as NodeId;
 const OFFER = { name: "page", password: "p".repeat(22), certificate: "ab".repeat(32), setup: "actpass" };
 
 let webRtc: NodeWebRtc;

@@ -1,6 +1,6 @@
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
 import { isHost, MAX_PORT } from "../../overlay/address.ts";
-import type { Place, SuperPeerAddress } from "../../overlay/ports.ts";
+import type { NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
 import type { ConnectOptions, Wrtc } from "../webrtc/transport.ts";
 import { ScreenedConnection } from "./connection.ts";
@@ -9,7 +9,7 @@ import { isPrivate } from "./private-hosts.ts";
 
 interface CarriedOptions extends ConnectOptions {
   /** Whose certificate the other end must have; any when undefined. */
-  readonly place: Place | undefined;
+  readonly place: NodeId | undefined;
   readonly address: SuperPeerAddress;
   readonly onListeningPort: Wrtc;
   readonly onOwnPort: Wrtc;
@@ -27,7 +27,7 @@ const MAX_CANDIDATES = 8;
  * it names its own, and waits for the other end's packets.
  */
 export class CarriedConnection implements Connection {
-  readonly peer: Place;
+  readonly peer: NodeId;
   readonly #options: CarriedOptions;
   #inner: ScreenedConnection;
   #hasDescription = false;

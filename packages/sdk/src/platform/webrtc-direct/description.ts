@@ -1,7 +1,7 @@
 import { toHex } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { placeOf } from "../../overlay/address.ts";
-import type { Place, SuperPeerAddress } from "../../overlay/ports.ts";
+import { nodeIdOf } from "../../overlay/address.ts";
+import type { NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
 import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 import { certificateFingerprint } from "../webrtc/fingerprint.ts";
 
@@ -25,9 +25,9 @@ const SETUP = /^(actpass|active|passive)$/;
  * @param place whose certificate it has to name, and no other
  * @throws RivuletError `peer-untrusted`, `message-malformed`.
  */
-export function readDescription(sdp: string, place?: Place): Description {
+export function readDescription(sdp: string, place?: NodeId): Description {
   const certificate = toHex(certificateFingerprint({ sdp }) ?? new Uint8Array());
-  if (!certificate || (place && placeOf({ certificate }) !== place))
+  if (!certificate || (place && nodeIdOf({ certificate }) !== place))
     throw new RivuletError("peer-untrusted", "A description does not name the peer's certificate alone.");
   const read = (attribute: string, shape: RegExp): string => {
     const value = new RegExp(`^a=${attribute}:(.*)`, "m").exec(sdp)?.[1] ?? "";

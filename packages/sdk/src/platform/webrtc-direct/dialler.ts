@@ -1,8 +1,8 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
-import { hostAndPort, placeOf } from "../../overlay/address.ts";
-import type { Dialler, Place, SuperPeerAddress } from "../../overlay/ports.ts";
+import { hostAndPort, nodeIdOf } from "../../overlay/address.ts";
+import type { Dialler, NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
 import { countConnection } from "../webrtc/collecting.ts";
 import { connectionOf } from "../webrtc/peer-connection.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
@@ -43,7 +43,7 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
     let hasOpened = false;
     let isRejected = false;
     const connection = connect({
-      peer: placeOf(address),
+      peer: nodeIdOf(address),
       initiator: true,
       events: {
         onSignal(_, signal: PeerSignal) {
@@ -81,14 +81,14 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
   return { place, connect, dial };
 }
 
-async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; place: Place }> {
+async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; place: NodeId }> {
   const certificates = [await RTCPeerConnection.generateCertificate(KEY)];
   // Not every browser has `getFingerprints`. An offer that is never set sends nothing.
   const connection = new RTCPeerConnection({ certificates });
   try {
     connection.createDataChannel("");
     const { sdp = "" } = await connection.createOffer();
-    return { certificates, place: placeOf(readDescription(sdp)) };
+    return { certificates, place: nodeIdOf(readDescription(sdp)) };
   } finally {
     connection.close();
   }

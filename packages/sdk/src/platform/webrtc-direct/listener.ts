@@ -5,7 +5,7 @@ import type { IceUdpMuxRequest, RtcConfig } from "node-datachannel";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { ConnectionEvents } from "../../engine/ports.ts";
-import { placeOf } from "../../overlay/address.ts";
+import { nodeIdOf } from "../../overlay/address.ts";
 import type { Listener, SuperPeerAddress } from "../../overlay/ports.ts";
 import { type NativeConnection, withMethods } from "../node/ordered-messages.ts";
 import type { NodeWebRtc } from "../node/webrtc.ts";
@@ -77,7 +77,7 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
     if (!events || !offer || !admission.admits(name, from, performance.now())) return;
     let hasOpened = false;
     const connection = new ScreenedConnection({
-      peer: placeOf(offer),
+      peer: nodeIdOf(offer),
       initiator: false,
       config: { iceServers: [] },
       wrtc: webRtc.wrtcWith(() =>
@@ -110,7 +110,7 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
   return {
     address,
     port,
-    place: placeOf(address),
+    place: nodeIdOf(address),
     connect: (options) => new CarriedConnection({ ...options, ...carried, place: options.peer }),
     swarm: { connect: (options) => new CarriedConnection({ ...options, ...carried, place: undefined }) },
     accept(events) {

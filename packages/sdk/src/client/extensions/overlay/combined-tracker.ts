@@ -4,11 +4,11 @@ import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { dropOldest } from "../../../engine/swarm/membership.ts";
 import { deferred } from "../../../platform/timers.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
-import { NetworkTracker, type NetworkTrackerParts } from "./overlay-tracker.ts";
+import { OverlayTracker, type OverlayTrackerParts } from "./overlay-tracker.ts";
 
 export type OpenTracker = (events: TrackerEvents) => Tracker;
 
-interface BothParts extends NetworkTrackerParts {
+interface CombinedTrackerParts extends OverlayTrackerParts {
   /** Undefined: there is no signaling server. */
   readonly server: OpenTracker | undefined;
   /** Nobody is reached without the TURN servers that the signaling server may still name. */
@@ -32,8 +32,8 @@ const BESIDE_SERVER = 2;
 const MOST_KEPT = 512;
 
 /** The signaling server and the network as one tracker, which is up while either is. The server goes first. */
-export class BothTrackers implements Tracker {
-  readonly network: NetworkTracker;
+export class CombinedTracker implements Tracker {
+  readonly network: OverlayTracker;
   readonly #server: Tracker | undefined;
   readonly #events: TrackerEvents;
   readonly #states: Record<Way, State>;
@@ -45,14 +45,14 @@ export class BothTrackers implements Tracker {
   readonly #serverHeard = deferred();
   readonly #now: () => number;
 
-  constructor(parts: BothParts, events: TrackerEvents) {
+  constructor(parts: CombinedTrackerParts, events: TrackerEvents) {
     this.#events = events;
     this.#now = parts.now;
     this.#states = { server: parts.server ? "connecting" : "down", network: "connecting" };
     this.#server = parts.server?.(this.#listen("server"));
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
     const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
-    this.network = new NetworkTracker({ ...parts, endpoint }, this.#listen("network"));
+    this.network = new OverlayTracker({ ...parts, endpoint }, this.#listen("network"));
     // Files wait for a super peer as if it had been reached: its dial gives no sign before it is done.
     queueMicrotask(() => events.onReached());
   }

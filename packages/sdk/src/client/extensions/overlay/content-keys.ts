@@ -2,7 +2,7 @@ import { concatBytes, fromHex, toHex } from "../../../base/bytes.ts";
 import { type ContentId, type DialId, PEER_ID_BYTES, type PeerId, parsePeerId } from "../../../base/ids.ts";
 import { fromBytes, toBytes } from "../../../engine/signals.ts";
 import { KEYS } from "../../../overlay/lookup.ts";
-import type { Place } from "../../../overlay/ports.ts";
+import type { NodeId } from "../../../overlay/ports.ts";
 import { unshared } from "../../../platform/crypto.ts";
 import { utf8, webCrypto } from "../../../platform/secure/keys.ts";
 
@@ -22,7 +22,7 @@ interface SentSignal {
  * and only who knows it can read or make an introduction to its swarm.
  */
 export interface ContentKeys {
-  readonly keys: readonly Place[];
+  readonly keys: readonly NodeId[];
   seal(addressee: Addressee, sent: SentSignal): Promise<Uint8Array>;
   /** Undefined for what was sealed otherwise, or changed. */
   open(addressee: Addressee, bytes: Uint8Array): Promise<SentSignal | undefined>;

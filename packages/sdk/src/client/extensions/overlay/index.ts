@@ -7,7 +7,7 @@ import type { Random } from "../../../base/random.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { parseAddress } from "../../../overlay/address.ts";
 import type { Dialler, SuperPeerAddress } from "../../../overlay/ports.ts";
-import { distinct, type FindFiles, MOST_WORDS, SEARCH_MS, wordsOf } from "../../../overlay/search.ts";
+import { distinct, type FindFiles, MAX_WORDS, SEARCH_MS, wordsOf } from "../../../overlay/search.ts";
 import { within } from "../../../platform/timers.ts";
 import type { PausableTracker } from "../../../platform/tracker/pausable.ts";
 import { openDialler } from "../../../platform/webrtc-direct/dialler.ts";
@@ -18,7 +18,7 @@ import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../../options.ts";
 import type { Sharing } from "../../sharing.ts";
 import type { Unreachable } from "../../unreachable.ts";
-import { BothTrackers, type OpenTracker } from "./combined-tracker.ts";
+import { CombinedTracker, type OpenTracker } from "./combined-tracker.ts";
 import { fileFinder, filesOf } from "./files.ts";
 
 export { VERSION as version } from "../../../base/version.ts";
@@ -50,7 +50,7 @@ export class PageNetwork {
   #swarm: Swarm | undefined;
   #engine: RunningEngine | undefined;
   #dialler: Promise<Dialler> | undefined;
-  #trackers: BothTrackers | undefined;
+  #trackers: CombinedTracker | undefined;
   #findOwn: FindFiles | undefined;
 
   /** @throws RivuletError `bad-option` when no address is right. */
@@ -86,7 +86,7 @@ export class PageNetwork {
         environment.unreached?.set("tracker", true);
       inTimeBy = Number.POSITIVE_INFINITY;
     };
-    this.#trackers = new BothTrackers(
+    this.#trackers = new CombinedTracker(
       {
         endpoint: this.#dialler,
         isRelayed: this.#isRelayed,
@@ -108,7 +108,7 @@ export class PageNetwork {
     const network = this.#trackers?.network;
     if (network) await within(SEARCH_MS, network.settled);
     return new Promise((resolve) =>
-      network?.node ? network.node.search.ask(words, most, resolve) : resolve([]),
+      network?.node ? network.node.search.query(words, most, resolve) : resolve([]),
     );
   }
 
@@ -167,10 +167,10 @@ export async function search(
   options: SearchOptions | undefined,
 ): Promise<SearchHit[]> {
   const { limit = DEFAULT_LIMIT, ...unknown } = options ?? {};
-  if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MOST_WORDS)
+  if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MAX_WORDS)
     throw new RivuletError(
       "bad-option",
-      `\`search\` takes a short text of at most ${MOST_WORDS} words, such as "alps".`,
+      `\`search\` takes a short text of at most ${MAX_WORDS} words, such as "alps".`,
     );
   if (
     typeof (options ?? {}) !== "object" ||

@@ -5,15 +5,15 @@ import type { Announcement, Candidate } from "../../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { isOffer, toBytes } from "../../../engine/signals.ts";
 import { dropOldest } from "../../../engine/swarm/membership.ts";
-import type { NetworkNode } from "../../../overlay/node.ts";
-import type { Place } from "../../../overlay/ports.ts";
+import type { OverlayNode } from "../../../overlay/node.ts";
+import type { NodeId } from "../../../overlay/ports.ts";
 import { watchPageEnd } from "../../../platform/page-lifecycle.ts";
 import { deferred } from "../../../platform/timers.ts";
 import { type Holder, MAX_BODY_BYTES, type Routed } from "../../../protocol/network-frame.ts";
 import { type ContentKeys, contentKeys, SEAL_BYTES } from "./content-keys.ts";
-import { NetworkRunner, type RunnerParts } from "./runner.ts";
+import { OverlayRunner, type RunnerParts } from "./runner.ts";
 
-export interface NetworkTrackerParts
+export interface OverlayTrackerParts
   extends Pick<RunnerParts, "addresses" | "now" | "random" | "mayServe" | "findFiles"> {
   readonly endpoint: Promise<RunnerParts["endpoint"]>;
   readonly peer: PeerId;
@@ -32,8 +32,8 @@ interface Announced {
 
 interface CarriedDial {
   readonly peer: PeerId;
-  readonly place: Place;
-  readonly route: readonly Place[];
+  readonly place: NodeId;
+  readonly route: readonly NodeId[];
   /** `Infinity` once the other end was heard. */
   answerBy: number;
 }
@@ -46,8 +46,8 @@ const LAST_INTERVAL_MS = minute;
 const MOST_KEPT = 512;
 
 /** The network as the engine's tracker: an announce is a note and a seek, and introductions are carried. */
-export class NetworkTracker implements Tracker {
-  readonly #parts: NetworkTrackerParts;
+export class OverlayTracker implements Tracker {
+  readonly #parts: OverlayTrackerParts;
   readonly #events: TrackerEvents;
   readonly #announced = new Map<ContentId, Announced>();
   readonly #holders = new Map<PeerId, Holder>();
@@ -58,13 +58,13 @@ export class NetworkTracker implements Tracker {
   readonly #settled = deferred();
   /** Settles when the network is entered, or that has failed. */
   readonly settled = this.#settled.promise;
-  #runner: NetworkRunner | undefined;
+  #runner: OverlayRunner | undefined;
   #state: "connecting" | "up" | "down" | "closed" = "connecting";
   /** Web Crypto answers in any order, and an offer must not be overtaken by its candidates. */
   #turn: Promise<void>;
   #waiting = 0;
 
-  constructor(parts: NetworkTrackerParts, events: TrackerEvents) {
+  constructor(parts: OverlayTrackerParts, events: TrackerEvents) {
     this.#parts = parts;
     this.#events = events;
     this.#turn = parts.endpoint.then(
@@ -81,7 +81,7 @@ export class NetworkTracker implements Tracker {
   }
 
   /** Undefined before the certificate is made, and after the end. */
-  get node(): NetworkNode | undefined {
+  get node(): OverlayNode | undefined {
     return this.#runner?.node;
   }
 
@@ -138,12 +138,12 @@ export class NetworkTracker implements Tracker {
 
   #start(endpoint: RunnerParts["endpoint"]): void {
     if (this.#state === "closed") return;
-    this.#runner = new NetworkRunner({
+    this.#runner = new OverlayRunner({
       ...this.#parts,
       endpoint,
       onChange: () => this.#update(false),
-      onLinked: (isSuperPeer) => this.#update(isSuperPeer),
-      onUnreached: (error) => this.#events.onRefused(error),
+      onConnected: (isSuperPeer) => this.#update(isSuperPeer),
+      onUnreachable: (error) => this.#events.onRefused(error),
       onCarried: (frame) => {
         if (this.#waiting < MOST_KEPT) this.#inTurn((node) => this.#receive(node, frame));
       },
@@ -151,7 +151,7 @@ export class NetworkTracker implements Tracker {
     this.#update(false);
   }
 
-  #inTurn(work: (node: NetworkNode) => Promise<void>): void {
+  #inTurn(work: (node: OverlayNode) => Promise<void>): void {
     this.#waiting++;
     const before = this.#turn;
     // What a listener throws is reported as unhandled, and holds nothing up.
@@ -172,8 +172,8 @@ export class NetworkTracker implements Tracker {
     for (const [dial, known] of this.#dials) if (now >= known.answerBy) this.#giveUp(dial, known);
     if (this.#state === "closed") return;
     const before = this.#state;
-    if (node.isInside || node.ring.isMember) this.#state = "up";
-    else if (before === "up" || node.entrance.hasFailed) this.#state = "down";
+    if (node.isConnected || node.ring.isMember) this.#state = "up";
+    else if (before === "up" || node.bootstrap.hasFailed) this.#state = "down";
     const hasChanged = this.#state !== before;
     if (hasChanged) {
       this.#settled.resolve();
@@ -205,7 +205,7 @@ export class NetworkTracker implements Tracker {
       this.#holders.set(peer, holder);
       dropOldest(this.#holders, MOST_KEPT);
       // The engine dials complete peers first, which any invented one would claim to be.
-      taken.push({ peer, complete: complete && this.node?.entrance.has(place) === true });
+      taken.push({ peer, complete: complete && this.node?.bootstrap.has(place) === true });
     }
     for (const one of this.#unplaced.splice(0)) {
       if (this.knows(one.to)) this.#carry(one);
@@ -229,7 +229,7 @@ export class NetworkTracker implements Tracker {
     });
   }
 
-  async #receive({ router }: NetworkNode, frame: Routed<"carry">): Promise<void> {
+  async #receive({ router }: OverlayNode, frame: Routed<"carry">): Promise<void> {
     const {
       dial,
       path: [place],

@@ -2,10 +2,10 @@ import { MIB } from "../../../base/bytes.ts";
 import type { RivuletError } from "../../../base/errors.ts";
 import type { Random } from "../../../base/random.ts";
 import type { Connection, ConnectionEvents } from "../../../engine/ports.ts";
-import { placeOf } from "../../../overlay/address.ts";
-import type { Wire } from "../../../overlay/connections.ts";
-import { NetworkNode, type NodeParts, TICK_MS } from "../../../overlay/node.ts";
-import type { Dialler, Listener, Place, SuperPeerAddress } from "../../../overlay/ports.ts";
+import { nodeIdOf } from "../../../overlay/address.ts";
+import type { NodeIo } from "../../../overlay/connections.ts";
+import { type NodeParts, OverlayNode, TICK_MS } from "../../../overlay/node.ts";
+import type { Dialler, Listener, NodeId, SuperPeerAddress } from "../../../overlay/ports.ts";
 import { type NetworkFrame, readNetworkFrame, writeNetworkFrame } from "../../../protocol/network-frame.ts";
 
 export interface RunnerParts extends Omit<NodeParts, "superPeers"> {
@@ -16,19 +16,19 @@ export interface RunnerParts extends Omit<NodeParts, "superPeers"> {
   /** Links may have come or gone. */
   readonly onChange: () => void;
   /** A super peer was dialled in vain; once for each. */
-  readonly onUnreached: (error: RivuletError) => void;
+  readonly onUnreachable: (error: RivuletError) => void;
 }
 
 /** A link with more than this waiting takes nothing. */
 const MOST_BUFFERED_BYTES = MIB;
 
 /** Runs a node of the network on real connections and a real timer. */
-export class NetworkRunner {
-  readonly node: NetworkNode;
+export class OverlayRunner {
+  readonly node: OverlayNode;
   readonly #parts: RunnerParts;
-  readonly #connections = new Map<Place, Connection & { signal?(signal: object): void }>();
+  readonly #connections = new Map<NodeId, Connection & { signal?(signal: object): void }>();
   /** Super peers that were reached, or reported. */
-  readonly #settled = new Set<Place>();
+  readonly #settled = new Set<NodeId>();
   /** One super peer may have several, such as of IPv4 and IPv6: the one that was dialled longest ago comes first. */
   readonly #addresses: Set<SuperPeerAddress>;
   readonly #timer: ReturnType<typeof setInterval>;
@@ -38,7 +38,7 @@ export class NetworkRunner {
     const { endpoint, addresses } = parts;
     this.#parts = parts;
     this.#addresses = new Set(addresses);
-    this.node = new NetworkNode(this.#wire(), { ...parts, superPeers: addresses.map(placeOf) });
+    this.node = new OverlayNode(this.#io(), { ...parts, superPeers: addresses.map(nodeIdOf) });
     if ("accept" in endpoint) endpoint.accept({ ...this.#events, onOpen: (one) => this.#accept(one) });
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
     this.node.tick();
@@ -53,12 +53,12 @@ export class NetworkRunner {
 
   #tick(): void {
     for (const [place, { bufferedBytes }] of this.#connections)
-      if (bufferedBytes > MOST_BUFFERED_BYTES) this.node.links.end(place);
+      if (bufferedBytes > MOST_BUFFERED_BYTES) this.node.connections.end(place);
     this.node.tick();
     this.#parts.onChange();
   }
 
-  #wire(): Wire {
+  #io(): NodeIo {
     const { endpoint, now, random } = this.#parts;
     const events = this.#events;
     return {
@@ -66,7 +66,7 @@ export class NetworkRunner {
       now,
       random,
       enter: (place) => {
-        const address = [...this.#addresses].find((one) => placeOf(one) === place);
+        const address = [...this.#addresses].find((one) => nodeIdOf(one) === place);
         if (!address || !("dial" in endpoint)) return;
         this.#addresses.delete(address);
         this.#addresses.add(address);
@@ -75,26 +75,26 @@ export class NetworkRunner {
       connect: (peer, initiator) => this.#replace(peer, endpoint.connect({ peer, initiator, events })),
       signal: (place, signal) => this.#connections.get(place)?.signal?.(signal),
       send: (place, frame) => void this.#connections.get(place)?.send(writeNetworkFrame(frame)),
-      hangUp: (place) => this.#replace(place),
+      disconnect: (place) => this.#replace(place),
     };
   }
 
   /** A connection that was closed reports nothing, so these are of the current one. */
   readonly #events: ConnectionEvents = {
     onOpen: ({ peer }) => {
-      if (this.node.entrance.has(peer)) this.#settled.add(peer);
+      if (this.node.bootstrap.has(peer)) this.#settled.add(peer);
       this.node.opened(peer);
     },
     onFrame: ({ peer }, bytes) => this.#receive(peer, bytes),
     onWritable: () => undefined,
     onSignal: ({ peer }, signal) => this.node.dials.signalled(peer, signal),
     onClose: ({ peer }, error) => {
-      const isNews = error && this.node.entrance.isDialling(peer) && !this.#settled.has(peer);
-      this.node.links.end(peer);
+      const isNews = error && this.node.bootstrap.isDialling(peer) && !this.#settled.has(peer);
+      this.node.connections.end(peer);
       this.#parts.onChange();
       if (!isNews) return;
       this.#settled.add(peer);
-      this.#parts.onUnreached(error);
+      this.#parts.onUnreachable(error);
     },
   };
 
@@ -102,22 +102,22 @@ export class NetworkRunner {
   #accept(connection: Connection): void {
     const { peer } = connection;
     if (this.#isClosed) return connection.close();
-    if (this.#connections.has(peer)) this.node.links.end(peer);
+    if (this.#connections.has(peer)) this.node.connections.end(peer);
     this.#replace(peer, connection);
     this.node.opened(peer);
   }
 
-  #receive(place: Place, bytes: Uint8Array): void {
+  #receive(place: NodeId, bytes: Uint8Array): void {
     let frame: NetworkFrame;
     try {
       frame = readNetworkFrame(bytes);
     } catch {
-      return this.node.links.hangUp(place, "violation");
+      return this.node.connections.disconnect(place, "violation");
     }
-    this.node.links.receive(place, frame);
+    this.node.connections.receive(place, frame);
   }
 
-  #replace(place: Place, connection?: Connection): void {
+  #replace(place: NodeId, connection?: Connection): void {
     this.#connections.get(place)?.close();
     if (connection) this.#connections.set(place, connection);
     else this.#connections.delete(place);

@@ -1,12 +1,12 @@
 import type { Transport } from "../../../engine/ports.ts";
 import type { Listener } from "../../../overlay/ports.ts";
-import { BothTrackers, type OpenTracker } from "./combined-tracker.ts";
+import { CombinedTracker, type OpenTracker } from "./combined-tracker.ts";
 import { fileFinder, type NamedFile } from "./files.ts";
-import type { NetworkTrackerParts } from "./overlay-tracker.ts";
+import type { OverlayTrackerParts } from "./overlay-tracker.ts";
 
-interface SuperPeerParts extends Pick<NetworkTrackerParts, "peer" | "isConnected"> {
+interface SuperPeerParts extends Pick<OverlayTrackerParts, "peer" | "isConnected"> {
   readonly listener: Listener;
-  readonly platform: Pick<NetworkTrackerParts, "now" | "random">;
+  readonly platform: Pick<OverlayTrackerParts, "now" | "random">;
   /** Undefined: there is no signaling server. */
   readonly server?: OpenTracker | undefined;
   /** For the peers that the signaling server or a neighbour introduces. */
@@ -24,11 +24,11 @@ export function openSuperPeer(parts: SuperPeerParts): {
   const { now, random } = platform;
   const endpoint = Promise.resolve(listener);
   const findFiles = fileFinder(() => files);
-  let trackers: BothTrackers | undefined;
+  let trackers: CombinedTracker | undefined;
   return {
     tracker(events) {
       const role = { addresses: [], mayServe: () => true };
-      trackers = new BothTrackers(
+      trackers = new CombinedTracker(
         { ...role, endpoint, now, random, peer, isConnected, server, findFiles },
         events,
       );
