@@ -1,9 +1,9 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import type { MemberId } from "../api.ts";
 import type { MediaKind } from "./api.ts";
+import type { Pace } from "./backoff.ts";
 import { Connection, type Source } from "./connection.ts";
 import { videoEncoding } from "./encoding.ts";
-import type { Pace } from "./backoff.ts";
 import { KINDS, newId, type Signal, type StreamEntry, type Streams } from "./signals.ts";
 import { Incoming, type Outgoing } from "./streams.ts";
 
