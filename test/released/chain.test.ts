@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Publisher } from "#sdk/client/extensions/chain/publisher.ts";
-import { SIGNATURE_BYTES, writeUnsignedLink } from "#sdk/content/chain-link.ts";
+import { SIGNATURE_BYTES, writeUnsignedLink } from "#sdk/content/chain-entry.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
 import { BASE, sha256 } from "#test/support/client/sample.ts";
 import { type Files, fixture } from "./fixture.ts";

@@ -1,5 +1,5 @@
 import type { EngineOptions } from "#sdk/engine/options.ts";
-import type { LineOptions } from "./line.ts";
+import type { LineOptions } from "./link.ts";
 
 export interface HostOptions {
   readonly line: LineOptions;

@@ -4,7 +4,7 @@ import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
 import { type Conditions, home, internet, type WorldName } from "./internet.ts";
-import { Flow, Line } from "./line.ts";
+import { Flow, Line } from "./link.ts";
 import { line, MBIT, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";

@@ -1,4 +1,4 @@
-import type { LineOptions } from "./line.ts";
+import type { LineOptions } from "./link.ts";
 import { line } from "./scenarios.ts";
 import { World } from "./world.ts";
 

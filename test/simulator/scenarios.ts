@@ -2,7 +2,7 @@ import { second } from "#sdk/base/time.ts";
 import type { Patience } from "#sdk/engine/io.ts";
 import type { Consumer } from "./consumer.ts";
 import type { HostOptions } from "./host-options.ts";
-import type { LineOptions } from "./line.ts";
+import type { LineOptions } from "./link.ts";
 import type { SimContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { sizeOf, type World } from "./world.ts";

@@ -8,13 +8,13 @@ import type { Effect, EngineEvent, Input, Patience } from "#sdk/engine/io.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 import { Alarm } from "./alarm.ts";
 import { Consumer } from "./consumer.ts";
-import { EngineWatch } from "./engine-watch.ts";
-import { HostFigures } from "./host-figures.ts";
+import { HostFigures } from "./host-metrics.ts";
 import type { HostOptions } from "./host-options.ts";
-import { Line } from "./line.ts";
+import { EngineWatch } from "./invariant-checker.ts";
+import { Line } from "./link.ts";
+import { SimLinks } from "./sim-connections.ts";
 import type { SimContent } from "./sim-content.ts";
 import { SimDisk } from "./sim-disk.ts";
-import { SimLinks } from "./sim-links.ts";
 import type { World } from "./world.ts";
 
 /** One visitor: an engine, and everything around it that a browser would be. */

@@ -3,7 +3,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import type { Random } from "#sdk/base/random.ts";
 import type { Effect, OriginFetchId } from "#sdk/engine/io.ts";
 import type { EventQueue } from "./event-queue.ts";
-import { Flow, Line } from "./line.ts";
+import { Flow, Line } from "./link.ts";
 import { PacketPath } from "./packet-path.ts";
 import type { SimContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";

@@ -1,7 +1,7 @@
 import type { Random } from "#sdk/base/random.ts";
 import { Alarm } from "./alarm.ts";
 import type { EventQueue } from "./event-queue.ts";
-import type { Carrier, Flow, Line, Parcel } from "./line.ts";
+import type { Carrier, Flow, Line, Parcel } from "./link.ts";
 import { PacketPath } from "./packet-path.ts";
 
 /** What sets one transport protocol apart from the other. */

@@ -8,8 +8,8 @@ import { type InterestedPeer, TitForTat } from "#sdk/engine/peers/choker.ts";
 import { type Account, CreditThenReciprocity, RelayedPieces } from "#sdk/engine/peers/free-riders.ts";
 import { BanList } from "#sdk/engine/swarm/membership.ts";
 import type { DuePiece } from "#sdk/engine/transfer/deadlines.ts";
-import { dutyWeight } from "#sdk/engine/transfer/outlook.ts";
 import { RarestFirst } from "#sdk/engine/transfer/picker.ts";
+import { dutyWeight } from "#sdk/engine/transfer/piece-sources.ts";
 import { ALL, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 /** A picker only looks at the deadline. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Publisher } from "#sdk/client/extensions/chain/publisher.ts";
 import { ManifestIndex } from "#sdk/client/manifest/manifest-index.ts";
-import { LINKS_TYPE } from "#sdk/content/chain-link.ts";
+import { LINKS_TYPE } from "#sdk/content/chain-entry.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { CONTENT, resourceOf, sha256 } from "../../support/client/sample.ts";
 import { channel, names, polled, segment } from "../../support/signaling/channel-stage.ts";

@@ -1,7 +1,7 @@
 import { minute, second } from "#sdk/base/time.ts";
 import type { Patience } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
-import type { LineOptions } from "../line.ts";
+import type { LineOptions } from "../link.ts";
 import { World } from "../world.ts";
 
 /** A data centre: no NAT, a round trip of 1 ms between hosts, a tracker in the same building. */

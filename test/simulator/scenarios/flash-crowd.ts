@@ -1,7 +1,7 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { minute, second } from "#sdk/base/time.ts";
 import type { Patience } from "#sdk/engine/io.ts";
-import type { LineOptions } from "../line.ts";
+import type { LineOptions } from "../link.ts";
 import { homeLine, type Visitor, visitor } from "../scenarios.ts";
 import { simContent } from "../sim-content.ts";
 import { fluidBoundMs } from "../tool/fluid-bound.ts";

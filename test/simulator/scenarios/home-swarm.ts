@@ -2,7 +2,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import type { Patience } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { HostOptions } from "../host-options.ts";
-import type { LineOptions } from "../line.ts";
+import type { LineOptions } from "../link.ts";
 import { homeLine, line, seeder, type Visitor, visitor } from "../scenarios.ts";
 import { type SimContent, simContent } from "../sim-content.ts";
 import type { SimHost } from "../sim-host.ts";

@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { second } from "#sdk/base/time.ts";
 import { SCENARIOS } from "../scenarios/all.ts";
+import { type Order, readOrder } from "./arguments.ts";
 import { chart } from "./chart.ts";
-import { type Order, readOrder } from "./order.ts";
 import { jsonLine, table } from "./result-text.ts";
 import { shownProgress } from "./shown-progress.ts";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type FileHandle, open, stat } from "node:fs/promises";
-import { forEachConcurrently } from "../base/at-once.ts";
+import { forEachConcurrently } from "../base/concurrency.ts";
 import { RivuletError } from "../base/errors.ts";
 import { mediaTypeOf } from "../base/http.ts";
 import {

@@ -8,7 +8,7 @@ import {
   signedBytes,
   tailName,
   writeUnsignedLink,
-} from "./chain-link.ts";
+} from "./chain-entry.ts";
 import { HASH_BYTES } from "./limits.ts";
 import { formatManifest, type Manifest, type Resource } from "./manifest.ts";
 

@@ -1,7 +1,7 @@
 // `@rivulet/sdk/content`: what other packages need to write manifests.
 export { MIB } from "../base/bytes.ts";
 export { globMatcher } from "../base/glob.ts";
-export { LINKS_TYPE } from "./chain-link.ts";
+export { LINKS_TYPE } from "./chain-entry.ts";
 export { ChainWriter } from "./chain-writer.ts";
 export { type HlsPlaylist, readHlsPlaylist, type Variables } from "./hls-playlist.ts";
 export {

@@ -19,7 +19,7 @@ const MANIFEST_VERSION = 1;
  *
  *   { "rivulet": 1,
  *     "base"?: "https://example.org/films/",
- *     "live"?: { "stream": <22 characters of base64url>, "next"?: 1234, "chain"?: <see chain-link.ts> },
+ *     "live"?: { "stream": <22 characters of base64url>, "next"?: 1234, "chain"?: <see chain-entry.ts> },
  *     "volatile"?: true,
  *     "resources": [
  *       { "path": "a/film.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,

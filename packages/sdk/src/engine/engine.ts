@@ -17,9 +17,9 @@ import {
   onWanted,
 } from "./handlers/downloads.ts";
 import { onFrame } from "./handlers/frames.ts";
-import { onIntroduced, onOffered, onSignal } from "./handlers/introductions.ts";
 import { onOriginMeasured } from "./handlers/origin-speed.ts";
 import { expectedPeers } from "./handlers/planning.ts";
+import { onIntroduced, onOffered, onSignal } from "./handlers/signaling.ts";
 import { onCandidates, onTracker } from "./handlers/tracker.ts";
 import { allowUploads, onChannelChanged, onRead } from "./handlers/uploads.ts";
 import type { Effect, Input } from "./io.ts";

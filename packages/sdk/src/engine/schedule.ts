@@ -1,8 +1,8 @@
 import { checkConnections } from "./handlers/connections.ts";
 import { sendGossip } from "./handlers/gossip.ts";
-import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/introductions.ts";
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
 import { deliver, openingUntil, planContent } from "./handlers/planning.ts";
+import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/signaling.ts";
 import { suggestPieces } from "./handlers/suggestions.ts";
 import { announceDue } from "./handlers/tracker.ts";
 import { sendUpdates } from "./handlers/updates.ts";

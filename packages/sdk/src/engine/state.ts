@@ -14,11 +14,11 @@ import type { RequestedChunk } from "./peers/request-pipeline.ts";
 import { UplinkEstimate } from "./peers/uplink.ts";
 import { ContributorsFirst, type UploadScheduler } from "./peers/upload-queue.ts";
 import { Announcer } from "./swarm/announcer.ts";
+import { Trial } from "./swarm/connectivity-probe.ts";
+import type { Widening } from "./swarm/dial-ramp.ts";
 import { Gossip } from "./swarm/gossip.ts";
 import { Membership, Routes } from "./swarm/membership.ts";
-import { OriginRoster } from "./swarm/origin-committee.ts";
-import { Trial } from "./swarm/trial.ts";
-import type { Widening } from "./swarm/widening.ts";
+import { OriginRoster } from "./swarm/origin-fetchers.ts";
 import type { SuggestionPicker } from "./transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "./transfer/transfer.ts";
 

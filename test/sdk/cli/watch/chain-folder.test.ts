@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ChainFolder } from "#sdk/cli/watch/chain-folder.ts";
-import { chainId, KEPT_LINKS, readChainField, readLink, splitLinks } from "#sdk/content/chain-link.ts";
+import { chainId, KEPT_LINKS, readChainField, readLink, splitLinks } from "#sdk/content/chain-entry.ts";
 import { playlist, stage } from "#test/support/cli/watch-stage.ts";
 import { resourceOf, STREAM } from "#test/support/client/sample.ts";
 

@@ -6,7 +6,7 @@ import { MAX_LIVE_PIECES } from "../../protocol/limits.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, send } from "../state.ts";
-import { Widening } from "../swarm/widening.ts";
+import { Widening } from "../swarm/dial-ramp.ts";
 import { RarestFirst } from "../transfer/picker.ts";
 import { ContentTransfer } from "../transfer/transfer.ts";
 import { sendFetching, sendInterest } from "./updates.ts";

@@ -7,7 +7,7 @@ import { onBye, onHello, onViolation } from "./connections.ts";
 import { onClose, onOpen } from "./contents.ts";
 import { onChoke, onChunk, onReject, onUnchoke } from "./downloads.ts";
 import { onPeers, onRoster } from "./gossip.ts";
-import { onIntroduce } from "./introductions.ts";
+import { onIntroduce } from "./signaling.ts";
 import { onSuggest } from "./suggestions.ts";
 import { onFetching, onHave, onInterested } from "./updates.ts";
 import { onRequest } from "./uploads.ts";

@@ -5,7 +5,7 @@ import type { RosterEntry, RosterFrame } from "../../protocol/frames/roster.ts";
 import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
-import { OriginCommittee } from "../swarm/origin-committee.ts";
+import { OriginCommittee } from "../swarm/origin-fetchers.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { strike } from "./connections.ts";
 

@@ -2,7 +2,7 @@ import { second } from "../../base/time.ts";
 import { MAX_FREE_CONNECTIONS } from "../../protocol/signaling/limits.ts";
 import type { Input, TrackerState } from "../io.ts";
 import type { EngineState } from "../state.ts";
-import { redundantPeer, targetFor } from "./introductions.ts";
+import { redundantPeer, targetFor } from "./signaling.ts";
 
 /*
  * Announces: what the tracker knows of us, and the peers that it brings.

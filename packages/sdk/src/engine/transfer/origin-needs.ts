@@ -2,7 +2,13 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { EngineOptions } from "../options.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
-import { isWithPeers, type Outlook, type PlanContext, type Prospect, type TransferState } from "./outlook.ts";
+import {
+  isWithPeers,
+  type Outlook,
+  type PlanContext,
+  type Prospect,
+  type TransferState,
+} from "./piece-sources.ts";
 import type { Wants } from "./wants.ts";
 
 /* Which pieces the origin is needed for: those that no peer may send, and those that would be late otherwise. */

@@ -4,7 +4,7 @@ import type { OriginFetchId } from "../io.ts";
 import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import { MAX_LEAD_MS, type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
-import { isWithPeers, type TransferState } from "./outlook.ts";
+import { isWithPeers, type TransferState } from "./piece-sources.ts";
 
 /** A range to request from the origin, in pieces. */
 export interface OriginRun {

@@ -4,7 +4,7 @@ import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import type { DuePiece } from "./deadlines.ts";
 import { ALONG_MS, originLeadMs } from "./origin-needs.ts";
-import type { PlanContext, Supplier, TransferState } from "./outlook.ts";
+import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 
 /** A chunk to request from a peer. */
 export interface ChunkRequest {

@@ -9,9 +9,9 @@ import type { EngineOptions } from "../options.ts";
 import type { DuePiece } from "./deadlines.ts";
 import { OriginFetches } from "./origin-fetches.ts";
 import { type OriginRun, planOrigin } from "./origin-plan.ts";
-import { Outlook, type PlanContext, type TransferState } from "./outlook.ts";
 import { type ChunkRequest, planPeers } from "./peer-plan.ts";
 import { Availability, type Picker } from "./picker.ts";
+import { Outlook, type PlanContext, type TransferState } from "./piece-sources.ts";
 import { Pieces } from "./pieces.ts";
 import { Wants } from "./wants.ts";
 

@@ -1,7 +1,7 @@
 import type { BigIntStats, Dirent, PathLike } from "node:fs";
 import { lstat, readdir, realpath, stat } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
-import { forEachConcurrently } from "../../base/at-once.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { globMatcher } from "../../base/glob.ts";
 import { encodePath, notUnicode } from "../../content/url-path.ts";

@@ -1,6 +1,6 @@
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, posix } from "node:path";
-import { forEachConcurrently } from "../../base/at-once.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { isSafePath, numbered } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { type FileHandle, mkdir, realpath } from "node:fs/promises";
-import { forEachConcurrently } from "../../base/at-once.ts";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileSpan, FileStream } from "../format/file-stream.ts";
 import type { ShareSink } from "../transfer/ports.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { open } from "node:fs/promises";
-import { forEachConcurrently } from "../../base/at-once.ts";
 import { concatBytes, MIB } from "../../base/bytes.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { fingerprint } from "../../platform/node/list-files.ts";

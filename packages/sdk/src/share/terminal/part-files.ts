@@ -1,8 +1,8 @@
 import { constants, type Stats } from "node:fs";
 import { chmod, copyFile, type FileHandle, open, rm, rmdir, stat, statfs, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { forEachConcurrently } from "../../base/at-once.ts";
 import { formatBytes } from "../../base/bytes.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
 import { localPath, PART_SUFFIX, ReceivedNames } from "./file-names.ts";

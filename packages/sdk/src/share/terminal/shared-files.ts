@@ -1,7 +1,7 @@
 import type { Dirent } from "node:fs";
 import { access, constants, readdir, realpath, stat } from "node:fs/promises";
 import { basename, resolve, sep } from "node:path";
-import { forEachConcurrently } from "../../base/at-once.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { type FileFacts, fileFacts, targetWithin } from "../../platform/node/list-files.ts";
 import { type LeftOut, MAX_SHARED_PATH_LENGTH, numbered, UniquePaths } from "../format/file-list.ts";

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { fromHex } from "#sdk/base/bytes.ts";
 import { nodeChainWriter } from "#sdk/cli/watch/chain-folder.ts";
 import { Publisher, type Source } from "#sdk/client/extensions/chain/publisher.ts";
-import { writeUnsignedLink } from "#sdk/content/chain-link.ts";
+import { writeUnsignedLink } from "#sdk/content/chain-entry.ts";
 import { parseManifest, type Resource } from "#sdk/content/manifest.ts";
 import { BASE, resourceOf, sha256 } from "#test/support/client/sample.ts";
 

@@ -1,5 +1,5 @@
 import { second } from "../../../base/time.ts";
-import { KEPT_LINKS } from "../../../content/chain-link.ts";
+import { KEPT_LINKS } from "../../../content/chain-entry.ts";
 import type { Head, SignedLink } from "./io.ts";
 
 /** Links that are further apart than this stay the newest for longer, by up to `MOST_CREDIT_MS`. */

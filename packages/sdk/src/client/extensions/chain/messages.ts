@@ -1,5 +1,5 @@
 import { concatBytes, fromHex, toHex } from "../../../base/bytes.ts";
-import { CHAIN_ID_BYTES, Fields, uint } from "../../../content/chain-link.ts";
+import { CHAIN_ID_BYTES, Fields, uint } from "../../../content/chain-entry.ts";
 
 /*
  * What a chain frame carries. All begin with   kind (1) | chain (8) | number (4)

@@ -12,7 +12,7 @@ import {
   signedBytes,
   splitLinks,
   tailName,
-} from "../../../content/chain-link.ts";
+} from "../../../content/chain-entry.ts";
 import type { LiveStream } from "../../../content/live-stream.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import { bodyOf } from "../../http.ts";

@@ -3,7 +3,7 @@ import { RivuletError, violation } from "../../../base/errors.ts";
 import type { ContentId, PeerId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
 import { second } from "../../../base/time.ts";
-import { tailName } from "../../../content/chain-link.ts";
+import { tailName } from "../../../content/chain-entry.ts";
 import type { Geometry } from "../../../content/geometry.ts";
 import type { LiveStream } from "../../../content/live-stream.ts";
 import type { Manifest } from "../../../content/manifest.ts";

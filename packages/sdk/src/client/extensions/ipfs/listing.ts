@@ -1,5 +1,5 @@
-import { forEachConcurrently } from "../../../base/at-once.ts";
 import { concatBytes } from "../../../base/bytes.ts";
+import { forEachConcurrently } from "../../../base/concurrency.ts";
 import { RivuletError } from "../../../base/errors.ts";
 import { mediaTypeOf } from "../../../base/http.ts";
 import {

@@ -6,7 +6,7 @@ import {
   OriginRoster,
   ROSTER_EXPIRY_MS,
   rosterRank,
-} from "#sdk/engine/swarm/origin-committee.ts";
+} from "#sdk/engine/swarm/origin-fetchers.ts";
 import { CONTENT, peerNo } from "../../../support/engine/stage.ts";
 
 const { content } = CONTENT;

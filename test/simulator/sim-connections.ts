@@ -1,7 +1,7 @@
 import { type ContentId, type DialId, type PeerId, parseDialId } from "#sdk/base/ids.ts";
 import type { Effect } from "#sdk/engine/io.ts";
 import type { Frame } from "#sdk/protocol/frame.ts";
-import { Flow } from "./line.ts";
+import { Flow } from "./link.ts";
 import type { SimHost } from "./sim-host.ts";
 import { dataChannel } from "./transport.ts";
 import type { World } from "./world.ts";

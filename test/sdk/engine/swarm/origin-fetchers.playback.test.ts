@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { OriginCommittee } from "#sdk/engine/swarm/origin-committee.ts";
+import { OriginCommittee } from "#sdk/engine/swarm/origin-fetchers.ts";
 import { MAX_ROSTER_ENTRIES } from "#sdk/protocol/limits.ts";
 import { liveContent, type SimContent, simContent } from "#test/simulator/sim-content.ts";
 import { of, peerNo, Stage } from "../../../support/engine/stage.ts";
