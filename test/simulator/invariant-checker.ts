@@ -67,7 +67,7 @@ export class EngineWatch {
       case "send":
         this.#must(this.#host.links.isOpen(effect.peer), `sends ${effect.frame.type} over no connection`);
         return this.#sends(effect.peer, effect.frame);
-      case "hang-up":
+      case "disconnect":
         this.#must(this.#host.links.knows(effect.peer), "hangs up on somebody unknown");
         this.#remotes.delete(effect.peer);
         return;

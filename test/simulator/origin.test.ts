@@ -11,7 +11,7 @@ const FOREVER = [0, Number.POSITIVE_INFINITY] as const;
 
 /** How long one visitor takes without anybody else and without a tracker, ms. */
 function aloneMs(options: ConstructorParameters<typeof World>[0], patience = PAGE): number {
-  const world = new World({ ...options, tracker: { up: false, connectMs: 0, graceMs: 0 } });
+  const world = new World({ ...options, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
   const { consumer } = visitor(world, FILE, { ...FAST, patience });
   world.settle(300 * second);
   return consumer.tookMs;
@@ -103,11 +103,11 @@ test("an origin with other bytes than the manifest's is stale: nothing of it rea
 });
 
 test("a tracker that is down costs its grace and no more", () => {
-  const graceMs = 400;
-  const world = new World({ seed: 9, tracker: { up: false, connectMs: 5 * second, graceMs } });
+  const timeoutMs = 400;
+  const world = new World({ seed: 9, tracker: { up: false, connectMs: 5 * second, timeoutMs } });
   const { consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
-  assert.ok(consumer.tookMs <= aloneMs({ seed: 9 }) + graceMs + 50, `${consumer.tookMs}`);
+  assert.ok(consumer.tookMs <= aloneMs({ seed: 9 }) + timeoutMs + 50, `${consumer.tookMs}`);
 });
 
 test("a tracker that knows nobody sends us to the origin at once", () => {
@@ -163,7 +163,7 @@ test("small resources come straight from the origin, together", () => {
 });
 
 test("two wants of one file, far apart, both begin at once", () => {
-  const world = new World({ seed: 14, tracker: { up: false, connectMs: 0, graceMs: 0 } });
+  const world = new World({ seed: 14, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
   const host = world.join(FAST);
   host.add(FILE);
   const one = host.want(FILE, { patience: PAGE });

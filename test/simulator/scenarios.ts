@@ -1,5 +1,5 @@
 import { second } from "#sdk/base/time.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import type { Consumer } from "./consumer.ts";
 import type { HostOptions } from "./host-options.ts";
 import type { LineOptions } from "./link.ts";
@@ -10,8 +10,8 @@ import { sizeOf, type World } from "./world.ts";
 export const MBIT = 125_000;
 
 /** The client's defaults for a page, and a patient download. */
-export const PAGE: Patience = { firstByteMs: 2.5 * second, minBytesPerSecond: 1_000_000 };
-export const DOWNLOAD: Patience = { firstByteMs: 2.5 * second, minBytesPerSecond: 250_000 };
+export const PAGE: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 1_000_000 };
+export const DOWNLOAD: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 250_000 };
 
 export interface Visitor {
   readonly host: SimHost;
@@ -22,7 +22,7 @@ export interface Visitor {
 export function visitor(
   world: World,
   content: SimContent,
-  options: { patience?: Patience; readsUpTo?: number } & Partial<HostOptions> = {},
+  options: { patience?: Deadline; readsUpTo?: number } & Partial<HostOptions> = {},
 ): Visitor {
   const { patience = PAGE, readsUpTo, ...host } = options;
   const joined = world.join(host);
@@ -57,7 +57,7 @@ export function homeLine(world: World): LineOptions {
 export function crowd(
   world: World,
   content: SimContent,
-  options: { readonly count: number; readonly withinMs: number; readonly patience?: Patience },
+  options: { readonly count: number; readonly withinMs: number; readonly patience?: Deadline },
 ): void {
   for (let i = 0; i < options.count; i++) {
     world.queue.after(world.random.next() * options.withinMs, () => {

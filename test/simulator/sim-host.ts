@@ -4,7 +4,7 @@ import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts
 import { OriginCapacity } from "#sdk/client/bandwidth/origin-capacity.ts";
 import type { Bitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
-import type { Effect, EngineEvent, Input, Patience } from "#sdk/engine/io.ts";
+import type { Deadline, Effect, EngineEvent, Input } from "#sdk/engine/io.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 import { Alarm } from "./alarm.ts";
 import { Consumer } from "./consumer.ts";
@@ -102,7 +102,7 @@ export class SimHost extends HostFigures {
       resource?: number;
       start?: number;
       end?: number;
-      patience: Patience;
+      patience: Deadline;
       readsUpTo?: number;
       playing?: boolean;
     },
@@ -185,7 +185,7 @@ export class SimHost extends HostFigures {
         return this.links.accept(effect.peer);
       case "refuse":
         return this.links.refuse(effect.peer);
-      case "hang-up":
+      case "disconnect":
         return this.links.hangUp(effect.peer);
       case "send":
         return this.links.send(effect.peer, effect.frame);

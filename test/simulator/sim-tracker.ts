@@ -11,7 +11,7 @@ export interface TrackerOptions {
   readonly latencyMs: number;
   /** How long a link takes to come up after the host asked for it. */
   readonly connectMs: number;
-  readonly graceMs: number;
+  readonly timeoutMs: number;
   readonly intervalMs: number;
   /** False: it can never be reached. */
   readonly up: boolean;
@@ -22,7 +22,7 @@ export interface TrackerOptions {
 export const TRACKER_DEFAULTS: TrackerOptions = {
   latencyMs: 30,
   connectMs: 120,
-  graceMs: 1 * second,
+  timeoutMs: 1 * second,
   intervalMs: 120 * second,
   up: true,
   randomShare: 1,
@@ -67,7 +67,7 @@ export class SimTracker {
   join(host: SimHost, network: string): void {
     const member: Member = { host, network, announced: new Map(), up: false };
     this.#members.set(host.peer, member);
-    host.input({ type: "tracker", tracker: { state: "connecting", graceMs: this.options.graceMs } });
+    host.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: this.options.timeoutMs } });
     this.#queue.after(this.options.connectMs, () => {
       if (this.#members.get(host.peer) !== member) return;
       if (!this.options.up || this.#hasVanished)

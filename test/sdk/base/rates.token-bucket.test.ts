@@ -5,14 +5,14 @@ import { TokenBucket } from "#sdk/base/rates.ts";
 
 const CHUNK = 65_536;
 
-function bucket(rate: number, mostBurst = 2 * CHUNK): TokenBucket {
-  const made = new TokenBucket({ leastBurst: CHUNK, mostBurst });
+function bucket(rate: number, maxBurst = 2 * CHUNK): TokenBucket {
+  const made = new TokenBucket({ minBurst: CHUNK, maxBurst });
   made.limit(rate, 0);
   return made;
 }
 
 test("a bucket without a limit lets everything through", () => {
-  const free = new TokenBucket({ leastBurst: CHUNK, mostBurst: CHUNK });
+  const free = new TokenBucket({ minBurst: CHUNK, maxBurst: CHUNK });
   free.take(1e9, 0);
   assert.equal(free.waitMs(1e9, 0), 0);
 });

@@ -21,12 +21,12 @@ const waitMs = (dueInMs: number, line = FAST, lengthBytes = 1000) =>
   Math.max(0, segmentDeadline({}, line, { dueInMs, lengthBytes }).firstByteMs);
 
 test("by default a file follows the origin's bandwidth, within its budget, and waits for no handshake", () => {
-  const { firstByteMs, newPeersMs, minBytesPerSecond, slowdown = 0 } = fileDeadline(DEFAULTS, 5000);
+  const { firstByteMs, discoveryTimeoutMs, minBytesPerSecond, slowdown = 0 } = fileDeadline(DEFAULTS, 5000);
   assert.ok(
     firstByteMs - ENGINE_DEFAULTS.originLeadMs < 300 && slowdown >= 1 && slowdown <= 1.1,
     `${firstByteMs} ms, ${slowdown} times`,
   );
-  assert.deepEqual([newPeersMs, minBytesPerSecond], [0, Number.POSITIVE_INFINITY]);
+  assert.deepEqual([discoveryTimeoutMs, minBytesPerSecond], [0, Number.POSITIVE_INFINITY]);
 });
 
 test("a file that has waited for Rivulet's start has no budget left", () => {
@@ -48,18 +48,18 @@ test("`maxSlowdown` stretches that time, up to what it says", () => {
 test("`patienceMs` is the wait for the first byte, and `minBytesPerSecond` a fixed rate after it", () => {
   assert.deepEqual(fileDeadline({ patienceMs: 2500, minBytesPerSecond: 1_000_000, maxSlowdown: 3 }, 5000), {
     firstByteMs: 2500,
-    newPeersMs: 2500,
+    discoveryTimeoutMs: 2500,
     minBytesPerSecond: 1_000_000,
   });
-  assert.equal(fileDeadline({ ...DEFAULTS, minBytesPerSecond: 1000 }, 5000).newPeersMs, 2500);
+  assert.equal(fileDeadline({ ...DEFAULTS, minBytesPerSecond: 1000 }, 5000).discoveryTimeoutMs, 2500);
   assert.equal(fileDeadline({ ...DEFAULTS, patienceMs: 0 }, 5000).firstByteMs, 0);
 });
 
 test("a segment that playback is stalled for waits for nobody", () => {
   fc.assert(
     fc.property(lines, lengths, (line, lengthBytes) => {
-      const { firstByteMs, newPeersMs } = segmentDeadline({}, line, { dueInMs: 0, lengthBytes });
-      assert.deepEqual([firstByteMs <= 0, newPeersMs], [true, 0]);
+      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({}, line, { dueInMs: 0, lengthBytes });
+      assert.deepEqual([firstByteMs <= 0, discoveryTimeoutMs], [true, 0]);
     }),
   );
 });
@@ -101,11 +101,11 @@ test("a segment that the origin could hardly deliver in time waits for nobody", 
 test("a segment waits for new peers no longer than for connected ones, nor than `patienceMs`", () => {
   fc.assert(
     fc.property(lines, lengths, dues, fc.nat(5000), (line, lengthBytes, dueInMs, patienceMs) => {
-      const { firstByteMs, newPeersMs } = segmentDeadline({ patienceMs }, line, {
+      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({ patienceMs }, line, {
         dueInMs,
         lengthBytes,
       });
-      assert.equal(newPeersMs, Math.max(0, Math.min(firstByteMs, patienceMs)));
+      assert.equal(discoveryTimeoutMs, Math.max(0, Math.min(firstByteMs, patienceMs)));
     }),
   );
 });

@@ -21,7 +21,7 @@ test("an awaited content is announced as incomplete, and not opened with peers",
   assert.deepEqual([announce?.complete, announce?.content], [false, CONTENT.content]);
   assert.ok((announce?.want ?? 0) > 0);
   assert.deepEqual(sent(stage.effects, "open"), []);
-  assert.deepEqual(of(stage.effects, "hang-up"), [], "a peer that opens it does not break the protocol");
+  assert.deepEqual(of(stage.effects, "disconnect"), [], "a peer that opens it does not break the protocol");
 });
 
 test("once an awaited content is known, it is opened with connected peers and requested from them", () => {

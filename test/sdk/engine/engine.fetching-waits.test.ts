@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
@@ -20,7 +20,7 @@ function meeting(options: { serves?: boolean; have?: number[] } = {}) {
 }
 
 /** A player wants one piece or more; all of them are due at the same time. */
-function play(stage: Stage, patience: Partial<Patience>, end = CHUNK) {
+function play(stage: Stage, patience: Partial<Deadline>, end = CHUNK) {
   return stage.want({ end, playing: true }, { minBytesPerSecond: 1e9, ...patience });
 }
 
@@ -138,7 +138,7 @@ for (const [blocks, firstByteMs] of [
     for (let pair = 1; pair <= 12; pair++) {
       const ids = [peerNo(pair), peerNo(pair + 100)] as const;
       const stopped = ids.map((self, at) => {
-        const stage = new Stage({ dutyBlockBytes: 5 * MIB }, self);
+        const stage = new Stage({ assignmentBlockBytes: 5 * MIB }, self);
         const other = ids[1 - at] ?? A;
         stage.add(film);
         stage.meet(other, { content: film });
@@ -179,7 +179,7 @@ test("a fetch for a player is not cancelled because a peer of higher rank wants 
 });
 
 test("peers that are not connected yet are waited for as long as the page allows", () => {
-  const askedAt = (patience: Partial<Patience>) => {
+  const askedAt = (patience: Partial<Deadline>) => {
     const stage = new Stage({ originLeadMs: LEAD_MS });
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add();
@@ -187,13 +187,13 @@ test("peers that are not connected yet are waited for as long as the page allows
     play(stage, { firstByteMs: 5000, ...patience });
     return askedAfter(stage);
   };
-  assert.equal(askedAt({ newPeersMs: 1000 }), 1000 - LEAD_MS);
+  assert.equal(askedAt({ discoveryTimeoutMs: 1000 }), 1000 - LEAD_MS);
   assert.equal(askedAt({}), 5000 - LEAD_MS, "as long as the first byte, when left out");
-  assert.equal(askedAt({ newPeersMs: 9000 }), 5000 - LEAD_MS, "and no longer than that");
+  assert.equal(askedAt({ discoveryTimeoutMs: 9000 }), 5000 - LEAD_MS, "and no longer than that");
 });
 
 test("connected peers that have the piece are waited for longer than that", () => {
   const stage = meeting({ have: ALL });
-  play(stage, { firstByteMs: 4000, newPeersMs: 0 });
+  play(stage, { firstByteMs: 4000, discoveryTimeoutMs: 0 });
   assert.ok(askedAfter(stage) >= 4000 - LEAD_MS);
 });

@@ -23,7 +23,7 @@ test("without any peers to wait for, everything is fetched from the origin at on
 
 test("the origin is not asked while the tracker is in its grace, and is when that ends", () => {
   const stage = new Stage();
-  stage.input({ type: "tracker", tracker: { state: "connecting", graceMs: 700 } });
+  stage.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 700 } });
   stage.add();
   assert.equal(of(stage.want(), "fetch-origin").length, 0);
   assert.equal(of(stage.wait(699), "fetch-origin").length, 0);
@@ -99,7 +99,7 @@ test("a dialled peer that answers is waited for in proportion to the time that i
 });
 
 test("after dials in vain on the last visit no peer is waited for until a connection comes about", () => {
-  const stage = new Stage({ dialledInVain: true });
+  const stage = new Stage({ peersUnreachable: true });
   const asked = () => of(stage.want({ end: CHUNK }, { firstByteMs: 2000 }), "fetch-origin").length;
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add();

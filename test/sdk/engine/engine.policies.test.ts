@@ -9,7 +9,7 @@ import { type Account, CreditThenReciprocity, RelayedPieces } from "#sdk/engine/
 import { BanList } from "#sdk/engine/swarm/membership.ts";
 import type { DuePiece } from "#sdk/engine/transfer/deadlines.ts";
 import { RarestFirst } from "#sdk/engine/transfer/picker.ts";
-import { dutyWeight } from "#sdk/engine/transfer/piece-sources.ts";
+import { assignmentWeight } from "#sdk/engine/transfer/piece-sources.ts";
 import { ALL, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 /** A picker only looks at the deadline. */
@@ -18,7 +18,7 @@ const due = (piece: number, dueAt: number) => ({
   piece,
   dueAt,
   latestAt: dueAt,
-  discoveryUntil: 0,
+  discoveryTimeoutAt: 0,
   window: FILE,
 });
 
@@ -58,7 +58,7 @@ test("each of many peers is on duty about equally often, and only one at a time"
   const identities = Array.from({ length: 10 }, (_, n) => identityOf(peerNo(n * 7919 + 1), CONTENT.content));
   const times = new Map<number, number>();
   for (let block = 0; block < 2000; block++) {
-    const weights = identities.map((identity) => dutyWeight(identity, block));
+    const weights = identities.map((identity) => assignmentWeight(identity, block));
     assert.equal(new Set(weights).size, 10);
     const onDuty = weights.indexOf(Math.max(...weights));
     times.set(onDuty, (times.get(onDuty) ?? 0) + 1);
@@ -73,7 +73,7 @@ test("a peer's weight for a block is the same on every peer, in every version of
   assert.equal(identity, 0x1234abcd ^ 0x9876fedc);
   // From another implementation.
   assert.deepEqual(
-    [0, 1, 16, 2_000_000].map((block) => dutyWeight(identity, block)),
+    [0, 1, 16, 2_000_000].map((block) => assignmentWeight(identity, block)),
     [1364411508, 4278077199, 3863752730, 3788566385],
   );
 });
@@ -210,8 +210,8 @@ const ACCOUNT: Account = {
   servedForMs: 60_000,
   withholds: true,
   seeding: false,
-  entrustedBytes: 10e6,
-  passedOnBytes: 0,
+  exclusiveBytes: 10e6,
+  forwardedBytes: 0,
 };
 const freeRiders = new CreditThenReciprocity({ newcomerBytes: 1e6, newcomerMs: 10_000 });
 
@@ -229,20 +229,20 @@ test("a newcomer is no free rider before it has used up its allowance of bytes a
 test("to a seeder, a peer that passes on nothing of what it alone was given is a free rider", () => {
   const seeding = { ...ACCOUNT, seeding: true, withholds: false };
   assert.ok(freeRiders.isFreeRider(seeding));
-  assert.ok(!freeRiders.isFreeRider({ ...seeding, passedOnBytes: 2e6 }));
-  assert.ok(!freeRiders.isFreeRider({ ...seeding, entrustedBytes: 0.5e6 }));
+  assert.ok(!freeRiders.isFreeRider({ ...seeding, forwardedBytes: 2e6 }));
+  assert.ok(!freeRiders.isFreeRider({ ...seeding, exclusiveBytes: 0.5e6 }));
 });
 
 test("once we need nothing, a peer that withheld pieces stays a free rider until it passes some on", () => {
-  const since = { ...ACCOUNT, seeding: true, withholds: true, entrustedBytes: 0 };
+  const since = { ...ACCOUNT, seeding: true, withholds: true, exclusiveBytes: 0 };
   assert.ok(freeRiders.isFreeRider(since));
-  assert.ok(!freeRiders.isFreeRider({ ...since, passedOnBytes: 1e6 }));
+  assert.ok(!freeRiders.isFreeRider({ ...since, forwardedBytes: 1e6 }));
 });
 
 test("a peer is trusted with rare pieces while most of those that it was given turn up elsewhere", () => {
-  assert.ok(freeRiders.trusts({ entrustedBytes: 4e6, passedOnBytes: 0 }), "they may still be on their way");
-  assert.ok(!freeRiders.trusts({ entrustedBytes: 5e6, passedOnBytes: 0 }));
-  assert.ok(freeRiders.trusts({ entrustedBytes: 12e6, passedOnBytes: 1e6 }));
+  assert.ok(freeRiders.trusts({ exclusiveBytes: 4e6, forwardedBytes: 0 }), "they may still be on their way");
+  assert.ok(!freeRiders.trusts({ exclusiveBytes: 5e6, forwardedBytes: 0 }));
+  assert.ok(freeRiders.trusts({ exclusiveBytes: 12e6, forwardedBytes: 1e6 }));
 });
 
 test("a piece that was given to one peer alone and turns up at another counts as passed on, once", () => {

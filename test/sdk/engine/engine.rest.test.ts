@@ -7,7 +7,7 @@ import { CHUNK, of, Stage } from "../../support/engine/stage.ts";
 function hopeGoes(pieces: number) {
   const page = simContent(8, [pieces * CHUNK]);
   const stage = new Stage();
-  stage.input({ type: "tracker", tracker: { state: "connecting", graceMs: 10_000 } });
+  stage.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 10_000 } });
   stage.add(page);
   const patience = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
   stage.want({ content: page.content, end: pieces * CHUNK }, patience);

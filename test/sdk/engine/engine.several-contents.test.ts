@@ -28,7 +28,7 @@ test("a second content gets two connections although the first has reached the t
   assert.equal(of(stage.effects, "announce")[0]?.want, 4);
   stage.want({ content });
   assert.equal(of(stage.input(ANSWER), "dial").length, 2);
-  assert.deepEqual(of(stage.effects, "hang-up"), []);
+  assert.deepEqual(of(stage.effects, "disconnect"), []);
 });
 
 test("a peer with many connections is a newcomer in the swarm of another content", () => {
@@ -43,13 +43,13 @@ test("a peer with many connections is a newcomer in the swarm of another content
 test("a full peer gives up one idle connection for a second content, once that is wanted", () => {
   const stage = busy(12);
   const changes = () =>
-    stage.effects.map(({ type }) => type).filter((type) => type === "hang-up" || type === "dial");
+    stage.effects.map(({ type }) => type).filter((type) => type === "disconnect" || type === "dial");
   stage.input(ANSWER);
   assert.deepEqual(changes(), []);
   stage.want({ content });
   stage.wait(3000);
   stage.input(ANSWER);
-  assert.deepEqual(changes(), ["hang-up", "dial"]);
+  assert.deepEqual(changes(), ["disconnect", "dial"]);
 });
 
 for (const { what, bits, dials } of [

@@ -27,7 +27,7 @@ test("once all is uploaded that may be, nothing more is read and all peers are c
     [A, B].map((peer) => sent(stage.effects, "choke", peer).length),
     [1, 1],
   );
-  assert.equal(of(stage.effects, "hang-up").length, 0);
+  assert.equal(of(stage.effects, "disconnect").length, 0);
   assert.equal(sent(stage.receives(A, ask(9, 4)), "reject")[0]?.reason, "choked");
 });
 

@@ -24,13 +24,13 @@ function asleep(): Stage {
 test("after a sleep, peers that answer stay connected and others are dialled again, even by a complete peer", () => {
   const stage = asleep();
   const woke = stage.input({ type: "woke" });
-  assert.deepEqual(of(woke, "hang-up"), []);
+  assert.deepEqual(of(woke, "disconnect"), []);
   assert.equal(sent(woke, "ping").length, 2);
   assert.equal(of(woke, "check-tracker").length, 1);
   stage.receives(ALIVE, pong);
   const after = stage.wait(1000);
   assert.deepEqual(
-    of(after, "hang-up").map(({ peer }) => peer),
+    of(after, "disconnect").map(({ peer }) => peer),
     [GONE],
   );
   assert.deepEqual(dialled(after), [], "the tracker may be gone as well");
@@ -66,7 +66,7 @@ test("an offer from a connected peer replaces the old connection, unless the two
   assert.equal(of(stage.input(offered), "refuse").length, 1);
   stage.wait(6000);
   const effects = stage.input(offered);
-  assert.equal(of(effects, "hang-up").length, 1);
+  assert.equal(of(effects, "disconnect").length, 1);
   assert.equal(of(effects, "accept").length, 1);
 });
 

@@ -1,5 +1,5 @@
 import { minute, second } from "#sdk/base/time.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { LineOptions } from "../link.ts";
 import { World } from "../world.ts";
@@ -7,13 +7,13 @@ import { World } from "../world.ts";
 /** A data centre: no NAT, a round trip of 1 ms between hosts, a tracker in the same building. */
 const HANDSHAKE_MS = 2;
 const LATENCY_MS = 0.25;
-const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, graceMs: 100, intervalMs: 3 * second };
+const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, timeoutMs: 100, intervalMs: 3 * second };
 /** SHA-256 with the processor's own instructions, and pieces that are still in memory. */
 const DISK = { hashBytesPerSecond: 2e9, readMs: 0.1 };
 /** What a piece takes from one host to the next beside its time on the wire: asking, checking and telling. */
 const HANDLING_MS = 3;
 /** Nobody has an origin to turn to, so that no piece is urgent. */
-export const NO_HURRY: Patience = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+export const NO_HURRY: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
 
 export function dataCentreWorld(seed: number, pieceBytes: number): World {
   const net = new World({

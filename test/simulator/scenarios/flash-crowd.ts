@@ -1,6 +1,6 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { minute, second } from "#sdk/base/time.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import type { LineOptions } from "../link.ts";
 import { homeLine, type Visitor, visitor } from "../scenarios.ts";
 import { simContent } from "../sim-content.ts";
@@ -13,7 +13,7 @@ import { World } from "../world.ts";
 const BYTES = 200_000_000;
 const JOIN_WITHIN_MS = 10 * second;
 /** As a film of 2.5 Mbit/s that may take 2.5 s to begin: half of the slowest line. */
-const FILM: Patience = { firstByteMs: 2.5 * second, minBytesPerSecond: 312_500 };
+const FILM: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 312_500 };
 /** The fastest line there is, for each viewer at once: with this origin nobody needs peers. */
 const ORIGIN_BYTES_PER_VIEWER = 6_250_000;
 /** As TCP's window after a while: a line of 50 Mbit/s at a round trip of 240 ms is full with 1.5 MB. */

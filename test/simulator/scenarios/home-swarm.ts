@@ -1,5 +1,5 @@
 import { minute, second } from "#sdk/base/time.ts";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { HostOptions } from "../host-options.ts";
 import type { LineOptions } from "../link.ts";
@@ -13,7 +13,7 @@ import { World, type WorldOptions } from "../world.ts";
 
 /** There is no origin, and nothing is ever urgent. */
 const NO_ORIGIN: Partial<EngineOptions> = { maxOriginFetches: 0 };
-const NO_HURRY: Patience = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+const NO_HURRY: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
 /** A machine somewhere with a symmetric line of 100 Mbit/s. */
 const SEEDER_LINE = line(100, 100);
 /** Everybody who is there from the start comes within this time. */

@@ -3,7 +3,7 @@ import type { PeerId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { Follower } from "#sdk/client/extensions/chain/follower.ts";
 import type { ChainEffect, ChainInput, SignedLink } from "#sdk/client/extensions/chain/io.ts";
-import { KEPT_LINKS } from "#sdk/content/chain-entry.ts";
+import { KEPT_ENTRIES } from "#sdk/content/chain-entry.ts";
 import { peerNo } from "../engine/stage.ts";
 
 /** A link as if it had been checked; one comes every 2 s. */
@@ -117,7 +117,7 @@ export class ChainSwarm {
       case "fetch": {
         const { after } = effect;
         const length = this.#head - after.number;
-        const isKept = after.chain === this.chain && length <= KEPT_LINKS;
+        const isKept = after.chain === this.chain && length <= KEPT_ENTRIES;
         const links = isKept
           ? Array.from({ length }, (_, i) => linkNo(after.number + 1 + i, this.chain))
           : undefined;

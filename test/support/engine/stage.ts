@@ -1,7 +1,7 @@
 import { type PeerId, parsePeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { Engine } from "#sdk/engine/engine.ts";
-import type { Effect, Input, OriginFetchId, Patience, Want } from "#sdk/engine/io.ts";
+import type { Deadline, Effect, Input, OriginFetchId, Want } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { Frame } from "#sdk/protocol/frame.ts";
 import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
@@ -61,7 +61,7 @@ export class Stage {
     return this.input({ type: "content-added", content: content.content, geometry, have: field });
   }
 
-  want(options: Partial<Want> = {}, patience: Partial<Patience> = {}): Effect[] {
+  want(options: Partial<Want> = {}, patience: Partial<Deadline> = {}): Effect[] {
     const want = this.#nextWant++;
     const wanted = { want, content: CONTENT.content, resource: 0, start: 0, end: 20 * CHUNK, ...options };
     const full = { firstByteMs: 5000, minBytesPerSecond: 100_000, ...patience };

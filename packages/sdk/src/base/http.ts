@@ -1,5 +1,5 @@
 /** True for an error that may be gone a moment later. 501 and 505 name what the server does not support (RFC 9110 §15.6). */
-export function isPassingStatus(status: number): boolean {
+export function isTransientStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
 }
 

@@ -52,17 +52,17 @@ const BURST_MS = second / 10;
  * waits for a full bucket, and is paid off afterwards.
  */
 export class TokenBucket {
-  readonly #leastBurst: number;
-  readonly #mostBurst: number;
+  readonly #minBurst: number;
+  readonly #maxBurst: number;
   #rate = Number.POSITIVE_INFINITY;
   #tokens: number;
   #at = 0;
 
-  /** `leastBurst`: what is usually taken at once; `mostBurst`: the upper limit; bytes. */
-  constructor(burst: { readonly leastBurst: number; readonly mostBurst: number }) {
-    this.#mostBurst = burst.mostBurst;
-    this.#leastBurst = Math.min(burst.leastBurst, burst.mostBurst);
-    this.#tokens = burst.mostBurst;
+  /** `minBurst`: what is usually taken at once; `maxBurst`: the upper limit; bytes. */
+  constructor(burst: { readonly minBurst: number; readonly maxBurst: number }) {
+    this.#maxBurst = burst.maxBurst;
+    this.#minBurst = Math.min(burst.minBurst, burst.maxBurst);
+    this.#tokens = burst.maxBurst;
   }
 
   /** Sets the rate, bytes per second; `Infinity`: no limit. */
@@ -89,7 +89,7 @@ export class TokenBucket {
   }
 
   get #burst(): number {
-    return Math.min(this.#mostBurst, Math.max(this.#leastBurst, (this.#rate * BURST_MS) / second));
+    return Math.min(this.#maxBurst, Math.max(this.#minBurst, (this.#rate * BURST_MS) / second));
   }
 
   #refill(now: number): void {
@@ -102,7 +102,7 @@ export class TokenBucket {
 
 /** Allows `burst` at once, and one more every `everyMs`. */
 export function limiter(burst: number, everyMs: number, now: number): TokenBucket {
-  const bucket = new TokenBucket({ leastBurst: burst, mostBurst: burst });
+  const bucket = new TokenBucket({ minBurst: burst, maxBurst: burst });
   bucket.limit(second / everyMs, now);
   return bucket;
 }

@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import type { Patience } from "../engine/io.ts";
+import type { Deadline } from "../engine/io.ts";
 import type { RivuletOptions } from "./options.ts";
 import type { Line, Playback } from "./playback.ts";
 
@@ -48,10 +48,10 @@ export class FileDeadlines {
   }
 
   /** For a file that is requested now. */
-  next(now: number): Patience {
+  next(now: number): Deadline {
     const { minBytesPerSecond, maxSlowdown } = this.#options;
     const patienceMs = fixedWaitMs(this.#options);
-    const start = { firstByteMs: patienceMs ?? this.#firstByteMs(now), newPeersMs: patienceMs ?? 0 };
+    const start = { firstByteMs: patienceMs ?? this.#firstByteMs(now), discoveryTimeoutMs: patienceMs ?? 0 };
     if (minBytesPerSecond !== undefined) return { ...start, minBytesPerSecond };
     return {
       ...start,
@@ -59,7 +59,7 @@ export class FileDeadlines {
       minBytesPerSecond: Number.POSITIVE_INFINITY,
       slowdown: maxSlowdown / ESTIMATE_MARGIN,
       reorderMs: FILE_REORDER_MS,
-      hasFirmStart: patienceMs !== undefined,
+      hasFixedStart: patienceMs !== undefined,
     };
   }
 
@@ -97,7 +97,7 @@ export function segmentDeadline(
   options: WaitOptions,
   line: Line | undefined,
   segment: Playback & { readonly lengthBytes: number },
-): Patience {
+): Deadline {
   const { lengthBytes, bytes = lengthBytes } = segment;
   const bytesPerSecond = line?.bytesPerSecond ?? options.minBytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
   const minBytesPerSecond =
@@ -108,7 +108,7 @@ export function segmentDeadline(
   const firstByteMs = segmentBudgetMs(segment) - originMs;
   return {
     firstByteMs,
-    newPeersMs: Math.max(0, Math.min(firstByteMs, discoveryTimeoutMs(options))),
+    discoveryTimeoutMs: Math.max(0, Math.min(firstByteMs, discoveryTimeoutMs(options))),
     minBytesPerSecond,
     // A stream that is played while it loads is needed in order.
     reorderMs: bytes < lengthBytes ? 0 : LONGEST_WAIT_MS,
@@ -136,7 +136,7 @@ export class SegmentDeadlines {
   next(
     line: Line | undefined,
     segment: Playback & { readonly lengthBytes: number },
-  ): { readonly patience: Patience; took(ms: number): void } {
+  ): { readonly patience: Deadline; took(ms: number): void } {
     const earlier = { ...segment, ...later(segment, LATENESS_WEIGHT * this.#lateMs) };
     const patience = segmentDeadline(this.#options, line, earlier);
     this.#lateMs *= LATENESS_KEPT;

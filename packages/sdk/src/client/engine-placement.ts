@@ -47,8 +47,8 @@ function inPage({ options, environment, problem, transport, hasher }: PlaceParts
   return {
     async load({ content, geometry }) {
       const store = await storeFor(geometry, opening, open);
-      const mostHeldBytes = options.store === "indexeddb" && !geometry.live ? MOST_HELD_BYTES : 0;
-      const pieces = await openPieces({ geometry, store, hasher, mostHeldBytes });
+      const maxHeldBytes = options.store === "indexeddb" && !geometry.live ? MOST_HELD_BYTES : 0;
+      const pieces = await openPieces({ geometry, store, hasher, maxHeldBytes });
       const parts = { ...pieces, content, geometry, platform: environment, transport };
       return (settings, listener) => new LocalEngine(parts, settings, listener);
     },

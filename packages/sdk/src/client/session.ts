@@ -104,9 +104,9 @@ export class Session {
       uploadBytesPerSecond,
       maxUploadBytes,
       uplinkFreeBytesPerSecond: UNPACED_UPLINK,
-      ...(options.superPeers.length > 0 && { announceGraceMs: superPeerTimeoutMs(options) }),
-      leastConnectMs: connectTimeoutMs(options),
-      dialledInVain: unreachable?.has("peers") ?? false,
+      ...(options.superPeers.length > 0 && { announceTimeoutMs: superPeerTimeoutMs(options) }),
+      minConnectTimeoutMs: connectTimeoutMs(options),
+      peersUnreachable: unreachable?.has("peers") ?? false,
     };
     const engine = parts.createEngine(
       { self: parts.peer, options: engineOptions },
@@ -314,7 +314,7 @@ export class Session {
           emitter.emit("tracker", { state });
         },
         onRefused: problem,
-        graceMs: trackerGraceMs,
+        timeoutMs: trackerGraceMs,
       }),
     );
     const unwatchPage = watchPageEnd({
@@ -361,7 +361,7 @@ export class Session {
         this.#reportedProblems.add(error.message);
         return;
       }
-      case "dials-in-vain":
+      case "peers-unreachable":
         return unreachable?.set("peers", true);
       case "peer-connected":
         unreachable?.set("peers", false);

@@ -1,7 +1,7 @@
 import { concatBytes, fromBase64Url, KIB, toHex } from "../base/bytes.ts";
 import { HASH_BYTES } from "./limits.ts";
 import { formatManifest, parseManifest, pieceCount, type Resource } from "./manifest.ts";
-import { isWhole, malformed } from "./manifest-fields.ts";
+import { isNonNegativeInteger, malformed } from "./manifest-fields.ts";
 
 /*
  * A link lists what one manifest of a live stream has more than the one before. Numbers are big-endian.
@@ -37,16 +37,17 @@ export const LINKS_TYPE = "application/vnd.rivulet.links";
 export const SIGNATURE_BYTES = 64;
 export const CHAIN_ID_BYTES = 8;
 /** A link fits into one frame. */
-export const MAX_LINK_BYTES = 60 * KIB;
+export const MAX_ENTRY_BYTES = 60 * KIB;
 /** Publishers and peers keep this many links. Whoever is further behind loads the manifest. */
-export const KEPT_LINKS = 16;
+export const KEPT_ENTRIES = 16;
 
 /** Undefined for anything else: the manifest is of use without a chain. */
 export function readChainField(value: unknown): ChainField | undefined {
   const { key, number, time, hash, folder }: Record<string, unknown> = Object(value);
   const has32Bytes = (text: unknown): text is string =>
     typeof text === "string" && fromBase64Url(text)?.length === 32;
-  if (!has32Bytes(key) || !has32Bytes(hash) || !isWhole(number) || !isWhole(time)) return undefined;
+  if (!has32Bytes(key) || !has32Bytes(hash) || !isNonNegativeInteger(number) || !isNonNegativeInteger(time))
+    return undefined;
   // One name, so that the manifest's query, which may be a token, goes to no other host.
   const isBeside = folder === undefined || (typeof folder === "string" && /^[^/\\:?#\s]+\/$/.test(folder));
   return isBeside ? { key, number, time, hash, folder } : undefined;
@@ -68,7 +69,7 @@ export function signedBytes(stream: string, unsigned: Uint8Array): Uint8Array {
 }
 
 /** All of a link but its signature. */
-export function writeUnsignedLink({ number, time, before, resources }: Link): Uint8Array {
+export function writeUnsignedEntry({ number, time, before, resources }: Link): Uint8Array {
   const text = (width: number, value: string) => [uint(width, value.length), new TextEncoder().encode(value)];
   const listed = resources.flatMap((resource) => [
     uint(4, resource.firstPiece ?? 0),
@@ -87,9 +88,9 @@ export function writeUnsignedLink({ number, time, before, resources }: Link): Ui
  * Reads a link without checking its signature.
  * @throws RivuletError `manifest-malformed`, also for a resource that no manifest may list.
  */
-export function readLink(stream: string, bytes: Uint8Array): Link {
+export function readChainEntry(stream: string, bytes: Uint8Array): Link {
   const fields = new Fields(bytes.subarray(0, -SIGNATURE_BYTES));
-  if (fields.uint(2) !== bytes.length || bytes.length > MAX_LINK_BYTES)
+  if (fields.uint(2) !== bytes.length || bytes.length > MAX_ENTRY_BYTES)
     throw malformed("a link's length is wrong");
   const head = { number: fields.uint(4), time: fields.uint(4), before: fields.raw(HASH_BYTES) };
   const text = (width: number) => new TextDecoder().decode(fields.raw(fields.uint(width)));
@@ -112,11 +113,11 @@ export function readLink(stream: string, bytes: Uint8Array): Link {
  * Cuts an answer of the origin into its links.
  * @throws RivuletError `manifest-malformed`
  */
-export function splitLinks(tail: Uint8Array): Uint8Array[] {
+export function splitChainEntries(tail: Uint8Array): Uint8Array[] {
   const fields = new Fields(tail);
   const links: Uint8Array[] = [];
   while (fields.rest.length > 0) {
-    if (links.length === KEPT_LINKS) throw malformed("there are too many links");
+    if (links.length === KEPT_ENTRIES) throw malformed("there are too many links");
     links.push(fields.raw(new Fields(fields.rest).uint(2)));
   }
   return links;

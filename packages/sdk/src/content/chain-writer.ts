@@ -3,11 +3,11 @@ import { second } from "../base/time.ts";
 import {
   type ChainField,
   chainId,
-  KEPT_LINKS,
-  MAX_LINK_BYTES,
+  KEPT_ENTRIES,
+  MAX_ENTRY_BYTES,
   signedBytes,
   tailName,
-  writeUnsignedLink,
+  writeUnsignedEntry,
 } from "./chain-entry.ts";
 import { HASH_BYTES } from "./limits.ts";
 import { formatManifest, type Manifest, type Resource } from "./manifest.ts";
@@ -88,11 +88,11 @@ export class ChainWriter {
   #append(chain: Chain, resources: readonly Resource[], nowMs: number): void {
     const number = chain.head.number + 1;
     const time = Math.floor((nowMs - chain.beganAtMs) / second);
-    const unsigned = writeUnsignedLink({ number, time, before: chain.head.hash, resources });
+    const unsigned = writeUnsignedEntry({ number, time, before: chain.head.hash, resources });
     const signed = signedBytes(chain.stream, unsigned);
     const link = concatBytes([unsigned, chain.signer.sign(signed)]);
     chain.head = { number, time, hash: this.#parts.sha256(signed) };
     // Viewers get past a link that is too large by the manifest.
-    chain.links = link.length > MAX_LINK_BYTES ? [] : [...chain.links, link].slice(-KEPT_LINKS);
+    chain.links = link.length > MAX_ENTRY_BYTES ? [] : [...chain.links, link].slice(-KEPT_ENTRIES);
   }
 }

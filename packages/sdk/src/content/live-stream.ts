@@ -1,5 +1,5 @@
 import { fromBase64Url } from "../base/bytes.ts";
-import { isWhole, malformed, record } from "./manifest-fields.ts";
+import { isNonNegativeInteger, malformed, record } from "./manifest-fields.ts";
 
 /**
  * The `live` field of a manifest. Such a manifest lists the current part of a stream. Each piece of the stream keeps
@@ -29,7 +29,8 @@ export function parseLiveStream(value: unknown): LiveStream {
   if (typeof stream !== "string" || fromBase64Url(stream)?.byteLength !== STREAM_ID_BYTES)
     throw malformed(`"live.stream" must be ${STREAM_ID_BYTES} bytes in base64url without padding`);
   if (next === undefined) return { stream };
-  if (!isWhole(next) || next > MAX_STREAM_PIECES) throw malformed(`"live.next" must be a piece number`);
+  if (!isNonNegativeInteger(next) || next > MAX_STREAM_PIECES)
+    throw malformed(`"live.next" must be a piece number`);
   return { stream, nextPiece: next, ...(chain !== undefined && { chain }) };
 }
 
@@ -46,7 +47,7 @@ export class PieceNumbers {
    */
   take(first: unknown, resource: { readonly pieceCount: number; readonly where: string }): number {
     const { pieceCount, where } = resource;
-    if (!isWhole(first) || first + pieceCount > MAX_STREAM_PIECES)
+    if (!isNonNegativeInteger(first) || first + pieceCount > MAX_STREAM_PIECES)
       throw malformed(`${where}.first must be the number of its first piece in the live stream`);
     if (first < this.#end)
       throw malformed(`${where}.first must not be below ${this.#end}, where the resource before it ends`);

@@ -9,7 +9,7 @@ import {
   MIN_PIECE_BYTES,
 } from "./limits.ts";
 import { formatLiveStream, type LiveStream, PieceNumbers, parseLiveStream } from "./live-stream.ts";
-import { isWhole, malformed, record, tooLarge } from "./manifest-fields.ts";
+import { isNonNegativeInteger, malformed, record, tooLarge } from "./manifest-fields.ts";
 
 const MANIFEST_VERSION = 1;
 
@@ -138,9 +138,9 @@ function parseResource(value: unknown, where: string, numbers: PieceNumbers | un
     throw malformed(
       `${where}.path must be percent-encoded, stay below the base, and have 1 to ${MAX_PATH_LENGTH} characters`,
     );
-  if (!isWhole(size)) throw malformed(`${where}.size must be a whole number of bytes`);
+  if (!isNonNegativeInteger(size)) throw malformed(`${where}.size must be a whole number of bytes`);
   if (
-    !isWhole(pieceLength) ||
+    !isNonNegativeInteger(pieceLength) ||
     pieceLength < MIN_PIECE_BYTES ||
     pieceLength > MAX_PIECE_BYTES ||
     pieceLength & (pieceLength - 1)

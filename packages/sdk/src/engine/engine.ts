@@ -186,9 +186,9 @@ export class Engine {
     for (const peer of state.peers.values()) if (peer.remote(content)) return true;
     const transfer = state.contents.get(content)?.transfer;
     if (!transfer) return false;
-    const { expected, peersMayCome, discoveryUntil } = expectedPeers(state, transfer);
-    if (state.now >= discoveryUntil) return false;
-    return expected.length > 0 || (peersMayCome ? undefined : false);
+    const { expected, isDiscovering, discoveryTimeoutAt } = expectedPeers(state, transfer);
+    if (state.now >= discoveryTimeoutAt) return false;
+    return expected.length > 0 || (isDiscovering ? undefined : false);
   }
 
   /** The peers that share the origin's work on a content, as far as we know, of highest rank first. */

@@ -60,9 +60,9 @@ export type Input =
       readonly dial?: DialId;
     }
   /** Our side of a dial has a signal for the other side. */
-  | ({ readonly type: "signal"; readonly peer: PeerId } & Introduction)
+  | ({ readonly type: "signal"; readonly peer: PeerId } & SignalingMessage)
   /** The tracker brought a signal of the other side. */
-  | ({ readonly type: "introduced"; readonly from: PeerId } & Introduction)
+  | ({ readonly type: "introduced"; readonly from: PeerId } & SignalingMessage)
   | { readonly type: "connected"; readonly peer: PeerId }
   | { readonly type: "disconnected"; readonly peer: PeerId }
 
@@ -112,7 +112,7 @@ export type Effect =
   | ({ readonly type: "announce"; readonly content: ContentId } & Announcement)
   | { readonly type: "leave"; readonly content: ContentId }
   /** Relay a signal by way of the tracker. */
-  | ({ readonly type: "introduce"; readonly to: PeerId } & Introduction)
+  | ({ readonly type: "introduce"; readonly to: PeerId } & SignalingMessage)
   /** Find out at once whether the tracker is still there. */
   | { readonly type: "check-tracker" }
 
@@ -121,8 +121,8 @@ export type Effect =
   /** The answers to `offered`. */
   | { readonly type: "accept" | "refuse"; readonly peer: PeerId }
   /** Give a signal to our side of the dial. A new offer comes back as `offered`. */
-  | ({ readonly type: "introduced"; readonly from: PeerId } & Introduction)
-  | { readonly type: "hang-up"; readonly peer: PeerId; readonly reason: ByeReason }
+  | ({ readonly type: "introduced"; readonly from: PeerId } & SignalingMessage)
+  | { readonly type: "disconnect"; readonly peer: PeerId; readonly reason: ByeReason }
   | { readonly type: "send"; readonly peer: PeerId; readonly frame: Frame }
 
   // pieces
@@ -155,7 +155,7 @@ export type Effect =
       readonly count: number;
       readonly whole: boolean;
       /** Peers have these pieces too, so a request that fails need not be repeated. */
-      readonly isHeld?: true;
+      readonly isOnPeers?: true;
     }
   | { readonly type: "cancel-origin"; readonly fetch: OriginFetchId }
 
@@ -180,7 +180,7 @@ export type EngineEvent =
   | { readonly type: "peer-connected"; readonly peer: PeerId }
   | { readonly type: "peer-disconnected"; readonly peer: PeerId; readonly reason: string }
   /** Peers are being dialled, and none was reached in the time that connections take. */
-  | { readonly type: "dials-in-vain" }
+  | { readonly type: "peers-unreachable" }
   | { readonly type: "peer-banned"; readonly peer: PeerId; readonly reason: string }
   | {
       readonly type: "piece";
@@ -217,7 +217,7 @@ export interface Want {
   /** Bytes [start, end) of the resource. */
   readonly start: number;
   readonly end: number;
-  readonly patience: Patience;
+  readonly patience: Deadline;
   /** True for media that is being played: peers are sent which of it we are getting from the origin. */
   readonly playing?: boolean;
   /** Its reader may stop for good, as a media element does: the origin is asked for no more than its window. */
@@ -225,17 +225,17 @@ export interface Want {
 }
 
 /** How long the page is willing to wait for peers before the origin is asked. */
-export interface Patience {
+export interface Deadline {
   /** How long the first byte may wait for peers, ms. 0: never wait; less: it has been due for that long. */
   readonly firstByteMs: number;
   /** How much of that may be spent on peers that are not connected yet, ms; all of it when left out. */
-  readonly newPeersMs?: number;
+  readonly discoveryTimeoutMs?: number;
   /** After the first byte everything that the page waits for is due at this pace, in the order it was wanted. */
   readonly minBytesPerSecond: number;
   /** With this, the pace is the origin's bandwidth ÷ `slowdown` as soon as that is measured. */
   readonly slowdown?: number;
   /** The first byte keeps `firstByteMs`, whatever later pieces make up for. */
-  readonly hasFirmStart?: boolean;
+  readonly hasFixedStart?: boolean;
   /** How far a piece may fall behind the pace while later ones make up for it, ms; not at all when left out. */
   readonly reorderMs?: number;
   /** The longest time without a further byte for the page, ms. */
@@ -251,11 +251,11 @@ export interface OriginSpeed {
 }
 
 /**
- * The connection to the tracker. While it is `connecting`, peers may still be expected for `graceMs`; once it is
+ * The connection to the tracker. While it is `connecting`, peers may still be expected for `timeoutMs`; once it is
  * `reached`, the tracker has as long to welcome us as to answer an announce.
  */
 export type TrackerState =
-  | { readonly state: "connecting"; readonly graceMs: number }
+  | { readonly state: "connecting"; readonly timeoutMs: number }
   | { readonly state: "reached" | "up" | "down" };
 
 /** A peer that may be dialled for a content. */
@@ -278,7 +278,7 @@ export interface Announcement {
 }
 
 /** One step of an introduction: an offer, an answer, a candidate, or `{ type: "refuse" }`. */
-export interface Introduction {
+export interface SignalingMessage {
   readonly content: ContentId;
   /** Names the attempt to connect; the peer that dials chose it. */
   readonly dial: DialId;

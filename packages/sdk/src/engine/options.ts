@@ -14,9 +14,9 @@ export interface EngineOptions {
   /** A dial has failed when it takes longer than this. */
   readonly dialTimeoutMs: number;
   /** Files that wait for new peers give one that has answered our offer at least this long to connect. */
-  readonly leastConnectMs: number;
+  readonly minConnectTimeoutMs: number;
   /** An earlier engine in this browser reached no peer: nothing waits for a connection until one has come about. */
-  readonly dialledInVain: boolean;
+  readonly peersUnreachable: boolean;
   /**
    * A peer that could not be reached, or has left, is not dialled again before this has passed. For one whose
    * connection ended otherwise, the time counts from when that connection began.
@@ -35,7 +35,7 @@ export interface EngineOptions {
   /** How many peers an announce asks for. */
   readonly announceWant: number;
   /** How long peers may still come while the tracker has not answered an announce, or a hello. */
-  readonly announceGraceMs: number;
+  readonly announceTimeoutMs: number;
   /**
    * A peer that lacks something and has no connections announces again after this, if that is sooner than the tracker
    * asks for. At least 5 s.
@@ -136,7 +136,7 @@ export interface EngineOptions {
   /** Resources up to this size come straight from the origin: a round trip to a peer would cost more than it saves. */
   readonly smallResourceBytes: number;
   /** The origin's work is shared in blocks of this size, so that ranges are few and long. */
-  readonly dutyBlockBytes: number;
+  readonly assignmentBlockBytes: number;
   /**
    * A peer that has nothing else to do, or whose page cannot read on, fetches what others should have: the first backup
    * after this time, the second after twice this, and so on.
@@ -149,8 +149,8 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   targetConnections: 8,
   maxDials: 6,
   dialTimeoutMs: 15 * second,
-  leastConnectMs: 400,
-  dialledInVain: false,
+  minConnectTimeoutMs: 400,
+  peersUnreachable: false,
   redialAfterMs: 30 * second,
   pingAfterMs: 10 * second,
   maxStrikes: 5,
@@ -158,7 +158,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   maxContentsPerPeer: 64,
 
   announceWant: 20,
-  announceGraceMs: 500,
+  announceTimeoutMs: 500,
   announceAloneMs: Number.POSITIVE_INFINITY,
   gossip: true,
   exchangeEveryMs: 1 * minute,
@@ -204,6 +204,6 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   maxOriginFetches: 6,
   originLeadMs: 150,
   smallResourceBytes: 16 * KIB,
-  dutyBlockBytes: 1 * MIB,
+  assignmentBlockBytes: 1 * MIB,
   backupAfterMs: 3 * second,
 };

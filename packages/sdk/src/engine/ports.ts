@@ -1,7 +1,7 @@
 import type { RivuletError } from "../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../base/ids.ts";
 import type { UnreachableCause } from "../protocol/signaling/ping.ts";
-import type { Announcement, Candidate, Introduction } from "./io.ts";
+import type { Announcement, Candidate, SignalingMessage } from "./io.ts";
 
 /*
  * What running the engine needs of the outside world. The adapters in `platform/` have these shapes; nothing registers
@@ -50,7 +50,7 @@ export interface ConnectionEvents {
 export interface Tracker {
   announce(content: ContentId, announcement: Announcement): void;
   leave(content: ContentId): void;
-  introduce(introduction: { readonly to: PeerId } & Introduction): void;
+  introduce(introduction: { readonly to: PeerId } & SignalingMessage): void;
   /** Finds out at once whether the tracker is still there. */
   check?(): void;
   /** Tells the tracker, for its metrics, that no peer could be reached. */
@@ -64,7 +64,7 @@ export interface TrackerEvents {
   onUp(): void;
   onDown(): void;
   onPeers(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void;
-  onIntroduction(introduction: { readonly from: PeerId } & Introduction): void;
+  onSignalingMessage(introduction: { readonly from: PeerId } & SignalingMessage): void;
   /** The peer of this dial is not, or no longer, connected to the tracker. */
   onUnknownPeer(peer: PeerId, dial: DialId): void;
   onRefused(error: RivuletError): void;

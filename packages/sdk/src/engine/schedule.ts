@@ -1,7 +1,7 @@
 import { checkConnections } from "./handlers/connections.ts";
 import { sendGossip } from "./handlers/gossip.ts";
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
-import { deliver, openingUntil, planContent } from "./handlers/planning.ts";
+import { deliver, interestTimeoutAt, planContent } from "./handlers/planning.ts";
 import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/signaling.ts";
 import { suggestPieces } from "./handlers/suggestions.ts";
 import { announceDue } from "./handlers/tracker.ts";
@@ -86,7 +86,10 @@ function planIfDue(state: EngineState, open: OpenContent, scope: PlanScope): voi
   if (isOriginWanted && !isOriginDue) open.planAt = restUntil;
   if (!arePeersDue && !isOriginDue) return;
   planContent(state, open, isOriginDue && open.origin);
-  open.planAt = Math.min(open.planAt, isOriginDue ? nextHopeEnd(state, open) : originAgainAt(open));
+  open.planAt = Math.min(
+    open.planAt,
+    isOriginDue ? nextDiscoveryTimeoutAt(state, open) : originAgainAt(open),
+  );
 }
 
 /** How often the origin's part is planned after news that hardly changes it, such as a chunk of many. */
@@ -111,13 +114,13 @@ function restMs({ transfer }: OpenContent): number {
 }
 
 /** When the next hope for new peers ends: what waits for them is then planned again. */
-function nextHopeEnd(state: EngineState, { transfer, origin }: OpenContent): number {
+function nextDiscoveryTimeoutAt(state: EngineState, { transfer, origin }: OpenContent): number {
   if (transfer.wants.size === 0 || !origin) return Number.POSITIVE_INFINITY;
   let at = Number.POSITIVE_INFINITY;
-  const hopeUntil = state.announcer.hopeUntil(transfer.content);
-  if (hopeUntil > state.now) at = hopeUntil;
+  const timeoutAt = state.announcer.timeoutAt(transfer.content);
+  if (timeoutAt > state.now) at = timeoutAt;
   for (const peer of state.peers.values()) {
-    const until = openingUntil(peer, transfer.content);
+    const until = interestTimeoutAt(peer, transfer.content);
     if (until > state.now) at = Math.min(at, until);
   }
   return at;

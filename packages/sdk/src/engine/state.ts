@@ -14,8 +14,8 @@ import type { RequestedChunk } from "./peers/request-pipeline.ts";
 import { UplinkEstimate } from "./peers/uplink.ts";
 import { ContributorsFirst, type UploadScheduler } from "./peers/upload-queue.ts";
 import { Announcer } from "./swarm/announcer.ts";
-import { Trial } from "./swarm/connectivity-probe.ts";
-import type { Widening } from "./swarm/dial-ramp.ts";
+import { ConnectivityProbe } from "./swarm/connectivity-probe.ts";
+import type { DialRamp } from "./swarm/dial-ramp.ts";
 import { Gossip } from "./swarm/gossip.ts";
 import { Membership, Routes } from "./swarm/membership.ts";
 import { OriginRoster } from "./swarm/origin-fetchers.ts";
@@ -40,7 +40,7 @@ export interface EngineState {
   readonly roster: OriginRoster;
   readonly gossip: Gossip;
   readonly announcer: Announcer;
-  readonly trial: Trial;
+  readonly trial: ConnectivityProbe;
   /** The tracker knows, or is about to learn, that this peer takes no more connections. */
   full: boolean;
   /** When the connections are checked next for silence and snubs. */
@@ -101,7 +101,7 @@ export interface OpenContent {
   /** Others are better fit to share the origin's work. */
   unfit: boolean;
   /** Absent with an origin: there pieces have deadlines, and all peers are needed at once to share its work. */
-  readonly widening: Widening | undefined;
+  readonly widening: DialRamp | undefined;
 
   /** Pieces that were verified since the last have frames. */
   newPieces: number[];
@@ -137,7 +137,7 @@ export function initialState(parts: {
   const options = { ...ENGINE_DEFAULTS, ...parts.options };
   const { self, random } = parts;
   const uplink = new UplinkEstimate(options);
-  const bucket = new TokenBucket({ leastBurst: CHUNK_BYTES, mostBurst: options.uploadBurstBytes });
+  const bucket = new TokenBucket({ minBurst: CHUNK_BYTES, maxBurst: options.uploadBurstBytes });
   bucket.limit(Math.min(options.uploadBytesPerSecond, uplink.allowance), 0);
   return {
     self,
@@ -152,8 +152,11 @@ export function initialState(parts: {
     routes: new Routes(),
     roster: new OriginRoster(self),
     gossip: new Gossip(options),
-    announcer: new Announcer({ graceMs: options.announceGraceMs }),
-    trial: new Trial({ hasFailed: options.dialledInVain, leastConnectMs: options.leastConnectMs }),
+    announcer: new Announcer({ timeoutMs: options.announceTimeoutMs }),
+    trial: new ConnectivityProbe({
+      hasFailed: options.peersUnreachable,
+      minConnectTimeoutMs: options.minConnectTimeoutMs,
+    }),
     full: false,
     checkConnectionsAt: Number.POSITIVE_INFINITY,
     awakeUntil: 0,
@@ -217,6 +220,6 @@ export function cancelRequests(
 }
 
 /** The next plan includes the origin's part, however short ago that was planned. */
-export function planOriginAtOnce(open: OpenContent): void {
+export function planOriginNow(open: OpenContent): void {
   open.originPlannedAt = Number.NEGATIVE_INFINITY;
 }

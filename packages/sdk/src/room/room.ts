@@ -65,7 +65,7 @@ class OpenRoom implements Room {
   readonly #events = new Emitter<RoomEvents>(reportListenerError);
   readonly #messages: Messages;
   readonly #visitors = new WeakMap<Visitor, Changing<Member>>();
-  readonly #pace = new TokenBucket({ leastBurst: PARTS_PER_SECOND, mostBurst: PARTS_PER_SECOND });
+  readonly #pace = new TokenBucket({ minBurst: PARTS_PER_SECOND, maxBurst: PARTS_PER_SECOND });
   /** Settles when there is a mesh, or will be none. */
   readonly #started: Promise<void>;
   #platform: RoomPlatform | undefined;

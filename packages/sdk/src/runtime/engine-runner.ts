@@ -179,7 +179,7 @@ export function performBesideEngine(
         return connections.accept(effect.peer);
       case "refuse":
         return connections.refuse(effect.peer);
-      case "hang-up":
+      case "disconnect":
         return connections.hangUp(effect.peer);
       case "send":
         return connections.send(effect.peer, effect.frame);
@@ -228,20 +228,20 @@ export function trackerInputs(parts: {
   readonly onState: (state: TrackerStatus) => void;
   readonly onRefused: (error: RivuletError) => void;
   /** How long the tracker may take to be reached before no peers are expected from it, ms. */
-  readonly graceMs: number;
+  readonly timeoutMs: number;
 }): TrackerListener {
-  const { input, connections, onState, onRefused, graceMs } = parts;
+  const { input, connections, onState, onRefused, timeoutMs } = parts;
   return {
     onState: (state) => {
       onState(state);
-      if (state === "connecting") input({ type: "tracker", tracker: { state, graceMs } });
+      if (state === "connecting") input({ type: "tracker", tracker: { state, timeoutMs } });
       else input({ type: "tracker", tracker: { state: state === "off" ? "down" : state } });
     },
     // A page that may not wait for the tracker to be reached does not wait for its welcome either.
-    onReached: () => graceMs > 0 && input({ type: "tracker", tracker: { state: "reached" } }),
+    onReached: () => timeoutMs > 0 && input({ type: "tracker", tracker: { state: "reached" } }),
     onPeers: (content, candidates, intervalMs) =>
       input({ type: "candidates", content, candidates, intervalMs }),
-    onIntroduction: (introduction) => input({ ...introduction, type: "introduced" }),
+    onSignalingMessage: (introduction) => input({ ...introduction, type: "introduced" }),
     onUnknownPeer: (peer, dial) => connections.dialFailed(peer, dial),
     onRefused,
   };

@@ -5,7 +5,7 @@ import type { Input } from "../engine/io.ts";
 import type { Connection, ConnectionEvents, TrackerEvents, Transport } from "../engine/ports.ts";
 import { decodeFrame, type Frame, writeFrame } from "../protocol/frame.ts";
 
-type ReceivedIntroduction = Parameters<TrackerEvents["onIntroduction"]>[0];
+type ReceivedSignal = Parameters<TrackerEvents["onSignalingMessage"]>[0];
 
 /** The connection to a peer, open or being made. */
 interface PeerConnection {
@@ -28,7 +28,7 @@ export class PeerConnections {
   readonly #parts: PeerConnectionsParts;
   readonly #peers = new Map<PeerId, PeerConnection>();
   /** Offers that the engine has not accepted or refused yet. */
-  readonly #offers = new Map<PeerId, ReceivedIntroduction>();
+  readonly #offers = new Map<PeerId, ReceivedSignal>();
   #isAllowed = true;
 
   constructor(parts: PeerConnectionsParts) {
@@ -62,7 +62,7 @@ export class PeerConnections {
   }
 
   /** A message that the tracker or a neighbour relayed: an offer, or news of a dial that is under way. */
-  introduced(introduction: ReceivedIntroduction): void {
+  introduced(introduction: ReceivedSignal): void {
     const { from, dial, signal } = introduction;
     const known = this.#peers.get(from);
     const type = "type" in signal ? signal.type : undefined;

@@ -74,12 +74,12 @@ export async function storeFor(
   return open("memory");
 }
 
-/** Looks what the store has of a content. `mostHeldBytes`: see `VerifiedPieces`. */
+/** Looks what the store has of a content. `maxHeldBytes`: see `VerifiedPieces`. */
 export async function openPieces(parts: {
   readonly geometry: Geometry;
   readonly store: PieceStore;
   readonly hasher: Hasher;
-  readonly mostHeldBytes: number;
+  readonly maxHeldBytes: number;
 }): Promise<Pick<LocalEngineParts, "verified" | "stored">> {
   const verified = new VerifiedPieces(parts);
   return { verified, stored: parts.geometry.live ? [] : await verified.stored() };

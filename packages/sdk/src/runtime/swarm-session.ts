@@ -30,7 +30,7 @@ export interface SwarmSessionParts {
 }
 
 /** How long the tracker may take to be reached before no peers are expected from it. */
-const TRACKER_GRACE_MS = 10 * second;
+const TRACKER_TIMEOUT_MS = 10 * second;
 
 /** Peers are the only source, so nothing is ever overdue. Such patience also opens the whole window at once. */
 const PATIENCE = { firstByteMs: 60 * 24 * 60 * minute, minBytesPerSecond: 1 };
@@ -68,8 +68,8 @@ export class SwarmSession {
       onEvent,
     });
     this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
-    const graceMs = TRACKER_GRACE_MS;
-    const listener = trackerInputs({ input, connections, onState: onTracker, onRefused, graceMs });
+    const timeoutMs = TRACKER_TIMEOUT_MS;
+    const listener = trackerInputs({ input, connections, onState: onTracker, onRefused, timeoutMs });
     const announced = deferred();
     this.announced = announced.promise;
     this.#signaling.listen({

@@ -35,12 +35,12 @@ export class VerifiedPieces {
     readonly store: PieceStore;
     readonly hasher: Hasher;
     /** How many bytes are held in memory while a busy page waits for others; none when left out. */
-    readonly mostHeldBytes?: number;
+    readonly maxHeldBytes?: number;
   }) {
     this.#geometry = parts.geometry;
     this.#store = parts.store;
     this.#hasher = parts.hasher;
-    this.unsaved = new SaveQueue(parts.store, parts.mostHeldBytes ?? 0);
+    this.unsaved = new SaveQueue(parts.store, parts.maxHeldBytes ?? 0);
   }
 
   /** The pieces that an earlier visit stored. */
@@ -190,7 +190,7 @@ interface Unsaved {
  */
 export class SaveQueue {
   readonly #store: Pick<PieceStore, "put">;
-  readonly #mostHeldBytes: number;
+  readonly #maxHeldBytes: number;
   readonly #pieces = new Map<number, Unsaved>();
   #bytes = 0;
   /** Whether the page has more to do than its processor can; undefined while it waits for no bytes. */
@@ -199,10 +199,10 @@ export class SaveQueue {
   #batch: Promise<unknown> = Promise.resolve();
   #lullTimer: ReturnType<typeof setTimeout> | undefined;
 
-  /** `mostHeldBytes`: how much is held while a busy page waits; beyond it the oldest pieces are written. */
-  constructor(store: Pick<PieceStore, "put">, mostHeldBytes: number) {
+  /** `maxHeldBytes`: how much is held while a busy page waits; beyond it the oldest pieces are written. */
+  constructor(store: Pick<PieceStore, "put">, maxHeldBytes: number) {
     this.#store = store;
-    this.#mostHeldBytes = mostHeldBytes;
+    this.#maxHeldBytes = maxHeldBytes;
   }
 
   get pieces(): ReadonlyMap<number, Unsaved> {
@@ -215,7 +215,7 @@ export class SaveQueue {
 
   add(piece: number, name: string, bytes: Uint8Array): void {
     this.#remove(piece);
-    if (this.#bytes > this.#mostHeldBytes + MOST_BEHIND_BYTES)
+    if (this.#bytes > this.#maxHeldBytes + MOST_BEHIND_BYTES)
       return void this.#store.put(name, bytes).catch(() => undefined);
     this.#pieces.set(piece, { name, bytes });
     this.#bytes += bytes.byteLength;
@@ -248,7 +248,7 @@ export class SaveQueue {
 
   /** How many bytes are to be held now. */
   get #heldBytes(): number {
-    return this.#isBusy?.() ? this.#mostHeldBytes : 0;
+    return this.#isBusy?.() ? this.#maxHeldBytes : 0;
   }
 
   async #write(batchBytes: number): Promise<void> {

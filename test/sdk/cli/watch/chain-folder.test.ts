@@ -3,7 +3,13 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ChainFolder } from "#sdk/cli/watch/chain-folder.ts";
-import { chainId, KEPT_LINKS, readChainField, readLink, splitLinks } from "#sdk/content/chain-entry.ts";
+import {
+  chainId,
+  KEPT_ENTRIES,
+  readChainEntry,
+  readChainField,
+  splitChainEntries,
+} from "#sdk/content/chain-entry.ts";
 import { playlist, stage } from "#test/support/cli/watch-stage.ts";
 import { resourceOf, STREAM } from "#test/support/client/sample.ts";
 
@@ -20,11 +26,11 @@ test("beside the manifest lie the newest links and an empty file for the next, w
   const { key, number, folder } = readChainField(manifest().live?.chain) ?? assert.fail();
   assert.deepEqual([number, folder], [20, "rivulet.json.chain/"]);
   const after = (n: number) =>
-    splitLinks(readFileSync(`${output}.chain/${chainId(key)}-${n}`)).flatMap(
-      (link) => readLink(STREAM, link).resources,
+    splitChainEntries(readFileSync(`${output}.chain/${chainId(key)}-${n}`)).flatMap(
+      (link) => readChainEntry(STREAM, link).resources,
     );
   for (const n of [20, 19, 4]) assert.deepEqual(after(n), manifest().resources.slice(n + 1));
-  assert.equal(readdirSync(`${output}.chain`).length, KEPT_LINKS + 1);
+  assert.equal(readdirSync(`${output}.chain`).length, KEPT_ENTRIES + 1);
   restart();
   await look();
   assert.equal(readdirSync(`${output}.chain`).length, 1, "the earlier run's are removed");

@@ -58,7 +58,7 @@ test("a peer that sends frames before its hello, two hellos, or another peer's i
     stage.input({ type: "connected", peer: A });
     const effects = frames.flatMap((frame) => stage.receives(A, frame));
     assert.deepEqual(byes(effects), ["violation"]);
-    assert.equal(of(effects, "hang-up").length, 1);
+    assert.equal(of(effects, "disconnect").length, 1);
   }
 });
 

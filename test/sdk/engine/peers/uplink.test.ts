@@ -13,7 +13,7 @@ function drive(
   untilMs: number,
   { stuck = (_now: number): number => 0, mostChunks = 16 } = {},
 ) {
-  const bucket = new TokenBucket({ leastBurst: CHUNK, mostBurst: 4 * CHUNK });
+  const bucket = new TokenBucket({ minBurst: CHUNK, maxBurst: 4 * CHUNK });
   let queue = 0;
   const samples: { now: number; queueMs: number; allowance: number; sent: number }[] = [];
   for (let now = 1; now <= untilMs; now++) {
@@ -80,7 +80,7 @@ test("a peer that is slow to receive its two chunks slows the others for a few s
 /** A busy page: between tasks of up to 300 ms it sends, and sees what its channels hold. Returns bytes per second. */
 function busyPage(uplink: UplinkEstimate, lineBytesPerSecond: number, seed: number): number {
   const random = seededRandom(seed);
-  const bucket = new TokenBucket({ leastBurst: CHUNK, mostBurst: 4 * CHUNK });
+  const bucket = new TokenBucket({ minBurst: CHUNK, maxBurst: 4 * CHUNK });
   const untilMs = 60_000;
   let [queue, seen, sent, nextAt, serveAt] = [0, 0, 0, 0, 0];
   for (let now = 1; now <= untilMs; now++) {

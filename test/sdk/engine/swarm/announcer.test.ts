@@ -6,32 +6,32 @@ import { CONTENT } from "../../../support/engine/stage.ts";
 const { content } = CONTENT;
 
 test("peers are expected from an announce until it is answered or its grace is over", () => {
-  const announcer = new Announcer({ graceMs: 500 });
+  const announcer = new Announcer({ timeoutMs: 500 });
   announcer.tracker({ state: "up" }, 0);
   announcer.add(content, 0);
   assert.deepEqual(announcer.due(0), [content]);
-  assert.equal(announcer.hopeUntil(content), 500);
+  assert.equal(announcer.timeoutAt(content), 500);
   announcer.answered(content, 60_000, 100);
-  assert.equal(announcer.hopeUntil(content), 0);
+  assert.equal(announcer.timeoutAt(content), 0);
   assert.equal(announcer.wakeAt, 60_100);
 });
 
 test("no peers are expected from a tracker that is down, and for a limited time from one that is being connected", () => {
-  const announcer = new Announcer({ graceMs: 500 });
+  const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
-  announcer.tracker({ state: "connecting", graceMs: 800 }, 0);
+  announcer.tracker({ state: "connecting", timeoutMs: 800 }, 0);
   announcer.due(0);
-  assert.equal(announcer.hopeUntil(content), 800);
+  assert.equal(announcer.timeoutAt(content), 800);
   announcer.tracker({ state: "reached" }, 600);
-  assert.equal(announcer.hopeUntil(content), 1100);
+  assert.equal(announcer.timeoutAt(content), 1100);
   announcer.tracker({ state: "up" }, 700);
-  assert.equal(announcer.hopeUntil(content), 1200);
+  assert.equal(announcer.timeoutAt(content), 1200);
   announcer.tracker({ state: "down" }, 900);
-  assert.equal(announcer.hopeUntil(content), 0);
+  assert.equal(announcer.timeoutAt(content), 0);
 });
 
 test("the tracker cannot make us announce more often than every five seconds, but `hurry` can", () => {
-  const announcer = new Announcer({ graceMs: 500 });
+  const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.due(0);
   announcer.answered(content, 1, 0);
@@ -41,7 +41,7 @@ test("the tracker cannot make us announce more often than every five seconds, bu
 });
 
 test("`hurry` with `leastMs` announces no sooner than that after the last time", () => {
-  const announcer = new Announcer({ graceMs: 500 });
+  const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.hurry(content, 0, 10_000);
   assert.deepEqual(announcer.due(0), [content]);
@@ -55,7 +55,7 @@ test("`hurry` with `leastMs` announces no sooner than that after the last time",
 });
 
 test("an unanswered announce is repeated", () => {
-  const announcer = new Announcer({ graceMs: 500 });
+  const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.due(0);
   assert.deepEqual(announcer.due(59_999), []);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
-import { OriginCommittee } from "#sdk/engine/swarm/origin-fetchers.ts";
+import { OriginFetchers } from "#sdk/engine/swarm/origin-fetchers.ts";
 import { MAX_ROSTER_ENTRIES } from "#sdk/protocol/limits.ts";
 import { liveContent, type SimContent, simContent } from "#test/simulator/sim-content.ts";
 import { of, peerNo, Stage } from "../../../support/engine/stage.ts";
@@ -43,20 +43,20 @@ function askedAtOnce(make: typeof film, options: { playing: boolean; members: nu
 
 test("a page that loads a file leaves their share to the members of a committee, full or not", () => {
   for (const make of [film, live])
-    for (const count of [3, OriginCommittee.size])
+    for (const count of [3, OriginFetchers.size])
       assert.ok(askedAtOnce(make, { playing: false, members: count }) < NUMBERS.length);
 });
 
 test("the viewer of a film ignores the committee, whose members may be at other places of the film", () => {
-  for (const count of [3, OriginCommittee.size])
+  for (const count of [3, OriginFetchers.size])
     assert.equal(askedAtOnce(film, { playing: true, members: count }), NUMBERS.length);
 });
 
 test("the viewer of a live stream leaves their share to the members of a full committee only", () => {
   assert.equal(askedAtOnce(live, { playing: true, members: 3 }), NUMBERS.length);
   // This viewer is the next member.
-  assert.equal(askedAtOnce(live, { playing: true, members: OriginCommittee.size - 2 }), NUMBERS.length);
-  assert.ok(askedAtOnce(live, { playing: true, members: OriginCommittee.size }) < NUMBERS.length / 2);
+  assert.equal(askedAtOnce(live, { playing: true, members: OriginFetchers.size - 2 }), NUMBERS.length);
+  assert.ok(askedAtOnce(live, { playing: true, members: OriginFetchers.size }) < NUMBERS.length / 2);
 });
 
 test("when two peers fetch a live segment at once exactly one continues, even if neither is on the full committee", () => {

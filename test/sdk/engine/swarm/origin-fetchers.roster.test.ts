@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PeerId } from "#sdk/base/ids.ts";
 import {
-  OriginCommittee,
+  OriginFetchers,
   OriginRoster,
   ROSTER_EXPIRY_MS,
   rosterRank,
@@ -18,11 +18,11 @@ const RANKED = Array.from({ length: 60 }, (_, n) => peerNo(n + 1)).sort(
   (a, b) => rosterRank(b, content) - rosterRank(a, content),
 );
 
-function committee(): OriginCommittee {
-  return new OriginCommittee({ content, self: SELF });
+function committee(): OriginFetchers {
+  return new OriginFetchers({ content, self: SELF });
 }
 
-function hear(some: OriginCommittee, peers: readonly PeerId[], from: PeerId, now = 0): void {
+function hear(some: OriginFetchers, peers: readonly PeerId[], from: PeerId, now = 0): void {
   for (const peer of peers) some.seen(peer, now, from, now);
 }
 
@@ -36,7 +36,7 @@ test("a committee has the sixteen peers of highest rank, in whatever order they 
 
 test("the next in rank are known too: when a member leaves, all peers agree on who replaces it", () => {
   const [last, ...others] = [...RANKED].reverse() as [PeerId, ...PeerId[]];
-  const ours = new OriginCommittee({ content, self: last });
+  const ours = new OriginFetchers({ content, self: last });
   hear(ours, others, A);
   for (let left = 0; left < 8; left++) {
     ours.withdraw(RANKED[left] as PeerId, 1000);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Patience } from "#sdk/engine/io.ts";
+import type { Deadline } from "#sdk/engine/io.ts";
 import { duePieces, fallbackTimes, Pace } from "#sdk/engine/transfer/deadlines.ts";
 import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 
@@ -10,7 +10,7 @@ const FIXED = { firstByteMs: 1000, minBytesPerSecond: CHUNK };
 const MEASURED = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, slowdown: 2 };
 
 /** When the origin has to begin each missing one of five pieces, s. */
-function fallbacks(given: Partial<Patience>, { have = [] as number[], expected = [] as number[] } = {}) {
+function fallbacks(given: Partial<Deadline>, { have = [] as number[], expected = [] as number[] } = {}) {
   const patience = { ...FIXED, ...given };
   const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, patience };
   const pace = new Pace(patience, { now: 0, backlogBytes: 0 });

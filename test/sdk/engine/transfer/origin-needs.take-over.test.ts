@@ -6,7 +6,7 @@ import { simContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 
 const [NEVER, PATIENCE] = [Number.POSITIVE_INFINITY, ENGINE_DEFAULTS.backupAfterMs];
-const options = { ...ENGINE_DEFAULTS, dutyBlockBytes: 4 * CHUNK };
+const options = { ...ENGINE_DEFAULTS, assignmentBlockBytes: 4 * CHUNK };
 
 /**
  * When a piece that is another peer's duty is fetched after all. By default the page has been waiting for piece 0 since
@@ -20,7 +20,7 @@ function takenAt(
   const outlook = { rank: () => rank };
   const { geometry } = CONTENT;
   const takeOver = new TakeOver({ geometry, options, outlook, fronts: new Map(fronts), ownWork, originBusy });
-  return takeOver.time({ piece, discoveryUntil: 2500 });
+  return takeOver.time({ piece, discoveryTimeoutAt: 2500 });
 }
 
 test("a page that cannot read on takes over the block that it needs next, by rank, and no other", () => {

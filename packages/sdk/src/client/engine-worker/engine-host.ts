@@ -115,7 +115,7 @@ class EngineHost implements Questions {
       geometry,
       store,
       hasher: this.#environment.hasher(),
-      mostHeldBytes: 0,
+      maxHeldBytes: 0,
     });
     const parts = {
       ...pieces,

@@ -1,5 +1,5 @@
 import type { RivuletError } from "../../base/errors.ts";
-import { isPassingStatus } from "../../base/http.ts";
+import { isTransientStatus } from "../../base/http.ts";
 import type { Random } from "../../base/random.ts";
 import { minute, second } from "../../base/time.ts";
 import { parseRetryAfter } from "../../platform/origin/answers.ts";
@@ -55,7 +55,7 @@ export class ManifestRetries {
     const half = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures++) / 2;
     // Retry-After gets jitter too: all viewers were sent the same.
     const waitMs = Math.max(half, Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS)) + half * random.next();
-    const mayBeCached = response ? !isPassingStatus(response.status) : code === "manifest-malformed";
+    const mayBeCached = response ? !isTransientStatus(response.status) : code === "manifest-malformed";
     this.#next = { at: now() + waitMs, cache: mayBeCached ? "no-cache" : "default" };
     if (this.#isNeeded) this.needed();
   }

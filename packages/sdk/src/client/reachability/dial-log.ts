@@ -1,6 +1,6 @@
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import type { Introduction } from "../../engine/io.ts";
+import type { SignalingMessage } from "../../engine/io.ts";
 import { DEFAULT_LIMITS } from "../../platform/webrtc/transport.ts";
 import { gather, nothingGathered } from "./candidates.ts";
 import type { FailedDial } from "./diagnosis.ts";
@@ -44,7 +44,7 @@ export class DialLog {
     this.#events = events;
   }
 
-  signal(from: Side, peer: PeerId, { content, dial: id, signal }: Introduction): void {
+  signal(from: Side, peer: PeerId, { content, dial: id, signal }: SignalingMessage): void {
     const key = keyOf(peer, id);
     const { type } = signal as { type?: unknown };
     if (type === "refuse") return this.#drop(key);

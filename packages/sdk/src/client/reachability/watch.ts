@@ -62,9 +62,9 @@ export function watchReachability(parts: ReachabilityParts, open: OpenTracker): 
         log?.forget();
         events.onDown();
       },
-      onIntroduction: (introduction) => {
+      onSignalingMessage: (introduction) => {
         log?.signal("remote", introduction.from, introduction);
-        events.onIntroduction(introduction);
+        events.onSignalingMessage(introduction);
       },
       onUnknownPeer: (peer, dial) => {
         log?.forget(peer);

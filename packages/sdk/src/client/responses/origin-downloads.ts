@@ -1,5 +1,5 @@
 import { RivuletError, staleManifest } from "../../base/errors.ts";
-import { isCompressible, isPassingStatus } from "../../base/http.ts";
+import { isCompressible, isTransientStatus } from "../../base/http.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
 import { contentEncoding, isCompressed, lacksRanges } from "../../platform/origin/answers.ts";
@@ -189,7 +189,7 @@ export class OriginDownloads {
       // The page would not have met this failure, and can no longer be given it. A player has a policy of its own.
       mayRetry: () =>
         !isOwn &&
-        !effect.isHeld &&
+        !effect.isOnPeers &&
         !request?.isSegment &&
         requests.of(resource).some(({ hasBegun }) => hasBegun),
       onFailure: (outcome) => response?.fail(outcome) ?? false,
@@ -261,6 +261,6 @@ function failureOf(cause: unknown): OriginFailure {
   // The page's own fetch can still get what Rivulet may not read.
   if (error.code === "stale-manifest" || isUnreadable(error)) return { kind: "changed", error };
   const { cause: status } = error;
-  const isFinal = typeof status === "number" && status >= 400 && !isPassingStatus(status);
+  const isFinal = typeof status === "number" && status >= 400 && !isTransientStatus(status);
   return { kind: isFinal ? "missing" : "unreachable", error };
 }

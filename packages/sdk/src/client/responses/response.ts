@@ -1,7 +1,7 @@
 import { MIB, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Resource } from "../../content/manifest.ts";
-import type { Input, Patience, PieceSource, WantId } from "../../engine/io.ts";
+import type { Deadline, Input, PieceSource, WantId } from "../../engine/io.ts";
 import type { SaveQueue, VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Delivered } from "../statistics.ts";
@@ -109,7 +109,7 @@ interface WantStreamParts {
   readonly manifest: ManifestIndex;
   readonly resource: number;
   readonly range: ByteRange;
-  readonly patience: Patience;
+  readonly patience: Deadline;
   /** True for media that is being played. */
   readonly playing: boolean;
   /** See `Want`. */

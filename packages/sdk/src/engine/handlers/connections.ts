@@ -52,7 +52,7 @@ export function onHello(state: EngineState, peer: Peer, frame: HelloFrame): void
 }
 
 export function onBye(state: EngineState, peer: Peer, { reason }: ByeFrame): void {
-  state.effects.push({ type: "hang-up", peer: peer.id, reason: "leaving" });
+  state.effects.push({ type: "disconnect", peer: peer.id, reason: "leaving" });
   onDisconnected(state, peer.id, `the peer said ${reason}`);
 }
 
@@ -92,7 +92,7 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
 /** Ends a connection from our side. */
 export function hangUp(state: EngineState, peer: Peer, reason: ByeReason, why: string): void {
   send(state, peer.id, { type: "bye", handle: 0, request: 0, reason });
-  state.effects.push({ type: "hang-up", peer: peer.id, reason });
+  state.effects.push({ type: "disconnect", peer: peer.id, reason });
   onDisconnected(state, peer.id, why);
 }
 

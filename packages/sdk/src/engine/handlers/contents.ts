@@ -6,7 +6,7 @@ import { MAX_LIVE_PIECES } from "../../protocol/limits.ts";
 import type { Input } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, send } from "../state.ts";
-import { Widening } from "../swarm/dial-ramp.ts";
+import { DialRamp } from "../swarm/dial-ramp.ts";
 import { RarestFirst } from "../transfer/picker.ts";
 import { ContentTransfer } from "../transfer/transfer.ts";
 import { sendFetching, sendInterest } from "./updates.ts";
@@ -31,7 +31,7 @@ export function onContentAdded(
     transfer,
     origin,
     unfit: false,
-    widening: origin ? undefined : new Widening(),
+    widening: origin ? undefined : new DialRamp(),
     newPieces: [],
     haveAt: 0,
     sentWantsVersion: 0,

@@ -5,7 +5,7 @@ import type { RejectFrame } from "../../protocol/frames/reject.ts";
 import type { Payload } from "../../protocol/payload.ts";
 import type { Input, OriginFailure, OriginFetchId, PieceSource, Want, WantId } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
-import { cancelRequests, type EngineState, type OpenContent, planOriginAtOnce, report } from "../state.ts";
+import { cancelRequests, type EngineState, type OpenContent, planOriginNow, report } from "../state.ts";
 import type { Claim } from "../transfer/pieces.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { ban, strike } from "./connections.ts";
@@ -247,7 +247,7 @@ export function onOriginEnded(state: EngineState, id: OriginFetchId, failure?: O
   if (!open) return;
   const fetch = open.transfer.origin.end(id);
   // Another fetch may take its place at once.
-  planOriginAtOnce(open);
+  planOriginNow(open);
   state.replan = true;
   if (fetch && failure) originFailed(state, open.transfer, fetch.resource, failure);
 }

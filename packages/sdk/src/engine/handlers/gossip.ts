@@ -5,7 +5,7 @@ import type { RosterEntry, RosterFrame } from "../../protocol/frames/roster.ts";
 import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
-import { OriginCommittee } from "../swarm/origin-fetchers.ts";
+import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { strike } from "./connections.ts";
 
@@ -92,13 +92,13 @@ function updateMembership(state: EngineState, content: ContentId, open: OpenCont
 }
 
 /** A member must be able to upload a block in this time, if others can, ms. */
-const DUTY_UPLOAD_MS = 1.5 * second;
+const BLOCK_UPLOAD_MS = 1.5 * second;
 
 /** True when others are better fit to share the origin's work. */
 function isUnfit(state: EngineState, { transfer }: OpenContent): boolean {
   const { uplink, options, roster, now } = state;
-  const isSlow = uplink.allowance * DUTY_UPLOAD_MS < options.dutyBlockBytes * second;
-  const isFull = roster.members(transfer.content, now).length >= OriginCommittee.size;
+  const isSlow = uplink.allowance * BLOCK_UPLOAD_MS < options.assignmentBlockBytes * second;
+  const isFull = roster.members(transfer.content, now).length >= OriginFetchers.size;
   return (isSlow && isFull) || lags(state, transfer);
 }
 

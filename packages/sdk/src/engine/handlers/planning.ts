@@ -4,7 +4,7 @@ import type { Bitfield } from "../../content/bitfield.ts";
 import { inRun } from "../../protocol/piece-run.ts";
 import { lacks, type Peer, type PeerContent } from "../peers/peer.ts";
 import { type EngineState, newId, type OpenContent, send } from "../state.ts";
-import { OriginCommittee } from "../swarm/origin-fetchers.ts";
+import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import type { ChunkRequest } from "../transfer/peer-plan.ts";
 import type { PlanContext, Supplier } from "../transfer/piece-sources.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
@@ -31,8 +31,8 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     now: state.now,
     self: state.self,
     suppliers,
-    committeeSize: OriginCommittee.size,
-    committee: withOrigin ? committeeOf(state, transfer) : [],
+    maxFetchers: OriginFetchers.size,
+    committee: withOrigin ? fetchersOf(state, transfer) : [],
     hasOrigin: open.origin,
     originSpeed: state.originSpeed,
     otherContents: usedByOthers(state, content),
@@ -53,7 +53,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   planWhenPaced(state, open);
   for (const run of plan.runs) {
     const fetch = newId(state);
-    const { resource, first, limit, whole, isHeld } = run;
+    const { resource, first, limit, whole, isOnPeers } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
     state.effects.push({
       type: "fetch-origin",
@@ -63,7 +63,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
       first,
       count: limit - first,
       whole,
-      ...(isHeld && { isHeld }),
+      ...(isOnPeers && { isOnPeers }),
     });
   }
   for (const { want, error } of plan.lost) state.effects.push({ type: "want-failed", want, error });
@@ -122,16 +122,20 @@ export function deliver(state: EngineState, { transfer }: OpenContent): void {
 }
 
 /** The peers that share the origin's work, as far as we know. */
-function committeeOf(state: EngineState, { content, geometry, wants }: ContentTransfer): readonly PeerId[] {
+function fetchersOf(state: EngineState, { content, geometry, wants }: ContentTransfer): readonly PeerId[] {
   // Viewers of a film are at different places of it: a member may not come to ours for an hour.
   if (!state.options.gossip || (wants.playing && !geometry.live)) return [];
   const members = state.roster.members(content, state.now);
   // Viewers of a live stream are at the same place, but a few of them need no committee: the first one to fetch a
   // segment tells the others.
-  return wants.playing && members.length < OriginCommittee.size ? [] : members;
+  return wants.playing && members.length < OriginFetchers.size ? [] : members;
 }
 
-const NO_EXPECTED_PEERS = { expected: [], peersMayCome: false, discoveryUntil: Number.POSITIVE_INFINITY };
+const NO_EXPECTED_PEERS = {
+  expected: [],
+  isDiscovering: false,
+  discoveryTimeoutAt: Number.POSITIVE_INFINITY,
+};
 
 /**
  * Peers of this content that are being dialled, or are connected and have not sent yet what they want; and whether
@@ -140,37 +144,41 @@ const NO_EXPECTED_PEERS = { expected: [], peersMayCome: false, discoveryUntil: N
 export function expectedPeers(
   state: EngineState,
   { content, wants }: ContentTransfer,
-): Pick<PlanContext, "expected" | "peersMayCome" | "discoveryUntil"> {
-  const inVain = areDialsInVain(state, wants);
+): Pick<PlanContext, "expected" | "isDiscovering" | "discoveryTimeoutAt"> {
+  const inVain = arePeersUnreachable(state, wants);
   const expected = inVain ? [] : state.membership.dialling(content);
   for (const peer of state.peers.values())
-    if (state.now < openingUntil(peer, content)) expected.push(peer.id);
+    if (state.now < interestTimeoutAt(peer, content)) expected.push(peer.id);
   // Peers that the tracker may yet bring would have to be dialled, too.
-  const mayBring = !inVain && state.now < state.announcer.hopeUntil(content);
-  return { expected, peersMayCome: expected.length > 0 || mayBring, discoveryUntil: state.trial.hopeUntil };
+  const mayBring = !inVain && state.now < state.announcer.timeoutAt(content);
+  return {
+    expected,
+    isDiscovering: expected.length > 0 || mayBring,
+    discoveryTimeoutAt: state.trial.timeoutAt,
+  };
 }
 
 /** How long the peer of a new connection may take to open a content and to send what it wants of it. */
-const OPENING_GRACE_MS = 1 * second;
+const INTEREST_TIMEOUT_MS = 1 * second;
 
 /** Until when the peer may yet send what it wants of this content; in the past once it has. */
-export function openingUntil(peer: Peer, content: ContentId): number {
+export function interestTimeoutAt(peer: Peer, content: ContentId): number {
   // What it has is not enough: its share of the origin's work depends on what it wants.
-  return peer.remote(content)?.interest ? 0 : peer.connectedAt + OPENING_GRACE_MS;
+  return peer.remote(content)?.interest ? 0 : peer.connectedAt + INTEREST_TIMEOUT_MS;
 }
 
 /** If connections come about at all, they do within this time, even on a very busy machine. */
-const LEAST_TRIAL_MS = 5 * second;
+const MIN_PLAYBACK_PROBE_MS = 5 * second;
 
 /**
  * A firewall may let no connection through. Files then wait no longer than for connections that succeed. A player's
  * wait costs nothing while its buffer is full, so only segments that it requests after a wait in vain do without
  * dialled peers.
  */
-function areDialsInVain({ trial }: EngineState, { newest, playing }: Wants): boolean {
+function arePeersUnreachable({ trial }: EngineState, { newest, playing }: Wants): boolean {
   if (!newest || !playing) return trial.hasFailed;
-  const { firstByteMs, newPeersMs = firstByteMs } = newest.want.patience;
-  return newest.since >= trial.since + Math.max(newPeersMs, LEAST_TRIAL_MS);
+  const { firstByteMs, discoveryTimeoutMs = firstByteMs } = newest.want.patience;
+  return newest.since >= trial.since + Math.max(discoveryTimeoutMs, MIN_PLAYBACK_PROBE_MS);
 }
 
 function peersHaveRoom(state: EngineState): boolean {
@@ -257,6 +265,6 @@ class ConnectedSupplier implements Supplier {
 
   /** A peer that does not serve us would not pass on what it gets. A new one may not have got round to unchoking us. */
   get #isReliable(): boolean {
-    return this.serving || this.#now < this.#peer.connectedAt + OPENING_GRACE_MS;
+    return this.serving || this.#now < this.#peer.connectedAt + INTEREST_TIMEOUT_MS;
   }
 }

@@ -2,7 +2,7 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import type { IntroduceFrame } from "../../protocol/frames/introduce.ts";
 import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
-import type { Input, Introduction } from "../io.ts";
+import type { Input, SignalingMessage } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
 import { type EngineState, report, send } from "../state.ts";
@@ -18,7 +18,7 @@ import { hangUp, strike } from "./connections.ts";
 /** Gives up dials that took too long. */
 export function endOverdueDials(state: EngineState): void {
   for (const id of state.membership.overdue(state.now)) {
-    state.effects.push({ type: "hang-up", peer: id, reason: "silent" });
+    state.effects.push({ type: "disconnect", peer: id, reason: "silent" });
     state.replan = true;
   }
 }
@@ -66,7 +66,7 @@ export function dialCandidates(state: EngineState): void {
     }
   }
   if (state.trial.fails(now, membership.engaged > state.peers.size)) {
-    report(state, { type: "dials-in-vain" });
+    report(state, { type: "peers-unreachable" });
     state.replan = true;
   }
 }
@@ -163,7 +163,7 @@ function refuse(state: EngineState, peer: Peer, { dial, peer: about, handle: the
 function receiveSignal(
   state: EngineState,
   from: PeerId,
-  { content, dial, signal }: Introduction,
+  { content, dial, signal }: SignalingMessage,
   route: Route,
 ): void {
   if (isOffer(signal)) state.routes.set(from, dial, route, claimsIn(signal));

@@ -11,7 +11,7 @@ import {
 } from "../../protocol/limits.ts";
 import { inRun, mergedRuns, type PieceRun } from "../../protocol/piece-run.ts";
 import { Interest, type Peer, type PeerContent } from "../peers/peer.ts";
-import { type EngineState, type OpenContent, planOriginAtOnce, send } from "../state.ts";
+import { type EngineState, type OpenContent, planOriginNow, send } from "../state.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /*
@@ -89,7 +89,7 @@ function creditRelay(state: EngineState, peer: Peer, content: ContentId, piece: 
   const relay = state.relayed.announced(content, piece, peer.id);
   const giver = relay && state.peers.get(relay);
   const transfer = state.contents.get(content)?.transfer;
-  if (giver && transfer?.geometry.has(piece)) giver.passedOnBytes += transfer.geometry.place(piece).length;
+  if (giver && transfer?.geometry.has(piece)) giver.forwardedBytes += transfer.geometry.place(piece).length;
 }
 
 export function sendInterest(state: EngineState, peer: Peer, content: ContentId): void {
@@ -105,7 +105,7 @@ export function onInterested(state: EngineState, peer: Peer, frame: InterestedFr
   const remote = peer.byHandle(frame.handle);
   const open = state.contents.get(remote.content);
   // From now on it shares the origin's work with us.
-  if (open && !remote.interest?.any) planOriginAtOnce(open);
+  if (open && !remote.interest?.any) planOriginNow(open);
   remote.interest = new Interest(frame);
   state.suggestSoon = true;
   state.rechoke = true;

@@ -152,7 +152,7 @@ export function onRead(
     const isOnly = hearsAllHaves(state, content) && state.relayed.sent(content, piece, peer.id);
     // Nobody can pass on what no other peer wants, such as an earlier viewer's part of a video.
     if (isOnly && [...state.peers.values()].some((other) => other !== peer && other.wants(content, piece)))
-      peer.entrustedBytes += bytes;
+      peer.exclusiveBytes += bytes;
     state.uplink.sent(bytes);
     report(state, { type: "uploaded", peer: peer.id, bytes });
   }
@@ -278,8 +278,8 @@ function identifyFreeRiders(state: EngineState): void {
         servedForMs: servedSince === undefined ? 0 : state.now - servedSince,
         withholds: peer.withholds,
         seeding,
-        entrustedBytes: peer.entrustedBytes,
-        passedOnBytes: peer.passedOnBytes,
+        exclusiveBytes: peer.exclusiveBytes,
+        forwardedBytes: peer.forwardedBytes,
       });
   }
 }

@@ -4,7 +4,7 @@ import type { ContentId, PeerId } from "../../base/ids.ts";
 export interface FreeRiderPolicy {
   isFreeRider(account: Account): boolean;
   /** True when the peer may get pieces that no other peer has: it passed on most of those it got before, or got few. */
-  trusts(account: Pick<Account, "entrustedBytes" | "passedOnBytes">): boolean;
+  trusts(account: Pick<Account, "exclusiveBytes" | "forwardedBytes">): boolean;
 }
 
 /** What a peer and we have exchanged. */
@@ -18,8 +18,8 @@ export interface Account {
   /** We need nothing, so the peer cannot give us anything. */
   readonly seeding: boolean;
   /** Bytes that we sent to this peer alone, as far as we know, and how many of them other peers have received since. */
-  readonly entrustedBytes: number;
-  readonly passedOnBytes: number;
+  readonly exclusiveBytes: number;
+  readonly forwardedBytes: number;
 }
 
 /** A peer that returns this share of what it takes is no free rider: it may have a slow uplink and give all it can. */
@@ -46,16 +46,16 @@ export class CreditThenReciprocity implements FreeRiderPolicy {
   }
 
   isFreeRider(account: Account): boolean {
-    const { givenBytes, receivedBytes, entrustedBytes, passedOnBytes } = account;
+    const { givenBytes, receivedBytes, exclusiveBytes, forwardedBytes } = account;
     if (givenBytes < this.#bytes || account.servedForMs < this.#ms) return false;
     if (receivedBytes >= givenBytes * LEAST_RETURN) return false;
-    const passesOn = passedOnBytes > 0 && passedOnBytes >= entrustedBytes * LEAST_PASSED_ON;
+    const passesOn = forwardedBytes > 0 && forwardedBytes >= exclusiveBytes * LEAST_PASSED_ON;
     if (account.withholds || !account.seeding) return account.withholds && !(account.seeding && passesOn);
-    return entrustedBytes >= SEEDER_TIMES * this.#bytes && passedOnBytes < entrustedBytes * LEAST_PASSED_ON;
+    return exclusiveBytes >= SEEDER_TIMES * this.#bytes && forwardedBytes < exclusiveBytes * LEAST_PASSED_ON;
   }
 
-  trusts({ entrustedBytes, passedOnBytes }: Pick<Account, "entrustedBytes" | "passedOnBytes">): boolean {
-    return entrustedBytes - TRUST * this.#bytes <= passedOnBytes / LEAST_PASSED_ON;
+  trusts({ exclusiveBytes, forwardedBytes }: Pick<Account, "exclusiveBytes" | "forwardedBytes">): boolean {
+    return exclusiveBytes - TRUST * this.#bytes <= forwardedBytes / LEAST_PASSED_ON;
   }
 }
 

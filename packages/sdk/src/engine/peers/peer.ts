@@ -50,8 +50,8 @@ export class Peer {
   /** The peer had pieces that we needed and did not send them, as of the last choke round in which we needed any. */
   withholds = false;
   /** Bytes that we sent to this peer alone, and how many of them other peers have received since. */
-  entrustedBytes = 0;
-  passedOnBytes = 0;
+  exclusiveBytes = 0;
+  forwardedBytes = 0;
 
   readonly #options: EngineOptions;
   /** Each side numbers the contents that it opens on this connection: ours by content, the peer's by its handle. */

@@ -19,19 +19,19 @@ const UNANSWERED_MS = 60 * second;
 
 /** Decides when to announce each content, and whether the tracker may still bring peers for it. */
 export class Announcer {
-  readonly #graceMs: number;
+  readonly #timeoutMs: number;
   readonly #announcements = new Map<ContentId, AnnounceTimes>();
   #state: TrackerState["state"] = "down";
-  #graceUntil = 0;
+  #connectTimeoutAt = 0;
 
-  constructor(options: { readonly graceMs: number }) {
-    this.#graceMs = options.graceMs;
+  constructor(options: { readonly timeoutMs: number }) {
+    this.#timeoutMs = options.timeoutMs;
   }
 
   tracker(tracker: TrackerState, now: number): void {
     this.#state = tracker.state;
-    if (tracker.state === "connecting") this.#graceUntil = now + tracker.graceMs;
-    if (tracker.state === "reached") this.#graceUntil = now + this.#graceMs;
+    if (tracker.state === "connecting") this.#connectTimeoutAt = now + tracker.timeoutMs;
+    if (tracker.state === "reached") this.#connectTimeoutAt = now + this.#timeoutMs;
     if (tracker.state !== "up") return;
     // The tracker's client repeats the announces that were made while it was disconnected: they are sent only now.
     for (const announcement of this.#announcements.values()) {
@@ -76,11 +76,11 @@ export class Announcer {
   }
 
   /** Until when the tracker may bring peers for this content; in the past when nothing is expected from it. */
-  hopeUntil(content: ContentId): number {
+  timeoutAt(content: ContentId): number {
     if (this.#state === "down") return 0;
-    if (this.#state !== "up") return this.#graceUntil;
+    if (this.#state !== "up") return this.#connectTimeoutAt;
     const askedAt = this.#announcements.get(content)?.askedAt;
-    return askedAt === undefined ? 0 : askedAt + this.#graceMs;
+    return askedAt === undefined ? 0 : askedAt + this.#timeoutMs;
   }
 
   get wakeAt(): number {

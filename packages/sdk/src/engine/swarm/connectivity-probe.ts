@@ -13,7 +13,7 @@ const MOST_CONNECT_MS = 1 * second;
  * Finds out whether connections can be made at all. Behind a strict firewall dials stay in progress until they time
  * out. Files must not wait for them longer than a successful dial takes.
  */
-export class Trial {
+export class ConnectivityProbe {
   /**
    * Since when peers have been dialled without any connection; `Infinity`: none is being dialled, or one is connected.
    */
@@ -22,17 +22,17 @@ export class Trial {
    * Until when files wait for the peers being dialled. For as long again, we fetch our own share from the origin before
    * theirs.
    */
-  hopeUntil = Number.POSITIVE_INFINITY;
+  timeoutAt = Number.POSITIVE_INFINITY;
   #isAnswered = false;
   #hasFailed: boolean;
-  readonly #leastConnectMs: number;
+  readonly #minConnectTimeoutMs: number;
 
   /** `hasFailed`: an earlier engine in this browser could not connect to anybody, and nobody has connected since. */
   constructor({
     hasFailed,
-    leastConnectMs,
-  }: { readonly hasFailed: boolean; readonly leastConnectMs: number }) {
-    this.#leastConnectMs = leastConnectMs;
+    minConnectTimeoutMs,
+  }: { readonly hasFailed: boolean; readonly minConnectTimeoutMs: number }) {
+    this.#minConnectTimeoutMs = minConnectTimeoutMs;
     this.#hasFailed = hasFailed;
     if (hasFailed) this.since = Number.NEGATIVE_INFINITY;
   }
@@ -46,13 +46,13 @@ export class Trial {
   get wakeAt(): number {
     return this.#hasFailed || this.since === Number.POSITIVE_INFINITY
       ? Number.POSITIVE_INFINITY
-      : 2 * this.hopeUntil - this.since;
+      : 2 * this.timeoutAt - this.since;
   }
 
   dialled(now: number): void {
     if (this.since <= now) return;
     this.since = now;
-    this.hopeUntil = now + ANSWER_MS;
+    this.timeoutAt = now + ANSWER_MS;
   }
 
   /** A dialled peer has answered, so it exists. Only the connection itself is still missing. */
@@ -60,13 +60,13 @@ export class Trial {
     if (this.#isAnswered || this.#hasFailed || this.since > now) return;
     this.#isAnswered = true;
     const connectMs = CONNECT_PER_ANSWER * (now - this.since);
-    this.hopeUntil = now + Math.max(this.#leastConnectMs, Math.min(MOST_CONNECT_MS, connectMs));
+    this.timeoutAt = now + Math.max(this.#minConnectTimeoutMs, Math.min(MOST_CONNECT_MS, connectMs));
   }
 
   /** A connection was made, or all dialled peers declined. */
   reset(): void {
     this.since = Number.POSITIVE_INFINITY;
-    this.hopeUntil = Number.POSITIVE_INFINITY;
+    this.timeoutAt = Number.POSITIVE_INFINITY;
     this.#isAnswered = false;
     this.#hasFailed = false;
   }

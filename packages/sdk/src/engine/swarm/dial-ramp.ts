@@ -16,7 +16,7 @@ const SETTLED_SEEDERS = 2;
  * whole target at once, the first fill each other's places, and the later ones find only those who came just before
  * them: the swarm becomes a long chain of cliques, and each piece has to pass all of them.
  */
-export class Widening {
+export class DialRamp {
   /** The most connections that are dialled for the content now. */
   limit = Number.POSITIVE_INFINITY;
   /** When the round ends. */

@@ -13,21 +13,21 @@ const WITHDRAWN = 255;
 /** The origin committees of all contents, and their form in roster frames. It never sends anything. */
 export class OriginRoster {
   readonly #self: PeerId;
-  readonly #committees = new Map<ContentId, OriginCommittee>();
+  readonly #committees = new Map<ContentId, OriginFetchers>();
 
   constructor(self: PeerId) {
     this.#self = self;
   }
 
   add(content: ContentId): void {
-    this.#committees.set(content, new OriginCommittee({ content, self: this.#self }));
+    this.#committees.set(content, new OriginFetchers({ content, self: this.#self }));
   }
 
   remove(content: ContentId): void {
     this.#committees.delete(content);
   }
 
-  /** See `OriginCommittee.members`. This peer is among them when it is enlisted. */
+  /** See `OriginFetchers.members`. This peer is among them when it is enlisted. */
   members(content: ContentId, now: number): readonly PeerId[] {
     return this.#committees.get(content)?.members(now) ?? [];
   }
@@ -120,7 +120,7 @@ const MAX_WITHDRAWN = 64;
  * until a backup steps in, as for any member that does nothing. And members that only one neighbour reports have at
  * most half of the seats as soon as another neighbour reports any.
  */
-export class OriginCommittee {
+export class OriginFetchers {
   /** Members on duty. */
   static readonly size = 16;
   /** Members that are known. With more than `size`, all peers agree on who replaces a member that leaves. */
@@ -150,7 +150,7 @@ export class OriginCommittee {
     this.#expire(now);
     this.#order ??= [...this.#members.values()]
       .sort(byRank)
-      .slice(0, OriginCommittee.size)
+      .slice(0, OriginFetchers.size)
       .map(({ peer }) => peer);
     return this.#order;
   }
@@ -223,14 +223,14 @@ export class OriginCommittee {
     const until = aliveAt + ROSTER_EXPIRY_MS;
     const member = { peer, rank, aliveAt, until, lostAt: undefined, fresh: true, vouchers: [from] };
     this.#expire(now);
-    const full = this.#members.size >= OriginCommittee.listed;
+    const full = this.#members.size >= OriginFetchers.listed;
     const out = full ? this.#lowest(() => true) : undefined;
     if (out && byRank(out, member) < 0) return;
     // A neighbour that reports many peers replaces only those that it alone has reported.
     const alone = ({ vouchers }: Member) => peer !== from && vouchers.length === 1 && vouchers[0] === from;
     const share = [...this.#members.values()].filter(alone).length;
     let victim = out;
-    if (this.#hasOtherSource(from, now) && peer !== from && share >= OriginCommittee.size / 2) {
+    if (this.#hasOtherSource(from, now) && peer !== from && share >= OriginFetchers.size / 2) {
       victim = this.#lowest(alone);
       if (victim && byRank(victim, member) < 0) return;
     }

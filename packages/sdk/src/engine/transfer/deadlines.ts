@@ -1,10 +1,10 @@
 import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
-import type { Patience, Want } from "../io.ts";
+import type { Deadline, Want } from "../io.ts";
 
 /*
- * Turns what a want says about time (`Patience`, chosen in client/deadlines.ts) into a deadline for each missing piece.
+ * Turns what a want says about time (`Deadline`, chosen in client/deadlines.ts) into a deadline for each missing piece.
  */
 
 /** A new measurement also corrects the deadlines of this much of the past, and no more. */
@@ -19,7 +19,7 @@ export class Pace {
   #offset: number;
 
   /** `backlogBytes` of other wants are due first. */
-  constructor(patience: Patience, { now, backlogBytes }: { now: number; backlogBytes: number }) {
+  constructor(patience: Deadline, { now, backlogBytes }: { now: number; backlogBytes: number }) {
     this.bytesPerSecond = patience.minBytesPerSecond;
     this.#slowdown = patience.slowdown;
     this.#at = now + patience.firstByteMs;
@@ -79,7 +79,7 @@ export interface DuePiece {
   /** When it is due if other pieces of its window come first. */
   readonly latestAt: number;
   /** Until when to wait for peers that are not connected yet. */
-  readonly discoveryUntil: number;
+  readonly discoveryTimeoutAt: number;
   readonly window: DueWindow;
 }
 
@@ -106,7 +106,13 @@ export function duePieces(
   };
   for (const active of wants) {
     const { want, since, pace, cursor, movedAt } = active;
-    const { firstByteMs, newPeersMs = firstByteMs, reorderMs = 0, stallMs, hasFirmStart } = want.patience;
+    const {
+      firstByteMs,
+      discoveryTimeoutMs = firstByteMs,
+      reorderMs = 0,
+      stallMs,
+      hasFixedStart,
+    } = want.patience;
     const end = reach(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
     const { pieceBytes } = geometry.resource(want.resource);
@@ -120,8 +126,8 @@ export function duePieces(
       const dueAt = pace.dueAt(Math.max(0, (piece - first) * pieceBytes - want.start));
       const stalledAt = piece === run.first && stallMs ? movedAt + stallMs : Number.POSITIVE_INFINITY;
       const latestAt = Math.min(endsAt, dueAt + reorderMs, stalledAt);
-      const one = { piece, dueAt, latestAt, discoveryUntil: since + newPeersMs, window };
-      const isFirm = hasFirmStart && piece === run.first && cursor === want.start;
+      const one = { piece, dueAt, latestAt, discoveryTimeoutAt: since + discoveryTimeoutMs, window };
+      const isFirm = hasFixedStart && piece === run.first && cursor === want.start;
       add(isFirm ? { ...one, latestAt: dueAt, window: { ...window, isMeasured: false } } : one);
     }
   }
@@ -136,7 +142,7 @@ export function duePieces(
     };
     for (let piece = first; piece < first + count; piece++)
       if (geometry.has(piece) && missing(piece))
-        add({ piece, dueAt: at, latestAt: at, discoveryUntil: 0, window });
+        add({ piece, dueAt: at, latestAt: at, discoveryTimeoutAt: 0, window });
   }
   return [...earliest.values()].sort((a, b) => a.dueAt - b.dueAt || a.piece - b.piece);
 }

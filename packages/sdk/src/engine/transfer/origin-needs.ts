@@ -3,10 +3,10 @@ import type { Geometry } from "../../content/geometry.ts";
 import type { EngineOptions } from "../options.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
 import {
-  isWithPeers,
-  type Outlook,
+  type ExpectedSource,
+  isKnownPeer,
+  type PieceSources,
   type PlanContext,
-  type Prospect,
   type TransferState,
 } from "./piece-sources.ts";
 import type { Wants } from "./wants.ts";
@@ -16,7 +16,7 @@ import type { Wants } from "./wants.ts";
 export interface OriginPlanInput {
   readonly transfer: TransferState;
   readonly context: PlanContext;
-  readonly outlook: Outlook;
+  readonly outlook: PieceSources;
   /** The earliest due first. */
   readonly due: readonly DuePiece[];
   /** Since when nothing is on its way and nothing is left to request from peers; undefined while that is not so. */
@@ -42,7 +42,7 @@ export interface OriginNeeds {
 type Need = "now" | "next" | "along";
 
 /** A range takes along the pieces that would be late within this time. */
-export const ALONG_MS = 2 * second;
+export const COALESCE_MS = 2 * second;
 /** The time that the origin takes to send a piece is allowed for up to this. */
 export const MAX_LEAD_MS = 1 * second;
 const LATE_PEER_MS = 1 * second;
@@ -64,9 +64,11 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const fronts = wants.fronts();
   const leadMs = originLeadMs(transfer);
   // Peers only have to be connected by then, so this deadline needs no lead: the one that is subtracted below is added.
-  const discoveryUntil = context.discoveryUntil + leadMs;
+  const discoveryTimeoutAt = context.discoveryTimeoutAt + leadMs;
   const due = input.due.map((one) =>
-    one.discoveryUntil > discoveryUntil && one.window.kind === "file" ? { ...one, discoveryUntil } : one,
+    one.discoveryTimeoutAt > discoveryTimeoutAt && one.window.kind === "file"
+      ? { ...one, discoveryTimeoutAt }
+      : one,
   );
   const isSmall = (piece: number) =>
     geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
@@ -92,7 +94,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const peerRate = outlook.bytesPerSecond;
   for (const [at, one] of due.entries()) {
     const { piece } = one;
-    const [dueAt, prospect] = [times[at] as number, prospects[at] as Prospect];
+    const [dueAt, prospect] = [times[at] as number, prospects[at] as ExpectedSource];
     const { resource, length } = geometry.place(piece);
     const { retryAt, stale } = origin.view(resource);
     const lead = originLeadMs(transfer, one.window);
@@ -108,10 +110,10 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // No peer is asked for what it cannot deliver in time, so nothing is gained by waiting.
       if (!outlook.deliversWithin(piece, one.latestAt - lead - now)) releaseAt = now;
     }
-    const soon = releaseAt - ALONG_MS <= now;
+    const soon = releaseAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;
     const running = origin.covering(piece);
-    if (isWithPeers(prospect)) shared.add(piece);
+    if (isKnownPeer(prospect)) shared.add(piece);
     if (running) {
       const certain =
         (prospect === "duty" && !running.takenOver && !wants.playing) ||
@@ -162,11 +164,11 @@ const BACKUP_LEAD_MS = 2 * second;
  */
 function releaseTime(
   { transfer, outlook, idleSince }: OriginPlanInput,
-  { one, dueAt, prospect }: { one: DuePiece; dueAt: number; prospect: Prospect },
+  { one, dueAt, prospect }: { one: DuePiece; dueAt: number; prospect: ExpectedSource },
 ): number {
   const { wants, options } = transfer;
   if (prospect === "unknown")
-    return outlook.expects(one.piece) && !wants.playing ? dueAt : Math.min(dueAt, one.discoveryUntil);
+    return outlook.expects(one.piece) && !wants.playing ? dueAt : Math.min(dueAt, one.discoveryTimeoutAt);
   if (prospect !== "duty") return dueAt;
   const rank = outlook.rank(one.piece);
   const lead = Math.min(BACKUP_LEAD_MS, (dueAt - one.window.since) / 2) / 2 ** (rank - 1);
@@ -183,7 +185,7 @@ const PATIENCE_WITH_ONE = 4;
  * gets two different blocks instead of the same one twice.
  */
 export class TakeOver {
-  readonly #outlook: Pick<Outlook, "rank">;
+  readonly #outlook: Pick<PieceSources, "rank">;
   readonly #ownWork: boolean;
   readonly #backupAfterMs: number;
   /** For the pieces of blocks that a want cannot read on without: since when. */
@@ -194,7 +196,7 @@ export class TakeOver {
   constructor(parts: {
     readonly geometry: Geometry;
     readonly options: EngineOptions;
-    readonly outlook: Pick<Outlook, "rank">;
+    readonly outlook: Pick<PieceSources, "rank">;
     readonly fronts: ReturnType<Wants["fronts"]>;
     /** There are pieces to fetch that are no other peer's duty. */
     readonly ownWork: boolean;
@@ -210,17 +212,17 @@ export class TakeOver {
     for (const [front, since] of fronts) {
       // Not the length of the front piece itself: the last piece of a resource may have a single byte.
       const { pieceBytes } = geometry.resource(geometry.resourceOf(front));
-      const end = front + Math.max(1, options.dutyBlockBytes / pieceBytes);
+      const end = front + Math.max(1, options.assignmentBlockBytes / pieceBytes);
       for (let piece = front; piece < end; piece++)
         this.#stuckSince.set(piece, Math.min(since, this.#stuckSince.get(piece) ?? since));
     }
   }
 
   /** When to fetch the piece; `Infinity`: not before its deadline. */
-  time({ piece, discoveryUntil }: Pick<DuePiece, "piece" | "discoveryUntil">): number {
+  time({ piece, discoveryTimeoutAt }: Pick<DuePiece, "piece" | "discoveryTimeoutAt">): number {
     const rank = this.#outlook.rank(piece);
     // The peer whose duty it may be is not connected yet.
-    if (rank === 0) return this.#ownWork ? Number.POSITIVE_INFINITY : discoveryUntil;
+    if (rank === 0) return this.#ownWork ? Number.POSITIVE_INFINITY : discoveryTimeoutAt;
     const since = this.#stuckSince.get(piece) ?? Number.POSITIVE_INFINITY;
     const patience = rank * this.#backupAfterMs;
     const alone = this.#ownWork ? Number.POSITIVE_INFINITY : since + patience * PATIENCE_WITH_ONE;

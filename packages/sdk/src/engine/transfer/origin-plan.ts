@@ -4,7 +4,7 @@ import type { OriginFetchId } from "../io.ts";
 import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import { MAX_LEAD_MS, type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
-import { isWithPeers, type TransferState } from "./piece-sources.ts";
+import { isKnownPeer, type TransferState } from "./piece-sources.ts";
 
 /** A range to request from the origin, in pieces. */
 export interface OriginRun {
@@ -19,7 +19,7 @@ export interface OriginRun {
   /** Another peer is on duty for its first piece. */
   readonly takenOver: boolean;
   /** Connected peers have all its pieces. */
-  readonly isHeld: boolean;
+  readonly isOnPeers: boolean;
 }
 
 interface OriginPlan {
@@ -49,7 +49,7 @@ const SKIP_WORTH_BYTES = 512 * KIB;
 const RUN_BLOCKS = 4;
 
 function runPieces({ geometry, options }: TransferState, resource: number): number {
-  return Math.ceil((RUN_BLOCKS * options.dutyBlockBytes) / geometry.resource(resource).pieceBytes);
+  return Math.ceil((RUN_BLOCKS * options.assignmentBlockBytes) / geometry.resource(resource).pieceBytes);
 }
 
 /** A long request is counted on for further pieces while no peer helps with them. Where that ends, it is cancelled. */
@@ -72,7 +72,7 @@ function endWithoutPeers(
   let end = from;
   for (let piece = from, gapBytes = 0; piece < limit && gapBytes < SKIP_WORTH_BYTES; piece++) {
     const isOpen = pieces.missing(piece) && !origin.covering(piece);
-    if (isOpen && !isWithPeers(outlook.prospect(piece))) [end, gapBytes] = [piece + 1, 0];
+    if (isOpen && !isKnownPeer(outlook.prospect(piece))) [end, gapBytes] = [piece + 1, 0];
     else if (isOpen && !isRunning) break;
     else gapBytes += geometry.length(piece);
   }
@@ -150,7 +150,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
     // What waits for its turn may still come from peers. Without any, it is requested at once, as the browser would.
     if (room <= 0 && !(wants.alone && need === "now")) continue;
     // Further fetches would only slow down what is due first.
-    if (need === "next" && (underWay.get(resource) ?? 0) >= options.dutyBlockBytes) continue;
+    if (need === "next" && (underWay.get(resource) ?? 0) >= options.assignmentBlockBytes) continue;
     // An origin that ignores ranges would send the whole file for each. A far one takes too long to wait for that.
     const mayIgnoreRanges =
       !origin.view(resource).hasSent && (context.originSpeed?.responseMs ?? 0) <= FAR_ORIGIN_MS;
@@ -166,7 +166,12 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
     let bytes = 0;
     // Other live viewers are about to fetch the next blocks, and we get those from them, unless playback is waiting.
     const blocks = geometry.live && wants.playing && !wants.alone && dueAt > context.now ? 1 : RUN_BLOCKS;
-    while (end <= last && needs.has(end) && !taken.has(end) && bytes < blocks * options.dutyBlockBytes) {
+    while (
+      end <= last &&
+      needs.has(end) &&
+      !taken.has(end) &&
+      bytes < blocks * options.assignmentBlockBytes
+    ) {
       // The last piece of a resource is not worth a request of its own.
       if (shared.has(end) && bytes >= mostShared && end < last) break;
       bytes += geometry.length(end++);
@@ -188,8 +193,16 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
     add(underWay, resource, bytes);
     owedBytes += bytes;
     const whole = limit - first === all.count;
-    const isHeld = isHeldByPeers(transfer, first, limit);
-    runs.push({ resource, first, count: end - first, limit, whole, takenOver: takenOver.has(piece), isHeld });
+    const isOnPeers = isHeldByPeers(transfer, first, limit);
+    runs.push({
+      resource,
+      first,
+      count: end - first,
+      limit,
+      whole,
+      takenOver: takenOver.has(piece),
+      isOnPeers,
+    });
     room--;
   }
   return runs;

@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import type { DuePiece } from "./deadlines.ts";
-import { ALONG_MS, originLeadMs } from "./origin-needs.ts";
+import { COALESCE_MS, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 
 /** A chunk to request from a peer. */
@@ -228,7 +228,7 @@ class UnrequestedPieces {
     if (next === undefined)
       return peerMs > Math.max(originMs, latestAt - originLeadMs(transfer, window) - context.now);
     // The origin's fetch is cancelled where peers deliver what is not due soon.
-    const canWait = dueAt - ALONG_MS > context.now && piece >= next + ORIGIN_LEAD_PIECES;
+    const canWait = dueAt - COALESCE_MS > context.now && piece >= next + ORIGIN_LEAD_PIECES;
     return !canWait && peerMs + COVERED_MARGIN_MS > originMs;
   }
 }

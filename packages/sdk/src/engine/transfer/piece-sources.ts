@@ -34,15 +34,15 @@ export interface PlanContext {
    */
   readonly committee: readonly PeerId[];
   /** The number of members in a full committee. */
-  readonly committeeSize: number;
+  readonly maxFetchers: number;
   /** False: plan only what to request from peers. */
   readonly withOrigin: boolean;
   /** Peers that are about to connect, or to send what they have and want. */
   readonly expected: readonly PeerId[];
   /** True while unknown peers may turn up too: a dial, a handshake or an announce is in progress. */
-  readonly peersMayCome: boolean;
+  readonly isDiscovering: boolean;
   /** Until when files wait for these peers at most. */
-  readonly discoveryUntil: number;
+  readonly discoveryTimeoutAt: number;
   readonly hasOrigin: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
@@ -78,19 +78,19 @@ export interface Supplier {
  * fetching it from the origin. `duty`: another peer is on duty to do so. `unknown`: a peer that is not connected yet
  * may have it. `none`: only the origin.
  */
-export type Prospect = "coming" | "held" | "fetched" | "duty" | "unknown" | "none";
+export type ExpectedSource = "coming" | "held" | "fetched" | "duty" | "unknown" | "none";
 
 /** True when a known peer may send the piece. */
-export function isWithPeers(prospect: Prospect): boolean {
+export function isKnownPeer(prospect: ExpectedSource): boolean {
   return prospect !== "none" && prospect !== "unknown";
 }
 
 /** Tells whether it is worth waiting for peers to send a missing piece. */
-export class Outlook {
+export class PieceSources {
   readonly #transfer: TransferState;
   readonly #context: PlanContext;
   readonly #promising: readonly Supplier[];
-  #dutyOrder: DutyOrder | undefined;
+  #cachedAssignment: OriginAssignment | undefined;
 
   constructor(transfer: TransferState, context: PlanContext) {
     this.#transfer = transfer;
@@ -98,12 +98,12 @@ export class Outlook {
     this.#promising = context.suppliers.filter((supplier) => supplier.promising);
   }
 
-  prospect(piece: number): Prospect {
+  prospect(piece: number): ExpectedSource {
     if (this.#transfer.pieces.download(piece)?.pending) return "coming";
     if (this.#held(piece)) return "held";
     if (this.#promising.some((supplier) => supplier.fetches(piece))) return "fetched";
     if (this.rank(piece) > 0) return "duty";
-    return this.#context.peersMayCome ? "unknown" : "none";
+    return this.#context.isDiscovering ? "unknown" : "none";
   }
 
   /** True when a peer that has the piece is expected to deliver it within this time. */
@@ -134,9 +134,9 @@ export class Outlook {
     return sum > 0 ? sum : undefined;
   }
 
-  get #duty(): DutyOrder {
-    this.#dutyOrder ??= new DutyOrder(this.#transfer, this.#context, this.#promising);
-    return this.#dutyOrder;
+  get #duty(): OriginAssignment {
+    this.#cachedAssignment ??= new OriginAssignment(this.#transfer, this.#context, this.#promising);
+    return this.#cachedAssignment;
   }
 
   #held(piece: number): boolean {
@@ -152,7 +152,7 @@ export class Outlook {
  * computes the same weight for each peer and block of pieces. The peer of the highest weight is on duty, and the next
  * ones are its backups, in that order. This needs no messages, and a peer that leaves affects only its own blocks.
  */
-class DutyOrder {
+class OriginAssignment {
   readonly #transfer: TransferState;
   readonly #identity: number;
   /** False when a full committee does the work without us: then we come after all its members. */
@@ -175,7 +175,7 @@ class DutyOrder {
     this.#suppliers = suppliers;
     const members = new Set(committee);
     // Until the committee is full, all peers that want the content are members.
-    const full = members.size >= context.committeeSize;
+    const full = members.size >= context.maxFetchers;
     this.#isMember = !full || members.has(self);
     const rivals = suppliers.filter(({ peer }) => !full || members.has(peer));
     this.#rivals = rivals.map((supplier) => ({ supplier, identity: identityOf(supplier.peer, content) }));
@@ -196,17 +196,18 @@ class DutyOrder {
   /** True when a peer that is about to connect will come before us. */
   expects(piece: number): boolean {
     const block = this.#blockOf(piece);
-    const own = dutyWeight(this.#identity, block);
-    return this.#expected.some((identity) => dutyWeight(identity, block) > own);
+    const own = assignmentWeight(this.#identity, block);
+    return this.#expected.some((identity) => assignmentWeight(identity, block) > own);
   }
 
   /** True when a connected peer that is fetching the piece comes before us, whether or not it is a member. */
   outranked(piece: number): boolean {
     const block = this.#blockOf(piece);
-    const own = dutyWeight(this.#identity, block);
+    const own = assignmentWeight(this.#identity, block);
     return this.#suppliers.some(
       (supplier) =>
-        supplier.fetches(piece) && dutyWeight(identityOf(supplier.peer, this.#transfer.content), block) > own,
+        supplier.fetches(piece) &&
+        assignmentWeight(identityOf(supplier.peer, this.#transfer.content), block) > own,
     );
   }
 
@@ -216,15 +217,15 @@ class DutyOrder {
     const resource = geometry.resourceOf(piece);
     const { first } = geometry.piecesOf(resource);
     const { pieceBytes } = geometry.resource(resource);
-    const perBlock = Math.max(1, Math.floor(options.dutyBlockBytes / pieceBytes));
+    const perBlock = Math.max(1, Math.floor(options.assignmentBlockBytes / pieceBytes));
     return first + Math.floor((piece - first) / perBlock) * perBlock;
   }
 
   #before(block: number): { readonly near: readonly Supplier[]; readonly far: number } {
     let before = this.#blocks.get(block);
     if (!before) {
-      const own = this.#isMember ? dutyWeight(this.#identity, block) : -1;
-      const heavier = (identity: number) => dutyWeight(identity, block) > own;
+      const own = this.#isMember ? assignmentWeight(this.#identity, block) : -1;
+      const heavier = (identity: number) => assignmentWeight(identity, block) > own;
       before = {
         near: this.#rivals.filter(({ identity }) => heavier(identity)).map(({ supplier }) => supplier),
         far: this.#distant.filter(heavier).length,
@@ -239,6 +240,6 @@ class DutyOrder {
  * The weight of a peer for a block: the same number on every peer, and unrelated for neighbouring blocks. Two peers of
  * the same weight have the same identity, and are both on duty.
  */
-export function dutyWeight(identity: number, block: number): number {
+export function assignmentWeight(identity: number, block: number): number {
   return scramble(Math.imul(identity ^ block, 0x9e3779b1));
 }

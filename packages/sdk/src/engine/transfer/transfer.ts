@@ -11,7 +11,7 @@ import { OriginFetches } from "./origin-fetches.ts";
 import { type OriginRun, planOrigin } from "./origin-plan.ts";
 import { type ChunkRequest, planPeers } from "./peer-plan.ts";
 import { Availability, type Picker } from "./picker.ts";
-import { Outlook, type PlanContext, type TransferState } from "./piece-sources.ts";
+import { PieceSources, type PlanContext, type TransferState } from "./piece-sources.ts";
 import { Pieces } from "./pieces.ts";
 import { Wants } from "./wants.ts";
 
@@ -42,7 +42,7 @@ const NOTHING: TransferPlan = {
 const CHECK_ORIGIN_MS = second / 4;
 
 /** After this time a silent peer no longer counts as a source. It has had its pause and a second chance by then. */
-const LAST_HOPE_MS = minute;
+const SILENT_SOURCE_MS = minute;
 
 /**
  * One content on its way to the page: its pieces, what is wanted of it, and the fetches from the origin. It never sends
@@ -100,10 +100,10 @@ export class ContentTransfer implements TransferState {
     };
     if (!context.withOrigin) return { ...NOTHING, requests: peerPlan(wants.roughlyDue(this.#missing)) };
     // Other plans do not know whether peers may come.
-    wants.alone = context.suppliers.length === 0 && !context.peersMayCome;
+    wants.alone = context.suppliers.length === 0 && !context.isDiscovering;
     const all = wants.due(this.#missing);
     const due = all.filter(({ window }) => window.kind !== "prefetch");
-    const outlook = new Outlook(this, context);
+    const outlook = new PieceSources(this, context);
     const originPlan = planOrigin({ transfer: this, context, outlook, due, idleSince: this.#idleSince });
     const requests = peerPlan(all, originPlan.runs);
     this.#noteIdle(requests.length + originPlan.runs.length > 0, now);
@@ -119,7 +119,7 @@ export class ContentTransfer implements TransferState {
   refusedPieces(now: number): number[] {
     const { geometry, origin, wants } = this;
     return [...wants.fronts()].flatMap(([piece, since]) =>
-      origin.view(geometry.resourceOf(piece)).lastError && now < since + LAST_HOPE_MS ? [piece] : [],
+      origin.view(geometry.resourceOf(piece)).lastError && now < since + SILENT_SOURCE_MS ? [piece] : [],
     );
   }
 
@@ -173,7 +173,7 @@ export class ContentTransfer implements TransferState {
   }
 
   /** Ends the wants for which the origin failed, unless peers may send what is missing. */
-  #endLostWants(due: readonly DuePiece[], outlook: Outlook, now: number): TransferPlan["lost"] {
+  #endLostWants(due: readonly DuePiece[], outlook: PieceSources, now: number): TransferPlan["lost"] {
     const lost = new Map<WantId, RivuletError>();
     if (!this.origin.troubled) return [];
     for (const { piece, window } of due) {
@@ -184,12 +184,12 @@ export class ContentTransfer implements TransferState {
       const prospect = outlook.prospect(piece);
       // A peer on duty would ask the same origin.
       const mayCome = prospect !== "none" && prospect !== "duty";
-      const isWithSilentPeer = this.availability.of(piece) > 0 && now < window.since + LAST_HOPE_MS;
+      const isWithSilentPeer = this.availability.of(piece) > 0 && now < window.since + SILENT_SOURCE_MS;
       for (const { want, cursor } of this.wants.ofResource(resource)) {
         // Before its first byte a request can get the origin's own response, and only a file that may wait for
         // new peers is held back by a dial. After it only peers can complete it.
-        const { firstByteMs, newPeersMs = firstByteMs } = want.patience;
-        const isWaitedFor = prospect !== "unknown" || (newPeersMs > 0 && !want.playing);
+        const { firstByteMs, discoveryTimeoutMs = firstByteMs } = want.patience;
+        const isWaitedFor = prospect !== "unknown" || (discoveryTimeoutMs > 0 && !want.playing);
         const hasBegun = cursor > want.start;
         const waits = hasBegun
           ? mayCome || (isWithSilentPeer && !want.playing)

@@ -1,5 +1,5 @@
 import { RivuletError, staleManifest } from "../../base/errors.ts";
-import { isPassingStatus } from "../../base/http.ts";
+import { isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import type { OriginRequest } from "./port.ts";
 
@@ -40,7 +40,7 @@ export function judge(
   const { url, sizeBytes } = reader.request;
   const { askedRange, now } = context;
   const { status, headers } = response;
-  if (isPassingStatus(status)) {
+  if (isTransientStatus(status)) {
     const retryAfterMs = parseRetryAfter(headers.get("retry-after"), now);
     return { kind: "failed", error: refused(url, status), retryAfterMs };
   }

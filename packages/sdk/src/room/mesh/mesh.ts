@@ -238,7 +238,7 @@ export class Mesh {
   #allows(author: Visitor): boolean {
     const now = this.#parts.now();
     const allowance =
-      this.#allowances.get(author) ?? new TokenBucket({ leastBurst: FLOOD_BURST, mostBurst: FLOOD_BURST });
+      this.#allowances.get(author) ?? new TokenBucket({ minBurst: FLOOD_BURST, maxBurst: FLOOD_BURST });
     this.#allowances.set(author, allowance);
     allowance.limit(2 * PARTS_PER_SECOND, now);
     allowance.take(1, now);

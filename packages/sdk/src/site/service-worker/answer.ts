@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { isPassingStatus } from "../../base/http.ts";
+import { isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import type { Playback } from "../../client/playback.ts";
@@ -219,7 +219,7 @@ export class Answer {
    * `early`: the file, if it was requested already.
    */
   async #fromOutcome(outcome: Outcome, early?: Promise<BodyPart | undefined>): Promise<PageAnswer> {
-    const hasFailed = !(outcome instanceof Response) || isPassingStatus(outcome.status);
+    const hasFailed = !(outcome instanceof Response) || isTransientStatus(outcome.status);
     const headers = hasFailed ? this.#headersWithoutOrigin : undefined;
     if (headers && (await this.#canDoWithoutOrigin(this.#range))) {
       const first = await (early ?? this.#fromStoreOrLeader(this.#range));

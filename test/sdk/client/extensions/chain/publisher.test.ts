@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { fromHex } from "#sdk/base/bytes.ts";
 import { nodeChainWriter } from "#sdk/cli/watch/chain-folder.ts";
 import { Publisher, type Source } from "#sdk/client/extensions/chain/publisher.ts";
-import { writeUnsignedLink } from "#sdk/content/chain-entry.ts";
+import { writeUnsignedEntry } from "#sdk/content/chain-entry.ts";
 import { parseManifest, type Resource } from "#sdk/content/manifest.ts";
 import { BASE, resourceOf, sha256 } from "#test/support/client/sample.ts";
 
@@ -21,7 +21,7 @@ const sample = async (): Promise<Resource> => ({
 
 test("a link is written and read as its vector; with any other byte, or of another stream, it is wrong", async () => {
   const fields = { number: 1, time: 4, resources: [await sample()] };
-  assert.deepEqual(writeUnsignedLink({ ...fields, before: new Uint8Array(32) }), LINK.subarray(0, -64));
+  assert.deepEqual(writeUnsignedEntry({ ...fields, before: new Uint8Array(32) }), LINK.subarray(0, -64));
   const publisher = (await Publisher.of(source, { stream, chain })) ?? assert.fail();
   assert.deepEqual(await publisher.check(LINK), {
     ...publisher.head,

@@ -1,5 +1,5 @@
 import { second } from "../../../base/time.ts";
-import { KEPT_LINKS } from "../../../content/chain-entry.ts";
+import { KEPT_ENTRIES } from "../../../content/chain-entry.ts";
 import type { Head, SignedLink } from "./io.ts";
 
 /** Links that are further apart than this stay the newest for longer, by up to `MOST_CREDIT_MS`. */
@@ -27,7 +27,7 @@ export class History {
     this.#beganAt = Math.min(this.#beganAt, now - head.time * second);
     this.freshAt = Math.max(this.freshAt, this.#beganAt + head.time * second + creditMs);
     this.head = head;
-    this.#known = [...this.#known, head].slice(-KEPT_LINKS);
+    this.#known = [...this.#known, head].slice(-KEPT_ENTRIES);
   }
 
   contradicts({ number, hash, before }: Head & Partial<SignedLink>): boolean {

@@ -3,14 +3,14 @@ import { second } from "../../../base/time.ts";
 import {
   type ChainField,
   chainId,
-  KEPT_LINKS,
+  KEPT_ENTRIES,
   LINKS_TYPE,
-  MAX_LINK_BYTES,
+  MAX_ENTRY_BYTES,
+  readChainEntry,
   readChainField,
-  readLink,
   SIGNATURE_BYTES,
   signedBytes,
-  splitLinks,
+  splitChainEntries,
   tailName,
 } from "../../../content/chain-entry.ts";
 import type { LiveStream } from "../../../content/live-stream.ts";
@@ -62,7 +62,7 @@ export class Publisher {
         this.#source.hasher(signed),
       ]);
       if (!isSigned) return "wrong";
-      const link = readLink(this.#stream, bytes);
+      const link = readChainEntry(this.#stream, bytes);
       return {
         ...link,
         chain: this.head.chain,
@@ -97,7 +97,7 @@ export class Publisher {
         : fetch(url, { signal, cache: "no-store", headers: { accept: `${LINKS_TYPE}; after=${name}` } }));
       const tail = await tailOf(response);
       if (!tail) return undefined;
-      const links = await Promise.all(splitLinks(tail).map((link) => this.check(link)));
+      const links = await Promise.all(splitChainEntries(tail).map((link) => this.check(link)));
       return links.every((link) => link !== "wrong") ? links : undefined;
     } catch {
       return undefined;
@@ -117,7 +117,7 @@ async function tailOf(response: Response): Promise<Uint8Array | undefined> {
   let length = 0;
   for await (const part of bodyOf(response)) {
     length += part.length;
-    if (length > KEPT_LINKS * MAX_LINK_BYTES) return undefined;
+    if (length > KEPT_ENTRIES * MAX_ENTRY_BYTES) return undefined;
     parts.push(part);
   }
   return concatBytes(parts);

@@ -138,12 +138,12 @@ export class CombinedTracker implements Tracker {
         if (announce) announce.dueAt = this.#now() + intervalMs;
         events.onPeers(content, candidates, intervalMs);
       },
-      onIntroduction: (introduction) => {
+      onSignalingMessage: (introduction) => {
         const { from, dial } = introduction;
         if ((this.#ways.get(dial) ?? way) !== way) return;
         keep(this.#ways, dial, way);
         keep(this.#knownBy, from, way);
-        events.onIntroduction(introduction);
+        events.onSignalingMessage(introduction);
       },
       onUnknownPeer: (peer, dial) => {
         this.#knownBy.delete(peer);
