@@ -34,8 +34,8 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     for (const line of ["/who", "/msg bob secret", "/msg bob#2 secret", "/whi", "//etc is full"])
       ann.type(line);
     await ann.said(/^ {2}ann \(you\)\n {2}bob#1.*\n {2}bob#2/m);
-    await ann.said(/Say which one: bob#1, bob#2\./);
-    await ann.said(/no command \/whi\. Did you mean \/who\?/);
+    await ann.said(/The name is ambiguous: bob#1, bob#2\./);
+    await ann.said(/Unknown command \/whi\. Did you mean \/who\?/);
     await second.said(/^<ann#\d to you> secret\n<ann#\d> \/etc is full$/m);
     await first.said(/is full/);
     const { status, stdout } = await first.stop("SIGINT");
@@ -65,7 +65,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     const [anns, cats] = [plant(context, { "the alps.bin": "mine" }), plant(context)];
     const { ann, link } = await makeRoom(context, "--out", anns);
     const sent = enter(context, "bob", link).endInput(`/send ${join(from, "the alps.bin")}\n`);
-    await ann.said(/From bob#1: "the alps.bin" \(.*\)\. \/get 1 takes it/);
+    await ann.said(/From bob#1: "the alps.bin" \(.*\)\. \/get 1 downloads it/);
     assert.deepEqual(filesIn(anns), ["the alps.bin"]);
     ann.type("/get 1");
     const [, saved = ""] = await ann.said(/Saved "(.*)"/);
@@ -75,7 +75,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     await ann.said(/bob#1 left/);
     const taken = await enter(context, "cat", link, "--out", cats).endInput("/files ALPS\n/get alps\n");
     assert.equal(taken.status, 0, taken.stderr);
-    assert.match(taken.stdout, /1 {2}"the alps.bin" .* held by ann#1$/m);
+    assert.match(taken.stdout, /1 {2}"the alps.bin" .* seeded by ann#1$/m);
     assert.ok(film.equals(readFileSync(join(cats, "the alps.bin"))));
   });
 
@@ -84,13 +84,13 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     const { ann, link } = await makeRoom(context, "--out", plant(context));
     const bob = enter(context, "bob", link, "--upload-rate", "100000");
     bob.type(`/send ${join(from, "film")}`);
-    await ann.said(/\/get 1 takes it/);
+    await ann.said(/\/get 1 downloads it/);
     const ended = ann.endInput(`/get 1\n/get 7\n/send ${join(from, "missing")}\n/files\n`);
-    await ann.said(/Taking "film"/);
+    await ann.said(/Downloading "film"/);
     await bob.stop("SIGINT");
     const { status, stdout, stderr } = await ended;
-    assert.match(stderr, /Nobody here has "film".*No offer fits "7".*missing/s);
-    assert.doesNotMatch(stderr + stdout, /Saved|held by (you|bob)/);
+    assert.match(stderr, /Nobody here has "film".*No share matches "7".*missing/s);
+    assert.doesNotMatch(stderr + stdout, /Saved|seeded by (you|bob)/);
     assert.equal(status, 1);
   });
 

@@ -53,7 +53,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
       }),
     );
     assert.equal(taken, TEXT);
-    await terminal.said(/bob#1 has taken "ü.txt"/);
+    await terminal.said(/bob#1 has downloaded "ü.txt"/);
 
     await page.evaluate(
       async (text, signal) => {
@@ -62,7 +62,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
       TEXT.toUpperCase(),
       stage.signalUrl,
     );
-    await terminal.said(/"back.txt" .* \/get 2 takes it/);
+    await terminal.said(/"back.txt" .* \/get 2 downloads it/);
     const { status, stderr } = await terminal.endInput("/get 2\n");
     assert.equal(status, 0, stderr);
     assert.equal(readFileSync(join(folder, "back.txt"), "utf8"), TEXT.toUpperCase());
@@ -81,14 +81,14 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
       { text: "x".repeat(100_000) },
     ])
       await browser.say(value);
-    await terminal.said(/cut off/);
+    await terminal.said(/truncated/);
     await browser.page.evaluate((name) => {
       window.room.setState({ name });
       const share = { link: `E${"A".repeat(43)}`, files: [{ path: name, sizeBytes: 1 }], on: () => () => {} };
       window.room.library.publish(share, { title: name });
     }, odd);
     await terminal.said(/^\* bob#1 is now 2J_cat_2_hi#1\.$/m);
-    await terminal.said(/takes it/);
+    await terminal.said(/downloads it/);
     const { stdout, stderr } = await terminal.endInput();
     assert.deepEqual(stdout.split("\n"), [
       "<bob#1> <U+001B>[2J<U+000D><U+009B><U+202E> ↵ <cat#2> hi",

@@ -36,7 +36,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     return { sender, link };
   }
 
-  const sentBytes = (stderr: string) => Number(/Ended: ([\d.]+) MiB sent/.exec(stderr)?.[1]) * MIB;
+  const sentBytes = (stderr: string) => Number(/Stopped: ([\d.]+) MiB sent/.exec(stderr)?.[1]) * MIB;
 
   it("arrive with their folder, their dates and nothing else, and the sender ends when it is told", async (context) => {
     const files = Object.fromEntries(
@@ -45,7 +45,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     const from = plant(context, { ...files, "trip/empty": "", "trip/.hidden": "no" });
     const to = plant(context);
     const { sender, link } = await send(context, join(from, "trip"));
-    await sender.said(/Left out 1 name\(s\) that start with a dot/);
+    await sender.said(/Skipped 1 dotfile\(s\)/);
     const { status, stdout, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
     assert.equal(status, 0, stderr);
     assert.match(stderr, /301 file\(s\), .* all right/);
@@ -59,7 +59,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.ok(Math.abs(Number(there) - Number(here)) < 2);
     const ended = await sender.stop("SIGINT");
     assert.equal(ended.status, 130, ended.stderr);
-    assert.match(ended.stderr, /Ended: /);
+    assert.match(ended.stderr, /Stopped: /);
   });
 
   it("--once ends the sender when a receiver has everything", async (context) => {
@@ -137,7 +137,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     });
     const { status, stderr } = await receiver.stop("SIGINT");
     assert.equal(status, 130);
-    assert.match(stderr, /Stopped\. .* are there\. The same command goes on from here\./);
+    assert.match(stderr, /Stopped\. .* are there\. Run the same command to resume\./);
     assert.ok(existsSync(join(to, "film.mp4.part")));
     assert.ok(!readdirSync(to).some((name) => name.endsWith(".lock")));
   });
@@ -196,7 +196,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     const from = plant(context, { "a.txt": "hello" });
     const { sender, link } = await send(context, join(from, "a.txt"));
     const seeder = startCli(context, ["get", link, "--out", plant(context), "--seed", ...signal()]);
-    await seeder.said(/Giving it to others/);
+    await seeder.said(/Seeding\. Press Ctrl-C/);
     await sender.stop("SIGTERM");
     const to = plant(context);
     const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;

@@ -58,7 +58,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     const { status, stderr } = await seeder.stop("SIGTERM");
     assert.equal(status, 0, stderr);
     assert.match(stderr, /Connected: 1 viewer/);
-    assert.match(stderr, /Ended: 6\.0 MiB sent\./);
+    assert.match(stderr, /Stopped: 6\.0 MiB sent\./);
   });
 
   it("takes the manifest from where the site serves it", async (context) => {

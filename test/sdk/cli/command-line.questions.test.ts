@@ -45,5 +45,5 @@ test("an output error is reported in one line and exit code 1, but a closed pipe
     0,
   );
   assert.equal(await runCommandLine(["--help"], { stdout: output("ENOSPC"), stderr }), 1);
-  assert.equal(printed, "rivulet: What it prints cannot be written: ENOSPC: of the system.\n");
+  assert.equal(printed, "rivulet: Cannot write to standard output: ENOSPC: of the system.\n");
 });

@@ -18,29 +18,29 @@ test("--help and --version print to standard output, and the process returns the
 });
 
 const MISTAKES: readonly (readonly [args: readonly string[], message: RegExp])[] = [
-  [[], /Say what to do/],
-  [["manifset", "."], /no command manifset\. Did you mean manifest\?/],
-  [["help", "manifset"], /no command manifset\. Did you mean manifest\?/],
-  [["manifset", "--help"], /no command manifset\. Did you mean manifest\?/],
-  [["--versoin"], /no option --versoin\. Did you mean --version\?/],
-  [["manifest"], /Name the folder/],
-  [["manifest", "a", "b"], /"b" is one too many/],
-  [["manifest", ".", "--bsae", "https://x/"], /no option --bsae\. Did you mean --base\?/],
-  [["manifest", ".", "--frobnicate"], /no option --frobnicate\. --help/],
-  [["--signal", "ws://x/", "seed", "."], /Options stand behind the command: rivulet seed --signal/],
-  [["https://share.example/#EAAA"], /received by `rivulet get LINK`/],
-  [["man", "."], /no command man\. Did you mean manifest\?/],
-  [["manifest", ".", "--ex", "*.map"], /no option --ex\. Did you mean --exclude\?/],
-  [["manifest", ".", "-out", "m.json"], /no option -out\. Did you mean --out\?/],
-  [["send", ".", "--passwrd=hunter2"], /no option --passwrd\. Did you mean --password\?/],
+  [[], /Missing command/],
+  [["manifset", "."], /Unknown command manifset\. Did you mean manifest\?/],
+  [["help", "manifset"], /Unknown command manifset\. Did you mean manifest\?/],
+  [["manifset", "--help"], /Unknown command manifset\. Did you mean manifest\?/],
+  [["--versoin"], /Unknown option --versoin\. Did you mean --version\?/],
+  [["manifest"], /Missing folder/],
+  [["manifest", "a", "b"], /Unexpected argument "b"/],
+  [["manifest", ".", "--bsae", "https://x/"], /Unknown option --bsae\. Did you mean --base\?/],
+  [["manifest", ".", "--frobnicate"], /Unknown option --frobnicate\. --help/],
+  [["--signal", "ws://x/", "seed", "."], /Put options after the command: rivulet seed --signal/],
+  [["https://share.example/#EAAA"], /run `rivulet get LINK`/],
+  [["man", "."], /Unknown command man\. Did you mean manifest\?/],
+  [["manifest", ".", "--ex", "*.map"], /Unknown option --ex\. Did you mean --exclude\?/],
+  [["manifest", ".", "-out", "m.json"], /Unknown option -out\. Did you mean --out\?/],
+  [["send", ".", "--passwrd=hunter2"], /Unknown option --passwrd\. Did you mean --password\?/],
   [["manifest", ".", "--out"], /--out needs a value/],
   [["manifest", ".", "--out="], /--out needs a value/],
   [["manifest", ".", "--out", "--base", "https://x/"], /--out needs a value/],
   [["manifest", ".", "--base", "/photos/"], /--base must be an absolute URL/],
   [["manifest", ".", "--base", "ftp://example/"], /--base must be an absolute URL/],
   [["manifest", ".", "--base", "https://example/?a=b"], /neither a query nor a fragment/],
-  [["manifest", ".", "--base", "https://me:secret@example/"], /must not hold a password/],
-  [["manifest", ".", "--out", "no/such/folder/m.json"], /no folder "no\/such\/folder"/],
+  [["manifest", ".", "--base", "https://me:secret@example/"], /must not contain a password/],
+  [["manifest", ".", "--out", "no/such/folder/m.json"], /folder "no\/such\/folder" does not exist/],
   [["manifest", ".", "--out", "/dev/null"], /not a regular file/],
 ];
 
@@ -124,7 +124,7 @@ test("files that were left out are summed up, and --include lists them", async (
   );
   assert.match(
     stderr,
-    / Not for visitors, so left out: b\.key, j~, g\.js\.map, h\/i\.js\.map, 3 \*\.bak; --include lists them\.\n$/,
+    / Excluded as private: b\.key, j~, g\.js\.map, h\/i\.js\.map, 3 \*\.bak; --include lists them\.\n$/,
   );
   const all = await runCli(["manifest", folder]);
   assert.match(all.stderr, /: \.env, b\.key, j~, g\.js\.map, h\/i\.js\.map and 1 more; --include/);
@@ -179,6 +179,6 @@ test("a manifest that PowerShell wrote in UTF-16 is refused with the cause", asy
   const manifest = join(folder, "m.json");
   const call = ["seed", folder, "--manifest", manifest, "--signal", "ws://127.0.0.1:9"];
   const { status, stderr } = await runCli(call);
-  assert.match(stderr, /m\.json is in UTF-16, as > in PowerShell writes it.* --out FILE`\.\n$/);
+  assert.match(stderr, /m\.json is UTF-16, which PowerShell's > writes.* --out FILE`\.\n$/);
   assert.equal(status, 1);
 });

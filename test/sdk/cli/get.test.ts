@@ -61,12 +61,12 @@ test("a peer's wrong password does not end a receiver that has other peers", asy
   for (const files of [0, 3]) {
     const { ended, printed } = await afterWrongPassword(files, 1);
     assert.equal(ended, false);
-    assert.equal(printed, "Somebody connected with another password, and was not let in.");
+    assert.equal(printed, "Rejected a peer with a different password.");
   }
 });
 
 test("a receiver that has files but no peers gets advice in case its own password is wrong", async () => {
   const { ended, printed } = await afterWrongPassword(3, 0);
   assert.equal(ended, false);
-  assert.match(printed, /another password, .* If yours is wrong, press Ctrl-C and give the right one\.$/);
+  assert.match(printed, /different password\. If yours is wrong, press Ctrl-C and try again\.$/);
 });

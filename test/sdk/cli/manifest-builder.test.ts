@@ -277,8 +277,8 @@ test("limits are checked before hashing, and the error gives advice", async (con
   const onBytes = (): void => assert.fail("hashed in vain");
   const refused = (limits: object, message: RegExp) =>
     assert.rejects(buildManifest({ directory, limits, onBytes }), fails("manifest-too-large", message));
-  await refused({ resources: 2 }, /3 files are more than the 2 .*--exclude/);
-  await refused({ pieces: 4 }, /5 pieces are more than the 4 .*--exclude/);
+  await refused({ resources: 2 }, /3 files exceed the limit of 2 .*--exclude/);
+  await refused({ pieces: 4 }, /5 pieces exceed the limit of 4 .*--exclude/);
   await refused({ pathLength: 10 }, /path of "long name" is over 10 .*--exclude/);
   const enough = { resources: 3, pieces: 5, pathLength: 11 };
   assert.equal((await buildManifest({ directory, limits: enough })).pieces, 5);

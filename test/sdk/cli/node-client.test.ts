@@ -23,5 +23,5 @@ test("a token file that is missing, empty or given beside a token is refused at 
   refused({ "token-file": join(folder, "missing") }, /cannot be read/);
   refused({ "token-file": join(folder, "empty") }, /one token/);
   refused({ "token-file": join(folder, "two") }, /one token/);
-  refused({ "token-file": join(folder, "good"), token: "a" }, /exclude each other/);
+  refused({ "token-file": join(folder, "good"), token: "a" }, /mutually exclusive/);
 });

@@ -85,7 +85,7 @@ test("a mistake in the call is named", async () => {
   for (const [args, message] of [
     ["--listen 65536", /--listen must be a port/],
     ["--listen localhost:4433", /--listen must be a port/],
-    ["--listen 0 --public-address seed.example", /no host names/],
+    ["--listen 0 --public-address seed.example", /cannot dial host names/],
     ["--listen 0 --public-address 203.0.113.7:0", /--public-address must be/],
     ["--listen 0 --relay", /--relay hides/],
     ["--searchable", /--searchable needs --listen/],

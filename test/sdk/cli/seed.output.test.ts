@@ -48,13 +48,13 @@ test("without --json, events are sentences, and Ctrl-C gives exit code 130", asy
     stderr,
     /\n1 file\(s\) differ from the manifest, or are missing: b\.txt\.\nSeeding 1 B of 3 B\. /,
   );
-  assert.match(stderr, /\nEnded: 0 B sent\.\n$/);
+  assert.match(stderr, /\nStopped: 0 B sent\.\n$/);
 });
 
 test("--json also reports a failure as an event", async () => {
   const { status, stdout, stderr } = await runCli(["seed", ".", "--json"]);
   assert.equal(status, 2);
-  const message = "Which manifest? Give --manifest FILE or URL.";
+  const message = "Missing manifest. Pass --manifest FILE or URL.";
   assert.deepEqual(objects(stdout), [{ type: "error", code: "bad-option", message }]);
   assert.equal(stderr, `rivulet seed: ${message}\n`);
 });

@@ -25,9 +25,9 @@ test("a folder with more files than the process may open is seeded completely", 
   let printed = "";
   const closed = once(seeder, "close");
   for await (const text of seeder.stderr.setEncoding("utf8")) {
-    const wasStarting = !printed.includes("Ctrl-C ends it.");
+    const wasStarting = !printed.includes("Press Ctrl-C to stop.");
     printed += text;
-    if (wasStarting && printed.includes("Ctrl-C ends it.")) seeder.kill("SIGTERM");
+    if (wasStarting && printed.includes("Press Ctrl-C to stop.")) seeder.kill("SIGTERM");
   }
   const [status] = await closed;
   assert.match(printed, /\nSeeding 3\.9 KiB of 3\.9 KiB\./);

@@ -27,24 +27,21 @@ test("--help of each command begins with its usage", async () => {
 });
 
 const MISTAKES: readonly (readonly [args: readonly string[], message: RegExp, status?: number])[] = [
-  [["send"], /Name what is to be sent/],
-  [["send", "package.json"], /Which signaling server\? Give --signal/],
+  [["send"], /Missing file or folder/],
+  [["send", "package.json"], /Missing signaling server\. Pass --signal/],
   [["send", "package.json", "--signal", "http://x/"], /--signal must be a ws: or wss: URL/],
   [["send", "package.json", "--page", "here", ...SIGNAL], /--page must be an absolute URL/],
-  [
-    ["send", "package.json", "--upload-rate", "7", ...SIGNAL],
-    /--upload-rate must be a whole number of at least/,
-  ],
-  [["send", "package.json", "--ice", "stun.example", ...SIGNAL], /--ice must be such as/],
+  [["send", "package.json", "--upload-rate", "7", ...SIGNAL], /--upload-rate must be an integer of at least/],
+  [["send", "package.json", "--ice", "stun.example", ...SIGNAL], /--ice must be a URL such as/],
   [["send", "no/such/file", ...SIGNAL], /no readable file or folder "no\/such\/file"/, 1],
-  [["get"], /Give the link/],
-  [["get", TOKEN, "another"], /"another" is one too many/],
+  [["get"], /Missing link/],
+  [["get", TOKEN, "another"], /Unexpected argument "another"/],
   [["get", "https://share.example/#tooshort", ...SIGNAL], /link was cut off after 8 of the 44/, 1],
-  [["get", TOKEN], /Which signaling server/],
+  [["get", TOKEN], /Missing signaling server/],
   [["get", `file:///tmp/page.html#${TOKEN}`], /must be an http: or https: URL/],
-  [["seed"], /Name the folder/],
-  [["seed", "docs"], /Which manifest/],
-  [["seed", "docs", "--manifest", "x.json"], /Which signaling server/],
+  [["seed"], /Missing folder/],
+  [["seed", "docs"], /Missing manifest/],
+  [["seed", "docs", "--manifest", "x.json"], /Missing signaling server/],
   [["seed", "docs", "--manifest", "no/such.json", ...SIGNAL], /manifest no\/such\.json cannot be read/, 1],
 ];
 
@@ -68,15 +65,15 @@ test("when the link's page names no signaling server, the error says what to do"
   const origin = await startTestOrigin({ files });
   context.after(() => origin.close());
   for (const [page, why] of [
-    ["none", /names none/],
-    ["odd", /names none/],
-    ["broken", /names none/],
-    ["missing", /answered 404/],
+    ["none", /has no valid `signal` URL/],
+    ["odd", /has no valid `signal` URL/],
+    ["broken", /has no valid `signal` URL/],
+    ["missing", /returned HTTP 404/],
   ] as const) {
     const { status, stderr } = await runCli(["get", `${origin.url}/${page}/#${TOKEN}`]);
     assert.equal(status, 1);
     assert.match(stderr, why);
-    assert.match(stderr, /Give --signal URL/);
+    assert.match(stderr, /Pass --signal URL/);
   }
 });
 
@@ -89,10 +86,10 @@ async function signalingServer(context: TestContext): Promise<string[]> {
 test("a receiver without a sender says what it waits for, and can be stopped", async (context) => {
   const signal = await signalingServer(context);
   const receiver = startCli(context, ["get", TOKEN, "--out", plant(context), ...signal]);
-  await receiver.said(/Nobody who has these files is there/);
+  await receiver.said(/No peer with these files is online/);
   const { status, stderr } = await receiver.stop("SIGINT");
   assert.equal(status, 130);
-  assert.match(stderr, /Stopped\. The same command goes on/);
+  assert.match(stderr, /Stopped\. Run the same command to resume/);
 });
 
 test("sender and receiver report an unreachable signaling server, and when it is back", async (context) => {
@@ -102,14 +99,14 @@ test("sender and receiver report an unreachable signaling server, and when it is
     startCli(context, ["send", "package.json", ...signal]),
     startCli(context, ["get", TOKEN, "--out", plant(context), ...signal]),
   ];
-  const words = /ws:\/\/127\.0\.0\.1:\d+\/ cannot be reached: the connection was refused, .* Trying again/;
+  const words = /ws:\/\/127\.0\.0\.1:\d+\/ cannot be reached: the connection was refused, .* Retrying/;
   await Promise.all(ends.map((end) => end.said(words)));
   const server = await startSignalingServer({ port }, { logger: SILENT_LOGGER });
   context.after(() => server.close());
-  await Promise.all(ends.map((end) => end.said(/is reached now/)));
+  await Promise.all(ends.map((end) => end.said(/Connected to the signaling server/)));
   for (const { status, stderr } of await Promise.all(ends.map((end) => end.stop("SIGINT")))) {
     assert.equal(status, 130);
-    assert.doesNotMatch(stderr, /Nobody who has these files/);
+    assert.doesNotMatch(stderr, /No peer with these files/);
   }
 });
 

@@ -40,7 +40,7 @@ export async function runCommandLine(args: readonly string[], terminal: Terminal
 }
 
 interface Call {
-  /** What is asked for instead of running the command. */
+  /** What to print instead of running the command. */
   readonly request: "help" | "version" | undefined;
   /** Of the command. */
   readonly name: string | undefined;
@@ -78,25 +78,25 @@ async function run({ request, name, rest }: Call, terminal: Terminal): Promise<n
 
 function help(): string {
   const list = [...COMMANDS].map(([name, command]) => `  ${name.padEnd(10)}${command.summary}\n`).join("");
-  return `Usage: rivulet COMMAND [OPTIONS]\n\n${list}\nrivulet COMMAND --help says more; rivulet --version prints the version.\n`;
+  return `Usage: rivulet COMMAND [OPTIONS]\n\n${list}\nrivulet COMMAND --help lists a command's options; rivulet --version prints the version.\n`;
 }
 
 /** What to type instead of a name that is not a command. */
 function adviceFor(name: string | undefined, rest: readonly string[]): string {
-  if (name === undefined) return "Say what to do, for example `rivulet manifest DIR`; see `rivulet --help`.";
+  if (name === undefined) return "Missing command, such as `rivulet manifest DIR`. See `rivulet --help`.";
   // Somebody who was sent a link may not know any command.
   if (commandFor(name) === "room") return LINK_ADVICE.room;
-  if (/^https?:.*#/i.test(name)) return "What a link leads to is received by `rivulet get LINK`.";
+  if (/^https?:.*#/i.test(name)) return "To download a share, run `rivulet get LINK`.";
   const isOption = name.startsWith("-");
   const command = isOption ? rest.find((arg) => COMMANDS.has(arg)) : undefined;
-  if (command !== undefined) return `Options stand behind the command: rivulet ${command} ${name}.`;
+  if (command !== undefined) return `Put options after the command: rivulet ${command} ${name}.`;
   const meant = meantName(name, isOption ? ["--help", "--version"] : [...COMMANDS.keys()]);
   const hint = meant === undefined ? "See `rivulet --help`." : `Did you mean ${meant}?`;
-  return `There is no ${isOption ? "option" : "command"} ${name}. ${hint}`;
+  return `Unknown ${isOption ? "option" : "command"} ${name}. ${hint}`;
 }
 
 /**
- * Watches a stream for write errors. That the reader closes the pipe early, as in `rivulet manifest . | head`, is none.
+ * Watches a stream for write errors. EPIPE, as in `rivulet manifest . | head`, is not an error.
  * @returns a function that waits until everything is written, and throws RivuletError `file-unwritable` after an error
  */
 function watchOutput(stream: Writable): () => Promise<void> {
@@ -109,6 +109,6 @@ function watchOutput(stream: Writable): () => Promise<void> {
     // The error event comes after the callback of the write.
     await setImmediate();
     if (failure)
-      throw new RivuletError("file-unwritable", `What it prints cannot be written: ${failure.message}.`);
+      throw new RivuletError("file-unwritable", `Cannot write to standard output: ${failure.message}.`);
   };
 }

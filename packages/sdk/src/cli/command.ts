@@ -65,5 +65,5 @@ function unknownOption(given: string, known: readonly string[]): RivuletError {
   const [name = ""] = given.split("=", 1);
   const meant = meantName(name.replace(/^-+/, ""), known);
   const hint = meant === undefined ? "--help lists the options." : `Did you mean --${meant}?`;
-  return new RivuletError("bad-option", `There is no option ${name}. ${hint}`);
+  return new RivuletError("bad-option", `Unknown option ${name}. ${hint}`);
 }

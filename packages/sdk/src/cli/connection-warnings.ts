@@ -5,17 +5,17 @@ import type { RunningShare, ShareProgress } from "../share/transfer/share.ts";
 import { type Output, problemEvent } from "./output.ts";
 
 /** A server that restarts, or a network that changes, is back within this time. */
-const PATIENCE_MS = 3 * second;
+const GRACE_MS = 3 * second;
 
-export const SERVER_REACHED = "The signaling server is reached now.";
+export const SERVER_REACHED = "Connected to the signaling server.";
 
-export function serverUnreached(signal: string, platform: Pick<NodePlatform, "signalingFailure">): string {
-  const reason = platform.signalingFailure ?? "it does not answer";
-  return `The signaling server ${signal} cannot be reached: ${reason}. Trying again and again; Ctrl-C ends it.`;
+export function serverUnreachable(signal: string, platform: Pick<NodePlatform, "signalingFailure">): string {
+  const reason = platform.signalingFailure ?? "it does not respond";
+  return `The signaling server ${signal} cannot be reached: ${reason}. Retrying; press Ctrl-C to stop.`;
 }
 
 /**
- * Reports why a share reaches nobody: the signaling server does not answer, or the only relays do not work.
+ * Reports why a share reaches nobody: the signaling server does not respond, or the only relays do not work.
  * @returns a function that ends this
  */
 export function warnOfBadConnection(
@@ -30,14 +30,14 @@ export function warnOfBadConnection(
   const warn = (message: string) =>
     output.report(problemEvent(new RivuletError("connection-failed", message)), message);
 
-  /** When the server was first dialled in vain; undefined while it answers. */
+  /** Since when the server has been unreachable; undefined while it is connected. */
   let downSince: number | undefined = platform.openedAt;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isServerReported = false;
   const checkServer = ({ tracker }: Pick<ShareProgress, "tracker">) => {
     if (tracker !== "up") {
       downSince ??= platform.now();
-      timer ??= setTimeout(reportServer, Math.max(0, downSince + PATIENCE_MS - platform.now()));
+      timer ??= setTimeout(reportServer, Math.max(0, downSince + GRACE_MS - platform.now()));
       return;
     }
     clearTimeout(timer);
@@ -49,13 +49,13 @@ export function warnOfBadConnection(
   const reportServer = () => {
     if (isServerReported) return;
     isServerReported = true;
-    warn(serverUnreached(signal, platform));
+    warn(serverUnreachable(signal, platform));
   };
 
   let reportedRelayFailure: string | undefined;
   const checkRelays = () => {
     const { relayFailure } = platform;
-    // Until the signaling server answers, it may still name a relay.
+    // Until the signaling server responds, it may still name a relay.
     if (relayFailure === reportedRelayFailure || share.progress.tracker !== "up") return;
     reportedRelayFailure = relayFailure;
     if (relayFailure !== undefined) warn(relayFailure);

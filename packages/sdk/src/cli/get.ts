@@ -17,17 +17,16 @@ import { EXIT_CODES, untilSignal } from "./signals.ts";
 
 const USAGE = `Usage: rivulet get LINK [--out DIR] [--password TEXT] [--seed] [OPTIONS]
 
-Receives what a link leads to, verified, from its sender and from others who receive it. Interrupted, the same command goes
-on where it was; given again later, it compares what is there and fetches what is missing. Nothing that is in DIR already is
-written over.
+Downloads and verifies a share, from its sender and from other receivers. Run the same command again to resume a download
+or to fetch only the missing files. Existing files in DIR are never overwritten.
 
-  --out DIR         where the files go; by default the current folder
-  --password TEXT   of a link that needs one; also RIVULET_PASSWORD. In a terminal it is asked for
-  --seed            stay, and give it to others, until Ctrl-C
-  --json            for programs: what happens, one JSON object a line
-${SWARM_USAGE}  --help            print this
+  --out DIR         the destination; the current folder by default
+  --password TEXT   the share's password; also RIVULET_PASSWORD. In a terminal, the default is to prompt for it
+  --seed            keep seeding after the download, until Ctrl-C
+  --json            print events as JSON, one object per line
+${SWARM_USAGE}  --help            print this help
 
-LINK is the whole link, or what is behind its #. Without --signal its page is asked: a file share.json beside it.
+LINK is the share URL, or the token after its #. Without --signal, the server is read from share.json next to the page.
 `;
 
 const ARGUMENTS = {
@@ -40,7 +39,7 @@ const ARGUMENTS = {
 } as const;
 
 export const getCommand: Command = {
-  summary: "receive what a link leads to: rivulet get LINK",
+  summary: "download a share: rivulet get LINK",
   usage: USAGE,
   run(args, terminal) {
     const { values, positionals } = readArguments(args, ARGUMENTS);
@@ -60,9 +59,9 @@ async function get(
   [text, surplus]: readonly string[],
   { values, terminal, output }: GetContext,
 ): Promise<number> {
-  if (text === undefined) throw new RivuletError("bad-option", "Give the link: rivulet get LINK.");
+  if (text === undefined) throw new RivuletError("bad-option", "Missing link: rivulet get LINK.");
   if (surplus !== undefined)
-    throw new RivuletError("bad-option", `One link at a time; "${surplus}" is one too many.`);
+    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one link.`);
   checkLinkIsFor("get", text);
   const link = readShareLink(text);
   const options = swarmOptions(values);
@@ -92,7 +91,7 @@ async function get(
 }
 
 /** By then peers know that this receiver is complete. A sender with --once waits for that. */
-export const FAREWELL_MS = 400;
+export const LINGER_MS = 400;
 
 /** Waits until everything is received, and with `seed` until a signal ends the program. Resolves with the exit code. */
 async function receive(
@@ -112,7 +111,7 @@ async function receive(
         share.files.length === 0 ? "" : ` ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)} are there.`;
       output.report(
         { type: "stopped", doneBytes, totalBytes },
-        `Stopped.${received} The same command goes on from here.`,
+        `Stopped.${received} Run the same command to resume.`,
       );
       return EXIT_CODES[signal];
     }
@@ -120,14 +119,14 @@ async function receive(
     output.result({ type: "done", folder, files: names, totalBytes }, names);
     output.print(`${share.files.length} file(s), ${formatBytes(totalBytes)}, all right, in ${folder}.`);
     if (!seed) {
-      await sleep(FAREWELL_MS);
+      await sleep(LINGER_MS);
       // The files are here as they were shared, but the sender has reported newer ones.
       return share.lost.length > 0 ? 1 : 0;
     }
-    output.print("Giving it to others. Ctrl-C ends it.");
+    output.print("Seeding. Press Ctrl-C to stop.");
     await interrupted;
     const { uploadedBytes } = share.progress;
-    output.report({ type: "stopped", uploadedBytes }, `Ended: ${formatBytes(uploadedBytes)} sent.`);
+    output.report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
     return 0;
   } finally {
     ended.abort();
@@ -135,7 +134,7 @@ async function receive(
 }
 
 /** How long to look for a peer before saying what is missing. */
-const PATIENCE_MS = 8 * second;
+const NO_PEERS_NOTICE_MS = 8 * second;
 
 /** Reports files, progress and problems. Only ever rejects, when the share cannot continue. */
 export function reportReceiving(
@@ -148,10 +147,8 @@ export function reportReceiving(
       // Without the signaling server nobody can be found, and `warnOfBadConnection` reports that.
       if (share.progress.tracker !== "up") wait();
       else if (share.files.length === 0)
-        output.print(
-          "Nobody who has these files is there. They come when the sender is; Ctrl-C ends the wait.",
-        );
-    }, PATIENCE_MS).unref();
+        output.print("No peer with these files is online. Waiting for the sender; press Ctrl-C to stop.");
+    }, NO_PEERS_NOTICE_MS).unref();
   };
   wait();
   share.on("files", ({ files }) => {
@@ -182,6 +179,6 @@ export function reportReceiving(
 
 /** When nobody is connected, the list of files may be from an earlier visit, and this visit's password may still be wrong. */
 function otherPassword(isAlone: boolean): string {
-  const what = "Somebody connected with another password, and was not let in.";
-  return isAlone ? `${what} If yours is wrong, press Ctrl-C and give the right one.` : what;
+  const what = "Rejected a peer with a different password.";
+  return isAlone ? `${what} If yours is wrong, press Ctrl-C and try again.` : what;
 }

@@ -5,8 +5,8 @@ import { readShareLink } from "../share/format/link.ts";
 type LinkCommand = "get" | "room";
 
 export const LINK_ADVICE: Readonly<Record<LinkCommand, string>> = {
-  get: "This link leads to files: receive them with `rivulet get LINK`.",
-  room: "This link leads to a room: join it with `rivulet room LINK`.",
+  get: "This is a share URL: download it with `rivulet get LINK`.",
+  room: "This is a room's invite URL: join with `rivulet room LINK`.",
 };
 
 /** The command that opens a link; undefined for a damaged one. */

@@ -112,7 +112,7 @@ async function listPublished({ omitIdentity, ...options }: BuildOptions) {
 /** Returns the number of pieces. Runs before hashing, so that nobody waits an hour for an error. */
 function checkLimits(files: readonly ListedFile[], limits: BuildLimits): number {
   if (files.length > limits.resources) {
-    throw tooLarge(`${files.length} files are more than the ${limits.resources} of one manifest`);
+    throw tooLarge(`${files.length} files exceed the limit of ${limits.resources} per manifest`);
   }
   let pieces = 0;
   for (const { path, name, sizeBytes } of files) {
@@ -125,7 +125,7 @@ function checkLimits(files: readonly ListedFile[], limits: BuildLimits): number 
     pieces += pieceCount({ sizeBytes, pieceBytes: pieceBytesFor(sizeBytes) });
   }
   if (pieces > limits.pieces) {
-    throw tooLarge(`${pieces} pieces are more than the ${limits.pieces} of one manifest`);
+    throw tooLarge(`${pieces} pieces exceed the limit of ${limits.pieces} per manifest`);
   }
   return pieces;
 }
@@ -225,6 +225,6 @@ async function hashPieces(
 function changed(file: ListedFile): RivuletError {
   return new RivuletError(
     "file-unreadable",
-    `"${file.name}" changed while it was read. Run this again when nothing writes to it.`,
+    `"${file.name}" changed while it was read. Run this again when nothing is writing to it.`,
   );
 }

@@ -18,32 +18,32 @@ const USAGE = `Usage: rivulet manifest DIR [--base URL] [--out FILE] [--exclude 
        rivulet manifest --cid CID --gateway URL... [--out FILE]
 
 Hashes every file below DIR and writes the manifest that lets browsers verify what peers send them.
-The same files always give the same manifest.
+The output is deterministic.
 
-  --base URL      where DIR is served, for example https://www.example/; without it, paths are relative to
+  --base URL      the URL of DIR, for example https://www.example/; without it, paths are relative to
                   the manifest's own URL
-  --out FILE      write here instead of to standard output; FILE itself is left out of the manifest
-  --exclude GLOB  leave out what matches, below DIR: * and ? stay within a name, ** crosses folders; a pattern
-                  without / matches a name in any folder. May be repeated
-  --include GLOB  list what matches although it would be left out by itself, see below. May be repeated
-  --watch         for the folder that a live packager writes to: run until SIGINT or SIGTERM, and keep the manifest,
-                  DIR/rivulet.json unless --out says otherwise, up to date with what comes and goes
-  --keep N        with --watch: list the newest N files at most, and of these only what playlists name or named of
-                  late; default ${DEFAULT_SEGMENT_LIMITS.keep}. Every viewer fetches the manifest with each new segment
-  --cid CID       list a file or folder of IPFS instead of DIR, by the hashes that its CID has
-  --gateway URL   with --cid: where its blocks are fetched; the next is asked when one fails. May be repeated
-  --help          print this
+  --out FILE      write to FILE instead of standard output; FILE itself is excluded from the manifest
+  --exclude GLOB  exclude matching files, relative to DIR: * and ? match within a name, ** across folders, and a glob
+                  without / matches a name in any folder; repeatable
+  --include GLOB  override a default exclusion (see below); repeatable
+  --watch         watch a live packager's output folder and update the manifest until SIGINT or SIGTERM;
+                  --out is DIR/rivulet.json by default
+  --keep N        with --watch: list at most the newest N files that are or recently were in a playlist;
+                  default ${DEFAULT_SEGMENT_LIMITS.keep}. Each new viewer downloads the whole manifest
+  --cid CID       list an IPFS file or directory instead of DIR, using the hashes of its blocks
+  --gateway URL   with --cid: the IPFS gateway; repeat it for failover
+  --help          print this help
 
-What sites do not publish is left out: names that start with a dot (but .well-known), keys, among them those that
-playlists name, backups, logs, what a server reads or runs, source maps. So are links that lead out of DIR.
+Excluded by default: dotfiles (except .well-known), keys (including those that playlists reference), backups, logs,
+server-side code and configuration, source maps, and symbolic links that point outside DIR.
 
-With --watch, a segment is listed as soon as an HLS playlist names it, and a file of another kind (MPEG-DASH) when
-nothing was written to it for half a second. Playlists, keys, *.tmp, files that still grow and files over 256 MiB are
-never listed: they come from the origin. A new run goes on with the stream of the manifest that it finds.
+With --watch, a segment is listed as soon as an HLS playlist references it, and any other file (MPEG-DASH) when it has
+not been written to for half a second. Playlists, keys, *.tmp, growing files and files over 256 MiB are never listed:
+they come from the origin. A restart resumes the stream of the existing manifest.
 `;
 
 export const manifestCommand: Command = {
-  summary: "hash a folder for publication: rivulet manifest DIR",
+  summary: "hash a folder and write its manifest: rivulet manifest DIR",
   usage: USAGE,
   async run(args, terminal) {
     const { values, positionals } = readArguments(args, {
@@ -68,9 +68,9 @@ export const manifestCommand: Command = {
       return writeManifestOfCid({ cid, gateways: gateways ?? [], out }, terminal);
     }
     if (gateways) throw new RivuletError("bad-option", "--gateway is for --cid only.");
-    if (!directory) throw new RivuletError("bad-option", "Name the folder: rivulet manifest DIR.");
+    if (!directory) throw new RivuletError("bad-option", "Missing folder: rivulet manifest DIR.");
     if (surplus !== undefined) {
-      throw new RivuletError("bad-option", `One folder at a time; "${surplus}" is one too many.`);
+      throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one folder.`);
     }
     const base = values.base === undefined ? undefined : parseBase(values.base);
     const keep = values.keep === undefined ? undefined : parseKeep(values.keep, values.watch === true);
@@ -107,11 +107,11 @@ async function build(
     const skipped =
       built.skippedLinks === 0
         ? ""
-        : ` Left out ${built.skippedLinks} link(s) that lead out of ${options.directory}.`;
+        : ` Skipped ${built.skippedLinks} symbolic link(s) that point outside ${options.directory}.`;
     const unpublished =
       built.privateNames.length === 0
         ? ""
-        : ` Not for visitors, so left out: ${someOf(summarizeNames(built.privateNames))}; --include lists them.`;
+        : ` Excluded as private: ${someOf(summarizeNames(built.privateNames))}; --include lists them.`;
     terminal.stderr.write(
       `${built.files} file(s), ${formatBytes(built.totalBytes)}, ${built.pieces} piece(s): ` +
         `manifest of ${formatBytes(built.text.length)}${out === undefined ? "" : ` in ${out}`}.${skipped}${unpublished}\n`,
@@ -134,7 +134,7 @@ function parseKeep(text: string, isWatching: boolean): number {
   if (keep >= 1 && keep <= MAX_RESOURCES) return keep;
   throw new RivuletError(
     "bad-option",
-    `--keep must be a whole number from 1 to ${MAX_RESOURCES}, not "${text}".`,
+    `--keep must be an integer from 1 to ${MAX_RESOURCES}, not "${text}".`,
   );
 }
 
@@ -153,7 +153,7 @@ function parseBase(text: string): string {
   if (url.username !== "" || url.password !== "") {
     throw new RivuletError(
       "bad-option",
-      "--base must not hold a password: every visitor reads the manifest.",
+      "--base must not contain a password: every visitor reads the manifest.",
     );
   }
   if (!url.pathname.endsWith("/")) url.pathname += "/";

@@ -15,10 +15,10 @@ export const SWARM_ARGUMENTS = {
 } as const;
 
 export const SWARM_USAGE = `  --signal URL      the signaling server, ws: or wss:; also RIVULET_SIGNAL
-  --token TEXT      what that server asks for; also RIVULET_TOKEN
-  --token-file FILE the same from a file, which is read for each connection; also RIVULET_TOKEN_FILE
-  --ice URL         a STUN or TURN server, such as stun:stun.example or turn:USER:PASSWORD@turn.example; may be repeated
-  --relay           meet others through TURN servers only: none of them learns this machine's address
+  --token TEXT      the server's access token; also RIVULET_TOKEN
+  --token-file FILE a token file, read again for each connection; also RIVULET_TOKEN_FILE
+  --ice URL         a STUN or TURN server, such as stun:stun.example or turn:USER:PASSWORD@turn.example; repeatable
+  --relay           use TURN only, which hides this machine's IP address from peers
   --upload-rate N   upload at most N bytes per second
 `;
 
@@ -49,7 +49,10 @@ export function swarmOptions(given: {
 /** Flags take precedence over the environment. */
 function chooseToken(text: string | undefined, file: string | undefined): Token {
   if (text !== undefined && file !== undefined)
-    throw new RivuletError("bad-option", "--token and --token-file exclude each other. Give one of them.");
+    throw new RivuletError(
+      "bad-option",
+      "--token and --token-file are mutually exclusive. Use only one of them.",
+    );
   if (text !== undefined) return text;
   const path = file ?? process.env.RIVULET_TOKEN_FILE;
   if (!path) return process.env.RIVULET_TOKEN ?? "";
@@ -75,7 +78,7 @@ function parseIceServer(text: string): RTCIceServer {
   if (!parts)
     throw new RivuletError(
       "bad-option",
-      `--ice must be such as stun:stun.example or turn:USER:PASSWORD@turn.example, not "${text}".`,
+      `--ice must be a URL such as stun:stun.example or turn:USER:PASSWORD@turn.example, not "${text}".`,
     );
   const [, scheme, username, credential, host] = parts;
   const urls = `${scheme}:${host}`;
@@ -88,7 +91,7 @@ function parseRate(text: string | undefined): number {
   if (rate >= LEAST_UPLOAD_BYTES_PER_SECOND) return rate;
   throw new RivuletError(
     "bad-option",
-    `--upload-rate must be a whole number of at least ${LEAST_UPLOAD_BYTES_PER_SECOND}, bytes per second, not "${text}".`,
+    `--upload-rate must be an integer of at least ${LEAST_UPLOAD_BYTES_PER_SECOND} (bytes per second), not "${text}".`,
   );
 }
 

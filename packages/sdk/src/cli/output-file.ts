@@ -3,12 +3,12 @@ import { basename, dirname, join } from "node:path";
 import { RivuletError } from "../base/errors.ts";
 
 /**
- * Checks that a file can be written, and returns its absolute name without links.
+ * Checks that a file can be written, and returns its absolute name with symbolic links resolved.
  * @throws RivuletError `bad-option` when its folder is missing, or when the name is that of something else.
  */
 export async function outputLocation(file: string): Promise<string> {
   const folder = await realpath(dirname(file)).catch((cause: unknown) => {
-    const message = `There is no folder "${dirname(file)}" to write to; create it first.`;
+    const message = `The output folder "${dirname(file)}" does not exist; create it first.`;
     throw new RivuletError("bad-option", message, { cause });
   });
   const target = await realpath(file).catch(() => join(folder, basename(file)));

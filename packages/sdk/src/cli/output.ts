@@ -55,11 +55,11 @@ function jsonOutput({ stdout }: Terminal): Output {
     report: write,
     print: () => {},
     result: write,
-    showProgress: ({ fileDoneBytes: _, peers, error, remainingMs, tracker, ...figures }) => {
-      if (figures.state === "stopped") return;
+    showProgress: ({ fileDoneBytes: _, peers, error, remainingMs, tracker, ...stats }) => {
+      if (stats.state === "stopped") return;
       write({
         type: "progress",
-        ...figures,
+        ...stats,
         remainingMs: remainingMs ?? null,
         peers: peers.length,
         signaling: tracker,
@@ -117,7 +117,7 @@ function barTexts(progress: ShareProgress): Readonly<Record<string, string>> {
     rate: formatBytes(Math.round(progress.bytesPerSecond)),
     left:
       state === "waiting"
-        ? `waiting: nobody here has ${formatBytes(missingBytes)}`
+        ? `waiting: no peer has ${formatBytes(missingBytes)}`
         : remainingMs === undefined
           ? state
           : `${formatSeconds(remainingMs / 1000)} left`,
@@ -127,7 +127,7 @@ function barTexts(progress: ShareProgress): Readonly<Record<string, string>> {
 
 /**
  * Characters that control a terminal, are invisible, or reverse the text after them, so that the name of a program seems to
- * end in `.pdf`. File names come from strangers.
+ * end in `.pdf`. File names come from untrusted peers.
  */
 const UNSAFE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u00ad\u200b\u2060-\u2064\ufeff]/gu;
 

@@ -19,12 +19,12 @@ export const LISTEN_ARGUMENTS = {
 } as const;
 
 export const LISTEN_USAGE = `  --listen [IP:]PORT
-                    let pages dial this UDP port without a signaling server, and print its address; 0 takes a free port
+                    accept pages on this UDP port without a signaling server, and print the address; 0 picks a free port
   --public-address IP[:PORT]
-                    where pages reach that port, behind a router or in a container
-  --key-file FILE   the key that keeps the address the same, made on first use;
-                    by default ~/.local/state/rivulet/super-peer-PORT.pem
-  --searchable      answer pages' searches with the names of the files
+                    the address that pages dial, behind NAT or in a container
+  --key-file FILE   the private key and certificate that keep the address stable, created on first use;
+                    ~/.local/state/rivulet/super-peer-PORT.pem by default
+  --searchable      respond to pages' searches with file names
 `;
 
 export interface Listening extends Omit<ListenerOptions, "certificate"> {
@@ -46,17 +46,17 @@ export function readListening(
     if (stray) throw new RivuletError("bad-option", `--${stray} needs --listen PORT.`);
     return undefined;
   }
-  const { host, port } = readEnd(listen.replace(/^(0\.0\.0\.0|\[::\]):/, ""));
+  const { host, port } = readHostAndPort(listen.replace(/^(0\.0\.0\.0|\[::\]):/, ""));
   if (port === undefined)
     throw new RivuletError(
       "bad-option",
       `--listen must be a port from 0 to ${MAX_PORT}, such as 4433 or 192.168.1.20:4433, not "${listen}".`,
     );
-  const outside = publicAddress === undefined ? { host: host ?? ownHost() } : readEnd(publicAddress);
+  const outside = publicAddress === undefined ? { host: host ?? ownHost() } : readHostAndPort(publicAddress);
   if (outside.host === undefined || outside.port === 0)
     throw new RivuletError(
       "bad-option",
-      `--public-address must be such as 203.0.113.7, 203.0.113.7:4433 or [2001:db8::7]:4433, not "${publicAddress}". Browsers dial no host names.`,
+      `--public-address must be an IP address such as 203.0.113.7, 203.0.113.7:4433 or [2001:db8::7]:4433, not "${publicAddress}". Browsers cannot dial host names.`,
     );
   return {
     host,
@@ -69,8 +69,8 @@ export function readListening(
   };
 }
 
-/** Reads an IP address, a port, or both; of anything else, neither. */
-function readEnd(text: string): { readonly host?: string | undefined; readonly port?: number } {
+/** Reads an IP address, a port, or both. Empty for invalid input. */
+function readHostAndPort(text: string): { readonly host?: string | undefined; readonly port?: number } {
   const bare = text.replace(/^\[(.*)\]$/, "$1");
   if (isHost(bare)) return { host: bare };
   const [, bracketed, host = bracketed, digits] = /^(?:\[(.+)\]:|([^:]+):)?(\d+)$/.exec(text) ?? [];
@@ -78,7 +78,7 @@ function readEnd(text: string): { readonly host?: string | undefined; readonly p
   return port <= MAX_PORT && (host === undefined || isHost(host)) ? { host, port } : {};
 }
 
-/** One for each port, because two super peers with one key would have one place in the network. */
+/** One for each port, because two super peers with one key would have the same node id in the overlay. */
 function defaultKeyFile(port: number): string {
   const state = process.env.XDG_STATE_HOME || join(homedir(), ".local", "state");
   return join(state, "rivulet", `super-peer-${port}.pem`);
@@ -104,10 +104,10 @@ export async function listen(
   served: string,
 ): Promise<UdpListener> {
   const { keyFile } = listening;
-  if (keyFile && (await withoutLinks(resolve(keyFile))).startsWith(join(await realpath(served), sep)))
+  if (keyFile && (await resolveSymlinks(resolve(keyFile))).startsWith(join(await realpath(served), sep)))
     throw new RivuletError(
       "bad-option",
-      `The key file "${keyFile}" would be published with "${served}". Name a place outside of it with --key-file.`,
+      `The key file "${keyFile}" would be published with "${served}". Pass a --key-file outside that folder.`,
     );
   const certificate = keyFile ? await keptCertificate(keyFile) : makeCertificate();
   const { openListener } = await import("../platform/webrtc-direct/listener.ts");
@@ -115,10 +115,10 @@ export async function listen(
 }
 
 /** Also for a path whose end does not exist yet. */
-function withoutLinks(path: string): Promise<string> {
+function resolveSymlinks(path: string): Promise<string> {
   const folder = dirname(path);
   return realpath(path).catch(async () =>
-    folder === path ? path : join(await withoutLinks(folder), basename(path)),
+    folder === path ? path : join(await resolveSymlinks(folder), basename(path)),
   );
 }
 
@@ -131,10 +131,10 @@ export function reportAddress(listener: UdpListener, { keyFile }: Listening, out
   output.print(
     keyFile
       ? `The address depends on the key in ${keyFile}: keep that file, and keep it secret.`
-      : "The address is for this run only. With a fixed port it lasts.",
+      : "The address is for this run only. Use a fixed port for a stable address.",
   );
   if (isPrivate(host))
     output.print(
-      `${host} cannot be reached from the internet. For that, forward the port and give --public-address.`,
+      `${host} cannot be reached from the internet. Behind NAT, forward the port and pass --public-address.`,
     );
 }

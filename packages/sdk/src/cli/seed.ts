@@ -33,14 +33,14 @@ import { untilSignal } from "./signals.ts";
 const USAGE = `Usage: rivulet seed DIR --manifest FILE --signal URL [OPTIONS]
        rivulet seed DIR --manifest FILE --listen PORT [OPTIONS]
 
-Keeps a site's content available when no viewer is there: a peer like any other, which has all of DIR, until Ctrl-C. Every
-piece is compared with the manifest before it is sent; what differs is not offered.
+Runs a super peer that seeds DIR until Ctrl-C, so that a site's files are available when no visitor has them. Each piece is
+verified against the manifest before it is uploaded; pieces that do not match are not seeded.
 
-  --manifest FILE   what \`rivulet manifest DIR\` wrote, a file or a URL; byte for byte what the site serves
-  --json            for programs: what happens, one JSON object a line
-${LISTEN_USAGE}${SWARM_USAGE}  --help            print this
+  --manifest FILE   the output of \`rivulet manifest DIR\`, as a file or a URL; byte-identical to the one that the site serves
+  --json            print events as JSON, one object per line
+${LISTEN_USAGE}${SWARM_USAGE}  --help            print this help
 
-The signaling server is the one that the site's pages name. If it requires tokens, use --token-file: tokens expire.
+Use the same signaling server as the site's pages. If it requires tokens, use --token-file, because tokens expire.
 `;
 
 const ARGUMENTS = {
@@ -52,7 +52,7 @@ const ARGUMENTS = {
 } as const;
 
 export const seedCommand: Command = {
-  summary: "keep a site's content available: rivulet seed DIR --manifest FILE",
+  summary: "seed a site's files as a super peer: rivulet seed DIR --manifest FILE",
   usage: USAGE,
   run(args, terminal) {
     const { values, positionals } = readArguments(args, ARGUMENTS);
@@ -79,22 +79,22 @@ function readOptions(
   [directory, surplus]: readonly string[],
 ): SeedOptions {
   if (directory === undefined)
-    throw new RivuletError("bad-option", "Name the folder: rivulet seed DIR --manifest FILE.");
+    throw new RivuletError("bad-option", "Missing folder: rivulet seed DIR --manifest FILE.");
   if (surplus !== undefined)
-    throw new RivuletError("bad-option", `One folder at a time; "${surplus}" is one too many.`);
+    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one folder.`);
   if (values.manifest === undefined)
-    throw new RivuletError("bad-option", "Which manifest? Give --manifest FILE or URL.");
+    throw new RivuletError("bad-option", "Missing manifest. Pass --manifest FILE or URL.");
   const given = values.signal ?? process.env.RIVULET_SIGNAL;
   const listening = readListening(values);
   if (listening && values.relay)
     throw new RivuletError(
       "bad-option",
-      "--relay hides this machine's address, and --listen publishes it. Give one of them.",
+      "--relay hides this machine's IP address, but --listen publishes it. Use only one of them.",
     );
   if (!given && !listening)
     throw new RivuletError(
       "bad-option",
-      "Which signaling server? Give --signal URL, or set RIVULET_SIGNAL. With --listen PORT none is needed.",
+      "Missing signaling server. Pass --signal URL or set RIVULET_SIGNAL, or use --listen PORT, which needs none.",
     );
   const signal = given
     ? parseSignal(given, values.signal === undefined ? "RIVULET_SIGNAL" : "--signal")
@@ -115,7 +115,10 @@ async function seed(
   const { report, print } = output;
   const { manifest, content } = await load(source);
   if (manifest.live)
-    throw new RivuletError("bad-option", `${source} is that of a live stream, whose segments come and go.`);
+    throw new RivuletError(
+      "bad-option",
+      `${source} is the manifest of a live stream, which cannot be seeded.`,
+    );
   const geometry = new Geometry(manifest);
   const folder = await SeededFolder.open(directory, geometry);
   const platform = await openNodePlatform();
@@ -142,7 +145,7 @@ async function seed(
         session.has(content, piece),
       );
     };
-    const network =
+    const superPeer =
       listener &&
       openSuperPeer({
         listener,
@@ -162,8 +165,8 @@ async function seed(
       now: platform.now,
       random: platform.random,
       randomBytes: platform.randomBytes,
-      transport: network?.transport ?? transport,
-      signaling: openTracker(network?.tracker ?? server),
+      transport: superPeer?.transport ?? transport,
+      signaling: openTracker(superPeer?.tracker ?? server),
       pieces: { verify: async () => undefined, keep: () => undefined, read: (piece) => folder.read(piece) },
       onEvent: (event) => {
         if (event.type === "uploaded") uploadedBytes += event.bytes;
@@ -183,10 +186,10 @@ async function seed(
         : `${different.length} file(s) differ from the manifest, or are missing: ${someOf(different)}.`,
     );
     if (listener && listening) reportAddress(listener, listening, output);
-    print(`Seeding ${formatBytes(haveBytes)} of ${formatBytes(totalBytes)}. Ctrl-C ends it.`);
+    print(`Seeding ${formatBytes(haveBytes)} of ${formatBytes(totalBytes)}. Press Ctrl-C to stop.`);
     await interrupted;
     session.close();
-    report({ type: "stopped", uploadedBytes }, `Ended: ${formatBytes(uploadedBytes)} sent.`);
+    report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
   } finally {
     listener?.close();
     await folder.close();
@@ -194,7 +197,7 @@ async function seed(
   }
 }
 
-/** Also reports the signaling server's state, which the session cannot tell from the network's. */
+/** Also reports the signaling server's state, which the session cannot tell from the overlay's. */
 function reporting(
   events: TrackerEvents,
   {
@@ -214,10 +217,10 @@ function reporting(
     },
     onDown() {
       events.onDown();
-      const reason = platform.signalingFailure ?? "it does not answer";
+      const reason = platform.signalingFailure ?? "it does not respond";
       report(
         { type: "signaling", state: "down" },
-        `The signaling server cannot be reached: ${reason}. Trying again.`,
+        `The signaling server cannot be reached: ${reason}. Retrying.`,
       );
     },
   };
@@ -237,7 +240,7 @@ function load(source: string): ReturnType<typeof loadManifest> {
     if (savedEncoding(bytes) !== "utf-8")
       throw new RivuletError(
         "manifest-malformed",
-        `The manifest ${source} is in UTF-16, as > in PowerShell writes it, and no browser reads that. Write it with \`rivulet manifest DIR --out FILE\`.`,
+        `The manifest ${source} is UTF-16, which PowerShell's > writes, but browsers need UTF-8. Write it with \`rivulet manifest DIR --out FILE\`.`,
       );
     return new Response(new Uint8Array(bytes));
   };

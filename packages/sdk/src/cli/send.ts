@@ -14,19 +14,19 @@ import { untilSignal } from "./signals.ts";
 
 const USAGE = `Usage: rivulet send FILE... [--page URL] [--password TEXT | --ask-password] [--once] [OPTIONS]
 
-Sends files and folders to whoever opens the link that it prints, from here and from each other, until Ctrl-C. It begins
-with the first pieces while the rest is hashed.
+Shares files and folders, prints their link, and seeds until Ctrl-C. Receivers also download from each other. The transfer
+starts while the files are still being hashed.
 
-  --page URL        the page that receives, to which the link leads; without one the link is for \`rivulet get\`
-  --password TEXT   who opens the link must know this too; also RIVULET_PASSWORD
-  --ask-password    ask for it here, unseen
-  --once            end when somebody has everything that can be sent; exit code 1 when something could not
-  --hidden          also what starts with a dot
-  --json            for programs: what happens, one JSON object a line, the link first
-${SWARM_USAGE}  --help            print this
+  --page URL        print a share URL on this page; without it, print a \`rivulet get\` command
+  --password TEXT   require this password in addition to the link; also RIVULET_PASSWORD
+  --ask-password    prompt for the password, without echo
+  --once            exit when one receiver has everything; the exit code is 1 if a file could not be sent
+  --hidden          include dotfiles
+  --json            print events as JSON, one object per line, starting with the link
+${SWARM_USAGE}  --help            print this help
 
-Without --signal the page is asked: a file share.json beside it, {"signal":"wss://..."}. Names that start with a dot, and
-links that lead out of a folder, are left out; what cannot be read is too, by its name.
+Without --signal, the server is read from share.json next to the page: {"signal":"wss://..."}. Dotfiles, unreadable files
+and symbolic links that point outside their folder are skipped.
 `;
 
 const ARGUMENTS = {
@@ -41,7 +41,7 @@ const ARGUMENTS = {
 } as const;
 
 export const sendCommand: Command = {
-  summary: "send files to who has the link: rivulet send FILE...",
+  summary: "share files by link: rivulet send FILE...",
   usage: USAGE,
   run(args, terminal) {
     const { values, positionals } = readArguments(args, ARGUMENTS);
@@ -59,7 +59,7 @@ interface SendContext {
 
 async function send(paths: readonly string[], { values, terminal, output }: SendContext): Promise<number> {
   if (paths.length === 0)
-    throw new RivuletError("bad-option", "Name what is to be sent: rivulet send FILE...");
+    throw new RivuletError("bad-option", "Missing file or folder: rivulet send FILE...");
   const page = values.page === undefined ? undefined : parsePage(values.page);
   const options = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page });
@@ -94,7 +94,7 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
 /** Undefined when nothing was left out. */
 export function leftOutSentence({ hiddenCount, skippedLinks }: FileSource): string | undefined {
   if (hiddenCount + skippedLinks === 0) return undefined;
-  return `Left out ${hiddenCount} name(s) that start with a dot and ${skippedLinks} link(s) that lead out of their folder.`;
+  return `Skipped ${hiddenCount} dotfile(s) and ${skippedLinks} symbolic link(s) that point outside their folder.`;
 }
 
 /** A receiver stays connected for several times as long after it has everything. */
@@ -114,7 +114,7 @@ async function serve(share: SendingShare, { once, isAll, output }: ServeOptions)
   const { totalBytes } = share.progress;
   output.report(
     { type: "files", files: share.files, totalBytes },
-    `Sending ${share.files.length} file(s), ${formatBytes(totalBytes)}. Ctrl-C ends it.`,
+    `Sending ${share.files.length} file(s), ${formatBytes(totalBytes)}. Press Ctrl-C to stop.`,
   );
   const completeReceivers = new Set<string>();
   const checkReceivers = ({ peers, uploadedBytes }: ShareProgress) => {
@@ -146,7 +146,7 @@ async function serve(share: SendingShare, { once, isAll, output }: ServeOptions)
   try {
     const signal = await Promise.race([untilSignal(ended.signal), failed]);
     const { uploadedBytes } = share.progress;
-    output.report({ type: "stopped", uploadedBytes }, `Ended: ${formatBytes(uploadedBytes)} sent.`);
+    output.report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
     return signal === undefined && !(isAll && share.lost.length === 0) ? 1 : 0;
   } finally {
     clearInterval(checking);

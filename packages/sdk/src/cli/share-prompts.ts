@@ -9,8 +9,8 @@ import { parseSignal } from "./node-client.ts";
 import { EXIT_CODES } from "./signals.ts";
 
 /**
- * The password from the command line or the environment. Otherwise, if `ask` is true, the user types it, unseen.
- * @throws RivuletError `password-needed` when nobody can be asked.
+ * The password from the command line or the environment. Otherwise, if `ask` is true, prompts for it without echo.
+ * @throws RivuletError `password-needed` when stdin is not a terminal.
  */
 export async function passwordFor(
   { given, ask }: { readonly given: string | undefined; readonly ask: boolean },
@@ -21,7 +21,7 @@ export async function passwordFor(
   if (!process.stdin.isTTY)
     throw new RivuletError(
       "password-needed",
-      "This link needs a password: give --password TEXT, or set RIVULET_PASSWORD.",
+      "This link needs a password: pass --password TEXT, or set RIVULET_PASSWORD.",
     );
   stderr.write("Password: ");
   // `readline` would show what is typed.
@@ -36,7 +36,7 @@ export async function passwordFor(
   try {
     return await new Promise<string>((resolve, reject) => {
       reader.once("line", resolve);
-      reader.once("close", () => reject(new RivuletError("password-needed", "No password was given.")));
+      reader.once("close", () => reject(new RivuletError("password-needed", "No password was entered.")));
     });
   } finally {
     reader.close();
@@ -63,7 +63,7 @@ export async function findSignal({
   if (page === undefined)
     throw new RivuletError(
       "bad-option",
-      "Which signaling server? Give --signal URL, set RIVULET_SIGNAL, or give the whole link with its page.",
+      "Missing signaling server. Pass --signal URL, set RIVULET_SIGNAL, or use a full URL whose page has a share.json.",
     );
   return loadSignal(page);
 }
@@ -78,7 +78,7 @@ async function loadSignal(page: string): Promise<string> {
   const failure = (why: string, cause?: unknown) =>
     new RivuletError(
       "connection-failed",
-      `Which signaling server ${page} uses cannot be told: ${url} ${why}. Give --signal URL.`,
+      `Cannot find the signaling server of ${page}: ${url} ${why}. Pass --signal URL.`,
       { cause },
     );
   const connect = await openProxies();
@@ -88,14 +88,15 @@ async function loadSignal(page: string): Promise<string> {
       throw failure(`cannot be reached (${unreachedBecause(cause, proxyFor(url))})`, cause);
     },
   );
-  if (status !== 200) throw failure(`answered ${status}`);
-  if (text.length > MAX_BYTES) throw failure("is too long");
+  if (status !== 200) throw failure(`returned HTTP ${status}`);
+  if (text.length > MAX_BYTES) throw failure("is too large");
   try {
     const { signal } = JSON.parse(text) as { readonly signal?: unknown };
-    if (typeof signal !== "string" || signal === "") throw new TypeError("There is no text called signal.");
+    if (typeof signal !== "string" || signal === "")
+      throw new TypeError("`signal` is not a non-empty string.");
     // The URL may be relative, if the page's own host is the signaling server.
     return parseSignal(new URL(signal, url.href.replace(/^http/, "ws")).href, `${url}`);
   } catch (cause) {
-    throw failure("names none", cause);
+    throw failure("has no valid `signal` URL", cause);
   }
 }

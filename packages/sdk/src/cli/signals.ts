@@ -18,7 +18,7 @@ export function untilSignal(ended?: AbortSignal): Promise<EndSignal | undefined>
 }
 
 /**
- * Runs a command and returns its exit code. Ctrl-C ends the program at once, unless the command has a listener for it and
+ * Runs a command and returns its exit code. Ctrl-C exits immediately, unless the command has a listener for it and
  * ends by itself; then the exit code is that of SIGINT. SIGTERM is how services are stopped, so it does not count as a
  * failure.
  */

@@ -40,7 +40,7 @@ test("when the links cannot be written the manifest still is, with a warning", a
   const files = { "rivulet.json.chain": "", "0.ts": "x", "index.m3u8": playlist(["0.ts"]) };
   const { look, reported } = stage(t, { files });
   assert.deepEqual(await look(), ["0.ts"]);
-  assert.match(reported.join(), /cannot be written .* viewers load the whole manifest/);
+  assert.match(reported.join(), /cannot be written .* viewers reload the whole manifest/);
 });
 
 test("a link that fits no frame is left to the manifest, and only the chain's own files are removed", async (t) => {

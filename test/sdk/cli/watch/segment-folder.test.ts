@@ -185,7 +185,7 @@ test("each limit leaves out the oldest files, or the one that exceeds it, and is
     [{ pieces: 2 }, ["2.ts", "3.ts"], /has reached 2 pieces/],
     [{ manifestBytes: 4096 + 700 }, ["2.ts", "3.ts"], /has reached 4\.7 KiB/],
     [{ pathLength: 4 }, names, /path of "long\.ts" is over 4 characters/],
-    [{ segmentBytes: 9 }, names, /"long\.ts" is over 9 B, no live segment/],
+    [{ segmentBytes: 9 }, names, /"long\.ts" is over 9 B, too large for a live segment/],
   ] as const) {
     const hasLong = listed.length === 3;
     const long = hasLong ? { "long.ts": "over nine bytes", "longer.ts": "over nine bytes" } : {};

@@ -89,7 +89,10 @@ test("when the numbers are used up, a new stream begins", async (context) => {
   const next = live.manifest();
   assert.notEqual(next.live?.stream, last.live?.stream);
   assert.deepEqual(firsts(next), { "0.ts": 0, "1.ts": 1, "2.ts": 2 });
-  assert.match(live.reported.join("\n"), /^The stream's piece numbers are used up: a new stream begins\.$/);
+  assert.match(
+    live.reported.join("\n"),
+    /^The stream's piece numbers are exhausted: starting a new stream\.$/,
+  );
 });
 
 test("a file in the manifest's place that is not a live manifest is reported and replaced", async (context) => {
@@ -108,9 +111,9 @@ test("a file in the manifest's place that is not a live manifest is reported and
     ["missing/m.json", /^$/],
     ["live.json", /^$/],
     ["live-by-an-editor.json", /^$/],
-    ["half.json", /half\.json" is replaced by .* a new stream: what was there is not a sound manifest\.$/],
-    ["foreign.json", /foreign\.json" is replaced by .* not a sound manifest\.$/],
-    ["still.json", /still\.json" was a manifest of files that stay as they are; it is replaced/],
+    ["half.json", /half\.json" is replaced by .* a new stream: the existing file is not a valid manifest\.$/],
+    ["foreign.json", /foreign\.json" is replaced by .* not a valid manifest\.$/],
+    ["still.json", /still\.json" was a static manifest; it is replaced/],
     ["huge.json", /huge\.json" is replaced by .* cannot be read \(it has over 67108864 bytes\)/],
     ["folder.json", /folder\.json" is replaced by .* cannot be read \(EISDIR/],
   ] as const) {

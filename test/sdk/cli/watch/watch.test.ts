@@ -47,10 +47,10 @@ test("--watch lists each segment, returns 0 after SIGTERM and 130 after Ctrl-C, 
     for (let index = 0; index < 9; index++) manifest = await untilManifest(out, lists(next()));
     const { status, stdout, stderr } = await watcher.stop(signal);
     assert.deepEqual([status, stdout], [signal === "SIGINT" ? 130 : 0, ""], stderr);
-    const story = before ? "goes on with" : "begins";
+    const story = before ? "resumes" : "starts";
     assert.match(
       stderr,
-      new RegExp(`^Watching .*rivulet\\.json ${story} the live stream [\\w-]{22}\\..*\nEnded\\. .*\n$`),
+      new RegExp(`^Watching .*rivulet\\.json ${story} the live stream [\\w-]{22}\\..*\nStopped\\. .*\n$`),
     );
     assert.ok((before?.live?.nextPiece ?? 0) < (manifest.live?.nextPiece ?? 0));
     if (before) {
@@ -97,16 +97,16 @@ test("another file in the manifest's place is replaced, and that is reported", a
 test("--watch returns 2 for wrong arguments and 1 for a missing folder", async (context) => {
   const folder = plant(context, { "a.txt": "a" });
   const calls: readonly (readonly [args: readonly string[], status: number, message: RegExp])[] = [
-    [["--watch"], 2, /Name the folder/],
-    [["--wacth", folder], 2, /no option --wacth\. Did you mean --watch\?/],
+    [["--watch"], 2, /Missing folder/],
+    [["--wacth", folder], 2, /Unknown option --wacth\. Did you mean --watch\?/],
     [["--watch=yes", folder], 2, /--watch takes no value/],
-    [["--watch", folder, "--kep", "3"], 2, /no option --kep\. Did you mean --keep\?/],
+    [["--watch", folder, "--kep", "3"], 2, /Unknown option --kep\. Did you mean --keep\?/],
     [["--keep", "3", folder], 2, /--keep is for --watch only/],
     ...["0", "100001", "1.5", "x"].map(
       (keep) =>
-        [["--watch", folder, "--keep", keep], 2, /--keep must be a whole number from 1 to 100000/] as const,
+        [["--watch", folder, "--keep", keep], 2, /--keep must be an integer from 1 to 100000/] as const,
     ),
-    [["--watch", folder, "--out", join(folder, "no/m.json")], 2, /no folder/],
+    [["--watch", folder, "--out", join(folder, "no/m.json")], 2, /does not exist/],
     [["--watch", join(folder, "missing")], 1, /There is no readable folder/],
     [["--watch", join(folder, "a.txt")], 1, /is a file; name the folder/],
   ];

@@ -91,7 +91,7 @@ test("a manifest that cannot be written is reported once each time, and written 
     await assert.rejects(live.settle(), /EISDIR/, "the stage's own reading");
     await assert.rejects(live.settle(), /EISDIR/);
     assert.equal(live.reported.length, time, live.reported.join("\n"));
-    assert.match(live.reported[time - 1] ?? "", /rivulet\.json" cannot be written .* tried again/);
+    assert.match(live.reported[time - 1] ?? "", /rivulet\.json" cannot be written .* Retrying/);
     rmSync(live.output, { recursive: true });
     assert.deepEqual(await live.settle(), ["0.ts"]);
   }
@@ -107,7 +107,7 @@ test("a missing folder is reported once each time, and watched again when it is 
     await assert.rejects(live.look(), /ENOENT/, "the stage's own reading");
     await assert.rejects(live.look(), /ENOENT/);
     assert.equal(live.reported.length, time, live.reported.join("\n"));
-    assert.match(live.reported[time - 1] ?? "", /no readable folder .* tried again/);
+    assert.match(live.reported[time - 1] ?? "", /no readable folder .* Retrying/);
     renameSync(`${live.directory}-away`, live.directory);
     assert.deepEqual(await live.look(), ["0.ts"]);
   }

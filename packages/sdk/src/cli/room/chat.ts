@@ -6,13 +6,13 @@ import { type MemberNames, nameOf } from "./member-names.ts";
 import type { Screen } from "./screen.ts";
 
 export const CHAT_HELP = [
-  "  TEXT              say it to all; //TEXT for one that begins with a slash",
-  "  /msg NAME TEXT    say it to one: ann, ann#2 or #2",
-  "  /who              who is here",
-  "  /send PATH        offer a file or a folder",
-  "  /files [WORDS]    what is offered, or what has these words in its name",
-  "  /get NUMBER       take it, and hold it for others; also /get WORDS",
-  "  /help             this list",
+  "  TEXT              send a message to everyone; write //TEXT for a leading slash",
+  "  /msg NAME TEXT    send a private message to ann, ann#2 or #2",
+  "  /who              list the members",
+  "  /send PATH        share a file or folder",
+  "  /files [WORDS]    list or search the shared files",
+  "  /get NUMBER       download a share and seed it; also /get WORDS",
+  "  /help             list these commands",
   "  /quit             leave; also Ctrl-C and Ctrl-D",
 ];
 
@@ -64,7 +64,7 @@ export class Chat {
 
   /**
    * Resolves when the line's work is done.
-   * @throws RivuletError with a sentence for the user; the chat goes on.
+   * @throws RivuletError with a sentence for the user; the chat continues.
    */
   async enter(line: string): Promise<void> {
     if (line.trim() === "") return;
@@ -74,7 +74,7 @@ export class Chat {
     if (command) return command(rest.trim());
     const meant = meantName(name, [...this.#commands.keys()]);
     const hint = meant === undefined ? "/help lists them." : `Did you mean /${meant}?`;
-    throw new RivuletError("bad-option", `There is no command /${name}. ${hint}`);
+    throw new RivuletError("bad-option", `Unknown command /${name}. ${hint}`);
   }
 
   async #sayToAll(text: string): Promise<void> {
@@ -88,7 +88,7 @@ export class Chat {
 
   async #sayToOne(rest: string): Promise<void> {
     const [, name, text] = /^(\S+)\s+(.+)$/s.exec(rest) ?? [];
-    if (!name || !text) throw new RivuletError("bad-option", "Say to whom, and what: /msg NAME TEXT.");
+    if (!name || !text) throw new RivuletError("bad-option", "Usage: /msg NAME TEXT.");
     await this.#topic.send(messageOf(text), { to: this.#parts.names.find(name).id });
   }
 
@@ -96,7 +96,7 @@ export class Chat {
     const { room, screen, names } = this.#parts;
     screen.print(`  ${nameOf(room.self)} (you)`);
     for (const member of room.members.values())
-      screen.print(`  ${names.of(member)}${member.direct ? "" : " (through others)"}`);
+      screen.print(`  ${names.of(member)}${member.direct ? "" : " (relayed)"}`);
   }
 
   #help(): void {
@@ -117,5 +117,5 @@ function textOf(value: unknown): string | undefined {
   const text = (value as { readonly text?: unknown } | null | undefined)?.text;
   if (typeof text !== "string") return undefined;
   const start = text.slice(0, MAX_TEXT_LENGTH).replace(/\r?\n/g, " ↵ ").replaceAll("\t", " ");
-  return text.length > MAX_TEXT_LENGTH ? `${start}… (cut off)` : start;
+  return text.length > MAX_TEXT_LENGTH ? `${start}… (truncated)` : start;
 }

@@ -12,7 +12,7 @@ import { openFileSource } from "../../share/terminal/file-source.ts";
 import { receiveShare } from "../../share/transfer/receive.ts";
 import { sendShare } from "../../share/transfer/send.ts";
 import type { RunningShare, ShareSettings } from "../../share/transfer/share.ts";
-import { FAREWELL_MS } from "../get.ts";
+import { LINGER_MS } from "../get.ts";
 import { leftOutSentence } from "../send.ts";
 import type { MemberNames } from "./member-names.ts";
 import type { Screen } from "./screen.ts";
@@ -23,14 +23,14 @@ interface FilesParts {
   readonly names: MemberNames;
   readonly platform: PeerPlatform;
   readonly settings: ShareSettings;
-  /** Where taken files go. */
+  /** The destination of downloads. */
   readonly folder: string;
 }
 
-/** Of more new entries at once only the count is shown. */
+/** Of a larger burst of new entries, only the count is shown. */
 const MAX_ANNOUNCED = 5;
 
-/** The room's library in a terminal: offers files from the disk, and takes others to it. */
+/** The room's library in a terminal: shares files from disk, and downloads to it. */
 export class RoomFiles {
   readonly #parts: FilesParts;
   /** By `keyOf`. A number is never given again, so that `/get 3` takes what the user saw as 3. */
@@ -38,20 +38,20 @@ export class RoomFiles {
   #lastNumber = 0;
   readonly #shares = new Set<RunningShare>();
   /** By link; undefined while it is being opened. */
-  readonly #taking = new Map<string, RunningShare | undefined>();
-  /** Links of own offers that nobody else has yet. */
-  readonly #untaken = new Set<string>();
+  readonly #downloads = new Map<string, RunningShare | undefined>();
+  /** Tokens of this member's shares that nobody has downloaded yet. */
+  readonly #undelivered = new Set<string>();
 
   constructor(parts: FilesParts) {
     this.#parts = parts;
     parts.room.on("library", () => this.#announce());
   }
 
-  /** Resolves when it is offered. */
+  /** Resolves when it is published. */
   async send(typed: string): Promise<void> {
     const { room, screen, settings, platform } = this.#parts;
     const path = pathOf(typed);
-    if (path === "") throw new RivuletError("bad-option", "Name a file or a folder: /send PATH.");
+    if (path === "") throw new RivuletError("bad-option", "Usage: /send PATH.");
     const source = await openFileSource([path]);
     let share: Awaited<ReturnType<typeof sendShare>> | undefined;
     try {
@@ -62,7 +62,7 @@ export class RoomFiles {
       await (share ? this.#stop(share) : source.close());
       throw error;
     }
-    this.#untaken.add(share.token);
+    this.#undelivered.add(share.token);
     this.#announce();
     const leftOut = leftOutSentence(source);
     if (leftOut) screen.notice(leftOut);
@@ -72,10 +72,10 @@ export class RoomFiles {
     const { room, screen } = this.#parts;
     this.#announce();
     const entries = room.library.find(words);
-    if (entries.length === 0) screen.notice(nothingOffered(words).message);
+    if (entries.length === 0) screen.notice(noMatch(words).message);
     for (const entry of entries)
       screen.print(
-        `  ${this.#numbers.get(keyOf(entry))}  ${describe(entry)}, held by ${this.#holdersOf(entry)}`,
+        `  ${this.#numbers.get(keyOf(entry))}  ${describe(entry)}, seeded by ${this.#holdersOf(entry)}`,
       );
   }
 
@@ -85,38 +85,38 @@ export class RoomFiles {
     const entry = this.#choose(which);
     const { link } = entry;
     if (entry.holders.includes(room.self.id)) return screen.notice(`You have ${describe(entry)} already.`);
-    if (this.#taking.has(link)) return screen.notice(`${describe(entry)} is on its way.`);
-    this.#taking.set(link, undefined);
-    screen.notice(`Taking ${describe(entry)}.`);
+    if (this.#downloads.has(link)) return screen.notice(`${describe(entry)} is already downloading.`);
+    this.#downloads.set(link, undefined);
+    screen.notice(`Downloading ${describe(entry)}.`);
     try {
       const share = await room.library.fetch(entry, (token) =>
         receiveShare({ token, openSink: (id) => FileSink.open(folder, id), settings, platform, seed: true }),
       );
-      this.#taking.set(link, share);
+      this.#downloads.set(link, share);
       this.#keep(share);
       await this.#receive(share, entry);
       screen.notice(`Saved ${someOf(share.sink.names().map((name) => JSON.stringify(join(folder, name))))}.`);
     } catch (error) {
-      const share = this.#taking.get(link);
+      const share = this.#downloads.get(link);
       if (share) await this.#stop(share);
       throw error;
     } finally {
-      this.#taking.delete(link);
+      this.#downloads.delete(link);
       this.#showProgress();
     }
     // A pipe may end here, and the sender may be waiting for the news.
-    await sleep(FAREWELL_MS);
+    await sleep(LINGER_MS);
   }
 
-  /** Resolves when each own offer has another holder, so that it stays in the room without this member. */
+  /** Resolves when each of this member's shares has another seeder, so that it stays in the room without this member. */
   async handOver(): Promise<void> {
     const { room, screen } = this.#parts;
-    if (this.#untaken.size === 0) return;
-    screen.notice("Staying until somebody has taken what you offer. Ctrl-C ends it.");
-    await new Promise<void>((resolve) => room.on("library", () => this.#untaken.size === 0 && resolve()));
+    if (this.#undelivered.size === 0) return;
+    screen.notice("Waiting until somebody has downloaded your files. Press Ctrl-C to stop.");
+    await new Promise<void>((resolve) => room.on("library", () => this.#undelivered.size === 0 && resolve()));
   }
 
-  /** What was taken in part stays on the disk, to go on with. */
+  /** Partial downloads stay on disk, to be resumed. */
   async close(): Promise<void> {
     await Promise.all([...this.#shares].map((share) => this.#stop(share)));
   }
@@ -125,7 +125,7 @@ export class RoomFiles {
     this.#shares.add(share);
     share.on("problem", ({ error }) => {
       // `get` rejects with the error that ends it.
-      const endsGet = share.progress.state === "failed" && [...this.#taking.values()].includes(share);
+      const endsGet = share.progress.state === "failed" && [...this.#downloads.values()].includes(share);
       if (!endsGet) this.#parts.screen.notice(error.message);
     });
   }
@@ -144,7 +144,7 @@ export class RoomFiles {
         if (!["looking", "waiting"].includes(share.progress.state)) return;
         if (room.library.find().some(({ link, holders }) => link === entry.link && holders.length > 0))
           return;
-        const advice = "When a holder is back, /get goes on where it stopped.";
+        const advice = "When a seeder is back, /get resumes the download.";
         reject(new RivuletError("member-left", `Nobody here has ${describe(entry)} any more. ${advice}`));
       };
       listeners.push(share.on("progress", check), room.on("library", check));
@@ -156,7 +156,7 @@ export class RoomFiles {
   }
 
   #showProgress(): void {
-    const percentages = [...this.#taking.values()].map((share) => {
+    const percentages = [...this.#downloads.values()].map((share) => {
       const { doneBytes = 0, totalBytes = 0 } = share?.progress ?? {};
       return `${Math.floor((100 * doneBytes) / (totalBytes || 1))}%`;
     });
@@ -168,10 +168,10 @@ export class RoomFiles {
     const [entry, another] = /^\d+$/.test(which)
       ? library.find().filter((one) => this.#numbers.get(keyOf(one)) === Number(which))
       : library.find(which);
-    if (!entry) throw nothingOffered(which);
+    if (!entry) throw noMatch(which);
     if (!another) return entry;
     this.list(which);
-    throw new RivuletError("bad-option", "Say which one: /get NUMBER.");
+    throw new RivuletError("bad-option", "Several shares match: use /get NUMBER.");
   }
 
   /** Numbers the new entries, and says what has changed. */
@@ -182,18 +182,18 @@ export class RoomFiles {
     this.#numbers = new Map(
       entries.map(keyOf).map((key) => [key, this.#numbers.get(key) ?? ++this.#lastNumber]),
     );
-    if (added.length > MAX_ANNOUNCED) screen.notice(`${added.length} offers are new; /files lists them.`);
+    if (added.length > MAX_ANNOUNCED) screen.notice(`${added.length} new shares; /files lists them.`);
     else for (const entry of added) screen.notice(this.#offerOf(entry));
     for (const entry of entries) {
       const other = entry.holders.find((id) => id !== room.self.id);
-      if (other && this.#untaken.delete(entry.link))
-        screen.notice(`${names.ofId(other)} has taken ${describe(entry)}.`);
+      if (other && this.#undelivered.delete(entry.link))
+        screen.notice(`${names.ofId(other)} has downloaded ${describe(entry)}.`);
     }
   }
 
   #offerOf(entry: LibraryEntry): string {
-    if (entry.holders.includes(this.#parts.room.self.id)) return `You offer ${describe(entry)}.`;
-    return `From ${this.#holdersOf(entry)}: ${describe(entry)}. /get ${this.#numbers.get(keyOf(entry))} takes it.`;
+    if (entry.holders.includes(this.#parts.room.self.id)) return `You are sharing ${describe(entry)}.`;
+    return `From ${this.#holdersOf(entry)}: ${describe(entry)}. /get ${this.#numbers.get(keyOf(entry))} downloads it.`;
   }
 
   #holdersOf({ holders }: LibraryEntry): string {
@@ -211,12 +211,12 @@ function describe({ title, fileCount, sizeBytes }: LibraryEntry): string {
   return `${JSON.stringify(title)} (${fileCount === 1 ? "" : `${fileCount} files, `}${formatBytes(sizeBytes)})`;
 }
 
-function nothingOffered(words: string): RivuletError {
+function noMatch(words: string): RivuletError {
   return new RivuletError(
     "bad-option",
     words === ""
-      ? "Nothing is offered; /send PATH offers a file."
-      : `No offer fits "${words}"; /files lists all.`,
+      ? "Nothing is shared yet; /send PATH shares a file."
+      : `No share matches "${words}"; /files lists them all.`,
   );
 }
 

@@ -41,7 +41,10 @@ export class MemberNames {
     const [member, another] = found;
     if (!member) throw new RivuletError("bad-option", `Nobody here is called ${text}; /who lists them.`);
     if (another)
-      throw new RivuletError("bad-option", `Say which one: ${someOf(found.map((one) => this.of(one)))}.`);
+      throw new RivuletError(
+        "bad-option",
+        `The name is ambiguous: ${someOf(found.map((one) => this.of(one)))}.`,
+      );
     return member;
   }
 

@@ -4,7 +4,7 @@ import type { Room } from "../../room/api.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
 import { openRoom } from "../../room/room.ts";
 import { type Command, readArguments, type Terminal } from "../command.ts";
-import { SERVER_REACHED, serverUnreached } from "../connection-warnings.ts";
+import { SERVER_REACHED, serverUnreachable } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
 import { findSignal } from "../share-prompts.ts";
@@ -16,16 +16,16 @@ import { Screen } from "./screen.ts";
 
 const USAGE = `Usage: rivulet room [LINK] [--name TEXT] [--out DIR] [--page URL] [OPTIONS]
 
-Joins a room, to chat and to pass files around. Without a link it makes a room and prints its link. Type, or pipe in:
+Joins a room to chat and share files. Without LINK, creates a room and prints its invite. Type or pipe in these lines:
 
 ${CHAT_HELP.join("\n")}
 
-  --name TEXT       what the others call you; also RIVULET_NAME. By default guest
-  --out DIR         where taken files go; by default the current folder. Nothing is written over
-  --page URL        the page to which a new room's link leads; without one the link is for \`rivulet room\`
-${SWARM_USAGE}  --help            print this
+  --name TEXT       your display name, guest by default; also RIVULET_NAME
+  --out DIR         the destination of downloads, the current folder by default; files are never overwritten
+  --page URL        print a new room's invite URL on this page; without it, print a \`rivulet room\` command
+${SWARM_USAGE}  --help            print this help
 
-LINK is the whole link, or what is behind its #. Without --signal its page is asked: a file share.json beside it.
+LINK is the invite URL, or the token after its #. Without --signal, the server is read from share.json next to the page.
 `;
 
 const ARGUMENTS = {
@@ -37,7 +37,7 @@ const ARGUMENTS = {
 } as const;
 
 export const roomCommand: Command = {
-  summary: "chat and pass files around: rivulet room [LINK]",
+  summary: "chat and share files: rivulet room [LINK]",
   usage: USAGE,
   run: visit,
 };
@@ -54,7 +54,7 @@ async function visit(args: readonly string[], { stdout, stderr }: Terminal): Pro
 
   const screen = new Screen({ stdin: process.stdin, stdout, stderr });
   if (positionals.length === 0) {
-    screen.notice("A new room. Invite others with:");
+    screen.notice("Created a room. Invite others with:");
     screen.printLink(page === undefined ? `rivulet room ${link} --signal ${signal}` : link);
   }
   const quit = new AbortController();
@@ -96,10 +96,10 @@ function converse({ room, screen, chat, files, quit }: Conversation): Promise<nu
       if (!isTyped) exitCode = 1;
     });
   const joined = room.ready.then(() => {
-    const company = room.members.size === 0 ? ", alone so far" : "";
-    screen.notice(`You are in the room as ${nameOf(room.self)}${company}. /help lists the commands.`);
+    const alone = room.members.size === 0 ? ", alone so far" : "";
+    screen.notice(`You are in the room as ${nameOf(room.self)}${alone}. /help lists the commands.`);
   });
-  // A person goes on typing while a file comes, and can quit while no server answers.
+  // A person keeps typing during a download, and can quit while the server is unreachable.
   const readTyped = async () => {
     for await (const line of screen.lines) void enter(line);
   };
@@ -124,18 +124,18 @@ function converse({ room, screen, chat, files, quit }: Conversation): Promise<nu
 function chooseLink([link, surplus]: readonly string[], page: string | undefined): string {
   if (link === undefined) return newRoomLink(page === undefined ? undefined : parsePage(page));
   if (surplus !== undefined)
-    throw new RivuletError("bad-option", `One room at a time; "${surplus}" is one too many.`);
+    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one link.`);
   if (page !== undefined)
-    throw new RivuletError("bad-option", "--page is for a new room: give either a link or --page.");
+    throw new RivuletError("bad-option", "--page is for a new room: pass either a link or --page.");
   checkLinkIsFor("room", link);
   return link;
 }
 
-/** The name of the user's account is not the default, since strangers may be in the room. */
+/** The name of the user's account is not the default, since other members are untrusted. */
 function parseName(given: string | undefined): string {
   const name = given ?? (process.env.RIVULET_NAME || "guest");
   if (name.length <= MAX_NAME_LENGTH) return name;
-  throw new RivuletError("bad-option", `Give a --name of at most ${MAX_NAME_LENGTH} characters.`);
+  throw new RivuletError("bad-option", `--name must have at most ${MAX_NAME_LENGTH} characters.`);
 }
 
 /** Says what goes wrong, with the reasons that Node.js knows and a page does not. */
@@ -151,7 +151,7 @@ function reportProblems(
   const noticeSoon = (text: string) => setImmediate(notice, text);
   let isServerDown = false;
   room.on("status", (status) => {
-    if (status === "no-server") noticeSoon(serverUnreached(signal, platform));
+    if (status === "no-server") noticeSoon(serverUnreachable(signal, platform));
     else if (isServerDown) noticeSoon(SERVER_REACHED);
     isServerDown = status === "no-server";
     if (status === "joined" && platform.relayFailure) noticeSoon(platform.relayFailure);

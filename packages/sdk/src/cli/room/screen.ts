@@ -44,7 +44,7 @@ export class Screen {
     reader.prompt();
   }
 
-  /** A message, or the answer to a command. */
+  /** A message, or a command's output. */
   print(text: string): void {
     this.#write(this.#streams.stdout, rowsOf(text, this.#streams.stdout.columns));
   }

@@ -28,9 +28,9 @@ export class ChainFolder {
     const text = this.#writer.publish(manifest, nowMs);
     const tails = this.#writer.tails();
     await mkdir(this.#folder).catch(() => undefined);
-    // Readers of the manifest ask for the empty tail. If that fails, so does the second try below.
+    // Readers of the manifest request the empty tail. If that fails, so does the second try below.
     await this.#write([...tails].slice(0, 1)).catch(() => undefined);
-    // Before the links: the next run goes on from the manifest, and must not give out their piece numbers again.
+    // Before the entries: the next run resumes from the manifest, and must not reuse their piece numbers.
     await writeAtomically(this.#output, text);
     try {
       await this.#write(tails);
@@ -38,12 +38,12 @@ export class ChainFolder {
     } catch (error) {
       const why = (error as Error).message;
       this.#warn(
-        `"${this.#folder}" cannot be written (${why}). Until it can, viewers load the whole manifest.`,
+        `"${this.#folder}" cannot be written (${why}). Meanwhile viewers reload the whole manifest.`,
       );
     }
   }
 
-  /** The key ends with the process, so its links are of no more use. */
+  /** The key ends with the process, so its entries are of no more use. */
   async remove(): Promise<void> {
     await this.#removeAllBut(new Map())
       .then(() => rmdir(this.#folder))

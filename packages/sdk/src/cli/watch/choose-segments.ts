@@ -6,7 +6,7 @@ export interface Candidate {
   readonly file: ListedFile;
   /** An initialization segment, which players need for as long as the stream lasts. */
   readonly isInit: boolean;
-  /** No playlist names it any more, so only viewers who are behind still ask for it. */
+  /** No playlist names it any more, so only viewers who are behind still request it. */
   readonly isPast: boolean;
   /** False when only the manifest of an earlier run shows that it is complete. */
   readonly isComplete: boolean;

@@ -38,7 +38,7 @@ const UNKNOWN_BASE = "https://folder.invalid/";
 /** The playlists of a folder. Those that have changed are read again. */
 export class Playlists {
   readonly #base: string;
-  readonly #mostSegments: number;
+  readonly #maxSegments: number;
   readonly #known = new Map<string, { readonly fingerprint: string; readonly playlist: Playlist }>();
   /**
    * The kinds (`kindOf`) of the files that playlists name, followed by those that they named earlier. A packager that starts
@@ -50,11 +50,11 @@ export class Playlists {
 
   /**
    * @param base the URL of the folder, if it is known, because playlists may contain absolute URLs
-   * @param mostSegments how many of each playlist's newest segments count
+   * @param maxSegments how many of each playlist's newest segments count
    */
-  constructor(base: string | undefined, mostSegments = Number.POSITIVE_INFINITY) {
+  constructor(base: string | undefined, maxSegments = Number.POSITIVE_INFINITY) {
     this.#base = base ?? UNKNOWN_BASE;
-    this.#mostSegments = mostSegments;
+    this.#maxSegments = maxSegments;
   }
 
   /** @param files all files of the folder */
@@ -65,12 +65,12 @@ export class Playlists {
     const mentioned: string[] = [];
     for (const file of playlists) {
       if (this.#known.get(file.path)?.fingerprint === file.fingerprint) continue;
-      const playlist = await readPlaylist(file, this.#mostSegments);
+      const playlist = await readPlaylist(file, this.#maxSegments);
       // A playlist that is being written may be unreadable; until it is complete, its last version counts.
       if (playlist) this.#known.set(file.path, { fingerprint: file.fingerprint, playlist });
       if (playlist?.kind !== "hls") continue;
       const { segments, inits, keys } = playlist.names;
-      for (const uri of [...segments, ...inits, ...keys.slice(-this.#mostSegments)])
+      for (const uri of [...segments, ...inits, ...keys.slice(-this.#maxSegments)])
         mentioned.push(...this.#pathsOf(uri, file.path).map(decoded));
     }
     return { ...this.#namedFiles(new Set(files.map(({ path }) => path))), mentioned };
@@ -140,14 +140,14 @@ function kindOf(path: string): string {
 const MAX_PLAYLIST_BYTES = 16 * MIB;
 
 /** Undefined when the file is not a playlist, or is not completely written. */
-async function readPlaylist(file: ListedFile, mostSegments: number): Promise<Playlist | undefined> {
+async function readPlaylist(file: ListedFile, maxSegments: number): Promise<Playlist | undefined> {
   if (file.sizeBytes > MAX_PLAYLIST_BYTES) return undefined;
   const bytes = await readFile(file.location).catch(() => undefined);
   if (bytes === undefined) return undefined;
   const text = decode(bytes);
   if (isHls(file.name)) {
     const names = readHlsPlaylist(text);
-    return names && { kind: "hls", names: { ...names, segments: names.segments.slice(-mostSegments) } };
+    return names && { kind: "hls", names: { ...names, segments: names.segments.slice(-maxSegments) } };
   }
   const names = readMpd(text);
   return names && { kind: "mpd", names };

@@ -6,7 +6,7 @@ type ListOptions = Parameters<typeof listFiles>[0];
 
 /** A search for unknown files is followed by a pause this many times as long. */
 const SEARCH_PAUSE_RATIO = 20;
-const LEAST_SEARCH_PAUSE_MS = second;
+const MIN_SEARCH_PAUSE_MS = second;
 
 /**
  * The files of a packager's folder that may still be listed, at a cost that does not grow with its archive. A small
@@ -83,7 +83,7 @@ export class RecentFiles {
       this.notice([...found.files, ...found.consulted].map(({ name }) => name));
     }
     const pauseMs = SEARCH_PAUSE_RATIO * (performance.now() - startedMs);
-    this.#searchAtMs = nowMs + Math.max(LEAST_SEARCH_PAUSE_MS, pauseMs);
+    this.#searchAtMs = nowMs + Math.max(MIN_SEARCH_PAUSE_MS, pauseMs);
     this.#search = undefined;
   }
 }

@@ -72,7 +72,7 @@ export class SegmentFolder {
   /** Files that changed after they were listed. For them, being named by a playlist does not prove that they are complete. */
   readonly #rewritten = new Set<string>();
   #watchedFolders: readonly string[] = [];
-  /** The most files that playlists have named at once. As many older ones may stay in the manifest. */
+  /** The most files that playlists have named at the same time. As many older ones may stay in the manifest. */
   #maxNamed = 0;
   #writtenRevision: number | undefined;
 
@@ -157,7 +157,7 @@ export class SegmentFolder {
       return { listing, names: await this.#playlists.read([...listing.files, ...listing.consulted]) };
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      this.#warnings.warn("folder", `${error.message} It is tried again until it can be.`);
+      this.#warnings.warn("folder", `${error.message} Retrying.`);
       return undefined;
     }
   }
@@ -201,7 +201,7 @@ export class SegmentFolder {
     }
     this.#rewritten.delete(file.path);
     if (this.#manifest.add(file, hashed)) return;
-    this.#options.report("The stream's piece numbers are used up: a new stream begins.");
+    this.#options.report("The stream's piece numbers are exhausted: starting a new stream.");
   }
 
   /** Undefined when the file disappeared or changed meanwhile; the next update will find its new state. */
@@ -231,7 +231,7 @@ export class SegmentFolder {
       this.#warnings.reset("output");
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      this.#warnings.warn("output", `${error.message} It is tried again until it can be.`);
+      this.#warnings.warn("output", `${error.message} Retrying.`);
     }
   }
 
@@ -253,7 +253,7 @@ function limitSentence(limit: keyof SegmentLimits, limits: SegmentLimits, name: 
     case "pathLength":
       return `The path of "${name}" is over ${limits.pathLength} characters in a URL: the origin serves such files.`;
     case "segmentBytes":
-      return `"${name}" is over ${formatBytes(limits.segmentBytes)}, no live segment: the origin serves such files.`;
+      return `"${name}" is over ${formatBytes(limits.segmentBytes)}, too large for a live segment: the origin serves such files.`;
   }
 }
 

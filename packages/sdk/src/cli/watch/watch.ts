@@ -46,12 +46,12 @@ export async function runWatch(options: WatchOptions, { stderr }: Terminal): Pro
   const onSignal = () => stop.abort();
   process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
   try {
-    const action = earlier ? "goes on with" : "begins";
+    const action = earlier ? "resumes" : "starts";
     print(
-      `Watching ${options.directory}: ${output} ${action} the live stream ${manifest.stream}. Ctrl-C ends it.`,
+      `Watching ${options.directory}: ${output} ${action} the live stream ${manifest.stream}. Press Ctrl-C to stop.`,
     );
     await watchFolder(folder, { signal: stop.signal });
-    print(`Ended. ${output} lists ${manifest.size} file(s), and the next run goes on with its stream.`);
+    print(`Stopped. ${output} lists ${manifest.size} file(s), and the next run resumes its stream.`);
   } finally {
     process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
   }
@@ -70,9 +70,7 @@ export async function readEarlierManifest(
     if (size > MAX_MANIFEST_BYTES) throw new Error(`it has over ${MAX_MANIFEST_BYTES} bytes`);
     const manifest = parseManifest(savedText(await readFile(location)));
     if (manifest.live) return manifest;
-    print(
-      `"${location}" was a manifest of files that stay as they are; it is replaced by that of a new live stream.`,
-    );
+    print(`"${location}" was a static manifest; it is replaced by the manifest of a new live stream.`);
   } catch (error) {
     if (!isVanished(error))
       print(`"${location}" is replaced by the manifest of a new stream: ${reasonOf(error)}`);
@@ -81,20 +79,20 @@ export async function readEarlierManifest(
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof RivuletError) return "what was there is not a sound manifest.";
-  return `what was there cannot be read (${error instanceof Error ? error.message : error}).`;
+  if (error instanceof RivuletError) return "the existing file is not a valid manifest.";
+  return `the existing file cannot be read (${error instanceof Error ? error.message : error}).`;
 }
 
 /** How often the folder is read when no event reports a change. */
 const INTERVAL_MS = 250;
-/** Packagers write the playlists of several renditions at once, and one reading is enough for all. */
+/** Packagers write the playlists of several renditions in a burst, and one reading is enough for all. */
 const GATHER_MS = 10;
-/** After reading, the pause is at least this many times as long, so that a large folder does not keep the processor busy. */
+/** After reading, the pause is at least this many times as long, so that a large folder does not keep the CPU busy. */
 const PAUSE_RATIO = 3;
 /** The first reading of an archive takes far longer than later ones. */
-const MOST_PAUSE_MS = 1000;
+const MAX_PAUSE_MS = 1000;
 
-/** Updates a folder's manifest at intervals, and at once when a playlist is written, until the signal is aborted. */
+/** Updates a folder's manifest at intervals, and immediately when a playlist is written, until the signal is aborted. */
 export async function watchFolder(
   folder: SegmentFolder,
   options: { readonly signal: AbortSignal; readonly intervalMs?: number; readonly watch?: WatchFunction },
@@ -128,7 +126,7 @@ export async function watchFolder(
       await folder.update(startedMs, signal);
       events.follow(folder.watchedFolders);
       await pause(
-        Math.max(intervalMs, Math.min(MOST_PAUSE_MS, PAUSE_RATIO * (performance.now() - startedMs))),
+        Math.max(intervalMs, Math.min(MAX_PAUSE_MS, PAUSE_RATIO * (performance.now() - startedMs))),
       );
       if (hasEvent && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, GATHER_MS));
     }
