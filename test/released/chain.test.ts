@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Publisher } from "#sdk/client/extensions/chain/publisher.ts";
-import { SIGNATURE_BYTES, writeUnsignedLink } from "#sdk/content/chain-entry.ts";
+import { SIGNATURE_BYTES, writeUnsignedEntry } from "#sdk/content/chain-entry.ts";
 import { parseManifest } from "#sdk/content/manifest.ts";
 import { BASE, sha256 } from "#test/support/client/sample.ts";
 import { type Files, fixture } from "./fixture.ts";
@@ -23,7 +23,7 @@ test("the links of a released publisher are found and verified, and are written 
   );
   assert.equal(links.at(-1)?.hash, (await Publisher.of(source, last.live))?.head.hash);
   for (const link of links) {
-    const written = writeUnsignedLink({ ...link, before: Buffer.from(link.before, "base64url") });
+    const written = writeUnsignedEntry({ ...link, before: Buffer.from(link.before, "base64url") });
     assert.deepEqual(written, link.bytes.subarray(0, -SIGNATURE_BYTES));
   }
 });

@@ -42,8 +42,8 @@ for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
     );
     for (let i = 0; i < 3; i++) seeder(world, COARSE, { line: line(2 + i, 50) });
     world.run(second);
-    const patience = { firstByteMs: 20 * second, minBytesPerSecond: 200_000 };
-    const { host, consumer } = visitor(world, COARSE, { ...FAST, patience });
+    const deadline = { firstByteMs: 20 * second, minBytesPerSecond: 200_000 };
+    const { host, consumer } = visitor(world, COARSE, { ...FAST, deadline });
     for (const at of [3, 4, 5]) world.queue.at(at * second, () => world.cutLinks(0.3));
     world.settle(120 * second);
     assert.ok(consumer.doneAt !== undefined);
@@ -55,7 +55,7 @@ for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
 test("a crowd with three liars completes, and nobody bans an honest one", () => {
   const world = new World({ seed: 4 });
   const liars = [1, 2, 3].map(() => visitor(world, FILE, { ...FAST, lies: 0.2 }).host.peer as string);
-  for (let i = 0; i < 12; i++) visitor(world, FILE, { ...FAST, patience: DOWNLOAD });
+  for (let i = 0; i < 12; i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
   world.settle(120 * second);
   assert.equal(world.wanting.length, 0);
   const banned = world.hosts.flatMap(bannedBy);
@@ -67,7 +67,7 @@ test("a peer whose requests make no sense is banned", () => {
   const world = new World({ seed: 5 });
   const { host: victim } = visitor(world, FILE, FAST);
   world.run(second);
-  const { host: enemy } = visitor(world, FILE, { ...FAST, patience: PAGE });
+  const { host: enemy } = visitor(world, FILE, { ...FAST, deadline: PAGE });
   world.run(3 * second);
   assert.ok(enemy.links.isOpen(victim.peer));
   for (let i = 0; i < 5; i++) {

@@ -50,13 +50,13 @@ export function chaos(
           const size = content.geometry.resource(resource).sizeBytes;
           if (size === 0 || random.next() < 0.3) continue;
           const start = random.next() < 0.7 ? 0 : random.below(size);
-          const patience = {
+          const deadline = {
             firstByteMs: random.below(4) * second,
             minBytesPerSecond: 2e4 + 1e6 * random.next(),
           };
           const wanted = () => {
             if (host.hasLeft) return;
-            const consumer = host.want(content, { resource, start, patience });
+            const consumer = host.want(content, { resource, start, deadline });
             if (random.next() < 0.15)
               queue.after(
                 4 * second * random.next(),

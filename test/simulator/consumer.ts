@@ -45,7 +45,7 @@ export class Consumer {
         `Want ${want.want} was given ${delivery.start}–${delivery.end}, not what follows ${this.received}.`,
       );
     }
-    const { firstByteMs, minBytesPerSecond } = want.patience;
+    const { firstByteMs, minBytesPerSecond } = want.deadline;
     const dueAt = this.startedAt + firstByteMs + ((delivery.start - want.start) * second) / minBytesPerSecond;
     this.worstLateMs = Math.max(this.worstLateMs, now - dueAt);
     this.firstByteAt ??= now;

@@ -27,7 +27,7 @@ test(`${VISITORS} visitors within 5 s all get ${MB} MB, and fewer than 1 in 10 c
   assert.ok(measured.peerWaste < 0.12 && measured.originWaste * measured.copies < 0.6, summary(measured));
   // First bytes may wait for peers, but not much longer than was agreed.
   for (const { firstByteAt, startedAt, want } of world.consumers)
-    assert.ok((firstByteAt ?? 0) - startedAt < want.patience.firstByteMs + 1 * second);
+    assert.ok((firstByteAt ?? 0) - startedAt < want.deadline.firstByteMs + 1 * second);
 });
 
 test(`${VISITORS} visitors of whom 5 % lose each connection every 5 s all get ${MB} MB, no verified piece twice`, (context) => {
@@ -72,7 +72,7 @@ test("a crowd for two upload slots is choked by turns, and all get everything fr
   for (let i = 0; i < 10; i++) {
     const host = world.join({ engine });
     host.add(FILM);
-    host.want(FILM, { patience: { firstByteMs: 60 * second, minBytesPerSecond: 100_000 } });
+    host.want(FILM, { deadline: { firstByteMs: 60 * second, minBytesPerSecond: 100_000 } });
   }
   world.settle(300 * second);
   assert.equal(world.wanting.length, 0);

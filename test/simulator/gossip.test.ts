@@ -29,7 +29,7 @@ const CROWD = isFull ? 80 : 30;
 test(`in a crowd of ${CROWD} everybody has about ten connections, and all hang together`, (context) => {
   const world = new World({ seed: 1 });
   const gossip = { peers: 0, roster: 0, introduce: 0 };
-  crowd(world, FILE, { count: CROWD, withinMs: 8 * second, patience: DOWNLOAD });
+  crowd(world, FILE, { count: CROWD, withinMs: 8 * second, deadline: DOWNLOAD });
   for (const host of world.hosts) {
     const send = host.links.send.bind(host.links);
     host.links.send = (peer, frame) => {
@@ -62,7 +62,7 @@ test("without a server newcomers who know one peer find the others by it, and al
       host.add(FILE);
       newcomers.push(host);
       host.links.bootstrap(first.peer, FILE.content);
-      world.queue.after(second, () => host.want(FILE, { patience: PATIENT }));
+      world.queue.after(second, () => host.want(FILE, { deadline: PATIENT }));
     });
   }
   world.run(19 * second);
@@ -79,7 +79,7 @@ test("a swarm whose tracker vanishes heals from its passive views", () => {
   const world = new World({ seed: 3 });
   const { content } = FILM;
   const [count, leavers] = isFull ? [24, 8] : [15, 5];
-  crowd(world, FILM, { count, withinMs: 4 * second, patience: PATIENT });
+  crowd(world, FILM, { count, withinMs: 4 * second, deadline: PATIENT });
   world.run(8 * second);
   world.tracker.vanish();
   for (const host of world.hosts.slice(0, leavers)) world.leave(host);
@@ -96,10 +96,10 @@ test("a full node lets a newcomer in, and never for good at another's cost", () 
   const world = new World({ seed: 4 });
   const engine = { maxConnections: 6, targetConnections: 4 };
   const tight = isFull ? 10 : 5;
-  crowd(world, FILM, { count: 2 * tight, withinMs: 2 * second, patience: PATIENT });
-  for (let i = 0; i < tight; i++) visitor(world, FILM, { engine, patience: PATIENT });
+  crowd(world, FILM, { count: 2 * tight, withinMs: 2 * second, deadline: PATIENT });
+  for (let i = 0; i < tight; i++) visitor(world, FILM, { engine, deadline: PATIENT });
   world.run(15 * second);
-  const { host } = visitor(world, FILM, { engine, patience: PATIENT });
+  const { host } = visitor(world, FILM, { engine, deadline: PATIENT });
   const at = world.queue.now;
   while (host.links.open.length === 0 && world.queue.now < at + 5 * second) world.run(world.queue.now + 50);
   assert.ok(world.queue.now < at + 2 * second, "well before a dial's timeout");
@@ -109,7 +109,7 @@ test("a full node lets a newcomer in, and never for good at another's cost", () 
 
 test("all members of a swarm agree on who is on duty", (context) => {
   const world = new World({ seed: 5 });
-  crowd(world, FILM, { count: isFull ? 60 : 30, withinMs: 4 * second, patience: PATIENT });
+  crowd(world, FILM, { count: isFull ? 60 : 30, withinMs: 4 * second, deadline: PATIENT });
   world.run((isFull ? 14 : 8) * second);
   const lists = world.hosts.map((host) => host.node.roster(FILM.content, world.queue.now));
   const shared = lists.flatMap((list) =>

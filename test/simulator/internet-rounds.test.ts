@@ -84,7 +84,7 @@ function chain({ sizes, patienceMs, estimate, ...changes }: Chain, holderMbit?: 
   host.add(content);
   world.run(5000);
   const load = (resource: number, deadlines: FileDeadlines) => {
-    const file = host.want(content, { resource, patience: deadlines.next(host.now) });
+    const file = host.want(content, { resource, deadline: deadlines.next(host.now) });
     while (!file.over) world.run(world.queue.now + 5);
     return file;
   };

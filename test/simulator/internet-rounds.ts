@@ -45,7 +45,7 @@ export function pageRound(
   const load = (resources: readonly number[], bytes: number) => {
     const before = world.origin.bytes;
     const files = resources.map((resource) =>
-      host.want(content, { resource, patience: deadlines.next(host.now) }),
+      host.want(content, { resource, deadline: deadlines.next(host.now) }),
     );
     while (files.some(({ over }) => !over)) world.run(world.queue.now + 100);
     return {
@@ -67,7 +67,7 @@ export function channelRound(changes: Changes) {
   const sender = seeder(world, content);
   world.run(second);
   const { host, consumer } = visitor(world, content, {
-    patience: { firstByteMs: 1e6, minBytesPerSecond: 1 },
+    deadline: { firstByteMs: 1e6, minBytesPerSecond: 1 },
   });
   while (host.peerBytes === 0) world.run(world.queue.now + 10);
   const startedAt = world.queue.now;

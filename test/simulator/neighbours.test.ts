@@ -27,7 +27,7 @@ test("a second viewer after the first gets 95 % or more from it", (context) => {
 for (const seed of casesOf([1, 2, 3, 4])) {
   test(`three viewers at once share the origin's work: hardly more than 1 copy (seed ${seed})`, (context) => {
     const world = new World({ seed });
-    for (let i = 0; i < 3; i++) visitor(world, FILE, { ...FAST, patience: DOWNLOAD });
+    for (let i = 0; i < 3; i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
     world.settle(120 * second);
     const measured = figures(world, FILE);
     context.diagnostic(summary(measured));
@@ -85,7 +85,7 @@ test("a connection carries two contents", () => {
   world.run(second);
   const { host } = visitor(world, FILE, FAST);
   host.add(other);
-  host.want(other, { patience: PAGE });
+  host.want(other, { deadline: PAGE });
   world.settle(60 * second);
   assert.equal(world.wanting.length, 0);
   assert.equal(host.node.peers(world.queue.now).length, 1);
@@ -109,12 +109,12 @@ test("a media element that stops reading is fetched for no further than its wind
   const world = new World({ seed: 7 });
   seeder(world, FILE, FAST);
   world.run(second);
-  const patience = { firstByteMs: 0, minBytesPerSecond: 1_000_000 };
+  const deadline = { firstByteMs: 0, minBytesPerSecond: 1_000_000 };
   const { host } = visitor(world, FILE, {
     ...FAST,
     engine: { windowBytes, firstWindowBytes: windowBytes },
     readsUpTo: 500_000,
-    patience,
+    deadline,
   });
   world.run(30 * second);
   const held = [...host.stored(FILE.content)].length * 65_536;

@@ -10,9 +10,9 @@ const FAST = { line: line(50, 50) };
 const FOREVER = [0, Number.POSITIVE_INFINITY] as const;
 
 /** How long one visitor takes without anybody else and without a tracker, ms. */
-function aloneMs(options: ConstructorParameters<typeof World>[0], patience = PAGE): number {
+function aloneMs(options: ConstructorParameters<typeof World>[0], deadline = PAGE): number {
   const world = new World({ ...options, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
-  const { consumer } = visitor(world, FILE, { ...FAST, patience });
+  const { consumer } = visitor(world, FILE, { ...FAST, deadline });
   world.settle(300 * second);
   return consumer.tookMs;
 }
@@ -57,7 +57,7 @@ test("an origin that was out for long is asked again after its pause, while peer
   assert.ok(first.consumer.failure !== undefined);
   assert.ok(first.consumer.received >= 76 * 65_536 || first.host.stored(FILE.content).count >= 76);
   world.run(70 * second);
-  const again = first.host.want(FILE, { patience: PAGE });
+  const again = first.host.want(FILE, { deadline: PAGE });
   world.settle(120 * second);
   assert.ok(again.doneAt !== undefined);
 });
@@ -68,7 +68,7 @@ test("a want made after an outage does not fail by what was known before", () =>
   world.settle(20 * second);
   assert.ok(consumer.failure !== undefined);
   world.run(90 * second);
-  const again = host.want(FILE, { patience: PAGE });
+  const again = host.want(FILE, { deadline: PAGE });
   world.settle(150 * second);
   assert.equal(again.failure, undefined);
   assert.ok(again.doneAt !== undefined);
@@ -131,18 +131,18 @@ for (const [what, host, lateMs] of [
     assert.ok(late <= lateMs, `${late} ms`);
   });
 
-for (const patience of [PAGE, { firstByteMs: 0, minBytesPerSecond: 4_000_000 }]) {
-  test(`slow peers beside a fast origin are never worse than the pace of ${patience.minBytesPerSecond} B/s`, () => {
+for (const deadline of [PAGE, { firstByteMs: 0, minBytesPerSecond: 4_000_000 }]) {
+  test(`slow peers beside a fast origin are never worse than the pace of ${deadline.minBytesPerSecond} B/s`, () => {
     const world = new World({ seed: 12 });
     for (let i = 0; i < 4; i++)
       seeder(world, FILE, { line: { upBytesPerSecond: 64_000, downBytesPerSecond: 1e6, latencyMs: 30 } });
     world.run(second);
-    const { consumer } = visitor(world, FILE, { ...FAST, patience });
+    const { consumer } = visitor(world, FILE, { ...FAST, deadline });
     world.settle(60 * second);
-    const paceMs = patience.firstByteMs + (10_000_000 * second) / patience.minBytesPerSecond;
-    const least = Math.max(paceMs, aloneMs({ seed: 12 }, patience));
+    const paceMs = deadline.firstByteMs + (10_000_000 * second) / deadline.minBytesPerSecond;
+    const least = Math.max(paceMs, aloneMs({ seed: 12 }, deadline));
     assert.ok(consumer.tookMs <= least + 200, `${consumer.tookMs} of ${least}`);
-    if (patience.firstByteMs > 0) assert.ok(consumer.worstLateMs <= 100, `${consumer.worstLateMs}`);
+    if (deadline.firstByteMs > 0) assert.ok(consumer.worstLateMs <= 100, `${consumer.worstLateMs}`);
   });
 }
 
@@ -156,7 +156,7 @@ test("small resources come straight from the origin, together", () => {
   world.run(second);
   const host = world.join(FAST);
   host.add(page);
-  for (let resource = 0; resource < 12; resource++) host.want(page, { resource, patience: PAGE });
+  for (let resource = 0; resource < 12; resource++) host.want(page, { resource, deadline: PAGE });
   world.settle(10 * second);
   assert.ok(world.queue.now < 1.5 * second, `${world.queue.now}`);
   assert.equal(host.usefulOriginBytes, 120_000);
@@ -166,9 +166,9 @@ test("two wants of one file, far apart, both begin at once", () => {
   const world = new World({ seed: 14, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
   const host = world.join(FAST);
   host.add(FILE);
-  const one = host.want(FILE, { patience: PAGE });
+  const one = host.want(FILE, { deadline: PAGE });
   world.run(500);
-  const other = host.want(FILE, { start: 8_000_000, patience: PAGE });
+  const other = host.want(FILE, { start: 8_000_000, deadline: PAGE });
   world.settle(60 * second);
   assert.ok((other.firstByteAt ?? Number.NaN) - other.startedAt < 500);
   assert.ok(one.doneAt !== undefined && other.doneAt !== undefined);

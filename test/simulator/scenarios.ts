@@ -22,14 +22,14 @@ export interface Visitor {
 export function visitor(
   world: World,
   content: SimContent,
-  options: { patience?: Deadline; readsUpTo?: number } & Partial<HostOptions> = {},
+  options: { deadline?: Deadline; readsUpTo?: number } & Partial<HostOptions> = {},
 ): Visitor {
-  const { patience = PAGE, readsUpTo, ...host } = options;
+  const { deadline = PAGE, readsUpTo, ...host } = options;
   const joined = world.join(host);
   joined.add(content);
   return {
     host: joined,
-    consumer: joined.want(content, { patience, ...(readsUpTo === undefined ? {} : { readsUpTo }) }),
+    consumer: joined.want(content, { deadline, ...(readsUpTo === undefined ? {} : { readsUpTo }) }),
   };
 }
 
@@ -57,11 +57,11 @@ export function homeLine(world: World): LineOptions {
 export function crowd(
   world: World,
   content: SimContent,
-  options: { readonly count: number; readonly withinMs: number; readonly patience?: Deadline },
+  options: { readonly count: number; readonly withinMs: number; readonly deadline?: Deadline },
 ): void {
   for (let i = 0; i < options.count; i++) {
     world.queue.after(world.random.next() * options.withinMs, () => {
-      visitor(world, content, { patience: options.patience ?? DOWNLOAD, line: homeLine(world) });
+      visitor(world, content, { deadline: options.deadline ?? DOWNLOAD, line: homeLine(world) });
     });
   }
   world.run(world.queue.now + options.withinMs);

@@ -102,7 +102,7 @@ export class SimHost extends HostFigures {
       resource?: number;
       start?: number;
       end?: number;
-      patience: Deadline;
+      deadline: Deadline;
       readsUpTo?: number;
       playing?: boolean;
     },
@@ -114,7 +114,7 @@ export class SimHost extends HostFigures {
       resource,
       start: options.start ?? 0,
       end: options.end ?? content.geometry.resource(resource).sizeBytes,
-      patience: options.patience,
+      deadline: options.deadline,
       ...(options.playing && { playing: true }),
       // Only a media element stops reading for good. A page's own download is held back by the client, not the engine.
       ...(options.readsUpTo !== undefined && { isStreamed: true }),

@@ -54,11 +54,11 @@ export class SimPlayer {
     const lengthBytes = geometry.resource(resource).sizeBytes;
     const dueInMs = Math.max(0, (this.#emptyAt ?? 0) - queue.now);
     const since = queue.now;
-    const { patience, took } = this.#deadlines.next(this.host.bandwidth.estimate, {
+    const { deadline, took } = this.#deadlines.next(this.host.bandwidth.estimate, {
       dueInMs,
       lengthBytes,
     });
-    const segment = this.host.want(this.#content, { resource, patience, playing: true });
+    const segment = this.host.want(this.#content, { resource, deadline, playing: true });
     this.#predictor.requested({ resource, start: 0, end: lengthBytes });
     this.#prefetch();
     const check = (): void => {

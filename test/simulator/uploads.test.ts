@@ -24,7 +24,7 @@ function serving(up: number, options: { takers: number; engine?: Partial<EngineO
   const host = seeder(world, WITHOUT_ORIGIN, { engine, line: line(up, 1000) });
   world.run(second);
   const takers = Array.from({ length: options.takers }, () =>
-    visitor(world, WITHOUT_ORIGIN, { patience: PATIENT, line: line(100, 1000), engine: { uploadSlots: 0 } }),
+    visitor(world, WITHOUT_ORIGIN, { deadline: PATIENT, line: line(100, 1000), engine: { uploadSlots: 0 } }),
   );
   const queueMs: number[] = [];
   const sent: number[] = [];
@@ -118,7 +118,7 @@ function crowdWith(uploadSlots: number, seed: number): { readonly p90: number; r
   const crowd = Array.from({ length: 20 }, (_, n) => {
     const rider = (n % 10) % 4 === 0;
     const slots = rider ? { uploadSlots } : {};
-    const options = { patience: PATIENT, line: line(8, 50), engine: { ...engine, ...slots } };
+    const options = { deadline: PATIENT, line: line(8, 50), engine: { ...engine, ...slots } };
     return { rider, consumer: visitor(world, film, options).consumer };
   });
   while (crowd.some(({ consumer }) => !consumer.over)) world.run(world.queue.now + second / 10);

@@ -128,14 +128,14 @@ test("after a segment that waited and came late the next ones do not wait, until
     deadlines.next({ bytesPerSecond: 2_500_000, firstByteMs: 0 }, { dueInMs: 4000, lengthBytes: 800_000 });
   const first = next();
   first.took(1900);
-  assert.equal(next().patience.firstByteMs, first.patience.firstByteMs);
+  assert.equal(next().deadline.firstByteMs, first.deadline.firstByteMs);
   first.took(4000);
   const hurried = next();
-  assert.deepEqual([first.patience.firstByteMs > 0, hurried.patience.firstByteMs <= 0], [true, true]);
+  assert.deepEqual([first.deadline.firstByteMs > 0, hurried.deadline.firstByteMs <= 0], [true, true]);
   // It did not wait, so its time is the origin's.
   hurried.took(60_000);
   for (let count = 0; count < 10; count++) next();
-  assert.ok(next().patience.firstByteMs > first.patience.firstByteMs / 2);
+  assert.ok(next().deadline.firstByteMs > first.deadline.firstByteMs / 2);
 });
 
 test("a segment's last byte is due within its budget, however slow the origin is", () => {

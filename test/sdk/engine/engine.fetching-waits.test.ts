@@ -20,8 +20,8 @@ function meeting(options: { serves?: boolean; have?: number[] } = {}) {
 }
 
 /** A player wants one piece or more; all of them are due at the same time. */
-function play(stage: Stage, patience: Partial<Deadline>, end = CHUNK) {
-  return stage.want({ end, playing: true }, { minBytesPerSecond: 1e9, ...patience });
+function play(stage: Stage, deadline: Partial<Deadline>, end = CHUNK) {
+  return stage.want({ end, playing: true }, { minBytesPerSecond: 1e9, ...deadline });
 }
 
 /** Causes a new plan, and changes nothing. */
@@ -179,12 +179,12 @@ test("a fetch for a player is not cancelled because a peer of higher rank wants 
 });
 
 test("peers that are not connected yet are waited for as long as the page allows", () => {
-  const askedAt = (patience: Partial<Deadline>) => {
+  const askedAt = (deadline: Partial<Deadline>) => {
     const stage = new Stage({ originLeadMs: LEAD_MS });
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add();
     stage.input({ type: "candidates", content, candidates: [{ peer: A, complete: true }], intervalMs: 6e5 });
-    play(stage, { firstByteMs: 5000, ...patience });
+    play(stage, { firstByteMs: 5000, ...deadline });
     return askedAfter(stage);
   };
   assert.equal(askedAt({ discoveryTimeoutMs: 1000 }), 1000 - LEAD_MS);

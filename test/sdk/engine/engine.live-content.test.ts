@@ -14,8 +14,8 @@ function streaming() {
   const stage = new Stage({ minPipeline: 4 });
   stage.add(live);
   stage.publish(live, 4);
-  const want = (resource: number, pieces = 4, patience = PATIENT) =>
-    stage.want({ content: live.content, resource, end: pieces * CHUNK, playing: true }, patience);
+  const want = (resource: number, pieces = 4, deadline = PATIENT) =>
+    stage.want({ content: live.content, resource, end: pieces * CHUNK, playing: true }, deadline);
   return { live, stage, want };
 }
 

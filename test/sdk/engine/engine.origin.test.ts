@@ -209,8 +209,8 @@ test("a small resource never waits for a peer", () => {
   stage.add(page);
   stage.meet(A, { content: page, have: [0] });
   const want = { want: 99, content: page.content, resource: 0, start: 0, end: 9_000 };
-  const patience = { firstByteMs: 9000, minBytesPerSecond: 1 };
-  assert.equal(of(stage.input({ type: "wanted", want: { ...want, patience } }), "fetch-origin").length, 1);
+  const deadline = { firstByteMs: 9000, minBytesPerSecond: 1 };
+  assert.equal(of(stage.input({ type: "wanted", want: { ...want, deadline } }), "fetch-origin").length, 1);
 });
 
 for (const known of ["before they begin", "only after both have begun"]) {
@@ -220,8 +220,8 @@ for (const known of ["before they begin", "only after both have begun"]) {
       const stage = new Stage({}, self);
       const other = self === A ? B : A;
       stage.add(big);
-      const patience = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
-      const want = () => stage.want({ content: big.content, end: 16 * MIB }, patience);
+      const deadline = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
+      const want = () => stage.want({ content: big.content, end: 16 * MIB }, deadline);
       if (known.startsWith("only")) {
         stage.meet(other, { content: big });
         assert.equal(of(want(), "fetch-origin")[0]?.count, 256, "alone, a peer requests the whole file");
@@ -317,8 +317,8 @@ test("a new peer takes over from the origin once it delivers, if it will be in t
     const file = simContent(9, [20 * CHUNK], pieceBytes);
     const stage = new Stage();
     stage.add(file);
-    const patience = { firstByteMs: dueMs, minBytesPerSecond: 100_000_000 };
-    const [fetch] = of(stage.want({ content: file.content }, patience), "fetch-origin");
+    const deadline = { firstByteMs: dueMs, minBytesPerSecond: 100_000_000 };
+    const [fetch] = of(stage.want({ content: file.content }, deadline), "fetch-origin");
     const { pieceCount } = file.geometry;
     stage.meet(A, { content: file, have: Array.from({ length: pieceCount }, (_, piece) => piece) });
     for (let turn = 0; turn < 4 && everyMs > 0; turn++) {

@@ -9,8 +9,8 @@ function hopeGoes(pieces: number) {
   const stage = new Stage();
   stage.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 10_000 } });
   stage.add(page);
-  const patience = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
-  stage.want({ content: page.content, end: pieces * CHUNK }, patience);
+  const deadline = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
+  stage.want({ content: page.content, end: pieces * CHUNK }, deadline);
   stage.wait(1);
   return { page, stage, effects: stage.input({ type: "tracker", tracker: { state: "down" } }) };
 }

@@ -66,8 +66,8 @@ test("when two peers sent a wrong piece neither is banned, and the next try has 
   stage.add(coarse);
   stage.meet(A, { content: coarse, have: [0] });
   stage.meet(B, { content: coarse, have: [0] });
-  const patience = { firstByteMs: 9000, minBytesPerSecond: 100_000 };
-  const want = { want: 1, content: coarse.content, resource: 0, start: 0, end: 2 * CHUNK, patience };
+  const deadline = { firstByteMs: 9000, minBytesPerSecond: 100_000 };
+  const want = { want: 1, content: coarse.content, resource: 0, start: 0, end: 2 * CHUNK, deadline };
   const [first] = sent(stage.input({ type: "wanted", want }), "request", A);
   stage.answers(A, first as NonNullable<typeof first>);
   stage.input({ type: "disconnected", peer: A });
@@ -128,8 +128,8 @@ test("a piece that is due soon is requested from several peers, one with more ti
     stage.add(coarse);
     stage.meet(A, { content: coarse, have: [0] });
     stage.meet(B, { content: coarse, have: [0] });
-    const patience = { firstByteMs, minBytesPerSecond: 100_000 };
-    const want = { want: 1, content: coarse.content, resource: 0, start: 0, end: 4 * CHUNK, patience };
+    const deadline = { firstByteMs, minBytesPerSecond: 100_000 };
+    const want = { want: 1, content: coarse.content, resource: 0, start: 0, end: 4 * CHUNK, deadline };
     return sent(stage.input({ type: "wanted", want }), "request").length;
   };
   assert.equal(askedOf(2000), 4);

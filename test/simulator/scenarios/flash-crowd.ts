@@ -81,7 +81,7 @@ function crowdWorld(
   for (const [i, { line, symmetric, atMs }] of homes.entries()) {
     world.queue.at(atMs, () => {
       const nat = symmetric ? "symmetric" : "open";
-      visitors[i] = visitor(world, content, { patience: FILM, line, nat });
+      visitors[i] = visitor(world, content, { deadline: FILM, line, nat });
       arrived.count++;
     });
   }

@@ -62,7 +62,7 @@ export class HomeSwarm {
     this.#expected++;
     this.world.queue.at(atMs, () => {
       const come = visitor(this.world, this.content, {
-        patience: NO_HURRY,
+        deadline: NO_HURRY,
         line: this.lines[home % this.lines.length] ?? SEEDER_LINE,
         engine: { ...NO_ORIGIN, ...engine },
         ...rest,

@@ -62,7 +62,7 @@ function run({ seed, peers, progress }: ScenarioRun): ScenarioResult {
     for (const blob of wish) {
       net.queue.at(START_AT + net.random.next() * START_WITHIN_MS, () => {
         host.add(blob);
-        host.want(blob, { patience: NO_HURRY });
+        host.want(blob, { deadline: NO_HURRY });
       });
     }
     return host;

@@ -57,7 +57,7 @@ export function oneSeeder(
   const consumers: Consumer[] = [];
   for (let i = 0; i < peers; i++) {
     net.queue.after(net.random.next() * JOIN_WITHIN * boundMs, () => {
-      consumers.push(visitor(net, content, { engine, line, patience: NO_HURRY }).consumer);
+      consumers.push(visitor(net, content, { engine, line, deadline: NO_HURRY }).consumer);
     });
   }
   const seen = observedRun(net, {

@@ -47,7 +47,7 @@ export function stage({
     manifest: long ? longManifest : manifest,
     resource: 1,
     range: { start, end },
-    patience: { firstByteMs: 0, minBytesPerSecond: 1 },
+    deadline: { firstByteMs: 0, minBytesPerSecond: 1 },
     playing,
     signal,
     input: (input) => inputs.push(input),

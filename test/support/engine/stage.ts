@@ -61,11 +61,11 @@ export class Stage {
     return this.input({ type: "content-added", content: content.content, geometry, have: field });
   }
 
-  want(options: Partial<Want> = {}, patience: Partial<Deadline> = {}): Effect[] {
+  want(options: Partial<Want> = {}, deadline: Partial<Deadline> = {}): Effect[] {
     const want = this.#nextWant++;
     const wanted = { want, content: CONTENT.content, resource: 0, start: 0, end: 20 * CHUNK, ...options };
-    const full = { firstByteMs: 5000, minBytesPerSecond: 100_000, ...patience };
-    return this.input({ type: "wanted", want: { ...wanted, patience: full } });
+    const full = { firstByteMs: 5000, minBytesPerSecond: 100_000, ...deadline };
+    return this.input({ type: "wanted", want: { ...wanted, deadline: full } });
   }
 
   /** A peer that has these pieces, and serves us unless told otherwise. */

@@ -136,14 +136,14 @@ export class SegmentDeadlines {
   next(
     line: Line | undefined,
     segment: Playback & { readonly lengthBytes: number },
-  ): { readonly patience: Deadline; took(ms: number): void } {
+  ): { readonly deadline: Deadline; took(ms: number): void } {
     const earlier = { ...segment, ...later(segment, LATENESS_WEIGHT * this.#lateMs) };
-    const patience = segmentDeadline(this.#options, line, earlier);
+    const deadline = segmentDeadline(this.#options, line, earlier);
     this.#lateMs *= LATENESS_KEPT;
     const took = (ms: number) => {
       if (segmentBudgetMs(earlier) > 0) this.#lateMs = Math.max(this.#lateMs, ms - segmentBudgetMs(segment));
     };
-    return { patience, took };
+    return { deadline, took };
   }
 }
 

@@ -217,7 +217,7 @@ export interface Want {
   /** Bytes [start, end) of the resource. */
   readonly start: number;
   readonly end: number;
-  readonly patience: Deadline;
+  readonly deadline: Deadline;
   /** True for media that is being played: peers are sent which of it we are getting from the origin. */
   readonly playing?: boolean;
   /** Its reader may stop for good, as a media element does: the origin is asked for no more than its window. */

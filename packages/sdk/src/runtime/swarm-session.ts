@@ -86,7 +86,7 @@ export class SwarmSession {
   /** Gets bytes [start, end) of a resource, however long that takes. */
   want(content: ContentId, resource: number, { start, end }: { start: number; end: number }): WantId {
     const want = this.#nextWant++;
-    this.input({ type: "wanted", want: { want, content, resource, start, end, patience: PATIENCE } });
+    this.input({ type: "wanted", want: { want, content, resource, start, end, deadline: PATIENCE } });
     return want;
   }
 

@@ -14,8 +14,8 @@ async function stored(lost?: number) {
     read: async ({ piece }) => (piece === lost ? undefined : [Uint8Array.of(piece)]),
     send: (delivery, isUrgent) => sent.push({ ...delivery, isUrgent }),
   });
-  const patience = { firstByteMs: 0, minBytesPerSecond: 1 };
-  readAhead.add({ want: 1, content: CONTENT, resource: 0, start: 0, end: PIECES * PIECE_BYTES, patience });
+  const deadline = { firstByteMs: 0, minBytesPerSecond: 1 };
+  readAhead.add({ want: 1, content: CONTENT, resource: 0, start: 0, end: PIECES * PIECE_BYTES, deadline });
   for (let piece = 0; piece < PIECES; piece++) {
     const range = { piece, start: piece * PIECE_BYTES, end: (piece + 1) * PIECE_BYTES };
     readAhead.deliver({ type: "deliver", want: 1, content: CONTENT, source: { from: "store" }, ...range });

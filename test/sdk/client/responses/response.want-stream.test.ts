@@ -8,8 +8,8 @@ import { all, BYTES, FIRST, stage } from "../../../support/client/want-stage.ts"
 test("what is delivered goes out in order, cut to the range, and is reported as consumed", async () => {
   const [start, end] = [100, 3 * PIECE_BYTES - 5];
   const { stream, inputs, delivered, registered, deliver } = stage({ start, end });
-  const patience = { firstByteMs: 0, minBytesPerSecond: 1 };
-  const want = { want: 1, content: CONTENT, resource: 1, start, end, patience, playing: false };
+  const deadline = { firstByteMs: 0, minBytesPerSecond: 1 };
+  const want = { want: 1, content: CONTENT, resource: 1, start, end, deadline, playing: false };
   assert.deepEqual(inputs.splice(0), [{ type: "wanted", want }]);
   assert.equal(registered.get(1), stream);
   for (const piece of [0, 1, 2]) deliver(piece);

@@ -11,9 +11,9 @@ const MEASURED = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, 
 
 /** When the origin has to begin each missing one of five pieces, s. */
 function fallbacks(given: Partial<Deadline>, { have = [] as number[], expected = [] as number[] } = {}) {
-  const patience = { ...FIXED, ...given };
-  const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, patience };
-  const pace = new Pace(patience, { now: 0, backlogBytes: 0 });
+  const deadline = { ...FIXED, ...given };
+  const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, deadline };
+  const pace = new Pace(deadline, { now: 0, backlogBytes: 0 });
   const due = duePieces(geometry, [{ want, since: 0, pace, cursor: 0, movedAt: 0, consumed: 0 }], {
     missing: (piece) => !have.includes(piece),
     reach: () => want.end,

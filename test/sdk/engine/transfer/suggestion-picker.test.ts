@@ -167,12 +167,12 @@ test("a seeder suggests nothing that lies beyond a peer's window, though the pee
 
 test("a peer requests the suggested pieces, urgent ones, and others after a while without any", () => {
   const coarse = simContent(12, [20 * CHUNK]);
-  const ask = (patience: { firstByteMs: number; minBytesPerSecond: number }) => {
+  const ask = (deadline: { firstByteMs: number; minBytesPerSecond: number }) => {
     const stage = new Stage({ idleAfterMs: 500 });
     stage.add(coarse);
     stage.meet(A, { content: coarse, have: ALL, serves: false });
     stage.receives(A, { type: "suggest", handle: 1, request: 0, pieces: [13] });
-    stage.want({ content: coarse.content }, patience);
+    stage.want({ content: coarse.content }, deadline);
     const first = sent(stage.receives(A, { type: "unchoke", handle: 0, request: 0 }), "request");
     return { stage, first: first.map(({ piece }) => piece) };
   };

@@ -11,7 +11,7 @@ const PATIENCE = { firstByteMs: 1000, minBytesPerSecond: CHUNK };
 /** The timing of a want that is added at 0 with that patience. */
 
 function want(number: number, start: number, end: number): Want {
-  return { want: number, content: CONTENT.content, resource: 0, start, end, patience: PATIENCE };
+  return { want: number, content: CONTENT.content, resource: 0, start, end, deadline: PATIENCE };
 }
 
 function wants(windowBytes = 100 * CHUNK): Wants {
@@ -61,9 +61,9 @@ test("earlier wants are due first, at one rate for all", () => {
 
 test("at the origin's rate a large download delays a small file by the small one's size only", () => {
   const some = wants();
-  const patience = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, slowdown: 1 };
-  some.add({ ...want(1, 0, 18 * CHUNK), patience }, 0, CHUNK);
-  some.add({ ...want(2, 18 * CHUNK, 20 * CHUNK), patience }, 0, CHUNK);
+  const deadline = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, slowdown: 1 };
+  some.add({ ...want(1, 0, 18 * CHUNK), deadline }, 0, CHUNK);
+  some.add({ ...want(2, 18 * CHUNK, 20 * CHUNK), deadline }, 0, CHUNK);
   assert.equal(some.due((piece) => piece === 18)[0]?.dueAt, 2000);
 });
 
@@ -145,7 +145,7 @@ test("interest begins with the window, in whole MiB, and its version changes whe
     windowBytes: 32 * CHUNK,
     firstWindowBytes: 0,
   });
-  some.add({ ...want(1, 0, 70 * CHUNK), patience: PATIENT }, 0);
+  some.add({ ...want(1, 0, 70 * CHUNK), deadline: PATIENT }, 0);
   const told = () => [some.version, ...some.interest(8).runs.map(({ count }) => count)];
   assert.deepEqual(told(), [1, 32, 70]);
   some.consumed(1, CHUNK);

@@ -113,7 +113,7 @@ export class Responder {
           manifest,
           resource,
           range,
-          patience: segment?.patience ?? this.#fileDeadlines.next(since),
+          deadline: segment?.deadline ?? this.#fileDeadlines.next(since),
           playing: playback !== undefined,
           isStreamed: caller !== "page" && isMedia && !isSegment(request),
           signal,

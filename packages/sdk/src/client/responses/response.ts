@@ -109,7 +109,7 @@ interface WantStreamParts {
   readonly manifest: ManifestIndex;
   readonly resource: number;
   readonly range: ByteRange;
-  readonly patience: Deadline;
+  readonly deadline: Deadline;
   /** True for media that is being played. */
   readonly playing: boolean;
   /** See `Want`. */
@@ -182,12 +182,12 @@ export class WantStream {
 
   /** Asks the engine for what the page does not have yet. */
   #request(): void {
-    const { manifest, resource, range, patience, playing, isStreamed, streams, input } = this.#parts;
+    const { manifest, resource, range, deadline, playing, isStreamed, streams, input } = this.#parts;
     if (this.#position >= range.end) return;
     const want = streams.add(this);
     this.#want = want;
     const { content } = manifest;
-    const wanted = { want, content, resource, start: this.#position, end: range.end, patience, playing };
+    const wanted = { want, content, resource, start: this.#position, end: range.end, deadline, playing };
     input({ type: "wanted", want: isStreamed ? { ...wanted, isStreamed } : wanted });
   }
 

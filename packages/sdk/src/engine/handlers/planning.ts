@@ -177,7 +177,7 @@ const MIN_PLAYBACK_PROBE_MS = 5 * second;
  */
 function arePeersUnreachable({ trial }: EngineState, { newest, playing }: Wants): boolean {
   if (!newest || !playing) return trial.hasFailed;
-  const { firstByteMs, discoveryTimeoutMs = firstByteMs } = newest.want.patience;
+  const { firstByteMs, discoveryTimeoutMs = firstByteMs } = newest.want.deadline;
   return newest.since >= trial.since + Math.max(discoveryTimeoutMs, MIN_PLAYBACK_PROBE_MS);
 }
 

@@ -19,10 +19,10 @@ export class Pace {
   #offset: number;
 
   /** `backlogBytes` of other wants are due first. */
-  constructor(patience: Deadline, { now, backlogBytes }: { now: number; backlogBytes: number }) {
-    this.bytesPerSecond = patience.minBytesPerSecond;
-    this.#slowdown = patience.slowdown;
-    this.#at = now + patience.firstByteMs;
+  constructor(deadline: Deadline, { now, backlogBytes }: { now: number; backlogBytes: number }) {
+    this.bytesPerSecond = deadline.minBytesPerSecond;
+    this.#slowdown = deadline.slowdown;
+    this.#at = now + deadline.firstByteMs;
     this.#offset = -backlogBytes;
   }
 
@@ -112,7 +112,7 @@ export function duePieces(
       reorderMs = 0,
       stallMs,
       hasFixedStart,
-    } = want.patience;
+    } = want.deadline;
     const end = reach(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
     const { pieceBytes } = geometry.resource(want.resource);

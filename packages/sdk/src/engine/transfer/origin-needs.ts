@@ -98,14 +98,14 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     const { resource, length } = geometry.place(piece);
     const { retryAt, stale } = origin.view(resource);
     const lead = originLeadMs(transfer, one.window);
-    const deadline = releaseTime(input, { one, dueAt, prospect }) - lead;
-    let releaseAt = deadline;
+    const fallbackAt = releaseTime(input, { one, dueAt, prospect }) - lead;
+    let releaseAt = fallbackAt;
     const expectedAt = pieces.download(piece)?.expectedAt ?? Number.POSITIVE_INFINITY;
     if (prospect === "coming") {
       // A peer is waited for beyond the deadline while the origin has other pieces of the file to send, or is slower.
       if (one.window.isMeasured && unclaimed.has(one.window))
-        releaseAt = Math.max(deadline, expectedAt + LATE_PEER_MS);
-      else if (expectedAt <= originAt) releaseAt = Math.max(deadline, expectedAt);
+        releaseAt = Math.max(fallbackAt, expectedAt + LATE_PEER_MS);
+      else if (expectedAt <= originAt) releaseAt = Math.max(fallbackAt, expectedAt);
     } else if (prospect === "held" && one.window.isMeasured) {
       // No peer is asked for what it cannot deliver in time, so nothing is gained by waiting.
       if (!outlook.deliversWithin(piece, one.latestAt - lead - now)) releaseAt = now;
@@ -224,8 +224,8 @@ export class TakeOver {
     // The peer whose duty it may be is not connected yet.
     if (rank === 0) return this.#ownWork ? Number.POSITIVE_INFINITY : discoveryTimeoutAt;
     const since = this.#stuckSince.get(piece) ?? Number.POSITIVE_INFINITY;
-    const patience = rank * this.#backupAfterMs;
-    const alone = this.#ownWork ? Number.POSITIVE_INFINITY : since + patience * PATIENCE_WITH_ONE;
-    return Math.min(Math.max(since, this.#pageMovedAt) + patience, alone);
+    const waitMs = rank * this.#backupAfterMs;
+    const alone = this.#ownWork ? Number.POSITIVE_INFINITY : since + waitMs * PATIENCE_WITH_ONE;
+    return Math.min(Math.max(since, this.#pageMovedAt) + waitMs, alone);
   }
 }

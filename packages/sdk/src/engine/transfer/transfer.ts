@@ -188,7 +188,7 @@ export class ContentTransfer implements TransferState {
       for (const { want, cursor } of this.wants.ofResource(resource)) {
         // Before its first byte a request can get the origin's own response, and only a file that may wait for
         // new peers is held back by a dial. After it only peers can complete it.
-        const { firstByteMs, discoveryTimeoutMs = firstByteMs } = want.patience;
+        const { firstByteMs, discoveryTimeoutMs = firstByteMs } = want.deadline;
         const isWaitedFor = prospect !== "unknown" || (discoveryTimeoutMs > 0 && !want.playing);
         const hasBegun = cursor > want.start;
         const waits = hasBegun

@@ -73,13 +73,13 @@ export class Wants {
   }
 
   add(want: Want, now: number, originBytesPerSecond?: number): void {
-    const { start, end, patience } = want;
+    const { start, end, deadline } = want;
     // Concurrent responses of an origin share its bandwidth, so a large file delays a small one by its size only.
-    const mostBytes = patience.slowdown === undefined ? Number.POSITIVE_INFINITY : end - start;
+    const mostBytes = deadline.slowdown === undefined ? Number.POSITIVE_INFINITY : end - start;
     let backlogBytes = 0;
     for (const other of this.#wants.values())
       backlogBytes += Math.min(mostBytes, other.want.end - other.cursor);
-    const pace = new Pace(patience, { now, backlogBytes });
+    const pace = new Pace(deadline, { now, backlogBytes });
     if (originBytesPerSecond !== undefined) pace.measured(originBytesPerSecond, now);
     const active = { want, since: now, pace, cursor: start, movedAt: now, consumed: start };
     this.#wants.set(want.want, active);
@@ -213,7 +213,7 @@ export class Wants {
         ranges.push({ want: want.want, piece: first + index, start: active.cursor, end });
         active.cursor = end;
         active.movedAt = now;
-        if (want.patience.stallMs) this.invalidate();
+        if (want.deadline.stallMs) this.invalidate();
       }
       if (active.cursor >= want.end) this.remove(want.want);
     }
@@ -253,7 +253,7 @@ const PATIENT_MS = 60 * second;
 /** Where the window of a want ends, bytes of the resource. */
 function windowEnd({ want, consumed }: ActiveWant, options: WindowOptions, alone: boolean): number {
   const { firstWindowBytes, windowBytes } = options;
-  const patient = (Math.max(0, want.patience.firstByteMs) / PATIENT_MS) * windowBytes;
+  const patient = (Math.max(0, want.deadline.firstByteMs) / PATIENT_MS) * windowBytes;
   const open = firstWindowBytes + patient + consumed - want.start;
   return Math.min(want.end, consumed + (alone ? windowBytes : Math.min(windowBytes, open)));
 }
