@@ -2,7 +2,7 @@ import type { RivuletError } from "../../base/errors.ts";
 import { isTransientStatus } from "../../base/http.ts";
 import type { Random } from "../../base/random.ts";
 import { minute, second } from "../../base/time.ts";
-import { parseRetryAfter } from "../../platform/origin/answers.ts";
+import { parseRetryAfter } from "../../platform/origin/responses.ts";
 
 const FIRST_BACKOFF_MS = second;
 const LONGEST_BACKOFF_MS = minute;

@@ -1,9 +1,9 @@
 import { RivuletError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
-import { type Failure, failed, isCompressed, judge, RangeReader, type Usable } from "./answers.ts";
 import { marked } from "./mark.ts";
 import type { FetchOutcome, Origin, OriginRequest } from "./port.ts";
+import { type Failure, failed, isCompressed, judge, RangeReader, type Usable } from "./responses.ts";
 
 export interface FetchOriginOptions {
   /** Default: the page's own fetch, as it is when the constructor runs. Scripts may patch it later. */

@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
 import { hostAndPort, nodeIdOf } from "../../overlay/address.ts";
 import type { Dialler, NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
-import { countConnection } from "../webrtc/collecting.ts";
+import { countConnection } from "../webrtc/connection-limit.ts";
 import { connectionOf } from "../webrtc/peer-connection.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
 import { type ConnectOptions, endWithoutAddress, type SimplePeerOptions } from "../webrtc/transport.ts";

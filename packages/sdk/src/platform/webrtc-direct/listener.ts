@@ -11,10 +11,10 @@ import { type NativeConnection, withMethods } from "../node/ordered-messages.ts"
 import type { NodeWebRtc } from "../node/webrtc.ts";
 import { connectionOf } from "../webrtc/peer-connection.ts";
 import { Admission } from "./admission.ts";
-import { CarriedConnection } from "./carried.ts";
 import type { Certificate } from "./certificate.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { offerIn, writeDescription } from "./description.ts";
+import { CarriedConnection } from "./signaled.ts";
 
 export interface ListenerOptions {
   readonly certificate: Certificate;

@@ -4,7 +4,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { Transport } from "../../engine/ports.ts";
 import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
-import { countConnection } from "./collecting.ts";
+import { countConnection } from "./connection-limit.ts";
 import { type ConnectionLimits, connectionOf, SimplePeerConnection } from "./peer-connection.ts";
 
 export interface SimplePeerOptions extends Partial<ConnectionLimits> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { contentEncoding, parseContentRange, parseRetryAfter } from "#sdk/platform/origin/answers.ts";
+import { contentEncoding, parseContentRange, parseRetryAfter } from "#sdk/platform/origin/responses.ts";
 
 const contentRange = (header: string) => parseContentRange(new Headers({ "Content-Range": header }));
 
