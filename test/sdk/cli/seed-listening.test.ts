@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { readListening } from "#sdk/cli/seed-listening.ts";
 import { parseAddress } from "#sdk/overlay/address.ts";
-import { keptCertificate, makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
+import { loadOrCreateCertificate, makeCertificate } from "#sdk/platform/webrtc-direct/certificate.ts";
 import { filesIn, plant, runCli, startCli } from "#test/support/cli/run-cli.ts";
 import { freePort } from "#test/support/free-port.ts";
 
@@ -58,12 +58,18 @@ test("a key file that cannot be used is named, and stays as it is", async (conte
   const { keyPem } = makeCertificate();
   for (const text of ["", keyPem, keyPem + makeCertificate().certificatePem]) {
     writeFileSync(file, text);
-    await assert.rejects(keptCertificate(file), { code: "file-unreadable", message: /key\.pem" holds no/ });
+    await assert.rejects(loadOrCreateCertificate(file), {
+      code: "file-unreadable",
+      message: /key\.pem" holds no/,
+    });
     assert.equal(readFileSync(file, "utf8"), text);
   }
-  await assert.rejects(keptCertificate(folder), { code: "file-unreadable", message: /cannot be read/ });
+  await assert.rejects(loadOrCreateCertificate(folder), {
+    code: "file-unreadable",
+    message: /cannot be read/,
+  });
   symlinkSync(join(folder, "gone"), join(folder, "link"));
-  await assert.rejects(keptCertificate(join(folder, "link")), { code: "file-unwritable" });
+  await assert.rejects(loadOrCreateCertificate(join(folder, "link")), { code: "file-unwritable" });
 });
 
 test("the public address may have a port of its own", () => {

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve, sep } from "node:path";
 import { RivuletError } from "../base/errors.ts";
 import { formatAddress, isHost, MAX_PORT } from "../overlay/address.ts";
 import type { NodePlatform } from "../platform/node/peer-platform.ts";
-import { keptCertificate, makeCertificate } from "../platform/webrtc-direct/certificate.ts";
+import { loadOrCreateCertificate, makeCertificate } from "../platform/webrtc-direct/certificate.ts";
 import type { ListenerOptions, UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { isPrivate } from "../platform/webrtc-direct/private-hosts.ts";
 import type { readArguments } from "./command.ts";
@@ -109,7 +109,7 @@ export async function listen(
       "bad-option",
       `The key file "${keyFile}" would be published with "${served}". Pass a --key-file outside that folder.`,
     );
-  const certificate = keyFile ? await keptCertificate(keyFile) : makeCertificate();
+  const certificate = keyFile ? await loadOrCreateCertificate(keyFile) : makeCertificate();
   const { openListener } = await import("../platform/webrtc-direct/listener.ts");
   return openListener(platform.webRtc, { ...listening, certificate });
 }

@@ -3,7 +3,7 @@ import { Writable } from "node:stream";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { getText, openProxies, proxyFor } from "../platform/node/proxy.ts";
-import { unreachedBecause } from "../platform/node/signaling-sockets.ts";
+import { failureReason } from "../platform/node/signaling-sockets.ts";
 import type { Terminal } from "./command.ts";
 import { parseSignal } from "./node-client.ts";
 import { EXIT_CODES } from "./signals.ts";
@@ -82,10 +82,10 @@ async function loadSignal(page: string): Promise<string> {
       { cause },
     );
   const connect = await openProxies();
-  const { status, text } = await getText(url, { connect, mostBytes: MAX_BYTES, mostMs: TIMEOUT_MS }).catch(
+  const { status, text } = await getText(url, { connect, maxBytes: MAX_BYTES, timeoutMs: TIMEOUT_MS }).catch(
     (cause: unknown) => {
       if (cause instanceof RivuletError) throw cause;
-      throw failure(`cannot be reached (${unreachedBecause(cause, proxyFor(url))})`, cause);
+      throw failure(`cannot be reached (${failureReason(cause, proxyFor(url))})`, cause);
     },
   );
   if (status !== 200) throw failure(`returned HTTP ${status}`);

@@ -7,8 +7,8 @@ import {
   createSigner,
   hkdf,
   importPublicKey,
+  keyFingerprint,
   newSigningKey,
-  printOfKey,
   type Sign,
   utf8,
   webCrypto,
@@ -68,8 +68,8 @@ export async function createRoomKeys(secret: string, key?: CryptoKeyPair): Promi
   const importMember = async (theirs: Uint8Array): Promise<MemberKeys | undefined> => {
     const signingKey = theirs.subarray(0, PUBLIC_KEY_BYTES);
     const [id, print, verify, exchangeKey] = await Promise.all([
-      printOfKey(theirs).then(toHex),
-      printOfKey(signingKey).then(toHex),
+      keyFingerprint(theirs).then(toHex),
+      keyFingerprint(signingKey).then(toHex),
       importPublicKey(signingKey),
       subtle
         .importKey("raw", unshared(theirs.subarray(PUBLIC_KEY_BYTES)), ECDH, true, [])

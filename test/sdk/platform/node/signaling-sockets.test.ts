@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { WebSocket } from "ws";
 import { openProxies } from "#sdk/platform/node/proxy.ts";
-import { SignalingSockets, unreachedBecause } from "#sdk/platform/node/signaling-sockets.ts";
+import { failureReason, SignalingSockets } from "#sdk/platform/node/signaling-sockets.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { makeCertificate } from "../../../support/certificate.ts";
@@ -54,7 +54,7 @@ test("the reason for an unreachable signaling server is reported", async (contex
     `the proxy answered 407: put its user and password into its URL, by way of the proxy http://${proxy.host}`,
   );
   const missing = Object.assign(new Error("getaddrinfo ENOTFOUND signal.example"), { code: "ENOTFOUND" });
-  assert.equal(unreachedBecause(missing), "unknown host");
+  assert.equal(failureReason(missing), "unknown host");
 });
 
 test("a socket ends when this machine leaves its network, and not when it leaves another", async (context) => {

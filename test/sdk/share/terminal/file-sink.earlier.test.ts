@@ -3,7 +3,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
-import { createSigner, printOfKey } from "#sdk/platform/secure/keys.ts";
+import { createSigner, keyFingerprint } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
 import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
@@ -27,7 +27,7 @@ const PHOTOS: readonly Given[] = [
 async function visit(folder: string, id: string, given: readonly Given[]): Promise<FileSink> {
   const stream = streamOf(given, PIECE_BYTES);
   const signer = await createSigner();
-  const description = new ShareManifest(parseContentId(id), await printOfKey(signer.publicKey));
+  const description = new ShareManifest(parseContentId(id), await keyFingerprint(signer.publicKey));
   await description.signListing(new FileStream(stream.files), signer);
   const sink = await FileSink.open(folder, id);
   await sink.writeManifest(encodeManifest(description) as Uint8Array);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
-import { createSigner, printOfKey } from "#sdk/platform/secure/keys.ts";
+import { createSigner, keyFingerprint } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import { ManifestExchange } from "#sdk/share/transfer/manifest-exchange.ts";
 import type { ManifestMessage } from "#sdk/share/transfer/share-connection.ts";
@@ -13,7 +13,7 @@ const STREAM = new FileStream([{ path: "film.bin", sizeBytes: 6 * 65_536 }], 65_
 
 test("a peer that asks while the stored manifest is being read gets its hashes before the files are opened", async () => {
   const signer = await createSigner();
-  const keyPrint = await printOfKey(signer.publicKey);
+  const keyPrint = await keyFingerprint(signer.publicKey);
   const before = new ShareManifest(CONTENT, keyPrint);
   await before.signListing(STREAM, signer);
   await before.addHashes(new Uint8Array(6 * 32).fill(1), signer);
@@ -38,7 +38,7 @@ test("a peer that asks while the stored manifest is being read gets its hashes b
 /** A manifest without hashes, and exchanges for it or for another one. */
 async function known() {
   const signer = await createSigner();
-  const keyPrint = await printOfKey(signer.publicKey);
+  const keyPrint = await keyFingerprint(signer.publicKey);
   const manifest = new ShareManifest(CONTENT, keyPrint);
   await manifest.signListing(STREAM, signer);
   const forged: unknown[] = [];

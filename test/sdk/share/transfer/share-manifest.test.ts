@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ContentId, parseContentId } from "#sdk/base/ids.ts";
-import { createSigner, printOfKey, type Signer } from "#sdk/platform/secure/keys.ts";
+import { createSigner, keyFingerprint, type Signer } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
 import type { SignedHashes } from "#sdk/share/format/messages.ts";
 import { ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
@@ -18,7 +18,7 @@ async function sent(
   signer: Signer,
   { content = CONTENT, stream = STREAM }: { content?: ContentId; stream?: FileStream } = {},
 ) {
-  const keyPrint = await printOfKey(signer.publicKey);
+  const keyPrint = await keyFingerprint(signer.publicKey);
   const manifest = new ShareManifest(content, keyPrint);
   await manifest.signListing(stream, signer);
   return { manifest, keyPrint, listing: manifest.listing as Uint8Array };

@@ -84,13 +84,13 @@ function isInBlock(address: string, block: string): boolean {
 
 const MAX_REDIRECTS = 5;
 
-/** Loads a small file from a web server, and follows redirects. Text beyond `mostBytes` may be cut off. */
+/** Loads a small file from a web server, and follows redirects. Text beyond `maxBytes` may be cut off. */
 export async function getText(
   url: URL,
-  options: { readonly connect: Connect; readonly mostBytes: number; readonly mostMs: number },
+  options: { readonly connect: Connect; readonly maxBytes: number; readonly timeoutMs: number },
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const { connect, mostBytes } = options;
-  const signal = AbortSignal.timeout(options.mostMs);
+  const { connect, maxBytes } = options;
+  const signal = AbortSignal.timeout(options.timeoutMs);
   for (let at = url, redirects = 0; ; redirects++) {
     const request = (at.protocol === "https:" ? getSecurely : get)(at, { agent: connect(at), signal });
     const [response] = (await once(request, "response")) as [IncomingMessage];
@@ -106,7 +106,7 @@ export async function getText(
       parts.push(part);
       bytes += part.byteLength;
       // The caller recognises a file that is too large by its length.
-      if (bytes > mostBytes) break;
+      if (bytes > maxBytes) break;
     }
     return { status, text: Buffer.concat(parts).toString("utf8") };
   }

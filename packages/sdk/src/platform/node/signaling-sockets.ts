@@ -32,7 +32,7 @@ export class SignalingSockets {
           sockets.failure = undefined;
         });
         this.on("error", (error) => {
-          sockets.failure = unreachedBecause(error, proxyFor(url, env));
+          sockets.failure = failureReason(error, proxyFor(url, env));
         });
       }
     };
@@ -45,7 +45,7 @@ export class SignalingSockets {
 }
 
 /** Why a server was not reached, for the end of a sentence. */
-export function unreachedBecause(cause: unknown, proxy?: URL): string {
+export function failureReason(cause: unknown, proxy?: URL): string {
   const { code = "", name = "", message = "" } = (cause ?? {}) as NodeJS.ErrnoException;
   const known = REASONS.find(([pattern]) => pattern.test(`${code} ${name} ${message}`))?.[1];
   const [, status] = /response: (\d{3})/.exec(message) ?? [];

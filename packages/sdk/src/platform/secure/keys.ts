@@ -69,7 +69,7 @@ export async function importPublicKey(publicKey: Uint8Array): Promise<CheckSigna
 }
 
 /** The first bytes of the key's SHA-256. */
-export async function printOfKey(publicKey: Uint8Array): Promise<Uint8Array> {
+export async function keyFingerprint(publicKey: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await webCrypto().digest("SHA-256", unshared(publicKey)), 0, KEY_PRINT_BYTES);
 }
 

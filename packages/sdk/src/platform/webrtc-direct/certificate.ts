@@ -15,7 +15,7 @@ export interface Certificate {
  * Reads key and certificate from one PEM file, which is made when there is none.
  * @throws RivuletError `file-unreadable`, `file-unwritable`.
  */
-export async function keptCertificate(file: string): Promise<Certificate> {
+export async function loadOrCreateCertificate(file: string): Promise<Certificate> {
   const pem = await readFile(file, "utf8").catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === "ENOENT") return undefined;
     const message = `The key file "${file}" cannot be read (${cause.code}). Check its name and permissions.`;

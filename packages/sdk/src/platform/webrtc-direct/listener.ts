@@ -14,7 +14,7 @@ import { Admission } from "./admission.ts";
 import type { Certificate } from "./certificate.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { offerIn, writeDescription } from "./description.ts";
-import { CarriedConnection } from "./signaled.ts";
+import { SignaledConnection } from "./signaled.ts";
 
 export interface ListenerOptions {
   readonly certificate: Certificate;
@@ -63,7 +63,7 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
     ...(host && { bindAddress: host }),
   };
   const listening = { ...own, enableIceUdpMux: true, portRangeBegin: port, portRangeEnd: port };
-  const carried = {
+  const signaled = {
     address,
     onListeningPort: webRtc.wrtcWith(() => new PeerConnection("rivulet", listening)),
     onOwnPort: webRtc.wrtcWith(() => new PeerConnection("rivulet", own)),
@@ -111,8 +111,8 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
     address,
     port,
     place: nodeIdOf(address),
-    connect: (options) => new CarriedConnection({ ...options, ...carried, place: options.peer }),
-    swarm: { connect: (options) => new CarriedConnection({ ...options, ...carried, place: undefined }) },
+    connect: (options) => new SignaledConnection({ ...options, ...signaled, place: options.peer }),
+    swarm: { connect: (options) => new SignaledConnection({ ...options, ...signaled, place: undefined }) },
     accept(events) {
       accepting = events;
     },

@@ -7,7 +7,7 @@ import { ScreenedConnection } from "./connection.ts";
 import { candidateAt, readDescription, writeDescription } from "./description.ts";
 import { isPrivate } from "./private-hosts.ts";
 
-interface CarriedOptions extends ConnectOptions {
+interface SignaledOptions extends ConnectOptions {
   /** Whose certificate the other end must have; any when undefined. */
   readonly place: NodeId | undefined;
   readonly address: SuperPeerAddress;
@@ -26,16 +26,16 @@ const MAX_CANDIDATES = 8;
  * A super peer's connection that is made by signals. On the listening port it sends to no address that a signal names:
  * it names its own, and waits for the other end's packets.
  */
-export class CarriedConnection implements Connection {
+export class SignaledConnection implements Connection {
   readonly peer: NodeId;
-  readonly #options: CarriedOptions;
+  readonly #options: SignaledOptions;
   #inner: ScreenedConnection;
   #hasDescription = false;
   #waits = true;
   #isOver = false;
   #candidates = 0;
 
-  constructor(options: CarriedOptions) {
+  constructor(options: SignaledOptions) {
     this.peer = options.peer;
     this.#options = options;
     this.#inner = this.#open(options.onListeningPort);

@@ -7,7 +7,7 @@ import {
   createProver,
   hkdf,
   importPublicKey,
-  printOfKey,
+  keyFingerprint,
   utf8,
   webCrypto,
 } from "../../platform/secure/keys.ts";
@@ -56,5 +56,5 @@ export async function importShareKey(
   publicKey: Uint8Array,
   keyPrint: Uint8Array,
 ): Promise<CheckSignature | undefined> {
-  return equalBytes(await printOfKey(publicKey), keyPrint) ? importPublicKey(publicKey) : undefined;
+  return equalBytes(await keyFingerprint(publicKey), keyPrint) ? importPublicKey(publicKey) : undefined;
 }

@@ -3,7 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
-import { createSigner, printOfKey } from "../../platform/secure/keys.ts";
+import { createSigner, keyFingerprint } from "../../platform/secure/keys.ts";
 import { within } from "../../platform/timers.ts";
 import { checkFiles } from "../format/file-list.ts";
 import { FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
@@ -43,7 +43,7 @@ export async function sendShare({
   const signer = await createSigner();
   const token: ShareToken = {
     secret: platform.randomBytes(LINK_SECRET_BYTES),
-    keyPrint: await printOfKey(signer.publicKey),
+    keyPrint: await keyFingerprint(signer.publicKey),
     needsPassword: Boolean(settings.password),
   };
   const keys = await deriveShareKeys(token, settings.password);
