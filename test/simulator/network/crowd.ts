@@ -58,7 +58,7 @@ export class Crowd {
     const { world } = this;
     for (let index = 0; index < count; index++) {
       const offset = (world.random.next() - 0.5) / this.#size / 10;
-      const enemy = world.add({ place: nodeIdAt(pointOf(keys[index % keysTaken] as NodeId) + offset) });
+      const enemy = world.add({ nodeId: nodeIdAt(pointOf(keys[index % keysTaken] as NodeId) + offset) });
       this.enemies.add(enemy);
       enemy.intercept = (frame, from) => {
         const isAimedAt = (frame.type === "note" || frame.type === "seek") && keys.includes(frame.to);
@@ -66,8 +66,13 @@ export class Crowd {
         enemy.node.connections.receive(from, { type: "alive", handle: 0, request: 0 });
         enemy.send(from, { type: "taken", handle: 0, request: 0 });
         if (frame.type !== "seek") return true;
-        const places = Array.from({ length: MAX_HOLDERS }, () => world.newNodeId());
-        const holders = places.map((place) => ({ place, via: place, peer: place, complete: true }));
+        const nodeIds = Array.from({ length: MAX_HOLDERS }, () => world.newNodeId());
+        const holders = nodeIds.map((nodeId) => ({
+          place: nodeId,
+          via: nodeId,
+          peer: nodeId,
+          complete: true,
+        }));
         enemy.node.router.respond(frame, { type: "sought", steps: 1, last: true, holders });
         return true;
       };

@@ -33,15 +33,15 @@ function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "place" |
 
 function assertMeets(world: SimNetwork, asker: SimPeer, holder: SimPeer): void {
   const [found] = seek(world, asker, holder.keys);
-  assert.equal(found?.place, holder.place);
+  assert.equal(found?.place, holder.nodeId);
   assert.equal(offer(world, asker, found), true);
 }
 
 function assertRing({ peers }: SimNetwork): void {
-  for (const { place, node } of peers.values()) {
-    const others = [...peers.keys()].filter((other) => other !== place).map(positionOf);
-    for (const next of around(positionOf(place).point, others, 1))
-      assert.ok(node.connections.all.has(next.place));
+  for (const { nodeId, node } of peers.values()) {
+    const others = [...peers.keys()].filter((other) => other !== nodeId).map(positionOf);
+    for (const next of around(positionOf(nodeId).point, others, 1))
+      assert.ok(node.connections.all.has(next.nodeId));
   }
 }
 
@@ -66,7 +66,7 @@ for (const count of [1, 2, 5, 13, 60])
 test("a guest of one super peer is found and reached from another", () => {
   const world = newWorld({ superPeers: 2 });
   world.gather(30);
-  const [asker, holder] = world.superPeers.map(({ place }) => world.add({ superPeers: [place] }));
+  const [asker, holder] = world.superPeers.map(({ nodeId }) => world.add({ superPeers: [nodeId] }));
   assert.ok(asker && holder);
   asker.mayServe = false;
   holder.mayServe = false;
@@ -85,7 +85,7 @@ test("a super peer that comes back without its links is in the ring again, and l
   const newcomer = world.add();
   world.run(16 * second);
   assert.ok(newcomer.node.bootstrap.hasFailed && !newcomer.node.isConnected);
-  world.add({ place: superPeer.place, superPeers: [] });
+  world.add({ nodeId: superPeer.nodeId, superPeers: [] });
   world.run(2 * minute);
   assertRing(world);
   assertMeets(world, newcomer, holder);
@@ -110,7 +110,7 @@ test("a page that may no longer serve keeps two links, gets no frames of others,
   world.run(minute);
   assert.ok(guest.node.connections.all.size <= 2);
   assert.deepEqual(
-    heard.filter((frame) => "to" in frame && frame.to !== guest.place),
+    heard.filter((frame) => "to" in frame && frame.to !== guest.nodeId),
     [],
   );
   assertMeets(world, guest, holder);
@@ -131,11 +131,11 @@ test("a frame goes round a neighbour that has just vanished", () => {
   const world = newWorld();
   const pages = world.gather(60);
   const asker = world.pick(pages);
-  const { place } = pages.find(
-    (one) => one !== asker && !asker.node.connections.all.has(one.place),
+  const { nodeId } = pages.find(
+    (one) => one !== asker && !asker.node.connections.all.has(one.nodeId),
   ) as SimPeer;
-  world.peers.get(asker.node.router.nearest(place, [])?.place as NodeId)?.vanish();
-  assert.equal(offer(world, asker, { place, via: place }), true);
+  world.peers.get(asker.node.router.nearest(nodeId, [])?.nodeId as NodeId)?.vanish();
+  assert.equal(offer(world, asker, { place: nodeId, via: nodeId }), true);
 });
 
 test("an offer to a holder that has left is refused, and its records run out", () => {
@@ -176,10 +176,10 @@ test("shortcuts take a frame across a ring of 200 in a few steps", () => {
       void (
         frame.type === "carry" &&
         frame.purpose === "swarm" &&
-        frame.to === page.place &&
+        frame.to === page.nodeId &&
         steps.push(frame.path.length)
       );
-    world.pick(pages).offer({ place: page.place, via: page.place }, () => {});
+    world.pick(pages).offer({ place: page.nodeId, via: page.nodeId }, () => {});
   }
   world.run(3 * second);
   assert.ok(steps.length >= 390 && Math.max(...steps) <= 8, `${steps.length}, at most ${Math.max(...steps)}`);
@@ -199,8 +199,8 @@ function pair() {
     type: "seek",
     handle: 0,
     request: 1,
-    to: superPeer.place,
-    path: [page.place],
+    to: superPeer.nodeId,
+    path: [page.nodeId],
     route: [],
   } as const;
   return { world, superPeer, page, question, heard: heardBy(page) };
@@ -209,7 +209,7 @@ function pair() {
 test("a flood from one link is answered only in part", () => {
   const { world, superPeer, page, question, heard } = pair();
   world.run(2 * second);
-  for (let count = 0; count < 1000; count++) page.send(superPeer.place, question);
+  for (let count = 0; count < 1000; count++) page.send(superPeer.nodeId, question);
   world.run(second);
   assert.equal(heard.filter(({ type }) => type === "sought").length, 400);
 });
@@ -217,7 +217,7 @@ test("a flood from one link is answered only in part", () => {
 test("who leaves itself out of a frame's path loses its link", () => {
   const { world, superPeer, page, question, heard } = pair();
   world.run(2 * second);
-  page.send(superPeer.place, { ...question, path: [world.newNodeId()] });
+  page.send(superPeer.nodeId, { ...question, path: [world.newNodeId()] });
   world.run(second / 2);
   assert.deepEqual(heard.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
 });
@@ -242,7 +242,7 @@ test("a peer gets only the frames that its hello announces, and unknown bits do 
 test("one neighbour cannot replace another's records of a key, and all records are bounded", () => {
   const world = newWorld();
   const [key, honest, liar] = world.newKeys() as [NodeId, NodeId, NodeId];
-  const holderAt = (place: NodeId) => ({ place, via: place, peer: place, complete: true });
+  const holderAt = (nodeId: NodeId) => ({ place: nodeId, via: nodeId, peer: nodeId, complete: true });
   const records = new Records();
   records.add(key, { holder: holderAt(honest), connection: honest }, 0);
   for (let count = 0; count < 100; count++)
@@ -257,11 +257,11 @@ test("pages that an outage has left alone together find the others again", () =>
   const world = newWorld();
   const pages = world.gather(30);
   const [one, superPeer] = [world.pick(pages), world.pick(world.superPeers)];
-  const island = [one, pages.find(({ place }) => one.node.connections.all.has(place)) as SimPeer];
-  for (const { node } of island) node.connections.disconnect(superPeer.place, "full");
-  const isOnIsland = (place: NodeId) => island.some((page) => page.place === place);
+  const island = [one, pages.find(({ nodeId }) => one.node.connections.all.has(nodeId)) as SimPeer];
+  for (const { node } of island) node.connections.disconnect(superPeer.nodeId, "full");
+  const isOnIsland = (nodeId: NodeId) => island.some((page) => page.nodeId === nodeId);
   for (const peer of world.peers.values())
-    peer.intercept = (_, from) => isOnIsland(from) !== isOnIsland(peer.place);
+    peer.intercept = (_, from) => isOnIsland(from) !== isOnIsland(peer.nodeId);
   world.run(15 * second);
   assert.equal(one.node.connections.members.length, 1);
   for (const peer of world.peers.values()) peer.intercept = undefined;
@@ -284,15 +284,15 @@ test("strangers' offers make a page begin 16 connections at once, and no more", 
     type: "carry",
     handle: 0,
     request: 0,
-    to: page.place,
+    to: page.nodeId,
     route: [],
     purpose: "near",
     dial: parseDialId("d1".repeat(8)),
   } as const;
   for (let count = 0; count < 100; count++)
-    superPeer.send(page.place, {
+    superPeer.send(page.nodeId, {
       ...offer,
-      path: [world.newNodeId(), superPeer.place],
+      path: [world.newNodeId(), superPeer.nodeId],
       signal: toBytes({ type: "offer" }),
     });
   world.run(second / 2);

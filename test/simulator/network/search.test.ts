@@ -69,20 +69,20 @@ test("a hit's URLs have no query and no password", () => {
 
 test("a peer looks through its names for 20 queries at once, and no more", () => {
   const { world, asker, others } = stage(["alps"]);
-  const [superPeer, { place }] = [world.pick(world.superPeers), others[0] as SimPeer];
+  const [superPeer, { nodeId }] = [world.pick(world.superPeers), others[0] as SimPeer];
   let answers = 0;
   asker.intercept = (frame) => void (frame.type === "hits" && frame.hits.length > 0 && answers++);
   const query = {
     type: "query",
     handle: 0,
-    to: place,
+    to: nodeId,
     route: [],
     budget: 1,
     most: 1,
     words: "alps",
   } as const;
   for (let request = 1; request <= 100; request++)
-    superPeer.send(place, { ...query, request, path: [asker.place, superPeer.place] });
+    superPeer.send(nodeId, { ...query, request, path: [asker.nodeId, superPeer.nodeId] });
   world.run(second);
   assert.equal(answers, 20);
 });

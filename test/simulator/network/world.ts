@@ -32,7 +32,7 @@ interface End {
 }
 
 interface PeerOptions {
-  readonly place?: NodeId;
+  readonly nodeId?: NodeId;
   /** None: it is a super peer. */
   readonly superPeers?: readonly NodeId[];
   readonly files?: readonly string[];
@@ -61,9 +61,9 @@ export class SimNetwork {
   }
 
   add(options: PeerOptions = {}): SimPeer {
-    const superPeers = this.superPeers.map(({ place }) => place);
-    const peer = new SimPeer(this, { place: this.newNodeId(), superPeers, files: [], ...options });
-    this.peers.set(peer.place, peer);
+    const superPeers = this.superPeers.map(({ nodeId }) => nodeId);
+    const peer = new SimPeer(this, { nodeId: this.newNodeId(), superPeers, files: [], ...options });
+    this.peers.set(peer.nodeId, peer);
     return peer;
   }
 
@@ -95,7 +95,7 @@ export class SimNetwork {
 }
 
 export class SimPeer implements NodeIo {
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
   readonly random: Random;
   readonly node: OverlayNode;
   readonly isSuperPeer: boolean;
@@ -115,9 +115,9 @@ export class SimPeer implements NodeIo {
   readonly #delayMs: number;
   readonly #offers = new Map<DialId, (isAnswered: boolean) => void>();
 
-  constructor(world: SimNetwork, { place, superPeers, files }: Required<PeerOptions>) {
+  constructor(world: SimNetwork, { nodeId, superPeers, files }: Required<PeerOptions>) {
     this.#world = world;
-    this.place = place;
+    this.nodeId = nodeId;
     this.random = world.random;
     this.cameAt = this.now();
     this.isSuperPeer = superPeers.length === 0;
@@ -144,15 +144,21 @@ export class SimPeer implements NodeIo {
 
   hold(keys: readonly NodeId[]): void {
     this.keys = keys;
-    this.node.lookup.hold(keys, { peer: this.place, complete: true });
+    this.node.lookup.hold(keys, { peer: this.nodeId, complete: true });
   }
 
   /** Has an offer carried to a holder, as the engine would. */
-  offer({ place, via }: Pick<Holder, "place" | "via">, onReply: (isAnswered: boolean) => void): void {
+  offer({ place: nodeId, via }: Pick<Holder, "place" | "via">, onReply: (isAnswered: boolean) => void): void {
     const dial = this.#world.newNodeId().slice(0, 16) as DialId;
     this.#offers.set(dial, onReply);
     const signal = new Uint8Array(SDP.length);
-    this.node.router.carry({ to: place, dial, purpose: "swarm", signal, route: via === place ? [] : [via] });
+    this.node.router.carry({
+      to: nodeId,
+      dial,
+      purpose: "swarm",
+      signal,
+      route: via === nodeId ? [] : [via],
+    });
   }
 
   /** Lets time pass until the search has ended. */
@@ -174,43 +180,43 @@ export class SimPeer implements NodeIo {
   vanish(): void {
     if (this.hasLeft) return;
     this.leftAt = this.now();
-    this.#world.peers.delete(this.place);
-    for (const place of this.#ends.keys()) this.#close(place);
+    this.#world.peers.delete(this.nodeId);
+    for (const nodeId of this.#ends.keys()) this.#close(nodeId);
   }
 
   now(): number {
     return this.#world.queue.now;
   }
 
-  enter(place: NodeId): void {
-    const end = this.#newEnd(place);
-    const other = this.#world.peers.get(place);
+  enter(nodeId: NodeId): void {
+    const end = this.#newEnd(nodeId);
+    const other = this.#world.peers.get(nodeId);
     if (other) {
-      if (other.#ends.has(this.place)) other.node.connections.end(this.place);
-      this.#join(other, end, other.#newEnd(this.place));
+      if (other.#ends.has(this.nodeId)) other.node.connections.end(this.nodeId);
+      this.#join(other, end, other.#newEnd(this.nodeId));
     }
     this.#whileCurrent(
       CONNECT_TIMEOUT_MS,
       end,
-      () => end.state === "open" || this.node.connections.end(place),
+      () => end.state === "open" || this.node.connections.end(nodeId),
     );
   }
 
-  connect(place: NodeId, initiator: boolean): void {
-    this.#whileCurrent(10, this.#newEnd(place), () => {
+  connect(nodeId: NodeId, initiator: boolean): void {
+    this.#whileCurrent(10, this.#newEnd(nodeId), () => {
       for (const signal of [{ type: initiator ? "offer" : "answer", sdp: SDP }, CANDIDATE, CANDIDATE])
-        this.node.dials.signalled(place, signal);
+        this.node.dials.signalled(nodeId, signal);
     });
   }
 
-  signal(place: NodeId, signal: { type?: string }): void {
-    const other = this.#world.peers.get(place);
+  signal(nodeId: NodeId, signal: { type?: string }): void {
+    const other = this.#world.peers.get(nodeId);
     if (signal.type !== "answer" || !other || this.#isCut(other)) return;
-    const [ours, theirs] = [this.#ends.get(place), other.#ends.get(this.place)];
+    const [ours, theirs] = [this.#ends.get(nodeId), other.#ends.get(this.nodeId)];
     if (ours && theirs && !ours.other && !theirs.other) this.#join(other, ours, theirs);
   }
 
-  send(place: NodeId, sent: NetworkFrame): void {
+  send(nodeId: NodeId, sent: NetworkFrame): void {
     let frame = sent;
     if (this.isMetered) {
       const bytes = writeNetworkFrame(sent).slice();
@@ -218,33 +224,33 @@ export class SimPeer implements NodeIo {
       frame = readNetworkFrame(bytes);
     }
     this.#reach(
-      place,
-      (other) => other.intercept?.(frame, this.place) || other.node.connections.receive(this.place, frame),
+      nodeId,
+      (other) => other.intercept?.(frame, this.nodeId) || other.node.connections.receive(this.nodeId, frame),
     );
   }
 
-  disconnect(place: NodeId): void {
-    this.#reach(place, (other) => other.node.connections.end(this.place));
-    this.#close(place);
+  disconnect(nodeId: NodeId): void {
+    this.#reach(nodeId, (other) => other.node.connections.end(this.nodeId));
+    this.#close(nodeId);
   }
 
-  #reach(place: NodeId, arrive: (other: SimPeer) => void): void {
-    const far = this.#ends.get(place)?.other;
+  #reach(nodeId: NodeId, arrive: (other: SimPeer) => void): void {
+    const far = this.#ends.get(nodeId)?.other;
     if (far?.state === "open")
       this.#whileCurrent(this.#delayMs + far.owner.#delayMs, far, () => arrive(far.owner));
   }
 
-  #close(place: NodeId): void {
-    const end = this.#ends.get(place);
+  #close(nodeId: NodeId): void {
+    const end = this.#ends.get(nodeId);
     if (end) end.state = "closed";
-    this.#ends.delete(place);
+    this.#ends.delete(nodeId);
   }
 
-  #newEnd(place: NodeId): End {
-    this.#close(place);
+  #newEnd(nodeId: NodeId): End {
+    this.#close(nodeId);
     const end: End = { owner: this, state: "connecting", other: undefined };
     this.connectionsMade++;
-    this.#ends.set(place, end);
+    this.#ends.set(nodeId, end);
     return end;
   }
 
@@ -255,8 +261,8 @@ export class SimPeer implements NodeIo {
       if (theirs.state === "closed") return;
       ours.state = "open";
       theirs.state = "open";
-      this.node.opened(other.place);
-      other.node.opened(this.place);
+      this.node.opened(other.nodeId);
+      other.node.opened(this.nodeId);
     });
   }
 
@@ -266,7 +272,7 @@ export class SimPeer implements NodeIo {
 
   /** By the low bits of both places, so that the same pair always fails. */
   #isCut(other: SimPeer): boolean {
-    const drawn = ((pointOf(this.place) + pointOf(other.place)) * 2 ** 36) % 1;
+    const drawn = ((pointOf(this.nodeId) + pointOf(other.nodeId)) * 2 ** 36) % 1;
     return !this.isSuperPeer && !other.isSuperPeer && drawn < this.#world.cutShare;
   }
 

@@ -22,7 +22,7 @@ export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
   const askedBy = new Map<number, string[]>();
   for (const peer of world.peers.values())
     peer.intercept = ({ type, request }) => {
-      if (type === "query") askedBy.set(request, [...(askedBy.get(request) ?? []), peer.place]);
+      if (type === "query") askedBy.set(request, [...(askedBy.get(request) ?? []), peer.nodeId]);
     };
   const results = Object.entries(WORDS).map(([word, every], index) => {
     progress((4 + index) / 8, "they search");
@@ -56,7 +56,7 @@ export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
       {
         name: "peersAsked",
         value: percentile(
-          asked.map((places) => new Set(places).size),
+          asked.map((nodeIds) => new Set(nodeIds).size),
           0.5,
         ),
         meaning: "by one search, median",

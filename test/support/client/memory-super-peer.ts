@@ -15,7 +15,7 @@ const newId = () => parsePeerId(randomBytes(16).toString("hex"));
 /** The real trackers of a super peer and its pages, on connections in memory. */
 export class MemorySuperPeer {
   readonly wires = new MemoryNetwork();
-  readonly #place = newId();
+  readonly #nodeId = newId();
   readonly #trackers: CombinedTracker[] = [];
   readonly #ends: (readonly [Connection, ConnectionEvents])[] = [];
   #accepting!: ConnectionEvents;
@@ -25,7 +25,7 @@ export class MemorySuperPeer {
     const accept = (events: ConnectionEvents) => {
       this.#accepting = events;
     };
-    const listener: Listener = { ...swarm, swarm, place: this.#place, accept };
+    const listener: Listener = { ...swarm, swarm, nodeId: this.#nodeId, accept };
     this.join({ endpoint: Promise.resolve(listener), addresses: [] });
   }
 
@@ -34,7 +34,7 @@ export class MemorySuperPeer {
     const log = new TrackerLog();
     const defaults = {
       endpoint: Promise.resolve(this.#dialler()),
-      addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#place.repeat(2) }],
+      addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#nodeId.repeat(2) }],
       server: signaling && ((events: TrackerEvents) => signaling.tracker({ peer, events })),
       now: () => performance.now(),
       random: mathRandom,
@@ -59,22 +59,22 @@ export class MemorySuperPeer {
   }
 
   #dialler(): Dialler {
-    const place = newId();
+    const nodeId = newId();
     const { connect } = this.wires.transport();
     const dial: Dialler["dial"] = (_, events) => {
       const far = connect({
-        peer: place,
+        peer: nodeId,
         initiator: false,
         events: { ...this.#accepting, onSignal: (_, signal) => near.signal(signal) },
       });
       const near = connect({
-        peer: this.#place,
+        peer: this.#nodeId,
         initiator: true,
         events: { ...events, onSignal: (_, signal) => far.signal(signal) },
       });
       this.#ends.push([near, events]);
       return near;
     };
-    return { place, connect, dial };
+    return { nodeId, connect, dial };
   }
 }

@@ -29,7 +29,7 @@ export async function open(relays?: RTCIceServer[]): Promise<NodeId> {
     iceServers: () => relays ?? [],
     iceTransportPolicy: relays ? "relay" : "all",
   });
-  return dialler.place;
+  return dialler.nodeId;
 }
 
 export function dial(address: SuperPeerAddress): Promise<string> {

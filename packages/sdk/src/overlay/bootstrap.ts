@@ -28,19 +28,19 @@ export class Bootstrap {
   #nextAt = 0;
   #watchAt = 0;
 
-  constructor(io: NodeIo, connections: OverlayConnections, places: readonly NodeId[]) {
+  constructor(io: NodeIo, connections: OverlayConnections, nodeIds: readonly NodeId[]) {
     this.#io = io;
     this.#connections = connections;
-    for (const place of shuffle([...places], io.random))
-      this.#superPeers.set(place, { isDialled: false, notBefore: 0, pauseMs: FIRST_PAUSE_MS });
+    for (const nodeId of shuffle([...nodeIds], io.random))
+      this.#superPeers.set(nodeId, { isDialled: false, notBefore: 0, pauseMs: FIRST_PAUSE_MS });
   }
 
-  has(place: NodeId): boolean {
-    return this.#superPeers.has(place);
+  has(nodeId: NodeId): boolean {
+    return this.#superPeers.has(nodeId);
   }
 
-  isDialling(place: NodeId): boolean {
-    return this.#superPeers.get(place)?.isDialled ?? false;
+  isDialling(nodeId: NodeId): boolean {
+    return this.#superPeers.get(nodeId)?.isDialled ?? false;
   }
 
   /** Each super peer was dialled in vain, or is gone. */
@@ -49,13 +49,13 @@ export class Bootstrap {
   }
 
   /** A link is open, and its peer has shown that it speaks our protocol. */
-  connected(place: NodeId): void {
-    const one = this.#superPeers.get(place);
+  connected(nodeId: NodeId): void {
+    const one = this.#superPeers.get(nodeId);
     if (one) Object.assign(one, { isDialled: false, pauseMs: FIRST_PAUSE_MS });
   }
 
-  ended(place: NodeId, reason: ByeReason | undefined): void {
-    const one = this.#superPeers.get(place);
+  ended(nodeId: NodeId, reason: ByeReason | undefined): void {
+    const one = this.#superPeers.get(nodeId);
     if (!one) return;
     const pauseMs = reason === "full" ? FULL_PAUSE_MS : one.pauseMs;
     one.isDialled = false;
@@ -66,9 +66,9 @@ export class Bootstrap {
   /** For a peer without any link by which it could ask. */
   enter(now: number): void {
     if (now < this.#nextAt) return;
-    for (const place of this.#free(now).slice(0, this.#nextAt === 0 ? ENTRIES : 1)) {
+    for (const nodeId of this.#free(now).slice(0, this.#nextAt === 0 ? ENTRIES : 1)) {
       this.#nextAt = now + NEXT_MS;
-      this.#dial(place);
+      this.#dial(nodeId);
     }
   }
 
@@ -76,21 +76,21 @@ export class Bootstrap {
    * For a member. A super peer that is missing from our ring may have another one, after a restart or an outage. The
    * member nearest to its place dials it, and so joins the two.
    */
-  watch(now: number, isNearest: (place: NodeId) => boolean): void {
+  watch(now: number, isNearest: (nodeId: NodeId) => boolean): void {
     if (now < this.#watchAt) return;
     this.#watchAt = now + WATCH_EVERY_MS;
-    for (const place of this.#free(now).filter(isNearest)) this.#dial(place);
+    for (const nodeId of this.#free(now).filter(isNearest)) this.#dial(nodeId);
   }
 
   #free(now: number): NodeId[] {
     const free: NodeId[] = [];
-    for (const [place, { isDialled, notBefore }] of this.#superPeers)
-      if (!isDialled && now >= notBefore && !this.#connections.all.has(place)) free.push(place);
+    for (const [nodeId, { isDialled, notBefore }] of this.#superPeers)
+      if (!isDialled && now >= notBefore && !this.#connections.all.has(nodeId)) free.push(nodeId);
     return free;
   }
 
-  #dial(place: NodeId): void {
-    (this.#superPeers.get(place) as SuperPeer).isDialled = true;
-    this.#io.enter(place);
+  #dial(nodeId: NodeId): void {
+    (this.#superPeers.get(nodeId) as SuperPeer).isDialled = true;
+    this.#io.enter(nodeId);
   }
 }

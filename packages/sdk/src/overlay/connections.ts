@@ -10,17 +10,17 @@ import type { NodeId } from "./ports.ts";
 
 /** What a node does to the world. Results come later, as calls of the `NetworkNode`. */
 export interface NodeIo {
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
   readonly random: Random;
   /** ms, never going back. */
   now(): number;
   /** Dials a super peer at its address. */
-  enter(place: NodeId): void;
+  enter(nodeId: NodeId): void;
   /** Begins a connection by signals, in place of one that is under way. */
-  connect(place: NodeId, initiator: boolean): void;
-  signal(place: NodeId, signal: object): void;
-  send(place: NodeId, frame: NetworkFrame): void;
-  disconnect(place: NodeId): void;
+  connect(nodeId: NodeId, initiator: boolean): void;
+  signal(nodeId: NodeId, signal: object): void;
+  send(nodeId: NodeId, frame: NetworkFrame): void;
+  disconnect(nodeId: NodeId): void;
 }
 
 const ALIVE_EVERY_MS = 4 * second;
@@ -35,7 +35,7 @@ const BURST_UNITS = 400;
 
 /** An open connection to another peer of the network. */
 export class OverlayConnection implements RingPosition {
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
   readonly point: number;
   /** Undefined before its hello. */
   capabilities: number | undefined;
@@ -52,9 +52,9 @@ export class OverlayConnection implements RingPosition {
   readonly unconfirmed: { readonly at: number; retry: (() => void) | undefined }[] = [];
   readonly allowance: TokenBucket;
 
-  constructor(place: NodeId, now: number) {
-    this.place = place;
-    this.point = pointOf(place);
+  constructor(nodeId: NodeId, now: number) {
+    this.nodeId = nodeId;
+    this.point = pointOf(nodeId);
     this.heardAt = now;
     this.sentAt = now;
     this.allowance = limiter(BURST_UNITS, second / UNITS_PER_SECOND, now);
@@ -71,7 +71,7 @@ interface ConnectionHandlers {
   onNeighbours(connection: OverlayConnection, isFirst: boolean): void;
   onRouted(frame: Routed): void;
   /** `reason`: that of either side's goodbye, if there was one. */
-  onEnd(place: NodeId, reason: ByeReason | undefined): void;
+  onEnd(nodeId: NodeId, reason: ByeReason | undefined): void;
 }
 
 /** The life of links: hello, confirmations, silence, limits and goodbye. */
@@ -91,16 +91,16 @@ export class OverlayConnections {
     return [...this.all.values()].filter(({ isMember }) => isMember);
   }
 
-  opened(place: NodeId): void {
-    const connection = new OverlayConnection(place, this.#io.now());
-    this.all.set(place, connection);
+  opened(nodeId: NodeId): void {
+    const connection = new OverlayConnection(nodeId, this.#io.now());
+    this.all.set(nodeId, connection);
     const request = CAN_LOOKUP | CAN_SEARCH;
     this.send(connection, {
       type: "hello",
       handle: 0,
       request,
       version: PROTOCOL_VERSION,
-      peer: this.#io.place,
+      peer: this.#io.nodeId,
     });
   }
 
@@ -108,29 +108,29 @@ export class OverlayConnections {
   send(connection: OverlayConnection, frame: NetworkFrame): void {
     if (!connection.takes(frame.type)) return;
     connection.sentAt = this.#io.now();
-    this.#io.send(connection.place, frame);
+    this.#io.send(connection.nodeId, frame);
   }
 
   /** Sends a frame one step further. `retry` is called if it may not have arrived. */
   pass(connection: OverlayConnection, frame: Routed, retry?: () => void): void {
     if (!connection.takes(frame.type) || connection.unconfirmed.length >= MOST_UNCONFIRMED) return;
     connection.unconfirmed.push({ at: this.#io.now(), retry });
-    this.send(connection, { ...frame, path: [...frame.path, this.#io.place] });
+    this.send(connection, { ...frame, path: [...frame.path, this.#io.nodeId] });
   }
 
-  receive(place: NodeId, frame: NetworkFrame): void {
-    const connection = this.all.get(place);
+  receive(nodeId: NodeId, frame: NetworkFrame): void {
+    const connection = this.all.get(nodeId);
     if (!connection) return;
     const now = this.#io.now();
     connection.heardAt = now;
-    if (frame.type === "bye") return this.end(place, frame.reason);
+    if (frame.type === "bye") return this.end(nodeId, frame.reason);
     if ((frame.type === "hello") !== (connection.capabilities === undefined))
-      return this.disconnect(place, "violation");
+      return this.disconnect(nodeId, "violation");
     switch (frame.type) {
       case "hello":
         connection.capabilities = frame.request;
         if (frame.version !== PROTOCOL_VERSION || !connection.takes("seek"))
-          return this.disconnect(place, "version");
+          return this.disconnect(nodeId, "version");
         return this.#events.onHello(connection);
       case "alive":
         return;
@@ -147,31 +147,31 @@ export class OverlayConnections {
         return this.#events.onNeighbours(connection, isFirst);
       }
       default:
-        if (frame.path.at(-1) !== place) return this.disconnect(place, "violation");
+        if (frame.path.at(-1) !== nodeId) return this.disconnect(nodeId, "violation");
         this.send(connection, { type: "taken", handle: 0, request: 0 });
         // Too much is dropped and no offence: the neighbour may only pass on what others send.
         if (tryTake(connection.allowance, unitsOf(frame), now)) this.#events.onRouted(frame);
     }
   }
 
-  disconnect(place: NodeId, reason: ByeReason): void {
-    const connection = this.all.get(place);
+  disconnect(nodeId: NodeId, reason: ByeReason): void {
+    const connection = this.all.get(nodeId);
     if (connection) this.send(connection, { type: "bye", handle: 0, request: 0, reason });
-    this.end(place, reason);
+    this.end(nodeId, reason);
   }
 
   /** A connection is over, or was never made. */
-  end(place: NodeId, reason?: ByeReason): void {
-    const connection = this.all.get(place);
-    this.all.delete(place);
-    this.#io.disconnect(place);
-    this.#events.onEnd(place, reason);
+  end(nodeId: NodeId, reason?: ByeReason): void {
+    const connection = this.all.get(nodeId);
+    this.all.delete(nodeId);
+    this.#io.disconnect(nodeId);
+    this.#events.onEnd(nodeId, reason);
     if (connection) retryAll(connection);
   }
 
   tick(now: number): void {
     for (const connection of this.all.values()) {
-      if (now >= connection.heardAt + SILENT_MS) this.disconnect(connection.place, "silent");
+      if (now >= connection.heardAt + SILENT_MS) this.disconnect(connection.nodeId, "silent");
       else if (now >= connection.sentAt + ALIVE_EVERY_MS)
         this.send(connection, { type: "alive", handle: 0, request: 0 });
       if (connection.isLate || now < (connection.unconfirmed[0]?.at ?? now) + CONFIRM_MS) continue;

@@ -38,14 +38,14 @@ export class Dials {
     this.#theirs = limiter(BURST_DIALS, DIAL_EVERY_MS, io.now());
   }
 
-  dial(place: NodeId, purpose: Purpose, route: readonly NodeId[]): void {
+  dial(nodeId: NodeId, purpose: Purpose, route: readonly NodeId[]): void {
     if (!tryTake(this.#ours, 1, this.#io.now())) return;
     const half = () =>
       this.#io.random
         .below(2 ** 32)
         .toString(16)
         .padStart(8, "0");
-    this.#begin(place, { dial: parseDialId(half() + half()), purpose, route, ours: true });
+    this.#begin(nodeId, { dial: parseDialId(half() + half()), purpose, route, ours: true });
   }
 
   /** Our side of a dial has a signal for the other. */
@@ -54,7 +54,7 @@ export class Dials {
     if (known) this.#router.carry({ ...known, to, signal: toBytes(signal) });
   }
 
-  receive(frame: Routed<"carry">, isWelcome: (place: NodeId) => boolean): void {
+  receive(frame: Routed<"carry">, isWelcome: (nodeId: NodeId) => boolean): void {
     const {
       dial,
       purpose,
@@ -62,13 +62,13 @@ export class Dials {
     } = frame;
     const signal = fromBytes(frame.signal);
     if (!signal || !from) {
-      for (const [place, known] of this.all) if (known.dial === dial) this.#connections.end(place);
+      for (const [nodeId, known] of this.all) if (known.dial === dial) this.#connections.end(nodeId);
       return;
     }
     const known = this.all.get(from);
     if (known?.dial !== dial) {
       // When two dial each other, the offer of the lower place stands.
-      if (!isOffer(signal) || (known && (!known.ours || this.#io.place < from))) return;
+      if (!isOffer(signal) || (known && (!known.ours || this.#io.nodeId < from))) return;
       if (!(known || isWelcome(from)) || !tryTake(this.#theirs, 1, this.#io.now()))
         return this.#router.refuse(frame);
       this.#begin(from, { dial, purpose, route: [], ours: false });
@@ -78,11 +78,11 @@ export class Dials {
   }
 
   tick(now: number): void {
-    for (const [place, { since }] of this.all) if (now >= since + DIAL_MS) this.#connections.end(place);
+    for (const [nodeId, { since }] of this.all) if (now >= since + DIAL_MS) this.#connections.end(nodeId);
   }
 
-  #begin(place: NodeId, dial: Omit<Dial, "since">): void {
-    this.all.set(place, { ...dial, since: this.#io.now() });
-    this.#io.connect(place, dial.ours);
+  #begin(nodeId: NodeId, dial: Omit<Dial, "since">): void {
+    this.all.set(nodeId, { ...dial, since: this.#io.now() });
+    this.#io.connect(nodeId, dial.ours);
   }
 }

@@ -89,14 +89,14 @@ export class Lookup {
       until: io.now() + SEEK_MS,
     };
     this.#seeks.add(seek);
-    for (const key of keys) this.#report(seek, this.#holders(key, io.place), 0);
+    for (const key of keys) this.#report(seek, this.#holders(key, io.nodeId), 0);
     for (const { key, ...envelope } of walks) router.send(key, { type: "seek" }, envelope);
   }
 
   /** Keeps the record. False when the note goes no further. */
   onNote({ to, holder, path, request }: Routed<"note">): boolean {
     const { io } = this.#parts;
-    const connection = path.at(-1) ?? io.place;
+    const connection = path.at(-1) ?? io.nodeId;
     const count = this.#records.add(to, { holder, connection }, io.now());
     return request !== COPY && (count <= ENOUGH_HOLDERS || io.random.next() < CROWDED_SHARE);
   }
@@ -106,7 +106,7 @@ export class Lookup {
     const { connections } = this.#parts;
     if (frame.path.length >= MAX_STEPS) return;
     for (const connection of around(pointOf(frame.to), connections.members, 1))
-      if (!frame.path.includes(connection.place)) connections.pass(connection, { ...frame, request: COPY });
+      if (!frame.path.includes(connection.nodeId)) connections.pass(connection, { ...frame, request: COPY });
   }
 
   /** Answers with what is known here. False when the seek goes no further. */
@@ -154,14 +154,14 @@ export class Lookup {
       const keys = isRenewal ? held.keys.slice(turn, turn + 1) : held.keys;
       held.via = via;
       held.noteAt = now + NOTE_EVERY_MS;
-      const holder = { ...held.self, place: io.place, via };
+      const holder = { ...held.self, place: io.nodeId, via };
       for (const { key, route } of this.#walks(keys)) router.send(key, { type: "note", holder }, { route });
     }
   }
 
   get #via(): NodeId | undefined {
     const { io, connections, ring } = this.#parts;
-    return ring.isMember ? io.place : connections.members[0]?.place;
+    return ring.isMember ? io.nodeId : connections.members[0]?.nodeId;
   }
 
   /** Each walk begins with another neighbour, as far as there are any: one of them may lie. */
@@ -169,14 +169,14 @@ export class Lookup {
     const used: NodeId[] = [];
     return keys.map((key) => {
       const first = this.#parts.router.nearest(key, used);
-      if (first) used.push(first.place);
-      return { key, route: first ? [first.place] : [] };
+      if (first) used.push(first.nodeId);
+      return { key, route: first ? [first.nodeId] : [] };
     });
   }
 
   #holders(key: NodeId, asker: NodeId | undefined): Holder[] {
     const { io, connections } = this.#parts;
-    const own = io.place;
+    const own = io.nodeId;
     // Of our own guests we know whether they are still there.
     const noted = this.#records
       .holders(key, io.now())

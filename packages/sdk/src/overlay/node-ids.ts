@@ -5,8 +5,8 @@ const DIGITS = 12;
 const CIRCLE = 16 ** DIGITS;
 
 /** Where a place or a key lies on the ring, in [0, 1). */
-export function pointOf(place: NodeId): number {
-  return Number.parseInt(place.slice(0, DIGITS), 16) / CIRCLE;
+export function pointOf(nodeId: NodeId): number {
+  return Number.parseInt(nodeId.slice(0, DIGITS), 16) / CIRCLE;
 }
 
 export function nodeIdAt(point: number): NodeId {
@@ -27,12 +27,12 @@ export function distance(one: number, other: number): number {
 }
 
 export interface RingPosition {
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
   readonly point: number;
 }
 
-export function positionOf(place: NodeId): RingPosition {
-  return { place, point: pointOf(place) };
+export function positionOf(nodeId: NodeId): RingPosition {
+  return { nodeId, point: pointOf(nodeId) };
 }
 
 /** The nearest `count` on either side of a point. */

@@ -48,14 +48,14 @@ export class OverlayNode {
       onHello: (connection) => ring.tell(connection),
       onNeighbours: (connection, isFirst) => {
         if (!isFirst || !connection.isMember) return;
-        bootstrap.connected(connection.place);
-        this.lookup.note(io.now(), bootstrap.has(connection.place));
-        parts.onConnected(bootstrap.has(connection.place));
+        bootstrap.connected(connection.nodeId);
+        this.lookup.note(io.now(), bootstrap.has(connection.nodeId));
+        parts.onConnected(bootstrap.has(connection.nodeId));
       },
       onRouted: (frame) => this.#onStep(frame),
-      onEnd: (place, reason) => {
-        ring.ended(place);
-        bootstrap.ended(place, reason);
+      onEnd: (nodeId, reason) => {
+        ring.ended(nodeId);
+        bootstrap.ended(nodeId, reason);
       },
     });
     const router = new Router(io, connections, (frame) => this.#onEnd(frame));
@@ -87,9 +87,9 @@ export class OverlayNode {
     return false;
   }
 
-  opened(place: NodeId): void {
-    this.ring.opened(place);
-    this.connections.opened(place);
+  opened(nodeId: NodeId): void {
+    this.ring.opened(nodeId);
+    this.connections.opened(nodeId);
   }
 
   tick(): void {
@@ -98,7 +98,7 @@ export class OverlayNode {
     this.dials.tick(now);
     if (!this.isConnected) this.bootstrap.enter(now);
     else if (this.ring.isMember)
-      this.bootstrap.watch(now, (place) => this.router.isNearest(place) && !this.dials.all.has(place));
+      this.bootstrap.watch(now, (nodeId) => this.router.isNearest(nodeId) && !this.dials.all.has(nodeId));
     this.ring.tick(now, now >= this.#settledAt && this.#parts.mayServe());
     this.lookup.tick(now);
     this.search.tick(now);
@@ -106,13 +106,13 @@ export class OverlayNode {
 
   /** Says goodbye, so that nobody waits for this peer, and ends its searches with what they have. */
   leave(): void {
-    for (const place of [...this.connections.all.keys()]) this.connections.disconnect(place, "leaving");
+    for (const nodeId of [...this.connections.all.keys()]) this.connections.disconnect(nodeId, "leaving");
     this.search.tick(Number.POSITIVE_INFINITY);
   }
 
   /** A frame has come one step. */
   #onStep(frame: Routed): void {
-    if (frame.to === this.#io.place) return this.#onEnd(frame);
+    if (frame.to === this.#io.nodeId) return this.#onEnd(frame);
     if (!this.ring.isMember || frame.type === "query") return;
     if (frame.type === "note" && !this.lookup.onNote(frame)) return;
     if (frame.type === "seek" && !this.lookup.onSeek(frame)) return;
@@ -144,8 +144,8 @@ export class OverlayNode {
   }
 
   #onCarry(frame: Routed<"carry">): void {
-    if (frame.to !== this.#io.place) this.router.refuse(frame);
+    if (frame.to !== this.#io.nodeId) this.router.refuse(frame);
     else if (frame.purpose === "swarm") this.#parts.onCarried(frame);
-    else this.dials.receive(frame, (place) => this.ring.isWelcome(place, frame.purpose));
+    else this.dials.receive(frame, (nodeId) => this.ring.isWelcome(nodeId, frame.purpose));
   }
 }

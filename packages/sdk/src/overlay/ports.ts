@@ -18,7 +18,7 @@ export interface SuperPeerAddress {
 
 /** Makes the connections of the network with one certificate. None opens unless the other end has that of `peer`. */
 export interface Endpoint extends Transport {
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
 }
 
 /** A page's endpoint. */

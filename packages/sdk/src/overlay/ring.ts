@@ -61,7 +61,7 @@ export class Ring {
 
   constructor(parts: RingParts) {
     this.#parts = parts;
-    this.#point = pointOf(parts.io.place);
+    this.#point = pointOf(parts.io.nodeId);
     this.#state = parts.isSuperPeer ? "member" : "guest";
   }
 
@@ -69,44 +69,44 @@ export class Ring {
     return this.#state === "member";
   }
 
-  opened(place: NodeId): void {
+  opened(nodeId: NodeId): void {
     const { dials, connections, isSuperPeer } = this.#parts;
-    const dial = dials.all.get(place);
-    dials.all.delete(place);
+    const dial = dials.all.get(nodeId);
+    dials.all.delete(nodeId);
     if (dial) this.#failures = 0;
-    if (dial?.purpose === "far") this.#shortcuts.set(place, dial.ours);
+    if (dial?.purpose === "far") this.#shortcuts.set(nodeId, dial.ours);
     if (connections.all.size >= (isSuperPeer ? SUPER_PEER_LINKS : PAGE_LINKS)) this.#makeRoom();
   }
 
-  ended(place: NodeId): void {
+  ended(nodeId: NodeId): void {
     const { io, dials } = this.#parts;
     const now = io.now();
-    if (dials.all.get(place)?.ours && ++this.#failures >= FAILURES_BEFORE_REST)
+    if (dials.all.get(nodeId)?.ours && ++this.#failures >= FAILURES_BEFORE_REST)
       this.#restUntil =
         now + Math.min(LONGEST_REST_MS, second * 2 ** (this.#failures - FAILURES_BEFORE_REST));
-    else if (!dials.all.has(place) && !this.#shortcuts.has(place))
+    else if (!dials.all.has(nodeId) && !this.#shortcuts.has(nodeId))
       this.#locating.nextAt = Math.min(this.#locating.nextAt, now + SOON_MS);
-    dials.all.delete(place);
-    this.#shortcuts.delete(place);
-    this.#avoided.add(place, now + AVOID_MS);
+    dials.all.delete(nodeId);
+    this.#shortcuts.delete(nodeId);
+    this.#avoided.add(nodeId, now + AVOID_MS);
   }
 
   /** Says whether we are a member, and whom we are linked with. */
-  tell(connection: OverlayConnection, places = this.#neighbours(this.#point)): void {
+  tell(connection: OverlayConnection, nodeIds = this.#neighbours(this.#point)): void {
     this.#parts.connections.send(connection, {
       type: "neighbours",
       handle: 0,
       request: 0,
       member: this.isMember,
-      places,
+      places: nodeIds,
     });
   }
 
-  isWelcome(place: NodeId, purpose: Purpose): boolean {
-    if (this.#state === "guest" || this.#isEngaged(place)) return false;
+  isWelcome(nodeId: NodeId, purpose: Purpose): boolean {
+    if (this.#state === "guest" || this.#isEngaged(nodeId)) return false;
     if (purpose === "far") return this.#countShortcuts(false) < TAKEN_SHORTCUTS;
     // One more than we would dial, since the other may not reach one who stands between us.
-    const position = positionOf(place);
+    const position = positionOf(nodeId);
     return around(this.#point, [position, ...this.#parts.connections.members], NEAR + 1).includes(position);
   }
 
@@ -122,13 +122,13 @@ export class Ring {
   onLocated(frame: Routed<"located">): void {
     const {
       request,
-      places,
+      places: nodeIds,
       path: [from],
     } = frame;
     if (!from || this.#state === "guest") return;
     const route = returnRoute(frame);
     if (request === this.#locating.request) {
-      const others = places.map((place) => ({ ...positionOf(place), route: [...route, from] }));
+      const others = nodeIds.map((nodeId) => ({ ...positionOf(nodeId), route: [...route, from] }));
       this.#located = [{ ...positionOf(from), route }, ...others];
       if (this.#state === "locating") this.#state = "joining";
     } else if (
@@ -156,11 +156,11 @@ export class Ring {
         if (this.isMember) this.#drawShortcut(now, members);
       }
     }
-    const places = this.#neighbours(this.#point);
-    const told = `${this.isMember}${places}`;
+    const nodeIds = this.#neighbours(this.#point);
+    const told = `${this.isMember}${nodeIds}`;
     if (told !== this.#told)
       for (const connection of connections.all.values())
-        if (connection.isMember || !isSuperPeer) this.tell(connection, places);
+        if (connection.isMember || !isSuperPeer) this.tell(connection, nodeIds);
     this.#told = told;
     if (this.isMember) this.#planAt = now + PLAN_EVERY_MS;
   }
@@ -171,9 +171,9 @@ export class Ring {
     const { connections, dials } = this.#parts;
     this.#state = "guest";
     this.#locating.nextAt = 0;
-    const kept = members.slice(0, 2).map(({ place }) => place);
-    for (const place of [...connections.all.keys(), ...dials.all.keys()])
-      if (!kept.includes(place)) connections.disconnect(place, "full");
+    const kept = members.slice(0, 2).map(({ nodeId }) => nodeId);
+    for (const nodeId of [...connections.all.keys(), ...dials.all.keys()])
+      if (!kept.includes(nodeId)) connections.disconnect(nodeId, "full");
   }
 
   #locate(now: number, members: readonly OverlayConnection[]): void {
@@ -182,7 +182,7 @@ export class Ring {
     const request = router.newRequest();
     this.#locating = { request, nextAt: now + (this.#state === "locating" ? 2 * SOON_MS : LOCATE_EVERY_MS) };
     const first = members[io.random.below(members.length)] as OverlayConnection;
-    router.send(io.place, { type: "locate" }, { request, route: [first.place] });
+    router.send(io.nodeId, { type: "locate" }, { request, route: [first.nodeId] });
   }
 
   #connectNear(members: readonly OverlayConnection[]): void {
@@ -193,20 +193,20 @@ export class Ring {
       members.filter(({ isLate }) => !isLate),
       NEAR,
     );
-    for (const { place, point } of near) known.set(place, { place, point, route: [] });
+    for (const { nodeId, point } of near) known.set(nodeId, { nodeId, point, route: [] });
     const isBetween = between(near);
     const consider = (one: Known) => {
-      if (one.place !== io.place && !known.has(one.place) && !this.#isAvoided(one.place))
-        known.set(one.place, one);
+      if (one.nodeId !== io.nodeId && !known.has(one.nodeId) && !this.#isAvoided(one.nodeId))
+        known.set(one.nodeId, one);
     };
-    for (const { place, neighbours, points } of members)
+    for (const { nodeId, neighbours, points } of members)
       points.forEach((point, at) => {
-        if (isBetween(point)) consider({ place: neighbours[at] as NodeId, point, route: [place] });
+        if (isBetween(point)) consider({ nodeId: neighbours[at] as NodeId, point, route: [nodeId] });
       });
     for (const one of this.#located) consider(one);
-    for (const { place, route } of around(this.#point, known.values(), NEAR)) {
-      if (connections.all.has(place)) this.#state = "member";
-      else if (!this.#isEngaged(place)) dials.dial(place, "near", route);
+    for (const { nodeId, route } of around(this.#point, known.values(), NEAR)) {
+      if (connections.all.has(nodeId)) this.#state = "member";
+      else if (!this.#isEngaged(nodeId)) dials.dial(nodeId, "near", route);
     }
     // A member hears of its surroundings from its links, which know who has left since.
     if (this.isMember) this.#located = [];
@@ -234,19 +234,19 @@ export class Ring {
     const worth = (connection: OverlayConnection) =>
       near.includes(connection)
         ? 3
-        : this.#shortcuts.has(connection.place)
+        : this.#shortcuts.has(connection.nodeId)
           ? 2
           : Number(!connection.isMember);
     const least = [...connections.all.values()].reduce((one, other) =>
       worth(other) < worth(one) ? other : one,
     );
-    connections.disconnect(least.place, "full");
+    connections.disconnect(least.nodeId, "full");
   }
 
   #neighbours(point: number, count = MAX_NEIGHBOURS / 2): NodeId[] {
     if (!this.isMember) return [];
     const members = this.#parts.connections.members.filter(({ isLate }) => !isLate);
-    return around(point, members, count).map(({ place }) => place);
+    return around(point, members, count).map(({ nodeId }) => nodeId);
   }
 
   #countShortcuts(ours: boolean): number {
@@ -256,15 +256,18 @@ export class Ring {
     return dialled.length + [...this.#shortcuts.values()].filter((isOurs) => isOurs === ours).length;
   }
 
-  #isEngaged(place: NodeId): boolean {
+  #isEngaged(nodeId: NodeId): boolean {
     const { io, connections, dials, bootstrap } = this.#parts;
     return (
-      place === io.place || connections.all.has(place) || dials.all.has(place) || bootstrap.isDialling(place)
+      nodeId === io.nodeId ||
+      connections.all.has(nodeId) ||
+      dials.all.has(nodeId) ||
+      bootstrap.isDialling(nodeId)
     );
   }
 
-  #isAvoided(place: NodeId): boolean {
-    return this.#avoided.has(place, this.#parts.io.now());
+  #isAvoided(nodeId: NodeId): boolean {
+    return this.#avoided.has(nodeId, this.#parts.io.now());
   }
 }
 

@@ -38,7 +38,7 @@ export class Router {
   constructor(io: NodeIo, connections: OverlayConnections, onEnd: (frame: Routed) => void) {
     this.#io = io;
     this.#connections = connections;
-    this.#point = pointOf(io.place);
+    this.#point = pointOf(io.nodeId);
     this.#onEnd = onEnd;
   }
 
@@ -52,7 +52,7 @@ export class Router {
   }
 
   respond(question: Routed, message: Message): void {
-    this.send(question.path[0] ?? this.#io.place, message, {
+    this.send(question.path[0] ?? this.#io.nodeId, message, {
       request: question.request,
       route: returnRoute(question),
     });
@@ -77,15 +77,15 @@ export class Router {
 
   /** `tried`: links on which the frame may have been lost. */
   forward(frame: Routed, tried: readonly NodeId[] = []): void {
-    const isForUs = frame.to === this.#io.place && frame.type !== "locate";
+    const isForUs = frame.to === this.#io.nodeId && frame.type !== "locate";
     const step = isForUs || frame.path.length >= MAX_STEPS ? undefined : this.#step(frame, tried);
     if (step) {
       const { connection, route } = step;
-      const retry = () => this.forward(frame, [...tried, connection.place]);
+      const retry = () => this.forward(frame, [...tried, connection.nodeId]);
       // A page that is only busy confirms late: no other way leads to it, and it is not given up for that.
-      const isLast = connection.place === frame.to || tried.length >= 2;
+      const isLast = connection.nodeId === frame.to || tried.length >= 2;
       this.#connections.pass(connection, { ...frame, route }, isLast ? undefined : retry);
-    } else if (!tried.some((place) => this.#connections.all.has(place)) || frame.type === "locate")
+    } else if (!tried.some((nodeId) => this.#connections.all.has(nodeId)) || frame.type === "locate")
       this.#onEnd(frame);
   }
 
@@ -109,12 +109,12 @@ export class Router {
       for (let at = 0; at < connection.points.length; at++) {
         const apart = distance(connection.points[at] as number, point);
         if (apart >= reach || apart >= least) continue;
-        const place = connection.neighbours[at] as NodeId;
-        if (place !== this.#io.place && !all.has(place) && !except.includes(place)) reach = apart;
+        const nodeId = connection.neighbours[at] as NodeId;
+        if (nodeId !== this.#io.nodeId && !all.has(nodeId) && !except.includes(nodeId)) reach = apart;
       }
       // Farther than any distance: a late link serves only an author who has no other.
       if (connection.isLate) reach += 1;
-      if (reach >= least || except.includes(connection.place)) continue;
+      if (reach >= least || except.includes(connection.nodeId)) continue;
       chosen = connection;
       least = reach;
     }
@@ -130,8 +130,8 @@ export class Router {
       const connection = this.#connections.all.get(route[at] ?? to);
       if (
         connection?.isReady &&
-        (connection.isMember || connection.place === to) &&
-        !except.includes(connection.place)
+        (connection.isMember || connection.nodeId === to) &&
+        !except.includes(connection.nodeId)
       )
         return { connection, route: route.slice(at + 1) };
     }

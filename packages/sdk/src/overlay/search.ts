@@ -62,7 +62,7 @@ export class Search {
   query(words: string, most: number, onEnd: Query["onEnd"]): void {
     const { io, router } = this.#parts;
     const request = router.newRequest();
-    const envelope = { handle: 0, request, to: io.place, path: [], route: [] };
+    const envelope = { handle: 0, request, to: io.nodeId, path: [], route: [] };
     const budget = this.#spread({ ...envelope, type: "query", words, most, budget: SEARCH_BUDGET });
     if (budget === 0) onEnd([]);
     else this.#queries.set(request, { words, most, onEnd, budget, hits: [], until: io.now() + SEARCH_MS });
@@ -104,7 +104,7 @@ export class Search {
   #spread(frame: Routed<"query">): number {
     const { io, connections } = this.#parts;
     const able = [...connections.all.values()].filter(
-      (connection) => connection.takes("query") && !frame.path.includes(connection.place),
+      (connection) => connection.takes("query") && !frame.path.includes(connection.nodeId),
     );
     const chosen = shuffle(able, io.random).slice(0, frame.budget);
     let members = chosen.filter(({ isMember }) => isMember).length;
@@ -113,7 +113,7 @@ export class Search {
     for (const connection of chosen) {
       const share = connection.isMember ? Math.ceil(rest / members--) : 0;
       rest -= share;
-      connections.pass(connection, { ...frame, to: connection.place, most, budget: 1 + share });
+      connections.pass(connection, { ...frame, to: connection.nodeId, most, budget: 1 + share });
     }
     return frame.budget - rest;
   }

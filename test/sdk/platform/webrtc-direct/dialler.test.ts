@@ -48,12 +48,12 @@ for (const [name, launch] of Object.entries(BROWSERS))
   describe(`${name}, and a listener behind a forwarded port`, { timeout: 180_000 }, () => {
     let running: Chromium;
     let page: Page;
-    let place: NodeId;
+    let nodeId: NodeId;
     before(async () => {
       running = await launch();
       page = await running.browser.newPage();
       await page.goto(`${origin.url}/lab.html`);
-      place = await page.evaluate(() => directLab.open());
+      nodeId = await page.evaluate(() => directLab.open());
     });
     after(() => running?.close());
 
@@ -85,7 +85,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
       const { listener, log } = await forwardedListener(context, webRtc);
       assert.equal(await dial(listener.address), "echoed");
       await waitFor(() => log.length === 3);
-      assert.deepEqual(log, [`open ${place}`, "frame", "closed"]);
+      assert.deepEqual(log, [`open ${nodeId}`, "frame", "closed"]);
     });
 
     it("another certificate at the address gets no frame", async (context) => {
@@ -105,19 +105,19 @@ for (const [name, launch] of Object.entries(BROWSERS))
       const who = initiator ? "the listener" : "the page";
       it(`${who} offers by signals: the network and the swarm connect through that port`, async (context) => {
         const { listener, router } = await forwardedListener(context, webRtc);
-        assert.equal(await carry(listener, { page: place, listener: listener.place }, initiator), "echoed");
-        assert.equal(await carry(listener, { listener: listener.place }, initiator), "echoed");
+        assert.equal(await carry(listener, { page: nodeId, listener: listener.nodeId }, initiator), "echoed");
+        assert.equal(await carry(listener, { listener: listener.nodeId }, initiator), "echoed");
         assert.ok(router.senders().length >= 2);
       });
 
       it(`${who} offers by signals: each end refuses the certificate of another place`, async (context) => {
         const { listener } = await forwardedListener(context, webRtc);
         assert.match(
-          await carry(listener, { page: place, listener: STRANGER }, initiator),
+          await carry(listener, { page: nodeId, listener: STRANGER }, initiator),
           /^peer-untrusted/,
         );
         assert.equal(
-          await carry(listener, { page: STRANGER, listener: listener.place }, initiator),
+          await carry(listener, { page: STRANGER, listener: listener.nodeId }, initiator),
           "the listener refuses",
         );
       });

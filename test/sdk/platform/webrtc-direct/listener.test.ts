@@ -37,8 +37,8 @@ test("two listeners have several connections with each other at once", async (co
     [other, one],
   ] as const) {
     const [here, there] = [echoing(), echoing()];
-    const offering = from.connect({ peer: to.place, initiator: true, events: here.events });
-    const answering = to.connect({ peer: from.place, initiator: false, events: there.events });
+    const offering = from.connect({ peer: to.nodeId, initiator: true, events: here.events });
+    const answering = to.connect({ peer: from.nodeId, initiator: false, events: there.events });
     context.after(() => offering.close());
     // Without the routers, which would give each connection a port of its own.
     const direct = (signal: object) => !JSON.stringify(signal).includes("candidate:0 ");
@@ -47,7 +47,7 @@ test("two listeners have several connections with each other at once", async (co
       for (const signal of there.signals.splice(0).filter(direct)) offering.signal(signal);
       return here.log.length > 0 && there.log.length > 0;
     });
-    assert.deepEqual([here.log, there.log], [[`open ${to.place}`], [`open ${from.place}`]]);
+    assert.deepEqual([here.log, there.log], [[`open ${to.nodeId}`], [`open ${from.nodeId}`]]);
   }
 });
 

@@ -25,9 +25,9 @@ const SETUP = /^(actpass|active|passive)$/;
  * @param place whose certificate it has to name, and no other
  * @throws RivuletError `peer-untrusted`, `message-malformed`.
  */
-export function readDescription(sdp: string, place?: NodeId): Description {
+export function readDescription(sdp: string, nodeId?: NodeId): Description {
   const certificate = toHex(certificateFingerprint({ sdp }) ?? new Uint8Array());
-  if (!certificate || (place && nodeIdOf({ certificate }) !== place))
+  if (!certificate || (nodeId && nodeIdOf({ certificate }) !== nodeId))
     throw new RivuletError("peer-untrusted", "A description does not name the peer's certificate alone.");
   const read = (attribute: string, shape: RegExp): string => {
     const value = new RegExp(`^a=${attribute}:(.*)`, "m").exec(sdp)?.[1] ?? "";

@@ -20,7 +20,7 @@ const KEY = { name: "ECDSA", namedCurve: "P-256", expires: 365 * 24 * 3600 * sec
  * @throws RivuletError `unsupported-browser`.
  */
 export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOptions): Promise<Dialler> {
-  const { certificates, place } = await makeCertificate().catch((cause: unknown) => {
+  const { certificates, nodeId } = await makeCertificate().catch((cause: unknown) => {
     throw new RivuletError("unsupported-browser", "This browser has no WebRTC, or it is turned off.", {
       cause,
     });
@@ -78,17 +78,17 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
     };
     return connection;
   };
-  return { place, connect, dial };
+  return { nodeId, connect, dial };
 }
 
-async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; place: NodeId }> {
+async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; nodeId: NodeId }> {
   const certificates = [await RTCPeerConnection.generateCertificate(KEY)];
   // Not every browser has `getFingerprints`. An offer that is never set sends nothing.
   const connection = new RTCPeerConnection({ certificates });
   try {
     connection.createDataChannel("");
     const { sdp = "" } = await connection.createOffer();
-    return { certificates, place: nodeIdOf(readDescription(sdp)) };
+    return { certificates, nodeId: nodeIdOf(readDescription(sdp)) };
   } finally {
     connection.close();
   }

@@ -110,9 +110,9 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
   return {
     address,
     port,
-    place: nodeIdOf(address),
-    connect: (options) => new SignaledConnection({ ...options, ...signaled, place: options.peer }),
-    swarm: { connect: (options) => new SignaledConnection({ ...options, ...signaled, place: undefined }) },
+    nodeId: nodeIdOf(address),
+    connect: (options) => new SignaledConnection({ ...options, ...signaled, nodeId: options.peer }),
+    swarm: { connect: (options) => new SignaledConnection({ ...options, ...signaled, nodeId: undefined }) },
     accept(events) {
       accepting = events;
     },

@@ -9,7 +9,7 @@ import { isPrivate } from "./private-hosts.ts";
 
 interface SignaledOptions extends ConnectOptions {
   /** Whose certificate the other end must have; any when undefined. */
-  readonly place: NodeId | undefined;
+  readonly nodeId: NodeId | undefined;
   readonly address: SuperPeerAddress;
   readonly onListeningPort: Wrtc;
   readonly onOwnPort: Wrtc;
@@ -80,9 +80,9 @@ export class SignaledConnection implements Connection {
   #screen(signal: PeerSignal): PeerSignal | undefined {
     if (signal.type === "candidate") return this.#waits ? undefined : this.#screenCandidate(signal.candidate);
     if (this.#hasDescription || this.#isOver) return undefined;
-    const { initiator, place, onOwnPort } = this.#options;
+    const { initiator, nodeId, onOwnPort } = this.#options;
     // Written anew, so that native code parses no stranger's text.
-    const sdp = writeDescription(readDescription(signal.sdp, place));
+    const sdp = writeDescription(readDescription(signal.sdp, nodeId));
     if (!initiator && this.#waits && signal.sdp.includes(LISTENS)) {
       this.#waits = false;
       this.#inner.close();

@@ -32,7 +32,7 @@ interface Announced {
 
 interface CarriedDial {
   readonly peer: PeerId;
-  readonly place: NodeId;
+  readonly nodeId: NodeId;
   readonly route: readonly NodeId[];
   /** `Infinity` once the other end was heard. */
   answerBy: number;
@@ -200,12 +200,12 @@ export class OverlayTracker implements Tracker {
   #learn(holders: readonly Holder[]): Candidate[] {
     const taken: Candidate[] = [];
     for (const holder of holders) {
-      const { peer, place, complete } = holder;
-      if ((this.#holders.get(peer)?.place ?? place) !== place) continue;
+      const { peer, place: nodeId, complete } = holder;
+      if ((this.#holders.get(peer)?.place ?? nodeId) !== nodeId) continue;
       this.#holders.set(peer, holder);
       dropOldest(this.#holders, MOST_KEPT);
       // The engine dials complete peers first, which any invented one would claim to be.
-      taken.push({ peer, complete: complete && this.node?.bootstrap.has(place) === true });
+      taken.push({ peer, complete: complete && this.node?.bootstrap.has(nodeId) === true });
     }
     for (const one of this.#unplaced.splice(0)) {
       if (this.knows(one.to)) this.#carry(one);
@@ -224,7 +224,7 @@ export class OverlayTracker implements Tracker {
         ?.derived?.seal({ to, dial }, { from: this.#parts.peer, signal });
       if (this.#state !== "up") return;
       if (way && sealed)
-        router.carry({ to: way.place, route: way.route, dial, purpose: "swarm", signal: sealed });
+        router.carry({ to: way.nodeId, route: way.route, dial, purpose: "swarm", signal: sealed });
       else this.#events.onUnknownPeer(to, dial);
     });
   }
@@ -232,28 +232,28 @@ export class OverlayTracker implements Tracker {
   async #receive({ router }: OverlayNode, frame: Routed<"carry">): Promise<void> {
     const {
       dial,
-      path: [place],
+      path: [nodeId],
     } = frame;
     const known = this.#dials.get(dial);
-    if (frame.signal.byteLength === 0 || !place) return known && this.#giveUp(dial, known);
+    if (frame.signal.byteLength === 0 || !nodeId) return known && this.#giveUp(dial, known);
     for (const [content, { derived }] of this.#announced) {
       const opened = await derived?.open({ to: this.#parts.peer, dial }, frame.signal);
       if (!opened || this.#state === "closed") continue;
       const { from, signal } = opened;
       // An offer never touches a connection that exists: its sender may pretend to be somebody else.
       if (isOffer(signal) && (from === this.#parts.peer || this.#parts.isConnected(from))) break;
-      this.#remember(dial, { peer: from, place, via: place }).answerBy = Number.POSITIVE_INFINITY;
+      this.#remember(dial, { peer: from, place: nodeId, via: nodeId }).answerBy = Number.POSITIVE_INFINITY;
       router.remember(frame);
       return this.#events.onSignalingMessage({ from, content, dial, signal });
     }
     router.refuse(frame);
   }
 
-  #remember(dial: DialId, { peer, place, via }: Omit<Holder, "complete">): CarriedDial {
+  #remember(dial: DialId, { peer, place: nodeId, via }: Omit<Holder, "complete">): CarriedDial {
     const known = this.#dials.get(dial) ?? {
       peer,
-      place,
-      route: via === place ? [] : [via],
+      nodeId,
+      route: via === nodeId ? [] : [via],
       answerBy: this.#parts.now() + ANSWER_MS,
     };
     this.#dials.set(dial, known);

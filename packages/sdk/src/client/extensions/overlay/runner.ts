@@ -48,12 +48,12 @@ export class OverlayRunner {
     this.#isClosed = true;
     clearInterval(this.#timer);
     this.node.leave();
-    for (const place of [...this.#connections.keys()]) this.#replace(place);
+    for (const nodeId of [...this.#connections.keys()]) this.#replace(nodeId);
   }
 
   #tick(): void {
-    for (const [place, { bufferedBytes }] of this.#connections)
-      if (bufferedBytes > MOST_BUFFERED_BYTES) this.node.connections.end(place);
+    for (const [nodeId, { bufferedBytes }] of this.#connections)
+      if (bufferedBytes > MOST_BUFFERED_BYTES) this.node.connections.end(nodeId);
     this.node.tick();
     this.#parts.onChange();
   }
@@ -62,20 +62,20 @@ export class OverlayRunner {
     const { endpoint, now, random } = this.#parts;
     const events = this.#events;
     return {
-      place: endpoint.place,
+      nodeId: endpoint.nodeId,
       now,
       random,
-      enter: (place) => {
-        const address = [...this.#addresses].find((one) => nodeIdOf(one) === place);
+      enter: (nodeId) => {
+        const address = [...this.#addresses].find((one) => nodeIdOf(one) === nodeId);
         if (!address || !("dial" in endpoint)) return;
         this.#addresses.delete(address);
         this.#addresses.add(address);
-        this.#replace(place, endpoint.dial(address, events));
+        this.#replace(nodeId, endpoint.dial(address, events));
       },
       connect: (peer, initiator) => this.#replace(peer, endpoint.connect({ peer, initiator, events })),
-      signal: (place, signal) => this.#connections.get(place)?.signal?.(signal),
-      send: (place, frame) => void this.#connections.get(place)?.send(writeNetworkFrame(frame)),
-      disconnect: (place) => this.#replace(place),
+      signal: (nodeId, signal) => this.#connections.get(nodeId)?.signal?.(signal),
+      send: (nodeId, frame) => void this.#connections.get(nodeId)?.send(writeNetworkFrame(frame)),
+      disconnect: (nodeId) => this.#replace(nodeId),
     };
   }
 
@@ -107,19 +107,19 @@ export class OverlayRunner {
     this.node.opened(peer);
   }
 
-  #receive(place: NodeId, bytes: Uint8Array): void {
+  #receive(nodeId: NodeId, bytes: Uint8Array): void {
     let frame: NetworkFrame;
     try {
       frame = readNetworkFrame(bytes);
     } catch {
-      return this.node.connections.disconnect(place, "violation");
+      return this.node.connections.disconnect(nodeId, "violation");
     }
-    this.node.connections.receive(place, frame);
+    this.node.connections.receive(nodeId, frame);
   }
 
-  #replace(place: NodeId, connection?: Connection): void {
-    this.#connections.get(place)?.close();
-    if (connection) this.#connections.set(place, connection);
-    else this.#connections.delete(place);
+  #replace(nodeId: NodeId, connection?: Connection): void {
+    this.#connections.get(nodeId)?.close();
+    if (connection) this.#connections.set(nodeId, connection);
+    else this.#connections.delete(nodeId);
   }
 }
