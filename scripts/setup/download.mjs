@@ -12,10 +12,10 @@ const PAUSES_MS = [3_000, 10_000];
  * Runs a program quietly and says whether it did its work. A download that breaks off is tried twice again. False when the
  * output matches `refusal`, which no second try would change; a SetupError that says `advice` when all three failed.
  */
-export function download(command, args, { advice, refusal, env = process.env }) {
+export function download(command, args, { advice, refusal, env = process.env, cwd = root }) {
   for (const pauseMs of [...PAUSES_MS, undefined]) {
     const { status, signal, error, stdout, stderr } = spawnSync(command, args, {
-      cwd: root,
+      cwd,
       env,
       encoding: "utf8",
       maxBuffer: 2 ** 28,

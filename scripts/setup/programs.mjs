@@ -2,11 +2,13 @@
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { download, SetupError } from "./download.mjs";
+import { canInstall, installPackages, unpackedFolder, unpackPackages } from "./debian.mjs";
+import { SetupError } from "./download.mjs";
 
 /**
  * `names` are looked for on PATH, unless the variable `env` says where the program is. `instead`: a slower program that does
- * the same.
+ * the same. `unpack`: Debian packages that are unpacked into the project's cache, because installing `debianPackage` would
+ * enable and start a service.
  */
 const PROGRAMS = {
   chromium: {
@@ -60,6 +62,7 @@ const PROGRAMS = {
     names: ["redis-server"],
     elsewhere: [],
     debianPackage: "redis-server",
+    unpack: ["redis-server", "redis-tools"],
     versionFlag: "--version",
   },
   turnserver: {
@@ -67,6 +70,7 @@ const PROGRAMS = {
     names: ["turnserver"],
     elsewhere: [],
     debianPackage: "coturn",
+    unpack: ["coturn"],
     versionFlag: "--version",
   },
   nginx: {
@@ -75,6 +79,7 @@ const PROGRAMS = {
     // Debian keeps it where only root looks.
     elsewhere: ["/usr/sbin/nginx"],
     debianPackage: "nginx",
+    unpack: ["nginx"],
     versionFlag: "-v",
   },
   caddy: {
@@ -82,6 +87,7 @@ const PROGRAMS = {
     names: ["caddy"],
     elsewhere: [],
     debianPackage: "caddy",
+    unpack: ["caddy"],
     versionFlag: "version",
   },
   haproxy: {
@@ -90,6 +96,7 @@ const PROGRAMS = {
     // Debian keeps it where only root looks.
     elsewhere: ["/usr/sbin/haproxy"],
     debianPackage: "haproxy",
+    unpack: ["haproxy"],
     versionFlag: "-v",
   },
   promtool: {
@@ -97,6 +104,8 @@ const PROGRAMS = {
     names: ["promtool"],
     elsewhere: [],
     debianPackage: "prometheus",
+    // Newer releases of Debian have promtool in a package of its own.
+    unpack: ["prometheus", "promtool"],
     versionFlag: "--version",
   },
   "systemd-analyze": {
@@ -150,8 +159,10 @@ function findItself(name) {
     throw new SetupError(`${env} is "${configured}", which is not a program. Correct it or unset it.`);
   }
   const folders = (process.env.PATH ?? "").split(delimiter).filter((folder) => folder !== "");
-  const candidates = [...names.flatMap((file) => folders.map((folder) => join(folder, file))), ...elsewhere];
-  return candidates.find((file) => isExecutable(file) && answers(file, versionFlag));
+  const unpacked = ["usr/bin", "usr/sbin"].map((folder) => join(unpackedFolder(name), folder));
+  const filesIn = (list) => names.flatMap((file) => list.map((folder) => join(folder, file)));
+  const candidates = [...filesIn(folders), ...elsewhere, ...filesIn(unpacked)];
+  return candidates.find((file) => isExecutable(file) && runs(file, versionFlag));
 }
 
 /**
@@ -170,19 +181,16 @@ function adviceFor(name) {
   return `There is no ${name}. Install it (Debian: apt-get install ${debianPackage}), or say where it is with ${env}=….`;
 }
 
-/** The lists of Debian's packages are fetched once, however many programs are missing. */
-let hasPackageLists = false;
-
 /** Finds a program, or installs it where that is possible; names it in its variable for the programs started from here. */
 export function ensureProgram(name) {
   const { env } = PROGRAMS[name];
-  const found = findItself(name) ?? installOrMakeDo(name);
+  const found = findItself(name) ?? installOrFallBack(name);
   process.env[env] = found;
   return found;
 }
 
-/** Where a program cannot be installed, for want of rights or of a network, another may do instead. */
-function installOrMakeDo(name) {
+/** Where a program cannot be installed, without root or a network, its substitute is used. */
+function installOrFallBack(name) {
   try {
     return install(name);
   } catch (error) {
@@ -193,22 +201,11 @@ function installOrMakeDo(name) {
 }
 
 function install(name) {
-  const { debianPackage } = PROGRAMS[name];
+  const { debianPackage, unpack } = PROGRAMS[name];
   const advice = adviceFor(name);
-  const mayInstall = process.getuid?.() === 0 && spawnSync("apt-get", ["--version"]).status === 0;
-  if (!mayInstall) throw new SetupError(advice);
-  console.error(`Installing ${debianPackage} (apt-get) …`);
-  const options = {
-    advice,
-    env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" },
-    refusal: /Unable to locate package|no installation candidate/,
-  };
-  if (!hasPackageLists) download("apt-get", ["update", "-qq"], options);
-  hasPackageLists = true;
-  const lockTimeout = ["-o", "DPkg::Lock::Timeout=60"];
-  const quietly = ["-y", "-qq", "--no-install-recommends"];
-  if (!download("apt-get", ["install", ...quietly, ...lockTimeout, ...debianPackage.split(" ")], options))
-    throw new SetupError(advice);
+  if (!canInstall()) throw new SetupError(advice);
+  if (unpack) unpackPackages(unpack, unpackedFolder(name), advice);
+  else installPackages(debianPackage.split(" "), advice);
   const installed = findItself(name);
   if (!installed) throw new SetupError(`${debianPackage} was installed but does not run. ${advice}`);
   return installed;
@@ -224,6 +221,6 @@ export function isExecutable(file) {
 }
 
 /** Ubuntu's chromium-browser is a script that only says to install a snap. */
-function answers(file, versionFlag) {
+function runs(file, versionFlag) {
   return spawnSync(file, [versionFlag], { timeout: 20_000, stdio: "ignore" }).status === 0;
 }

@@ -57,6 +57,8 @@ function mainConfiguration(folder: string): string {
     `pid ${join(folder, "nginx.pid")};`,
     "events { worker_connections 256; }",
     "http {",
+    // The default is in /var/log/nginx, which exists only where nginx is installed system-wide.
+    `  access_log ${join(folder, "main-access.log")};`,
     ...temporary.map((name) => `  ${name}_temp_path ${join(folder, name)};`),
     `  include ${join(folder, "rivulet.conf")};`,
     "}",
