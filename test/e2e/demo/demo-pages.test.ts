@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import { accountOf } from "#demo/server/origin-account.ts";
 import { type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
-import { isFull } from "../../support/full.ts";
+import { fullTest } from "../../support/full.ts";
 
 let demo: DemoStage;
 before(async () => {
@@ -31,7 +31,7 @@ describe("the demo's video page", () => {
     await second.context.close();
   });
 
-  it("plays the rendition that is chosen, where the strip is pressed", async () => {
+  fullTest("plays the rendition that is chosen, where the strip is pressed", async () => {
     const viewer = await demo.open("/video.html");
     await viewer.complete();
     assert.equal(await viewer.text("#renditions label:nth-of-type(2)"), "240p");
@@ -63,25 +63,24 @@ describe("the demo's video page", () => {
   });
 
   // What tabs share is tested in tabs.test.ts; this is how the page says it.
-  if (isFull)
-    it("shows a second tab of the same visitor what the first one stored", async () => {
-      const tab = await demo.open("/video.html");
-      await tab.complete();
-      const another = await demo.open("/video.html", tab);
-      await another.complete();
-      await another.plays();
-      const segments = await another.segments();
-      const kept = segments.filter((label) => /stored|from peer/.test(label));
-      assert.ok(kept.length >= 6, segments.join("\n"));
-      await tab.page.bringToFront();
-      await tab.plays();
-      assert.deepEqual([...tab.errors, ...another.errors], []);
-      await tab.context.close();
-    });
+  fullTest("shows a second tab of the same visitor what the first one stored", async () => {
+    const tab = await demo.open("/video.html");
+    await tab.complete();
+    const another = await demo.open("/video.html", tab);
+    await another.complete();
+    await another.plays();
+    const segments = await another.segments();
+    const kept = segments.filter((label) => /stored|from peer/.test(label));
+    assert.ok(kept.length >= 6, segments.join("\n"));
+    await tab.page.bringToFront();
+    await tab.plays();
+    assert.deepEqual([...tab.errors, ...another.errors], []);
+    await tab.context.close();
+  });
 });
 
 describe("the demo's live page", () => {
-  it("plays on through the recording's end, and has segments from another viewer", async () => {
+  fullTest("plays on through the recording's end, and has segments from another viewer", async () => {
     const first = await demo.open("/live.html");
     await first.plays();
     const second = await demo.open("/live.html");
@@ -97,7 +96,7 @@ describe("the demo's live page", () => {
     await second.context.close();
   });
 
-  it("goes back in time, and to the live edge when it is asked to", async () => {
+  fullTest("goes back in time, and to the live edge when it is asked to", async () => {
     const viewer = await demo.open("/live.html");
     const button = (): Promise<string> => viewer.text("#edge");
     // hls.js moves to the live edge by itself: when it starts, and when the place has left the playlist.

@@ -9,7 +9,7 @@ import {
   type Watcher,
 } from "../../demo/support/together-stage.ts";
 import { startCli } from "../../support/cli/run-cli.ts";
-import { isFull } from "../../support/full.ts";
+import { fullTest, isFull } from "../../support/full.ts";
 import { median } from "../../support/median.ts";
 import { Relay } from "../../support/relay.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -54,47 +54,50 @@ describe("the demo's page for watching together", () => {
   afterEach(async () => assert.deepEqual(await stage.clear(), []));
   after(() => stage.close());
 
-  it("keeps the film in step through play, seek, a latecomer, a wrong clock and the starter's leaving", async (t) => {
-    const ada = await stage.open();
-    await ada.until("document.documentElement.dataset.demo === 'complete'");
-    const ben = await stage.open(await ada.link());
-    await ben.sees("#status", "1 other");
-    await ben.until("rivuletDemoStats().peerBytes > 0");
-    await ben.press("Play");
-    await inStep(t, "after play", [ada, ben]);
+  fullTest(
+    "keeps the film in step through play, seek, a latecomer, a wrong clock and the starter's leaving",
+    async (t) => {
+      const ada = await stage.open();
+      await ada.until("document.documentElement.dataset.demo === 'complete'");
+      const ben = await stage.open(await ada.link());
+      await ben.sees("#status", "1 other");
+      await ben.until("rivuletDemoStats().peerBytes > 0");
+      await ben.press("Play");
+      await inStep(t, "after play", [ada, ben]);
 
-    await ada.page.click("#position");
-    await ben.sees(".note", "jumped to 0:1");
-    await ben.until("film.currentTime > 17");
-    await inStep(t, "after a seek", [ada, ben]);
+      await ada.page.click("#position");
+      await ben.sees(".note", "jumped to 0:1");
+      await ben.until("film.currentTime > 17");
+      await inStep(t, "after a seek", [ada, ben]);
 
-    const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
-    await inStep(t, "after a late join with a clock an hour ahead", [ada, cleo]);
-    await cleo.sees("#prompt", "Turn the sound on");
-    await cleo.page.click("#prompt");
-    await cleo.until("!film.muted && !film.paused");
+      const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
+      await inStep(t, "after a late join with a clock an hour ahead", [ada, cleo]);
+      await cleo.sees("#prompt", "Turn the sound on");
+      await cleo.page.click("#prompt");
+      await cleo.until("!film.muted && !film.paused");
 
-    await ada.page.goto("about:blank");
-    await cleo.sees("#status", "1 other");
-    await inStep(t, "after the starter left", [ben, cleo]);
+      await ada.page.goto("about:blank");
+      await cleo.sees("#status", "1 other");
+      await inStep(t, "after the starter left", [ben, cleo]);
 
-    await cleo.page.focus("#position");
-    await cleo.page.keyboard.press("Home");
-    await ben.sees(".note", "jumped to 0:00");
-    await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
+      await cleo.page.focus("#position");
+      await cleo.page.keyboard.press("Home");
+      await ben.sees(".note", "jumped to 0:00");
+      await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
 
-    if (isFull) {
-      await ben.until("film.currentTime > 30");
-      await inStep(t, "while the film ends and repeats", [ben, cleo]);
-    }
+      if (isFull) {
+        await ben.until("film.currentTime > 30");
+        await inStep(t, "while the film ends and repeats", [ben, cleo]);
+      }
 
-    await ben.press("Pause");
-    await cleo.until("film.paused");
-    const seconds = (watcher: Watcher) => watcher.read<number>("film.currentTime");
-    await waitFor(async () => Math.abs((await seconds(ben)) - (await seconds(cleo))) * 1000 < IN_STEP_MS);
-  });
+      await ben.press("Pause");
+      await cleo.until("film.paused");
+      const seconds = (watcher: Watcher) => watcher.read<number>("film.currentTime");
+      await waitFor(async () => Math.abs((await seconds(ben)) - (await seconds(cleo))) * 1000 < IN_STEP_MS);
+    },
+  );
 
-  it("asks for a press where not even a silent film may start, and then catches up", async (t) => {
+  fullTest("asks for a press where not even a silent film may start, and then catches up", async (t) => {
     const ada = await stage.open();
     await ada.press("Play");
     const ben = await stage.open(
@@ -135,7 +138,7 @@ describe("the demo's page for watching together", () => {
     await ben.until("document.activeElement.value === location.href");
   });
 
-  it("takes no harm from states and messages of any type and size", async () => {
+  fullTest("takes no harm from states and messages of any type and size", async () => {
     const ada = await stage.open();
     const stranger = await openStranger(await ada.link());
     await stranger.read("window.room = join({ name: { toString: 1 } }); room.answer('clock', Date.now)");
@@ -159,7 +162,7 @@ describe("the demo's page for watching together", () => {
     await ada.until("film.currentTime > 0");
   });
 
-  it("shows a face while its camera is on, and says when the camera is refused", async () => {
+  fullTest("shows a face while its camera is on, and says when the camera is refused", async () => {
     const ada = await stage.open();
     const ben = await stage.open(
       await ada.link(),
@@ -188,7 +191,7 @@ describe("the demo's page for watching together", () => {
     }
   });
 
-  it("says that a link is bad, and that a room is full", async () => {
+  fullTest("says that a link is bad, and that a room is full", async () => {
     const ada = await stage.open(`${stage.site.origin.url}/together.html#cut-off`);
     await ada.sees(".end h1", "This link leads to no room");
     await Promise.all([ada.page.waitForNavigation(), ada.page.click(".end a")]);
@@ -200,7 +203,7 @@ describe("the demo's page for watching together", () => {
     await late.sees(".end h1", "This room is full");
   });
 
-  it("plays without the server, and says that it is away until it is back", async (t) => {
+  fullTest("plays without the server, and says that it is away until it is back", async (t) => {
     const { port } = new URL(stage.site.signalUrl);
     const relay = await Relay.open(Number(port));
     t.after(() => relay.cut());

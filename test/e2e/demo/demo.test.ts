@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { program } from "../../../scripts/setup/programs.mjs";
-import { isFull } from "../../support/full.ts";
+import { fullTest } from "../../support/full.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -34,9 +34,8 @@ function copies(output: string): number {
 }
 
 describe("npm start", () => {
-  const guests = isFull ? 2 : 1;
-  it(`shows ${1 + guests} viewers of the gallery: those who come later take it from the first`, async (t) => {
-    const { code, output } = await start(["--viewers", `${1 + guests}`, "--patience", "60"]);
+  fullTest("shows three viewers of the gallery: those who come later take it from the first", async (t) => {
+    const { code, output } = await start(["--viewers", "3", "--patience", "60"]);
     assert.equal(code, 0, output);
     t.diagnostic(output.trim().split("\n").slice(-2).join(" "));
     assert.ok(copies(output) <= 1.2, output);
@@ -50,15 +49,15 @@ describe("npm start", () => {
     assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
   });
 
-  it("serves without WebRTC for Node too, and says that it has no super peer", async () => {
+  fullTest("serves without WebRTC for Node too, and says that it has no super peer", async () => {
     const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/, { NODE_OPTIONS: "--no-addons" });
     assert.equal(code, 0, output);
     assert.match(output, /Super peer not running.*node-datachannel/);
   });
 
   // Both pages are tested in demo-pages.test.ts; these are the viewers that `npm start` opens there.
-  for (const page of isFull ? ["video", "live"] : [])
-    it(`shows two viewers of the ${page} page`, async (t) => {
+  for (const page of ["video", "live"])
+    fullTest(`shows two viewers of the ${page} page`, async (t) => {
       const { code, output } = await start(["--viewers", "2", "--page", page]);
       assert.equal(code, 0, output);
       t.diagnostic(output.trim().split("\n").slice(-2).join(" "));

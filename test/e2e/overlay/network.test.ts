@@ -6,6 +6,7 @@ import type { SearchHit } from "#sdk/index.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { plant } from "../../support/cli/run-cli.ts";
 import { launchFirefox } from "../../support/firefox.ts";
+import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
@@ -78,41 +79,44 @@ test("after the signaling server has gone, a newcomer loads from a viewer that c
   assert.equal((await stats(first)).tracker, "up");
 });
 
-test("Chromium and Firefox search each other's contents by their ring, also when the super peer has gone", async (t) => {
-  const { stage, superPeer } = await site(t);
-  const firefox = await launchFirefox();
-  t.after(() => firefox.close());
-  const page = (attributes = "") =>
-    Buffer.concat([serverlessPage([superPeer.address], attributes), Buffer.from(WATCH_LINKS)]);
-  const marked = "Älps <img onerror=alert(1)>.jpg";
-  await publish(t, stage, "open", marked, page("data-searchable"));
-  await publish(t, stage, "private", "alps-private.jpg", page());
-  stage.origin.files.set("/asker.html", page());
-  const open = await stage.open("/open/page.html", undefined, firefox.browser);
-  const [hidden, asker] = [await stage.open("/private/page.html"), await stage.open("/asker.html")];
-  const load = (name: string) =>
-    `Rivulet.current.ready.then(() => Rivulet.current.fetch(${JSON.stringify(name)})).then((r) => r.blob()).then((b) => b.size)`;
-  assert.equal(await hidden.page.evaluate(load("alps-private.jpg")), 70_000);
-  for (const viewer of [open, hidden, asker])
-    await waitFor(() => viewer.page.evaluate("members.size >= 3"), { seconds: 90 });
-  assert.deepEqual(
-    await search(asker.page, "alps"),
-    [],
-    "One is not searchable, and the other has nothing yet.",
-  );
+fullTest(
+  "Chromium and Firefox search each other's contents by their ring, also when the super peer has gone",
+  async (t) => {
+    const { stage, superPeer } = await site(t);
+    const firefox = await launchFirefox();
+    t.after(() => firefox.close());
+    const page = (attributes = "") =>
+      Buffer.concat([serverlessPage([superPeer.address], attributes), Buffer.from(WATCH_LINKS)]);
+    const marked = "Älps <img onerror=alert(1)>.jpg";
+    await publish(t, stage, "open", marked, page("data-searchable"));
+    await publish(t, stage, "private", "alps-private.jpg", page());
+    stage.origin.files.set("/asker.html", page());
+    const open = await stage.open("/open/page.html", undefined, firefox.browser);
+    const [hidden, asker] = [await stage.open("/private/page.html"), await stage.open("/asker.html")];
+    const load = (name: string) =>
+      `Rivulet.current.ready.then(() => Rivulet.current.fetch(${JSON.stringify(name)})).then((r) => r.blob()).then((b) => b.size)`;
+    assert.equal(await hidden.page.evaluate(load("alps-private.jpg")), 70_000);
+    for (const viewer of [open, hidden, asker])
+      await waitFor(() => viewer.page.evaluate("members.size >= 3"), { seconds: 90 });
+    assert.deepEqual(
+      await search(asker.page, "alps"),
+      [],
+      "One is not searchable, and the other has nothing yet.",
+    );
 
-  assert.equal(await open.page.evaluate(load(marked)), 70_000);
-  process.kill(superPeer.pid as number, "SIGINT");
-  await superPeer.ended;
-  const found = await waitFor(() => search(asker.page, "alps"), { until: (hits) => hits.length > 0 });
-  const base = `${stage.origin.url}/open/`;
-  assert.deepEqual(
-    found.map((hit) => ({ ...hit, url: decodeURIComponent(hit.url ?? "") })),
-    [{ name: marked, sizeBytes: 70_000, url: base + marked, manifest: `${base}rivulet.json` }],
-  );
-  assert.equal((await stats(asker)).tracker, "up");
-  await open.close();
-});
+    assert.equal(await open.page.evaluate(load(marked)), 70_000);
+    process.kill(superPeer.pid as number, "SIGINT");
+    await superPeer.ended;
+    const found = await waitFor(() => search(asker.page, "alps"), { until: (hits) => hits.length > 0 });
+    const base = `${stage.origin.url}/open/`;
+    assert.deepEqual(
+      found.map((hit) => ({ ...hit, url: decodeURIComponent(hit.url ?? "") })),
+      [{ name: marked, sizeBytes: 70_000, url: base + marked, manifest: `${base}rivulet.json` }],
+    );
+    assert.equal((await stats(asker)).tracker, "up");
+    await open.close();
+  },
+);
 
 test("without super peers the network's script is loaded only for a search, which names what viewers have", async (t) => {
   const stage = await openStage({ sizes: { [NAME]: SIZE, "alps-unseen.jpg": SIZE } });

@@ -7,5 +7,4 @@ const FORMS = {
   "DASH with ranges of one file": "ranges.mpd",
 };
 
-for (const { title, folder } of versionsOf("dashjs"))
-  describe(title, () => tryPlayer("dash", folder, FORMS, 1));
+for (const { title, folder } of versionsOf("dashjs")) describe(title, () => tryPlayer("dash", folder, FORMS));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
+import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { type RivuletWindow, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -114,7 +115,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       assert.equal(asked.find(({ path }) => path.endsWith("nowhere.js"))?.status, 404);
     });
 
-    it("is missed in one line on the console by a rivulet-hls.js that comes before it", async () => {
+    fullTest("is missed in one line on the console by a rivulet-hls.js that comes before it", async () => {
       putPage("/early.html", [rivulet(), rivuletHls, hls]);
       const viewer = await stage.open("/early.html");
       assert.deepEqual(await film(viewer), { ended: true, errors: [] });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
-import { casesOf } from "../../support/full.ts";
+import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./support/hls-film.ts";
@@ -74,31 +74,39 @@ for (const { title, folder } of versionsOf("hls.js"))
       );
     });
 
-    it("plays in fragmented MP4 and in byte ranges too, and comes from peers in each form", async (t) => {
-      const first = await openViewer(stage);
-      const second = await openViewer(stage);
-      await waitForStats(second, ({ peers }) => peers.length > 0);
-      for (const [what, playlist, pattern] of casesOf(FORMS, 2)) {
-        const files = Object.keys(stage.media).filter((name) => pattern.test(name));
-        await loadThrough(first, playlist, { seconds: SECONDS });
-        const before = await stats(second);
-        const shown = await playThrough(second, playlist, { rate: 2 });
-        assertShown(stage, shown);
-        const now = await stats(second);
-        const peerBytes = now.peerBytes - before.peerBytes;
-        const handedBytes = shown.handed.reduce((sum, { bytes }) => sum + bytes, 0);
-        const copies = mediaBytesSent(stage, files) / mediaBytes(stage, files);
-        t.diagnostic(`${what}: ${peerBytes} of ${handedBytes} bytes from peers, ${copies.toFixed(2)} copies`);
-        assert.ok(peerBytes >= handedBytes / 2, `${what}: ${peerBytes} of ${handedBytes} bytes from peers`);
-      }
-    });
+    fullTest(
+      "plays in fragmented MP4 and in byte ranges too, and comes from peers in each form",
+      async (t) => {
+        const first = await openViewer(stage);
+        const second = await openViewer(stage);
+        await waitForStats(second, ({ peers }) => peers.length > 0);
+        for (const [what, playlist, pattern] of FORMS) {
+          const files = Object.keys(stage.media).filter((name) => pattern.test(name));
+          await loadThrough(first, playlist, { seconds: SECONDS });
+          const before = await stats(second);
+          const shown = await playThrough(second, playlist, { rate: 2 });
+          assertShown(stage, shown);
+          const now = await stats(second);
+          const peerBytes = now.peerBytes - before.peerBytes;
+          const handedBytes = shown.handed.reduce((sum, { bytes }) => sum + bytes, 0);
+          const copies = mediaBytesSent(stage, files) / mediaBytes(stage, files);
+          t.diagnostic(
+            `${what}: ${peerBytes} of ${handedBytes} bytes from peers, ${copies.toFixed(2)} copies`,
+          );
+          assert.ok(peerBytes >= handedBytes / 2, `${what}: ${peerBytes} of ${handedBytes} bytes from peers`);
+        }
+      },
+    );
 
-    it("plays in a page with an fpsController of its own, every segment then being due at once", async () => {
-      const viewer = await openViewer(stage);
-      const usual = await loadThrough(viewer, "stream.m3u8", { seconds: SECONDS });
-      assert.ok(usual.dues.some((due) => due > 0));
-      const own = await playThrough(viewer, "signed-a.m3u8", { rate: 8, ownFpsController: true });
-      assertShown(stage, own);
-      assert.deepEqual(new Set(own.dues), new Set([0]));
-    });
+    fullTest(
+      "plays in a page with an fpsController of its own, every segment then being due at once",
+      async () => {
+        const viewer = await openViewer(stage);
+        const usual = await loadThrough(viewer, "stream.m3u8", { seconds: SECONDS });
+        assert.ok(usual.dues.some((due) => due > 0));
+        const own = await playThrough(viewer, "signed-a.m3u8", { rate: 8, ownFpsController: true });
+        assertShown(stage, own);
+        assert.deepEqual(new Set(own.dues), new Set([0]));
+      },
+    );
   });

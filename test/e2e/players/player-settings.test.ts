@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
+import { casesOf } from "../../support/full.ts";
 import {
   type OwnCode,
   openOwnSettingsStage,
@@ -115,7 +116,7 @@ describe("a page's settings of its player hold for segments too", () => {
     return watched;
   };
 
-  for (const personal of PERSONAL)
+  for (const personal of casesOf(PERSONAL))
     it(`${personal[0]}: the player asks the origin for all of it itself, and the console says so`, async () => {
       const { asked, stats, console } = await watch(personal);
       assert.deepEqual(new Set(asked.map(({ headers }) => headers.authorization)), new Set([PASS]));
@@ -123,7 +124,7 @@ describe("a page's settings of its player hold for segments too", () => {
       assert.equal(console.filter((line) => line.startsWith("[rivulet] This page's player")).length, 1);
     });
 
-  for (const [what, player, own, has] of HARMLESS)
+  for (const [what, player, own, has] of casesOf(HARMLESS))
     it(`${what}: most of the film comes from another viewer, and the origin is told`, async (t) => {
       const { asked, stats } = await watch([what, player, own]);
       t.diagnostic(`${stats.peerBytes} bytes from the peer, ${stats.originBytes} from the origin`);

@@ -12,4 +12,4 @@ const FORMS = {
 };
 
 for (const { title, folder } of versionsOf("shaka-player"))
-  describe(title, () => tryPlayer("shaka", folder, FORMS, 2));
+  describe(title, () => tryPlayer("shaka", folder, FORMS));

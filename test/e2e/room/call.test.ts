@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it, type TestContext } from "node:test";
 import type { Room } from "#sdk/room/api.ts";
 import { FAKE_DEVICE_PREFERENCES, type Firefox, launchFirefox } from "../../support/firefox.ts";
-import { casesOf } from "../../support/full.ts";
+import { casesOf, fullTest, isFull } from "../../support/full.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import type { CallPage } from "./support/call-page.ts";
 import {
@@ -44,7 +44,7 @@ describe("a call", () => {
   let firefox: Firefox;
   before(async () => {
     stage = await openCallStage();
-    firefox = await launchFirefox(FAKE_DEVICE_PREFERENCES);
+    if (isFull) firefox = await launchFirefox(FAKE_DEVICE_PREFERENCES);
   });
   after(() => Promise.all([stage?.close(), firefox?.close()]));
 
@@ -99,85 +99,91 @@ describe("a call", () => {
     await assertNoProblems(ann, ben, cat, late);
   });
 
-  it("goes on after one side left it and came back, lost sight of the other, or could not signal", async (t) => {
-    const enter = stage.room(t);
-    const [ann, ben] = [await enter(), await enter()];
-    await talk(ann, ben);
-    for (const each of [ann, ben]) await restartsAlone(each, [ann, ben]);
-    for (const [one, other] of [
-      [ann, ben],
-      [ben, ann],
-    ] as const) {
-      await one.run(() => here.call.leave());
-      await lastEvent(other, "end camera");
-      await one.run(() => {
-        here.join();
-        return here.send();
+  fullTest(
+    "goes on after one side left it and came back, lost sight of the other, or could not signal",
+    async (t) => {
+      const enter = stage.room(t);
+      const [ann, ben] = [await enter(), await enter()];
+      await talk(ann, ben);
+      for (const each of [ann, ben]) await restartsAlone(each, [ann, ben]);
+      for (const [one, other] of [
+        [ann, ben],
+        [ben, ann],
+      ] as const) {
+        await one.run(() => here.call.leave());
+        await lastEvent(other, "end camera");
+        await one.run(() => {
+          here.join();
+          return here.send();
+        });
+        await flowBothWays(one, other);
+        const events = await other.run(() => here.events);
+        await one.run((id) => here.loseSightOf(id), other.id);
+        await flowBothWays(one, other);
+        assert.deepEqual(await other.run(() => here.events), events);
+      }
+      await ann.run(() => {
+        here.refusals = 1;
+        return here.send({ label: "second" });
       });
-      await flowBothWays(one, other);
-      const events = await other.run(() => here.events);
-      await one.run((id) => here.loseSightOf(id), other.id);
-      await flowBothWays(one, other);
-      assert.deepEqual(await other.run(() => here.events), events);
-    }
-    await ann.run(() => {
-      here.refusals = 1;
-      return here.send({ label: "second" });
-    });
-    await flows(ben, ann, "second");
-    assert.equal((await connectionStates(ann)).filter((state) => state !== "closed").length, 1);
-    await ann.run((id) => {
-      here.refusals = 1;
-      here.call.leave();
-      here.loseSightOf(id);
-    }, ben.id);
-    await lastEvent(ben, "end second");
-    await assertNoProblems(ann, ben);
-  });
+      await flows(ben, ann, "second");
+      assert.equal((await connectionStates(ann)).filter((state) => state !== "closed").length, 1);
+      await ann.run((id) => {
+        here.refusals = 1;
+        here.call.leave();
+        here.loseSightOf(id);
+      }, ben.id);
+      await lastEvent(ben, "end second");
+      await assertNoProblems(ann, ben);
+    },
+  );
 
-  it("mutes, hides, and changes camera and screen without a negotiation, in Chromium and Firefox", async (t) => {
-    const pair = await mixedPair(t, "Firefox");
-    const [chromium, fox] = pair;
-    async function change(sender: Caller, viewer: Caller): Promise<void> {
-      await hears(viewer, sender);
-      await sender.run(() => here.sent.mute("audio"));
-      await lastEvent(viewer, "muted audio true, video false");
-      await getsOnly(viewer, "video");
-      await sender.run(async () => {
-        here.sent.mute("audio", false);
-        here.sent.mute("video");
-        here.sent.stream.getVideoTracks()[0]?.stop();
-        const cameras = (await navigator.mediaDevices.enumerateDevices()).filter(
-          ({ kind }) => kind === "videoinput",
-        );
-        const deviceId = { exact: cameras.at(-1)?.deviceId ?? "" };
-        const camera = await capture({ camera: { deviceId, width: 360, height: 360, frameRate: 5 } });
-        await here.sent.replace(camera.getTracks()[0] as MediaStreamTrack);
+  fullTest(
+    "mutes, hides, and changes camera and screen without a negotiation, in Chromium and Firefox",
+    async (t) => {
+      const pair = await mixedPair(t, "Firefox");
+      const [chromium, fox] = pair;
+      async function change(sender: Caller, viewer: Caller): Promise<void> {
+        await hears(viewer, sender);
+        await sender.run(() => here.sent.mute("audio"));
+        await lastEvent(viewer, "muted audio true, video false");
+        await getsOnly(viewer, "video");
+        await sender.run(async () => {
+          here.sent.mute("audio", false);
+          here.sent.mute("video");
+          here.sent.stream.getVideoTracks()[0]?.stop();
+          const cameras = (await navigator.mediaDevices.enumerateDevices()).filter(
+            ({ kind }) => kind === "videoinput",
+          );
+          const deviceId = { exact: cameras.at(-1)?.deviceId ?? "" };
+          const camera = await capture({ camera: { deviceId, width: 360, height: 360, frameRate: 5 } });
+          await here.sent.replace(camera.getTracks()[0] as MediaStreamTrack);
+        });
+        await lastEvent(viewer, "muted audio false, video true");
+        await getsOnly(viewer, "audio");
+        await sender.run(() => here.sent.mute("video", false));
+        await shows(viewer, sender, ({ width, height }) => width === 180 && height === 180);
+        await viewer.run((from) => here.call.watch(from, "camera", { height: 0 }), sender.id);
+        await getsOnly(viewer, "audio");
+        await viewer.run((from) => here.call.watch(from, "camera", { height: 120 }), sender.id);
+        await shows(viewer, sender, ({ height }) => height === 120);
+      }
+      await Promise.all([change(chromium, fox), change(fox, chromium)]);
+      // Firefox has no screen to share without a display.
+      await chromium.run(async () => {
+        const screen = await capture({ screen: { height: 360, frameRate: 5 } });
+        await here.sent.replace(screen.getTracks()[0] as MediaStreamTrack);
       });
-      await lastEvent(viewer, "muted audio false, video true");
-      await getsOnly(viewer, "audio");
-      await sender.run(() => here.sent.mute("video", false));
-      await shows(viewer, sender, ({ width, height }) => width === 180 && height === 180);
-      await viewer.run((from) => here.call.watch(from, "camera", { height: 0 }), sender.id);
-      await getsOnly(viewer, "audio");
-      await viewer.run((from) => here.call.watch(from, "camera", { height: 120 }), sender.id);
-      await shows(viewer, sender, ({ height }) => height === 120);
-    }
-    await Promise.all([change(chromium, fox), change(fox, chromium)]);
-    // Firefox has no screen to share without a display.
-    await chromium.run(async () => {
-      const screen = await capture({ screen: { height: 360, frameRate: 5 } });
-      await here.sent.replace(screen.getTracks()[0] as MediaStreamTrack);
-    });
-    await shows(fox, chromium, ({ width, height }) => width > height);
-    await chromium.run(() => here.sent.stream.getVideoTracks()[0]?.stop());
-    await lastEvent(fox, "muted audio false, video true");
-    for (const each of pair) assert.equal(await each.run(() => here.descriptions), 1);
-    await assertNoProblems(...pair);
-  });
+      await shows(fox, chromium, ({ width, height }) => width > height);
+      await chromium.run(() => here.sent.stream.getVideoTracks()[0]?.stop());
+      await lastEvent(fox, "muted audio false, video true");
+      for (const each of pair) assert.equal(await each.run(() => here.descriptions), 1);
+      await assertNoProblems(...pair);
+    },
+  );
 
   for (const polite of casesOf(["Chromium", "Firefox"])) {
-    it(`keeps its connection through 50 crossing offers, with ${polite} giving way`, async (t) => {
+    fullTest(`keeps its connection through 50 crossing offers, with ${polite} giving way`, async (t) => {
       const pair = await mixedPair(t, polite);
       const both = (step: (each: Caller) => Promise<unknown>) => Promise.all(pair.map(step));
       for (const each of pair) await restartsAlone(each, pair);

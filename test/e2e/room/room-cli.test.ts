@@ -7,6 +7,7 @@ import { type SignalingServer, startSignalingServer } from "#signaling/index.ts"
 import { root } from "../../../scripts/root.mjs";
 import { filesIn, plant, startCli, startNode } from "../../support/cli/run-cli.ts";
 import { freePort } from "../../support/free-port.ts";
+import { fullTest } from "../../support/full.ts";
 
 describe("a room of terminals", { timeout: 180_000 }, () => {
   let server: SignalingServer;
@@ -47,7 +48,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.doesNotMatch((await ann.endInput()).stdout, /too late/);
   });
 
-  it("gets all lines of a pipe in order, and a pipe that nobody hears fails", async (context) => {
+  fullTest("gets all lines of a pipe in order, and a pipe that nobody hears fails", async (context) => {
     const { ann, link } = await makeRoom(context);
     const lines = Array.from({ length: 200 }, (_, at) => `line ${at}`);
     const piped = await enter(context, "log", link).endInput(lines.join("\n"));
@@ -59,7 +60,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.equal(status, 1);
   });
 
-  it("keeps a file after its sender has left, and writes nothing over", async (context) => {
+  fullTest("keeps a file after its sender has left, and writes nothing over", async (context) => {
     const film = randomBytes(500_000);
     const from = plant(context, { "the alps.bin": film });
     const [anns, cats] = [plant(context, { "the alps.bin": "mine" }), plant(context)];
@@ -79,7 +80,7 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.ok(film.equals(readFileSync(join(cats, "the alps.bin"))));
   });
 
-  it("says so when the last holder leaves during a transfer, and goes on", async (context) => {
+  fullTest("says so when the last holder leaves during a transfer, and goes on", async (context) => {
     const from = plant(context, { film: randomBytes(20_000_000) });
     const { ann, link } = await makeRoom(context, "--out", plant(context));
     const bob = enter(context, "bob", link, "--upload-rate", "100000");

@@ -6,6 +6,7 @@ import { startSignalingServer } from "#signaling/index.ts";
 import { type RoomEnd, type RoomPair, roomContract } from "#test/contracts/room.ts";
 import { Coturn } from "#test/support/coturn.ts";
 import { launchFirefox } from "#test/support/firefox.ts";
+import { isFull } from "#test/support/full.ts";
 import { openRoomStage } from "#test/support/pages/room-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -75,8 +76,8 @@ async function openPair(kinds: readonly [Kind, Kind], through?: "TURN" | "a neig
 }
 
 roomContract("between two Chromiums", () => openPair(["Chromium", "Chromium"]));
-roomContract("between Chromium and Firefox", () => openPair(["Chromium", "Firefox"]));
+if (isFull) roomContract("between Chromium and Firefox", () => openPair(["Chromium", "Firefox"]));
 roomContract("between Node and Chromium", () => openPair(["Node", "Chromium"]));
-roomContract("between two Nodes", () => openPair(["Node", "Node"]));
-roomContract("through a TURN server", () => openPair(["Chromium", "Chromium"], "TURN"));
+if (isFull) roomContract("between two Nodes", () => openPair(["Node", "Node"]));
+if (isFull) roomContract("through a TURN server", () => openPair(["Chromium", "Chromium"], "TURN"));
 roomContract("through a neighbour", () => openPair(["Chromium", "Chromium"], "a neighbour"));

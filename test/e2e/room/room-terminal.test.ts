@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
+import { fullTest } from "../../support/full.ts";
 import { openRoomStage, type RoomPageGlobals, type RoomStage } from "../../support/pages/room-stage.ts";
 import type { SharePageGlobals } from "../../support/pages/share-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -98,7 +99,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
     assert.match(stderr, /^(\* [ -~]+\n)+$/);
   });
 
-  it("a full room ends the command with one sentence", async (context) => {
+  fullTest("a full room ends the command with one sentence", async (context) => {
     const [first, second] = await Promise.all([stage.open(), stage.open()]);
     context.after(() => Promise.all([first.close(), second.close()]));
     const { link } = await first.join(undefined, { maxMembers: 2 });

@@ -3,6 +3,7 @@ import { after, afterEach, before, describe, it } from "node:test";
 import { SignJWT } from "jose";
 import { second } from "#sdk/base/time.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
+import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import { Relay } from "../../support/relay.ts";
 import { THIRD_PARTY } from "../../support/third-party/packages.ts";
@@ -40,19 +41,22 @@ for (const { title, folder } of versionsOf("bittorrent-tracker", THIRD_PARTY))
     const client = (name: string, left: number, infoHash = INFO_HASH) =>
       clients.make({ url: `${server.url}/announce?name=${name}`, infoHash, name, left });
 
-    it("announces, finds another by offer and answer, and talks to it over a data channel", async () => {
-      const [seeder, leecher] = [client("seeder", 0), client("leecher", 1000)];
-      seeder.start();
-      const alone: Counts = await next(seeder, "update");
-      assert.deepEqual(counts(alone), { complete: 1, incomplete: 0 });
-      assert.equal(alone.interval, INTERVAL_MS / second);
-      assert.equal(alone.infoHash, INFO_HASH);
+    fullTest(
+      "announces, finds another by offer and answer, and talks to it over a data channel",
+      async () => {
+        const [seeder, leecher] = [client("seeder", 0), client("leecher", 1000)];
+        seeder.start();
+        const alone: Counts = await next(seeder, "update");
+        assert.deepEqual(counts(alone), { complete: 1, incomplete: 0 });
+        assert.equal(alone.interval, INTERVAL_MS / second);
+        assert.equal(alone.infoHash, INFO_HASH);
 
-      const word = firstWord(seeder, leecher);
-      leecher.start();
-      assert.deepEqual(counts(await next(leecher, "update")), { complete: 1, incomplete: 1 });
-      assert.deepEqual(await word, [leecher.peerId, seeder.peerId]);
-    });
+        const word = firstWord(seeder, leecher);
+        leecher.start();
+        assert.deepEqual(counts(await next(leecher, "update")), { complete: 1, incomplete: 1 });
+        assert.deepEqual(await word, [leecher.peerId, seeder.peerId]);
+      },
+    );
 
     it("is counted when it completes, and no more when it stops", async () => {
       const [seeder, leecher] = [client("seeder", 0), client("leecher", 1000)];

@@ -14,7 +14,7 @@ import { after, before, describe, it, type TestContext } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
-import { isFull } from "../../support/full.ts";
+import { fullTest, isFull } from "../../support/full.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
@@ -62,7 +62,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.match(ended.stderr, /Stopped: /);
   });
 
-  it("--once ends the sender when a receiver has everything", async (context) => {
+  fullTest("--once ends the sender when a receiver has everything", async (context) => {
     const from = plant(context, { "a.txt": "hello" });
     const { sender, link } = await send(context, join(from, "a.txt"), "--once");
     const to = plant(context);
@@ -71,33 +71,36 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
   });
 
-  it("arrive without one that is changed meanwhile, which both ends name and tell of by their exit codes", async (context) => {
-    const names = ["trip/a.bin", "trip/b.bin", "trip/c.bin"];
-    const from = plant(context);
-    mkdirSync(join(from, "trip"));
-    for (const name of names) writeFileSync(join(from, name), randomFillSync(new Uint8Array(MIB + 5000)));
-    const { sender, link } = await send(context, join(from, "trip"), "--once");
-    await sender.said(/All of it is hashed/);
-    writeFileSync(join(from, "trip/b.bin"), "another, and shorter");
-    const to = plant(context);
-    const get = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
-    assert.equal(get.status, 1);
-    // Its neighbours have pieces in common with it.
-    assert.match(get.stderr, /1 of 3 files did not come.*"trip\/b\.bin"/);
-    for (const name of ["trip/a.bin", "trip/c.bin"])
-      assert.ok(readFileSync(join(to, name)).equals(readFileSync(join(from, name))), name);
-    const sent = await sender.ended;
-    assert.equal(sent.status, 1);
-    assert.match(sent.stderr, /"trip\/b\.bin" was changed/);
+  fullTest(
+    "arrive without one that is changed meanwhile, which both ends name and tell of by their exit codes",
+    async (context) => {
+      const names = ["trip/a.bin", "trip/b.bin", "trip/c.bin"];
+      const from = plant(context);
+      mkdirSync(join(from, "trip"));
+      for (const name of names) writeFileSync(join(from, name), randomFillSync(new Uint8Array(MIB + 5000)));
+      const { sender, link } = await send(context, join(from, "trip"), "--once");
+      await sender.said(/All of it is hashed/);
+      writeFileSync(join(from, "trip/b.bin"), "another, and shorter");
+      const to = plant(context);
+      const get = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+      assert.equal(get.status, 1);
+      // Its neighbours have pieces in common with it.
+      assert.match(get.stderr, /1 of 3 files did not come.*"trip\/b\.bin"/);
+      for (const name of ["trip/a.bin", "trip/c.bin"])
+        assert.ok(readFileSync(join(to, name)).equals(readFileSync(join(from, name))), name);
+      const sent = await sender.ended;
+      assert.equal(sent.status, 1);
+      assert.match(sent.stderr, /"trip\/b\.bin" was changed/);
 
-    const anew = await send(context, join(from, "trip"), "--once");
-    const again = await startCli(context, ["get", anew.link, "--out", to, ...signal()]).ended;
-    assert.deepEqual([again.status, (await anew.sender.ended).status], [0, 0]);
-    assert.deepEqual(readdirSync(join(to, "trip")).sort(), ["a.bin", "b.bin", "c.bin"]);
-    assert.equal(readFileSync(join(to, "trip/b.bin"), "utf8"), "another, and shorter");
-  });
+      const anew = await send(context, join(from, "trip"), "--once");
+      const again = await startCli(context, ["get", anew.link, "--out", to, ...signal()]).ended;
+      assert.deepEqual([again.status, (await anew.sender.ended).status], [0, 0]);
+      assert.deepEqual(readdirSync(join(to, "trip")).sort(), ["a.bin", "b.bin", "c.bin"]);
+      assert.equal(readFileSync(join(to, "trip/b.bin"), "utf8"), "another, and shorter");
+    },
+  );
 
-  it("go on after a receiver was killed half way, and hardly anything comes twice", async (context) => {
+  fullTest("go on after a receiver was killed half way, and hardly anything comes twice", async (context) => {
     const from = plant(context);
     const film = randomFillSync(new Uint8Array(FILM_BYTES));
     writeFileSync(join(from, "film.mp4"), film);
@@ -142,7 +145,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.ok(!readdirSync(to).some((name) => name.endsWith(".lock")));
   });
 
-  it("need the password that they were sent with", async (context) => {
+  fullTest("need the password that they were sent with", async (context) => {
     const from = plant(context, { "a.txt": "secret" });
     const { link } = await send(context, join(from, "a.txt"), "--password", "correct horse");
     const to = plant(context);
@@ -158,18 +161,21 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "secret");
   });
 
-  it("that are only written to meanwhile arrive as they were shared, and both ends are told which", async (context) => {
-    const from = plant(context, { "a.txt": "hello" });
-    const { sender, link } = await send(context, join(from, "a.txt"));
-    await sender.said(/All of it is hashed/);
-    appendFileSync(join(from, "a.txt"), " world");
-    const to = plant(context);
-    const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
-    assert.equal(status, 1);
-    assert.match(stderr, /Changed at the sender since, and here as shared: "a\.txt"/);
-    assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
-    await sender.said(/"a\.txt" was changed since it was shared/);
-  });
+  fullTest(
+    "that are only written to meanwhile arrive as they were shared, and both ends are told which",
+    async (context) => {
+      const from = plant(context, { "a.txt": "hello" });
+      const { sender, link } = await send(context, join(from, "a.txt"));
+      await sender.said(/All of it is hashed/);
+      appendFileSync(join(from, "a.txt"), " world");
+      const to = plant(context);
+      const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
+      assert.equal(status, 1);
+      assert.match(stderr, /Changed at the sender since, and here as shared: "a\.txt"/);
+      assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
+      await sender.said(/"a\.txt" was changed since it was shared/);
+    },
+  );
 
   it("a whole link is enough: its page says where the signaling server is", async (context) => {
     const origin = await startTestOrigin({
@@ -192,7 +198,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
   });
 
-  it("a receiver with --seed gives them to others when the sender is gone", async (context) => {
+  fullTest("a receiver with --seed gives them to others when the sender is gone", async (context) => {
     const from = plant(context, { "a.txt": "hello" });
     const { sender, link } = await send(context, join(from, "a.txt"));
     const seeder = startCli(context, ["get", link, "--out", plant(context), "--seed", ...signal()]);

@@ -19,6 +19,7 @@ import {
   shownLink,
   TestFolder,
 } from "../../demo/support/share-visitors.ts";
+import { fullTest } from "../../support/full.ts";
 
 let demo: DemoStage;
 let disk: TestFolder;
@@ -162,7 +163,7 @@ describe("the demo's share page", () => {
     await leave(sender);
   });
 
-  it("asks for the password until it is right", async () => {
+  fullTest("asks for the password until it is right", async () => {
     const { sender, link } = await openSender("correct horse");
     const receiver = await follow(link);
     await reads(receiver, "These files have a password");
@@ -186,7 +187,7 @@ describe("the demo's share page", () => {
     await leave(visitor);
   });
 
-  it("says that nobody is there, and that a link is open in another tab", async () => {
+  fullTest("says that nobody is there, and that a link is open in another tab", async () => {
     const { sender, link } = await openSender();
     await leave(sender);
     const receiver = await follow(link);

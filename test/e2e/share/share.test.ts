@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { IN_PARALLEL, launchChromium } from "../../support/chromium.ts";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
-import { isFull } from "../../support/full.ts";
+import { fullTest, isFull } from "../../support/full.ts";
 import { openShareStage, type SharePage, type ShareStage } from "../../support/pages/share-stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { progressOf, receiveOn, sendFrom, whole, wrongBytes } from "./support/share-visit.ts";
@@ -64,35 +64,38 @@ describe("files that are shared between browsers", () => {
     });
   }
 
-  it("a browser that is killed in the midst goes on from there, and fetches hardly anything again", async () => {
-    const profile = await mkdtemp(join(tmpdir(), "rivulet-receiver-"));
-    const sender = await stage.open();
-    const link = await sendFrom(sender, stage, { files: FILM, ...SLOW });
-    let receiver = await launchChromium({ args: IN_PARALLEL, profile });
-    try {
-      const first = await stage.open({ context: receiver.browser.defaultBrowserContext() });
-      await receiveOn(first, link, stage);
-      const done = await doneIs(first, 0.5);
-      const ended = new Promise((resolve) => receiver.browser.process()?.once("exit", resolve));
-      receiver.browser.process()?.kill("SIGKILL");
-      await ended;
-      receiver = await launchChromium({ args: IN_PARALLEL, profile });
-      const second = await stage.open({ context: receiver.browser.defaultBrowserContext() });
-      await receiveOn(second, link, stage);
-      await whole(second);
-      assert.deepEqual(await wrongBytes(second, FILM), [0]);
-      const { peers = [] } = (await progressOf(second)) ?? {};
-      const fetched = peers.reduce((sum, { downloadedBytes }) => sum + downloadedBytes, 0);
-      const summary = `${done} were there, and ${fetched} came after that.`;
-      assert.ok(fetched + done <= FILM_BYTES + UNDER_WAY_BYTES, summary);
-    } finally {
-      await receiver.close();
-      await sender.close();
-      await rm(profile, { recursive: true, force: true, maxRetries: 5 });
-    }
-  });
+  fullTest(
+    "a browser that is killed in the midst goes on from there, and fetches hardly anything again",
+    async () => {
+      const profile = await mkdtemp(join(tmpdir(), "rivulet-receiver-"));
+      const sender = await stage.open();
+      const link = await sendFrom(sender, stage, { files: FILM, ...SLOW });
+      let receiver = await launchChromium({ args: IN_PARALLEL, profile });
+      try {
+        const first = await stage.open({ context: receiver.browser.defaultBrowserContext() });
+        await receiveOn(first, link, stage);
+        const done = await doneIs(first, 0.5);
+        const ended = new Promise((resolve) => receiver.browser.process()?.once("exit", resolve));
+        receiver.browser.process()?.kill("SIGKILL");
+        await ended;
+        receiver = await launchChromium({ args: IN_PARALLEL, profile });
+        const second = await stage.open({ context: receiver.browser.defaultBrowserContext() });
+        await receiveOn(second, link, stage);
+        await whole(second);
+        assert.deepEqual(await wrongBytes(second, FILM), [0]);
+        const { peers = [] } = (await progressOf(second)) ?? {};
+        const fetched = peers.reduce((sum, { downloadedBytes }) => sum + downloadedBytes, 0);
+        const summary = `${done} were there, and ${fetched} came after that.`;
+        assert.ok(fetched + done <= FILM_BYTES + UNDER_WAY_BYTES, summary);
+      } finally {
+        await receiver.close();
+        await sender.close();
+        await rm(profile, { recursive: true, force: true, maxRetries: 5 });
+      }
+    },
+  );
 
-  it("a sender that goes away when one has it all is not missed by another, who has half", async () => {
+  fullTest("a sender that goes away when one has it all is not missed by another, who has half", async () => {
     const [sender, first, second] = [await stage.open(), await stage.open(), await stage.open()];
     const link = await sendFrom(sender, stage, { files: FILM, ...SLOW });
     await receiveOn(first, link, { ...stage, ...SLOW });
@@ -106,7 +109,7 @@ describe("files that are shared between browsers", () => {
     await Promise.all([first.close(), second.close()]);
   });
 
-  it("a receiver that flips bits for the others is cut, and nothing wrong is written", async () => {
+  fullTest("a receiver that flips bits for the others is cut, and nothing wrong is written", async () => {
     const [sender, liar, victim] = [await stage.open(), await stage.open(), await stage.open()];
     const link = await sendFrom(sender, stage, {
       files: FILM.map((file) => ({ ...file, sizeBytes: 16_000_000 })),

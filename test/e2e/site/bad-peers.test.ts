@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { fullTest } from "../../support/full.ts";
 import { fallSilentAfter, flipBits } from "../../support/pages/misbehaving-peer.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { limitUplink } from "../../support/pages/uplink.ts";
@@ -48,7 +49,7 @@ describe("bad peers", () => {
       assert.ok(stage.originBytes() - before < stage.totalBytes, "what the peer had sent did not come again");
     }));
 
-  it("a peer that falls silent is left for the origin, and nothing verified comes twice", () =>
+  fullTest("a peer that falls silent is left for the origin, and nothing verified comes twice", () =>
     withStage(async (stage) => {
       const seeder = await stage.open(undefined, (page) => fallSilentAfter(page, 80));
       await fetchAll(seeder, NAMES);
@@ -61,7 +62,8 @@ describe("bad peers", () => {
       const { peerBytes } = await stats(viewer);
       assert.ok(peerBytes > 1_000_000, `${peerBytes} bytes from the peer before it fell silent`);
       assert.ok(stage.originBytes() - before < stage.totalBytes);
-    }));
+    }),
+  );
 
   it("a peer that flips bits is banned, and no wrong byte reaches the page", () =>
     withStage(async (stage) => {
@@ -81,7 +83,7 @@ describe("bad peers", () => {
       assert.deepEqual(figures.peers, []);
     }));
 
-  it("an honest peer goes on serving while a liar is banned", () =>
+  fullTest("an honest peer goes on serving while a liar is banned", () =>
     withStage(async (stage) => {
       const honest = await stage.open();
       await fetchAll(honest, NAMES);
@@ -97,5 +99,6 @@ describe("bad peers", () => {
         [liarId],
       );
       assert.ok((await stats(viewer)).peerBytes > stage.totalBytes / 2);
-    }));
+    }),
+  );
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { isFull } from "../../support/full.ts";
 import { blankPage, openStage } from "../../support/pages/stage.ts";
 import { limitUplink } from "../../support/pages/uplink.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
@@ -54,14 +55,15 @@ describe("while the engine's script loads on a first visit", () => {
   });
 });
 
-describe("default deadlines follow the origin's bandwidth", () => {
-  it("beside a slow origin a fast peer brings most of a file", async () => {
-    const ratio = await offload({ origin: 600_000 });
-    assert.ok(ratio > 0.5, `${ratio}`);
-  });
+if (isFull)
+  describe("default deadlines follow the origin's bandwidth", () => {
+    it("beside a slow origin a fast peer brings most of a file", async () => {
+      const ratio = await offload({ origin: 600_000 });
+      assert.ok(ratio > 0.5, `${ratio}`);
+    });
 
-  it("beside a fast origin a peer of 1 MB/s is not waited for", async () => {
-    const ratio = await offload({ origin: 20_000_000, holder: 1_000_000 });
-    assert.ok(ratio < 0.5, `${ratio}`);
+    it("beside a fast origin a peer of 1 MB/s is not waited for", async () => {
+      const ratio = await offload({ origin: 20_000_000, holder: 1_000_000 });
+      assert.ok(ratio < 0.5, `${ratio}`);
+    });
   });
-});

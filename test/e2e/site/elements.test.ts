@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
+import { casesOf, isFull } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { startTestOrigin, type TestOrigin } from "../../support/test-origin.ts";
 import { controlled, servePage, serveWorker, workerTag } from "./support/worker-page.ts";
@@ -19,12 +20,12 @@ describe("marked pictures", () => {
   let stage: Stage;
   /** It lets no other site's scripts read its files. */
   let cdn: TestOrigin;
-  let firefox: Firefox;
+  let firefox: Firefox | undefined;
   before(async () => {
     stage = await openStage({ sizes: {}, files: FILES });
     await serveWorker(stage);
     cdn = await startTestOrigin({ cors: false, files: assets() });
-    firefox = await launchFirefox();
+    if (isFull) firefox = await launchFirefox();
   });
   after(async () => {
     await firefox?.close();
@@ -53,7 +54,7 @@ describe("marked pictures", () => {
     servePage(stage, "/marked.html", (worker ? tag : tag.replace(/data-worker="[^"]*"/, "")) + body);
     stage.origin.log.reset();
     const phone = (page: Page) => page.setViewport({ width: 390, height: 800 });
-    return stage.open("/marked.html", phone, name === "Firefox" ? firefox.browser : undefined);
+    return stage.open("/marked.html", phone, name === "Firefox" ? firefox?.browser : undefined);
   }
 
   const shows = (page: Page, file: string) =>
@@ -66,7 +67,7 @@ describe("marked pictures", () => {
       file,
     );
 
-  for (const name of ["Chromium", "Firefox"] as const) {
+  for (const name of casesOf(["Chromium", "Firefox"] as const)) {
     it(`load the file for the window's width, and another when that changes, in ${name}`, async () => {
       const srcset = "/assets/small.svg 400w, /assets/large.svg 1600w";
       const { page, close } = await open(

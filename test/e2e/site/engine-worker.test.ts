@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, it } from "node:test";
 import type { Browser, Page } from "puppeteer-core";
 import { VERSION } from "#sdk/base/version.ts";
 import { launchFirefox } from "#test/support/firefox.ts";
+import { fullTest } from "#test/support/full.ts";
 import { besideEngine } from "#test/support/pages/beside-engine.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, listen, stats, waitForStats } from "#test/support/pages/visit.ts";
@@ -76,7 +77,7 @@ describe("the engine's worker", () => {
     assert.equal(await viewer.page.evaluate("workers"), 0);
   }
 
-  it("sets no timer for its status while nobody else is there", async () => {
+  fullTest("sets no timer for its status while nobody else is there", async () => {
     const viewer = await stage.open(serve(), (page) =>
       besideEngine(page, () => {
         if (typeof document !== "undefined") return;
@@ -137,7 +138,7 @@ describe("the engine's worker", () => {
     assert.equal((await stats(viewer)).peerBytes, SIZE);
   });
 
-  it("reads what an engine in the page has stored, and the other way round", async () => {
+  fullTest("reads what an engine in the page has stored, and the other way round", async () => {
     const viewer = await open('data-engine-worker="off"');
     const visit = async (attributes: string, names: string[]) => {
       await viewer.page.evaluate("Rivulet.current.destroy()");
@@ -160,7 +161,7 @@ describe("the engine's worker", () => {
     assert.match(JSON.stringify(await waitFor(heard, { until: (all) => all.length > 0 })), /leaving/);
   });
 
-  it("does not leave its peers to a timeout when the page goes elsewhere", async () => {
+  fullTest("does not leave its peers to a timeout when the page goes elsewhere", async () => {
     const [leaving, staying] = [await open(), await open()];
     await exchange(leaving, staying);
     const heard = await listen(staying, "peer-disconnected");

@@ -14,7 +14,7 @@ const NAMES = Object.keys(GALLERY);
 const PACE = { latencyMs: 25, bytesPerSecond: 8_000_000 };
 
 describe("offload", () => {
-  describe("one after the other", () => {
+  describe("with viewers that arrive one after the other", () => {
     let stage: Stage;
     before(async () => {
       stage = await openStage({ sizes: GALLERY, ...PACE });
@@ -39,23 +39,24 @@ describe("offload", () => {
     });
   });
 
-  describe("all at once", () => {
-    let stage: Stage;
-    before(async () => {
-      // The origin's line has to be the bottleneck, not the processor that the three viewers share.
-      stage = await openStage({ sizes: GALLERY, ...PACE, bytesPerSecond: 4_000_000 });
-    });
-    after(() => stage.close());
+  if (isFull)
+    describe("with viewers that are connected first and have a patience of 60 s", () => {
+      let stage: Stage;
+      before(async () => {
+        // The origin's line has to be the bottleneck, not the processor that the three viewers share.
+        stage = await openStage({ sizes: GALLERY, ...PACE, bytesPerSecond: 4_000_000 });
+      });
+      after(() => stage.close());
 
-    it("three viewers cost the origin at most 1.5 copies, and every file is right", async (t) => {
-      // Patient pages: on a busy machine deadlines would pass, and each viewer would rightly turn to the origin.
-      const viewers = await Promise.all([1, 2, 3].map(() => stage.open("/bench.html")));
-      // Connecting may take as long as loading the whole gallery, so the viewers wait for each other first.
-      for (const viewer of viewers) await waitForStats(viewer, ({ peers }) => peers.length === 2);
-      for (const got of await Promise.all(viewers.map((viewer) => fetchAll(viewer, NAMES))))
-        assertRight(stage, got);
-      t.diagnostic(`copies ${stage.copies().toFixed(3)}`);
-      assert.ok(stage.copies() <= 1.5, `${stage.copies()} copies`);
+      it("three concurrent downloads cost the origin at most 1.5 copies, and every file is right", async (t) => {
+        // Patient pages: on a busy machine deadlines would pass, and each viewer would rightly turn to the origin.
+        const viewers = await Promise.all([1, 2, 3].map(() => stage.open("/bench.html")));
+        // Connecting may take as long as loading the whole gallery, so the viewers wait for each other first.
+        for (const viewer of viewers) await waitForStats(viewer, ({ peers }) => peers.length === 2);
+        for (const got of await Promise.all(viewers.map((viewer) => fetchAll(viewer, NAMES))))
+          assertRight(stage, got);
+        t.diagnostic(`copies ${stage.copies().toFixed(3)}`);
+        assert.ok(stage.copies() <= 1.5, `${stage.copies()} copies`);
+      });
     });
-  });
 });

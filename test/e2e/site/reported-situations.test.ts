@@ -4,6 +4,7 @@ import { after, before, describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { type Firefox, launchFirefox } from "../../support/firefox.ts";
+import { casesOf, fullTest, isFull } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -176,7 +177,7 @@ describe("what was reported of comparable projects", () => {
   let stage: Stage;
   let host: Viewer;
   let guest: Viewer;
-  let firefox: Firefox;
+  let firefox: Firefox | undefined;
   before(async () => {
     const film = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
     stage = await openStage({ sizes: { "a.bin": 300_000 }, files: { ...FILES, "film.mp4": film } });
@@ -188,7 +189,7 @@ describe("what was reported of comparable projects", () => {
     }, Array.from(stage.hashes.keys()));
     guest = await stage.open("/worker.html");
     await meets(guest.page);
-    firefox = await launchFirefox();
+    if (isFull) firefox = await launchFirefox();
   });
   after(async () => {
     await firefox?.close();
@@ -207,8 +208,8 @@ describe("what was reported of comparable projects", () => {
       assert.deepEqual(await guest.page.evaluate(run), as);
     });
 
-  it("all of that is so in Firefox", async () => {
-    const viewer = await stage.open("/worker.html", undefined, firefox.browser);
+  fullTest("all of that is so in Firefox", async () => {
+    const viewer = await stage.open("/worker.html", undefined, firefox?.browser);
     await meets(viewer.page);
     for (const [what, run, as] of SITUATIONS) assert.deepEqual(await viewer.page.evaluate(run), as, what);
     assert.ok((await stats(viewer)).peerBytes > 0);
@@ -251,9 +252,9 @@ describe("what was reported of comparable projects", () => {
     });
     after(() => stage.origin.faults.clear());
 
-    for (const name of ["Chromium", "Firefox"])
+    for (const name of casesOf(["Chromium", "Firefox"]))
       it(`${name} has no worker, pictures are shown and files that are gone are not, and the console says why`, async () => {
-        const browser = name === "Firefox" ? firefox.browser : undefined;
+        const browser = name === "Firefox" ? firefox?.browser : undefined;
         const viewer = await stage.open("/shown.html", undefined, browser);
         await storedOnly(viewer.page, "/assets/gone.svg");
         assert.equal(await controlled(viewer.page), false);

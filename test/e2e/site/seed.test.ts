@@ -3,6 +3,7 @@ import { appendFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
+import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 
@@ -67,7 +68,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 
-  it("names the files that are not what the manifest says, and offers the others", async (context) => {
+  fullTest("names the files that are not what the manifest says, and offers the others", async (context) => {
     const { folder, manifest } = site(context);
     rmSync(join(folder, "page.bin"));
     writeFileSync(join(folder, "photo.bin"), new Uint8Array(SIZES["photo.bin"]));
@@ -83,7 +84,7 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });
 
-  it("sends nothing of a file that is changed while it runs", async (context) => {
+  fullTest("sends nothing of a file that is changed while it runs", async (context) => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
     await seeder.said(/Seeding 6\.0 MiB/);

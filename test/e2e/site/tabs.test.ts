@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
+import { casesOf } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { stats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -159,7 +160,7 @@ describe("the tabs of one browser", () => {
       };
     },
   } as const;
-  for (const [which, sleep] of Object.entries(SLEEPS))
+  for (const [which, sleep] of casesOf(Object.entries(SLEEPS)))
     it(`are led by another than one ${which}, which follows when it wakes up`, async () => {
       const viewer = await stage.open("/alone.html");
       const follower = await openTab(stage, viewer, "/alone.html");

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
+import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
@@ -82,18 +83,21 @@ describe("a page is as without Rivulet", () => {
     await viewer.close();
   });
 
-  it("when the manifest is gone for good: the worker then leaves everything to the network", async () => {
-    const viewer = await stage.open("/shown.html");
-    await controlled(viewer.page);
-    await storedOnly(viewer.page, "/assets/a.bin");
-    const isMade = async () => (await get(viewer.page, "/assets/a.bin")).isMade;
-    assert.equal(await isMade(), true);
-    stage.origin.faults.set("/rivulet.json", { status: 404 });
-    await viewer.page.reload();
-    await waitFor(isMade, { until: (is) => !is, seconds: 20, otherwise: "The worker answers still" });
-    stage.origin.faults.clear();
-    await viewer.close();
-  });
+  fullTest(
+    "when the manifest is gone for good: the worker then leaves everything to the network",
+    async () => {
+      const viewer = await stage.open("/shown.html");
+      await controlled(viewer.page);
+      await storedOnly(viewer.page, "/assets/a.bin");
+      const isMade = async () => (await get(viewer.page, "/assets/a.bin")).isMade;
+      assert.equal(await isMade(), true);
+      stage.origin.faults.set("/rivulet.json", { status: 404 });
+      await viewer.page.reload();
+      await waitFor(isMade, { until: (is) => !is, seconds: 20, otherwise: "The worker answers still" });
+      stage.origin.faults.clear();
+      await viewer.close();
+    },
+  );
 
   it("until the visitor agrees, where consent is required; nothing is stored, registered or connected before", async () => {
     servePage(stage, "/consent.html", workerTag(stage, 'data-consent="required"') + BODY);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, afterEach, before, beforeEach, describe, it } from "node:test";
 import type { Page } from "puppeteer-core";
+import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
@@ -52,32 +53,35 @@ describe("a jump in a film", () => {
     assert.equal(await jump(page), "seeked");
   });
 
-  it("succeeds on such a page after the worker was ended and begins anew", async () => {
+  fullTest("succeeds on such a page after the worker was ended and begins anew", async () => {
     const page = await openFilm();
     await endWorkers(page);
     assert.equal(await jump(page), "seeked");
   });
 
-  it("succeeds when the film began before the worker knew what is listed", async () => {
+  fullTest("succeeds when the film began before the worker knew what is listed", async () => {
     await installWorker();
     const page = await openFilm();
     assert.equal(await jump(page), "seeked");
   });
 
-  it("succeeds in a film that is not listed, where nothing is stored and the worker was ended", async () => {
-    const page = await openFilm("/unlisted.html");
-    await endWorkers(page);
-    assert.equal(await jump(page), "seeked");
-  });
+  fullTest(
+    "succeeds in a film that is not listed, where nothing is stored and the worker was ended",
+    async () => {
+      const page = await openFilm("/unlisted.html");
+      await endWorkers(page);
+      assert.equal(await jump(page), "seeked");
+    },
+  );
 
-  it("succeeds when the worker began the film, was ended, and begins anew", async () => {
+  fullTest("succeeds when the worker began the film, was ended, and begins anew", async () => {
     await openFilm();
     const page = await openFilm();
     await endWorkers(page);
     assert.equal(await jump(page), "seeked");
   });
 
-  it("succeeds when the film that the worker began is listed no more", async (t) => {
+  fullTest("succeeds when the film that the worker began is listed no more", async (t) => {
     await openFilm();
     const page = await openFilm();
     const manifest = stage.origin.files.get("/rivulet.json") ?? assert.fail();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { it, type TestContext } from "node:test";
-import { casesOf } from "../../../support/full.ts";
+import { casesOf, fullTest } from "../../../support/full.ts";
 import { flipBits } from "../../../support/pages/misbehaving-peer.ts";
 import { listen, stats, waitForStats } from "../../../support/pages/visit.ts";
 import {
@@ -25,14 +25,13 @@ const WATCHING = { rate: 2 };
 const LAST_SEGMENT = /(video-4\.m4s|film-4\.ts)$/;
 
 /**
- * What a player has to do with Rivulet, whatever it is called. Its package is in `folder`. The first playlist is used for all that is not about forms;
- * without `--full` so many of the forms are tried.
+ * The tests that every player integration must pass. Its package is in `folder`. Tests that are not about
+ * formats use the first playlist, and only that one is played without `--full`.
  */
 export function tryPlayer(
   player: PlayerName,
   folder: URL,
   playlists: Readonly<Record<string, string>>,
-  usualForms: number,
 ): void {
   const [anyPlaylist = ""] = Object.values(playlists);
   const withStage =
@@ -49,7 +48,7 @@ export function tryPlayer(
       }
     };
 
-  for (const [form, playlist] of casesOf(Object.entries(playlists), usualForms)) {
+  for (const [form, playlist] of casesOf(Object.entries(playlists))) {
     it(
       `plays ${form} to its end, most of it from another viewer`,
       withStage({}, async (stage, t) => {
@@ -75,7 +74,7 @@ export function tryPlayer(
     );
   }
 
-  it(
+  fullTest(
     "plays without a signaling server, and costs the origin one copy",
     withStage({ signaling: false }, async (stage) => {
       const viewer = await openFilm(stage);
@@ -87,7 +86,7 @@ export function tryPlayer(
     }),
   );
 
-  it(
+  fullTest(
     "plays the right picture beside a peer that flips bits",
     withStage({}, async (stage) => {
       const liar = await openFilm(stage, flipBits);
@@ -103,7 +102,7 @@ export function tryPlayer(
     }),
   );
 
-  it(
+  fullTest(
     "leaves a second player on the page alone",
     withStage({ signaling: false }, async (stage) => {
       const viewer = await openFilm(stage);
@@ -118,7 +117,7 @@ export function tryPlayer(
     }),
   );
 
-  it(
+  fullTest(
     "asks again, by the player's own rules, for a segment that the origin did not have at first",
     withStage({ signaling: false }, async (stage) => {
       const path = "/assets/video-3.m4s";
@@ -130,7 +129,7 @@ export function tryPlayer(
     }),
   );
 
-  it(
+  fullTest(
     "leaves no request behind when it is stopped, even in the middle of a seek",
     withStage({ signaling: false }, async (stage) => {
       const viewer = await openFilm(stage);
