@@ -6,7 +6,6 @@ import { settled } from "#test/support/client/sample.ts";
 /** Sessions are numbered from 0. `log` has what happens to them, and in which second. */
 function renewing(t: TestContext, failures = 0) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  t.mock.method(Math, "random", () => 1);
   const log: string[] = [];
   let seconds = 0;
   const note = (what: string) => void log.push(`${seconds} ${what}`);
@@ -18,6 +17,7 @@ function renewing(t: TestContext, failures = 0) {
   let current = session(0);
   const renewal = new SessionRenewal<typeof current>({
     now: () => seconds * 1000,
+    random: { next: () => 1, below: () => 0 },
     problem: ({ code }) => note(code),
     use: (next) => {
       current = next;

@@ -43,6 +43,8 @@ export async function following(
     manifest,
     input: (input) => inputs.push(input),
     now: () => now,
+    // The longest backoff.
+    random: { next: () => 1, below: () => 0 },
     problem: (error) => problems.push(error),
     onReplaced: t.mock.fn(),
   };

@@ -271,6 +271,7 @@ export class Rivulet {
         },
         problem: parts.problem,
         now: environment.now,
+        random: environment.random,
       });
       const session = await startSession(parts, () => this.#openIpfs(), retry);
       if (this.#state.state === "destroyed") {

@@ -1,9 +1,10 @@
+import { backoffDelayMs } from "../base/backoff.ts";
 import { RivuletError } from "../base/errors.ts";
+import type { Random } from "../base/random.ts";
 import { minute, second } from "../base/time.ts";
 
-/** All viewers notice a new stream within one segment, so each waits a random part of this. It doubles with each try. */
-const FIRST_DELAY_MS = second;
-const MOST_DELAY_MS = 5 * minute;
+/** All viewers notice a new stream within one segment, so even the first attempt is delayed, with jitter. */
+const BACKOFF = { firstMs: second, maxMs: 5 * minute };
 /** After a session that lasted this long, the delay is the first again. */
 const STABLE_MS = minute;
 /** So many new streams in quick succession are no restarts. */
@@ -23,6 +24,7 @@ interface RenewalParts<Session> {
   readonly use: (session: Session) => void;
   readonly problem: (error: RivuletError) => void;
   readonly now: () => number;
+  readonly random: Random;
 }
 
 /** Moves an open page to the stream that its manifest's URL gives now, as after a restart of the publisher. */
@@ -58,8 +60,8 @@ export class SessionRenewal<Session extends Renewable> {
 
   #schedule(outdated: Session): void {
     if (this.#isClosed) return;
-    const delayMs = Math.min(MOST_DELAY_MS, FIRST_DELAY_MS * 2 ** this.#tries++);
-    this.#timer = setTimeout(() => void this.#replace(outdated), (delayMs * (1 + Math.random())) / 2);
+    const delayMs = backoffDelayMs(this.#tries++, BACKOFF, this.#parts.random);
+    this.#timer = setTimeout(() => void this.#replace(outdated), delayMs);
   }
 
   async #replace(outdated: Session): Promise<void> {

@@ -171,6 +171,7 @@ export class Session {
       manifest,
       input,
       now,
+      random: environment.random,
       problem: parts.problem,
       onReplaced: () => parts.onReplaced(this),
     });

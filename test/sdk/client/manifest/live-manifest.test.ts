@@ -243,7 +243,6 @@ test("segments that are older than the listing never wait, and the live edge sti
 
 test("when the publisher has stopped, two segments wait and reloads back off; when it is back, sharing resumes", async (t) => {
   const { list, play, pass, asked } = await looking(t);
-  t.mock.method(Math, "random", () => 1);
   assert.deepEqual([await play(1), await play(2)].flat(), [true, undefined, true, undefined]);
   const reloads: number[] = [];
   for (let segment = 3; segment < 34; segment++) {

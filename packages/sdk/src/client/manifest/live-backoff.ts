@@ -1,9 +1,10 @@
+import { backoffDelayMs } from "../../base/backoff.ts";
+import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 
 /** One miss may be a late segment. */
 const MOST_MISSES = 2;
-const FIRST_PAUSE_MS = 2 * second;
-const MOST_PAUSE_MS = 30 * second;
+const BACKOFF = { firstMs: 2 * second, maxMs: 30 * second };
 const MOST_KINDS = 64;
 const KEPT_MISSES = 4;
 
@@ -31,6 +32,11 @@ interface Misses {
  */
 export class LiveBackoff {
   readonly #kinds = new Map<string, Misses>();
+  readonly #random: Random;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
 
   /** `reload` and `skip`: the request does not wait. */
   decide(request: Unlisted): "wait" | "reload" | "skip" {
@@ -39,8 +45,7 @@ export class LiveBackoff {
     if (!request.isPast && (this.#kinds.get(kind)?.count ?? 0) < MOST_MISSES) return "wait";
     const misses = this.#add(request, request.requestedAt);
     if (request.requestedAt < misses.reloadAt) return "skip";
-    const pauseMs = Math.min(MOST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** misses.reloads++);
-    misses.reloadAt = request.requestedAt + (pauseMs * (1 + Math.random())) / 2;
+    misses.reloadAt = request.requestedAt + backoffDelayMs(misses.reloads++, BACKOFF, this.#random);
     return "reload";
   }
 

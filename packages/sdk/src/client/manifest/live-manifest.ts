@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import type { Input } from "../../engine/io.ts";
 import { abortable, sleep, within } from "../../platform/timers.ts";
@@ -15,6 +16,7 @@ export interface LiveManifestParts {
   readonly manifest: ManifestIndex;
   readonly input: (input: Input) => void;
   readonly now: () => number;
+  readonly random: Random;
   readonly problem: (error: RivuletError) => void;
   /** The manifest's URL gives another stream by now. Called once; nothing is found from then on. */
   readonly onReplaced: () => void;
@@ -45,7 +47,7 @@ export class LiveManifest {
   readonly #now: () => number;
   readonly #problem: (error: RivuletError) => void;
   readonly #onReplaced: () => void;
-  readonly #backoff = new LiveBackoff();
+  readonly #backoff: LiveBackoff;
   /** The latest that were answered, each as its resource and range. */
   readonly #requests = new Set<string>();
   #loading: Promise<void> | undefined;
@@ -69,6 +71,7 @@ export class LiveManifest {
     this.#find = find;
     this.#input = parts.input;
     this.#now = parts.now;
+    this.#backoff = new LiveBackoff(parts.random);
     this.#loadedAt = parts.now();
     this.#loadedEnd = parts.manifest.geometry.indices.end;
     this.#problem = parts.problem;

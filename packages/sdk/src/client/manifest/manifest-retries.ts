@@ -1,12 +1,12 @@
+import { backoffDelayMs } from "../../base/backoff.ts";
 import type { RivuletError } from "../../base/errors.ts";
 import { isTransientStatus } from "../../base/http.ts";
 import type { Random } from "../../base/random.ts";
 import { minute, second } from "../../base/time.ts";
 import { parseRetryAfter } from "../../platform/origin/responses.ts";
 
-const FIRST_BACKOFF_MS = second;
-const LONGEST_BACKOFF_MS = minute;
-const LONGEST_RETRY_AFTER_MS = 60 * minute;
+const BACKOFF = { firstMs: second, maxMs: minute };
+const MAX_RETRY_AFTER_MS = 60 * minute;
 
 interface RetriesParts {
   readonly now: () => number;
@@ -52,9 +52,8 @@ export class ManifestRetries {
     const { now, random } = this.#parts;
     const response = cause instanceof Response ? cause : undefined;
     const retryAfterMs = parseRetryAfter(response?.headers.get("retry-after") ?? null, Date.now()) ?? 0;
-    const half = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** this.#failures++) / 2;
-    // Retry-After gets jitter too: all viewers were sent the same.
-    const waitMs = Math.max(half, Math.min(retryAfterMs, LONGEST_RETRY_AFTER_MS)) + half * random.next();
+    const backoff = { ...BACKOFF, retryAfterMs: Math.min(retryAfterMs, MAX_RETRY_AFTER_MS) };
+    const waitMs = backoffDelayMs(this.#failures++, backoff, random);
     const mayBeCached = response ? !isTransientStatus(response.status) : code === "manifest-malformed";
     this.#next = { at: now() + waitMs, cache: mayBeCached ? "no-cache" : "default" };
     if (this.#isNeeded) this.needed();

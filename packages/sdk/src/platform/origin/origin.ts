@@ -1,3 +1,4 @@
+import { backoffDelayMs } from "../../base/backoff.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
@@ -104,9 +105,7 @@ export class FetchOrigin implements Origin {
 
   #waitMs(failures: number, { retryAfterMs = 0 }: Failure): number {
     const { backoffMs, backoffMaxMs, random } = this.#options;
-    const half = Math.min(backoffMaxMs, backoffMs * 2 ** failures) / 2;
-    // The random part is added to Retry-After too, because the server may have sent the same one to all its clients.
-    return Math.max(half, retryAfterMs) + half * random.next();
+    return backoffDelayMs(failures, { firstMs: backoffMs, maxMs: backoffMaxMs, retryAfterMs }, random);
   }
 
   /** One request. A failure is returned if it is to be retried, and otherwise thrown. */
