@@ -11,6 +11,14 @@ export function isCompressible(mediaType: string | undefined): boolean {
   return !COMPRESSED_FORMATS.test(mediaType ?? "");
 }
 
+/**
+ * True for a path or URL of a file that is stored compressed. Servers may send it with a Content-Encoding, and the
+ * browser then decodes it to other bytes than the manifest lists.
+ */
+export function isPrecompressed(path: string): boolean {
+  return /\.(gz|br|zst|svgz|unityweb)(\?|$)/i.test(path);
+}
+
 /** By file extension. From the IANA registry, and from the specifications of MPEG-DASH and HLS. */
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
   aac: "audio/aac",

@@ -1,5 +1,5 @@
 import { RivuletError, staleManifest } from "../../base/errors.ts";
-import { isCompressible, isTransientStatus } from "../../base/http.ts";
+import { isCompressible, isTransientStatus, isPrecompressed } from "../../base/http.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
 import type { Origin, OriginRequest } from "../../platform/origin/port.ts";
@@ -245,8 +245,7 @@ function mayDiffer(head: Response, { sizeBytes, path }: Resource, publishedAt = 
   const { headers } = head;
   const isEncoded = head.type === "cors" || contentEncoding(headers) !== undefined;
   const isPacked =
-    /\.(gz|br|zst|unityweb)$/.test(path) ||
-    (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
+    isPrecompressed(path) || (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
   return (isEncoded && isPacked) || Date.parse(headers.get("date") ?? "") < publishedAt;
 }
 

@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { isTransientStatus } from "../../base/http.ts";
+import { isTransientStatus, isPrecompressed } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import type { Playback } from "../../client/playback.ts";
@@ -44,9 +44,6 @@ const MIN_PROBED_BYTES = 16 * KIB;
 
 /** Browsers refuse these without a media type. */
 const NEEDS_TYPE = new Set(["style", "script"]);
-
-/** These may be sent with a Content-Encoding. The page then gets other bytes than the listed ones, and the engine too. */
-const PRECOMPRESSED = /\.(gz|br|zst|svgz|unityweb)(\?|$)/i;
 
 type Outcome = Response | { readonly error: unknown };
 
@@ -171,7 +168,7 @@ export class Answer {
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const isLikely = isAvailable && (this.#heads.lastWasListed || this.#listed.isMarked);
     const isEarly =
-      !PRECOMPRESSED.test(this.#listed.listedUrl) && (isLikely || (await isSlow(validated, SLOW_PROBE_MS)));
+      !isPrecompressed(this.#listed.listedUrl) && (isLikely || (await isSlow(validated, SLOW_PROBE_MS)));
     const early = isEarly ? this.#fromStoreOrLeader(this.#range) : undefined;
     const outcome = await validated;
     this.#heads.lastWasListed = outcome instanceof Headers;
@@ -237,7 +234,7 @@ export class Answer {
     if (known && !mayBeStale(known)) return undefined;
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
-    if (!isUsable || PRECOMPRESSED.test(this.#listed.listedUrl)) return undefined;
+    if (!isUsable || isPrecompressed(this.#listed.listedUrl)) return undefined;
     return planResponse(this.#listed, null)?.headers;
   }
 
