@@ -15,6 +15,7 @@ import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import { connectTimeoutMs, later, superPeerTimeoutMs } from "./deadlines.ts";
 import type { Environment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
+import type { ChainRunner } from "./extensions/chain/index.ts";
 import type { LoadExtension } from "./extensions/index.ts";
 import type { PageNetwork } from "./extensions/overlay/index.ts";
 import type { PlainGet } from "./http.ts";
@@ -86,6 +87,7 @@ export class Session {
   readonly #stopWatching: () => void;
   readonly #requests = new PageRequests();
   readonly #responder: Responder;
+  #chain: ChainRunner | undefined;
   #isClosed = false;
 
   constructor(parts: SessionParts) {
@@ -183,7 +185,9 @@ export class Session {
     const { live } = this.#lookup;
     if (live && manifest.live?.chain)
       parts.extension("chain").then(({ ChainRunner }) => {
-        if (!this.#isClosed) live.chain = new ChainRunner(parts, this, input);
+        if (this.#isClosed) return;
+        this.#chain = new ChainRunner(parts, this, input);
+        live.chain = this.#chain;
       }, parts.problem);
   }
 
@@ -295,7 +299,7 @@ export class Session {
     this.#stopWatching();
     this.#requests.failAll(new RivuletError("destroyed", "Rivulet was destroyed."));
     const closing = this.#engine.close();
-    this.#lookup.live?.chain?.close();
+    this.#chain?.close();
     this.#parts.signaling.tracker.close();
     this.#origin.close();
     await closing;
@@ -344,7 +348,7 @@ export class Session {
   /** Turns the engine's events into the page's events and figures. */
   #onEvent(event: EngineEvent): void {
     const { emitter, problem, unreachable } = this.#parts;
-    this.#lookup.live?.chain?.onEvent(event);
+    this.#chain?.onEvent(event);
     switch (event.type) {
       case "piece": {
         const { path } = this.manifest.resource(event.resource);

@@ -3,7 +3,6 @@ import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import type { Input } from "../../engine/io.ts";
 import { abortable, sleep, within } from "../../platform/timers.ts";
-import type { ChainRunner } from "../extensions/chain/index.ts";
 import type { PlainGet } from "../http.ts";
 import { revalidating } from "../revalidation.ts";
 import { LiveBackoff } from "./live-backoff.ts";
@@ -22,6 +21,22 @@ export interface LiveManifestParts {
   readonly onReplaced: () => void;
 }
 
+/** The signed chain, by which peers relay a live manifest's updates. `rivulet-chain.js` implements it. */
+interface ManifestChain {
+  /** When the chain last confirmed that the listing is up to date. */
+  readonly freshAt: number;
+  /** Settles when a chain entry lists the segment, or the wait for one ends. Undefined: reload the manifest instead. */
+  find(segment: {
+    readonly until: number;
+    /** The resource that the URL named at the time of the request. */
+    readonly known: number | undefined;
+    find(): number | undefined;
+    load(): Promise<void>;
+  }): Promise<void> | undefined;
+  /** Called after each reload of the manifest. */
+  loaded(): void;
+}
+
 /** A playlist may name a segment before the manifest lists it; the manifest is then reloaded, at most this often. */
 const RELOAD_MS = second / 4;
 
@@ -38,8 +53,8 @@ const KEPT_REQUESTS = 256;
  * again, is looked for in later ones.
  */
 export class LiveManifest {
-  /** Once its script is there, it is asked before the manifest. */
-  chain: ChainRunner | undefined;
+  /** Once its script has loaded, it is tried before the manifest is reloaded. */
+  chain: ManifestChain | undefined;
   readonly #file: ManifestFile;
   readonly #manifest: ManifestIndex;
   readonly #find: (url: string) => number | undefined;
