@@ -36,6 +36,20 @@ test("a file does not wait for a slow manifest without a bound, and the manifest
   assert.equal(rivulet.stats.originBytes, VIDEO.length);
 });
 
+test("a search waits for a slow manifest no longer than a file does, and finds nothing", async (t) => {
+  const gate = deferred();
+  t.after(() => gate.resolve());
+  const { rivulet, request } = await visitWith(t, [() => gate.promise.then(() => undefined)]);
+  let hits: unknown;
+  void rivulet.search("video").then((found) => {
+    hits = found;
+  });
+  await request();
+  assert.deepEqual([hits, rivulet.state], [[], "starting"]);
+  gate.resolve();
+  await rivulet.ready;
+});
+
 test("after a 404, a 503 and a dropped connection the manifest is used, with one problem and no dials between", async (t) => {
   const { rivulet, request, of, trackers } = await visitWith(t, [
     async () => new Response(null, { status: 404 }),

@@ -40,7 +40,6 @@ export class Rivulet {
   readonly #options: GivenOptions;
   readonly #retries: ManifestRetries;
   readonly #destroyed = new AbortController();
-  /** Settles when requests stop waiting for the start. The first of them begins that time. */
   #starting: Promise<void> | undefined;
   #checked: CheckedOptions | undefined;
   #hints: UrlHints | undefined;
@@ -95,8 +94,7 @@ export class Rivulet {
     this.needManifest();
     const { now } = this.#environment;
     const since = now();
-    this.#starting ??= within(manifestTimeoutMs(this.#options ?? {}), this.ready.catch(Boolean));
-    const starting = abortable(this.#starting, signal);
+    const starting = abortable(this.#waitForStart(), signal);
     // Media that is needed soon waits less.
     await (playback ? within(setupWaitMs(playback), starting) : starting);
     const response = await this.#session?.fetch({
@@ -107,18 +105,25 @@ export class Rivulet {
     return response;
   }
 
+  /** Settles when the engine runs or cannot run, or at the manifest timeout. The first call starts that timeout for all. */
+  #waitForStart(): Promise<void> {
+    this.#starting ??= within(manifestTimeoutMs(this.#options ?? {}), this.ready.catch(Boolean));
+    return this.#starting;
+  }
+
   /** Retries a manifest that did not load, as soon as the backoff allows. `fetch`, `lists` and `sizeOf` call it. */
   needManifest(): void {
     this.#retries.needed();
   }
 
   /**
-   * Files whose names have all the words, whatever their case and accents: those of this manifest that connected viewers
-   * have, and with `superPeers` those of up to 128 peers around that are `searchable`. None while Rivulet cannot run.
+   * Finds files whose names contain all the words, ignoring case and accents: this manifest's files that connected peers
+   * have, and with `superPeers` the files of up to 128 `searchable` overlay peers. It waits for the manifest no longer
+   * than `fetch` does, and finds nothing while Rivulet is not running.
    * @throws RivuletError `bad-option`.
    */
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
-    await this.ready.catch(Boolean);
+    await this.#waitForStart();
     return this.#session?.search(words, options) ?? [];
   }
 
