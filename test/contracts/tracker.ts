@@ -26,7 +26,7 @@ export class TrackerLog implements TrackerEvents {
   onDown = (): void => this.#note({ on: "down" });
   onPeers: TrackerEvents["onPeers"] = (content, candidates) =>
     this.#note({ on: "peers", content, peers: candidates.map(({ peer }) => peer) });
-  onSignalingMessage: TrackerEvents["onSignalingMessage"] = ({ from, dial, signal }) =>
+  onIntroduction: TrackerEvents["onIntroduction"] = ({ from, dial, signal }) =>
     this.#note({ on: "introduction", from, dial, signal });
   onUnknownPeer: TrackerEvents["onUnknownPeer"] = (peer, dial) =>
     this.#note({ on: "unknown-peer", peer, dial });

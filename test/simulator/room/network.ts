@@ -89,8 +89,7 @@ export class RoomNetwork {
       introduce: ({ to, ...introduction }) =>
         travel(device, () => {
           const other = this.#listed.get(to);
-          if (other)
-            travel(other.device, () => other.events.onSignalingMessage({ ...introduction, from: peer }));
+          if (other) travel(other.device, () => other.events.onIntroduction({ ...introduction, from: peer }));
           else travel(device, () => events.onUnknownPeer(to, introduction.dial));
         }),
       leave: () => this.#listed.delete(peer),

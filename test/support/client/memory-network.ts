@@ -138,7 +138,7 @@ export class MemoryNetwork {
         const other = this.#peers.get(to);
         // A message as the server sends it, with a type of its own.
         const message = { type: "introduce", from: peer, content, dial, signal };
-        if (other) setImmediate(() => other.onSignalingMessage(message));
+        if (other) setImmediate(() => other.onIntroduction(message));
         else later(() => events.onUnknownPeer(to, dial));
       },
       close: () => {

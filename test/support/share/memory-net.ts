@@ -79,7 +79,7 @@ export class MemoryNet {
         const target = room(content).get(to);
         if (!target) return queueMicrotask(() => events.onUnknownPeer(to, dial));
         void Promise.resolve(this.tamper(signal)).then((sent) => {
-          if (sent) target.onSignalingMessage({ from: peer, content, dial, signal: sent });
+          if (sent) target.onIntroduction({ from: peer, content, dial, signal: sent });
         });
       },
       close: () => {

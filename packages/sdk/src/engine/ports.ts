@@ -64,7 +64,7 @@ export interface TrackerEvents {
   onUp(): void;
   onDown(): void;
   onPeers(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void;
-  onSignalingMessage(introduction: { readonly from: PeerId } & SignalingMessage): void;
+  onIntroduction(introduction: { readonly from: PeerId } & SignalingMessage): void;
   /** The peer of this dial is not, or no longer, connected to the tracker. */
   onUnknownPeer(peer: PeerId, dial: DialId): void;
   onRefused(error: RivuletError): void;

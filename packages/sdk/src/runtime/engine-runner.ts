@@ -241,7 +241,7 @@ export function trackerInputs(parts: {
     onReached: () => timeoutMs > 0 && input({ type: "tracker", tracker: { state: "reached" } }),
     onPeers: (content, candidates, intervalMs) =>
       input({ type: "candidates", content, candidates, intervalMs }),
-    onSignalingMessage: (introduction) => input({ ...introduction, type: "introduced" }),
+    onIntroduction: (introduction) => input({ ...introduction, type: "introduced" }),
     onUnknownPeer: (peer, dial) => connections.dialFailed(peer, dial),
     onRefused,
   };

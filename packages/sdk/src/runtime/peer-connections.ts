@@ -5,7 +5,7 @@ import type { Input } from "../engine/io.ts";
 import type { Connection, ConnectionEvents, TrackerEvents, Transport } from "../engine/ports.ts";
 import { decodeFrame, type Frame, writeFrame } from "../protocol/frame.ts";
 
-type ReceivedSignal = Parameters<TrackerEvents["onSignalingMessage"]>[0];
+type ReceivedSignal = Parameters<TrackerEvents["onIntroduction"]>[0];
 
 /** The connection to a peer, open or being made. */
 interface PeerConnection {

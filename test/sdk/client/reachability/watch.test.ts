@@ -42,7 +42,7 @@ function stage(t: TestContext) {
   const signalOf = (type: string, n: number) => ({ content, dial: dialNo(n), signal: { type, sdp: SDP } });
   const send = (type: string, n = 1) => tracker.introduce({ to: identity(n).peer, ...signalOf(type, n) });
   const receive = (type: string, n = 1) =>
-    server.onSignalingMessage({ from: identity(n).peer, ...signalOf(type, n) });
+    server.onIntroduction({ from: identity(n).peer, ...signalOf(type, n) });
   return {
     ...{ problems, reported, tracker, server, send, receive },
     dial: (n = 1) => [send("offer", n), receive("answer", n)],

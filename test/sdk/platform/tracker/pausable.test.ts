@@ -27,7 +27,7 @@ function open() {
     onReached: () => received.push(["reached"]),
     onState: (state) => received.push(["state", state]),
     onPeers: (...event) => received.push(["peers", ...event]),
-    onSignalingMessage: (introduction) => received.push(["introduction", introduction]),
+    onIntroduction: (introduction) => received.push(["introduction", introduction]),
     onUnknownPeer: (...event) => received.push(["unknown", ...event]),
     onRefused: (error) => received.push(["refused", error.message]),
   };
@@ -65,7 +65,7 @@ test("a refusal before there was a listener is reported once", () => {
 test("other events before there was a listener are dropped", () => {
   const { line, events, received, listener } = open();
   events.onPeers(CONTENT, [], 1000);
-  events.onSignalingMessage(INTRODUCTION);
+  events.onIntroduction(INTRODUCTION);
   events.onUnknownPeer(peerId("b"), dialId("1"));
   line.listen(listener);
   assert.deepEqual(received, [["state", "connecting"]]);
@@ -88,7 +88,7 @@ test("every event is passed on to the listener", () => {
   const candidates = [{ peer: peerId("b"), complete: true }];
   events.onUp();
   events.onPeers(CONTENT, candidates, 1000);
-  events.onSignalingMessage(INTRODUCTION);
+  events.onIntroduction(INTRODUCTION);
   events.onUnknownPeer(peerId("b"), dialId("1"));
   events.onRefused(REFUSAL);
   events.onDown();
@@ -144,7 +144,7 @@ test("the listener receives the states of each connection", () => {
   });
   const states: string[] = [];
   const ignore = () => undefined;
-  const rest = { onPeers: ignore, onSignalingMessage: ignore, onUnknownPeer: ignore, onRefused: ignore };
+  const rest = { onPeers: ignore, onIntroduction: ignore, onUnknownPeer: ignore, onRefused: ignore };
   line.listen({ ...rest, onReached: () => states.push("reached"), onState: (state) => states.push(state) });
   opened[0]?.onUp();
   line.allow(false);

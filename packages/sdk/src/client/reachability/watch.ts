@@ -62,9 +62,9 @@ export function watchReachability(parts: ReachabilityParts, open: OpenTracker): 
         log?.forget();
         events.onDown();
       },
-      onSignalingMessage: (introduction) => {
+      onIntroduction: (introduction) => {
         log?.signal("remote", introduction.from, introduction);
-        events.onSignalingMessage(introduction);
+        events.onIntroduction(introduction);
       },
       onUnknownPeer: (peer, dial) => {
         log?.forget(peer);

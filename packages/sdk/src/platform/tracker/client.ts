@@ -189,7 +189,7 @@ export class TrackerClient implements Tracker {
   #receive(message: PeersMessage | IntroducedMessage | IceMessage | ErrorMessage): void {
     const { events, onIceServers, url } = this.#options;
     if (message.type === "ice") return onIceServers(iceServersOf(message.ice, url));
-    if (message.type === "introduce") return events.onSignalingMessage(message);
+    if (message.type === "introduce") return events.onIntroduction(message);
     if (message.type === "peers") {
       const { content, peers, intervalMs } = message;
       // The answer to an announce may arrive after a leave was sent.

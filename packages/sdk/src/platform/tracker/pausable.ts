@@ -44,7 +44,7 @@ export function openTracker(open: (events: TrackerEvents) => Tracker, allowed = 
     onUp: () => setState("up"),
     onDown: () => setState("down"),
     onPeers: (...event) => listener?.onPeers(...event),
-    onSignalingMessage: (introduction) => listener?.onSignalingMessage(introduction),
+    onIntroduction: (introduction) => listener?.onIntroduction(introduction),
     onUnknownPeer: (peer, dial) => listener?.onUnknownPeer(peer, dial),
     onRefused: (error) => {
       if (listener) listener.onRefused(error);

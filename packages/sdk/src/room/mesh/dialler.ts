@@ -109,7 +109,7 @@ export class Dialler {
         this.#dialMore();
         parts.onChange();
       },
-      onSignalingMessage: (introduction) => this.introduced(introduction.from, introduction),
+      onIntroduction: (introduction) => this.introduced(introduction.from, introduction),
       onUnknownPeer: (peer, dial) => {
         this.#listed.delete(peer);
         if (this.#attempts.get(peer)?.dial === dial) this.#fail(peer);

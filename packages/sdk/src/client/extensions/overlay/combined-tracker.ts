@@ -138,12 +138,12 @@ export class CombinedTracker implements Tracker {
         if (announce) announce.dueAt = this.#now() + intervalMs;
         events.onPeers(content, candidates, intervalMs);
       },
-      onSignalingMessage: (introduction) => {
+      onIntroduction: (introduction) => {
         const { from, dial } = introduction;
         if ((this.#ways.get(dial) ?? way) !== way) return;
         keep(this.#ways, dial, way);
         keep(this.#knownBy, from, way);
-        events.onSignalingMessage(introduction);
+        events.onIntroduction(introduction);
       },
       onUnknownPeer: (peer, dial) => {
         this.#knownBy.delete(peer);

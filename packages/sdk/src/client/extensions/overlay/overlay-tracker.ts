@@ -244,7 +244,7 @@ export class OverlayTracker implements Tracker {
       if (isOffer(signal) && (from === this.#parts.peer || this.#parts.isConnected(from))) break;
       this.#remember(dial, { peer: from, place: nodeId, via: nodeId }).answerBy = Number.POSITIVE_INFINITY;
       router.remember(frame);
-      return this.#events.onSignalingMessage({ from, content, dial, signal });
+      return this.#events.onIntroduction({ from, content, dial, signal });
     }
     router.refuse(frame);
   }
