@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { checkOptions, LEAST_MEMORY_BYTES } from "#sdk/client/option-checks.ts";
+import { checkOptions, MIN_MEMORY_BYTES } from "#sdk/client/option-checks.ts";
 import { DEFAULTS, type RivuletOptions } from "#sdk/client/options.ts";
 import { LEAST_UPLOAD_BYTES_PER_SECOND } from "#sdk/platform/option-rules.ts";
 
@@ -47,7 +47,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   engineWorker: [true, "", "on", 1],
   store: ["", "disk", "IndexedDB", null, 1, true],
   quotaBytes: badNumber,
-  memoryBytes: [...badNumber, 0, LEAST_MEMORY_BYTES - 1],
+  memoryBytes: [...badNumber, 0, MIN_MEMORY_BYTES - 1],
   maxSlowdown: [0.9, Number.NaN, Number.POSITIVE_INFINITY, "3", null],
   patienceMs: badNumber,
   minBytesPerSecond: [...badNumber, 0],
@@ -127,7 +127,7 @@ test("what is no object of options is refused", () => {
   for (const given of [undefined, null, "wss://x", 5]) {
     assert.match(
       messageOf(() => checkOptions(given as never, PAGE)),
-      /takes an object of options/,
+      /needs an options object/,
     );
   }
 });
@@ -142,7 +142,7 @@ test("the least and the most that is allowed is taken", () => {
     iceServers: [{ urls: ["stun:a.example", "turns:b.example?transport=tcp"], username: "u" }],
     store: "memory",
     quotaBytes: 0,
-    memoryBytes: LEAST_MEMORY_BYTES,
+    memoryBytes: MIN_MEMORY_BYTES,
     patienceMs: 0,
     minBytesPerSecond: 1,
     upload: false,

@@ -82,7 +82,7 @@ test("a tag without a signaling server or a manifest says what is missing", () =
     [{ "data-signal": "" }, /^`signal` must be the signaling server's URL \(ws: or wss:\), not ""\.$/],
     [
       { "data-signal": "wss://x" },
-      /^`manifest` must be the URL of what `rivulet manifest` wrote, not undefined\.$/,
+      /^`manifest` must be the URL of the file that `rivulet manifest` generates, not undefined\.$/,
     ],
   ];
   for (const [attributes, expected] of cases) {
@@ -100,20 +100,16 @@ test("a bad value is refused with the options, which say what may be there, and 
     [
       "data-exclude",
       "*.html,",
-      '`exclude` must be a list of globs of URL paths, such as ["/media/**", "*.mp4"], not ["*.html", ""].',
+      '`exclude` must be an array of globs of URL paths, such as ["/media/**", "*.mp4"], not ["*.html", ""].',
     ],
     ["data-store", "", '`store` must be "indexeddb" or "memory", not "".'],
     ["data-upload", "true", '`upload` must be true or false (in a script tag: on or off), not "true".'],
     ["data-upload", "", '`upload` must be true or false (in a script tag: on or off), not "".'],
-    ["data-quota-bytes", "512MB", '`quotaBytes` must be a whole number of at least 0, not "512MB".'],
-    ["data-quota-bytes", "-1", '`quotaBytes` must be a whole number of at least 0, not "-1".'],
-    ["data-patience-ms", "2.5", "`patienceMs` must be a whole number of at least 0, not 2.5."],
-    ["data-patience-ms", "", '`patienceMs` must be a whole number of at least 0, not "".'],
-    [
-      "data-min-bytes-per-second",
-      "1e6",
-      '`minBytesPerSecond` must be a whole number of at least 1, not "1e6".',
-    ],
+    ["data-quota-bytes", "512MB", '`quotaBytes` must be an integer of at least 0, not "512MB".'],
+    ["data-quota-bytes", "-1", '`quotaBytes` must be an integer of at least 0, not "-1".'],
+    ["data-patience-ms", "2.5", "`patienceMs` must be an integer of at least 0, not 2.5."],
+    ["data-patience-ms", "", '`patienceMs` must be an integer of at least 0, not "".'],
+    ["data-min-bytes-per-second", "1e6", '`minBytesPerSecond` must be an integer of at least 1, not "1e6".'],
   ];
   for (const [name, value, expected] of cases) {
     assert.equal(

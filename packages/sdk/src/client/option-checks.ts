@@ -18,14 +18,18 @@ import { type CheckedOptions, DEFAULTS, type GivenOptions, type RivuletOptions }
  */
 export function checkOptions(given: GivenOptions, pageUrl: string): CheckedOptions {
   if (typeof given !== "object" || given === null) {
-    throw badOption("Rivulet takes an object of options, with at least `signal` and `manifest`.");
+    throw badOption("Rivulet needs an options object with at least `signal` and `manifest`.");
   }
   checkNames(given, ["signal", "manifest", ...Object.keys(DEFAULTS)]);
   const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const options: CheckedOptions = { ...DEFAULTS, signal: "", manifest: given.manifest, ...defined };
   const signal =
     given.signal === undefined && given.superPeers?.length ? "" : checkSignal(given.signal, pageUrl);
-  const wanted = ["manifest", /^(https?|ipfs):/, "the URL of what `rivulet manifest` wrote"] as const;
+  const wanted = [
+    "manifest",
+    /^(https?|ipfs):/,
+    "the URL of the file that `rivulet manifest` generates",
+  ] as const;
   const manifest = checkUrl(options.manifest, pageUrl, wanted);
   checkRules(options, clientRules());
   const mirrors = options.mirrors.map((mirror) =>
@@ -34,9 +38,9 @@ export function checkOptions(given: GivenOptions, pageUrl: string): CheckedOptio
   return { ...options, signal, manifest, mirrors };
 }
 
-export const LEAST_MEMORY_BYTES = 48 * MIB;
+export const MIN_MEMORY_BYTES = 48 * MIB;
 
-const MIRRORS = 'a list of folder URLs without a query, such as ["https://cdn2.example/media/"]';
+const MIRRORS = 'an array of folder URLs without a query, such as ["https://cdn2.example/media/"]';
 
 type Rule = OptionRule<keyof RivuletOptions>;
 
@@ -45,7 +49,7 @@ const clientRules = (): readonly Rule[] => [
   [
     "manifestKey",
     (given) => given === undefined || (typeof given === "string" && /^[\w-]{43}$/.test(given)),
-    "an Ed25519 key: 43 characters",
+    "an Ed25519 public key in base64url (43 characters)",
   ],
   ...CONNECTION_RULES,
   oneOf("store", ["indexeddb", "memory"]),
@@ -58,24 +62,24 @@ const clientRules = (): readonly Rule[] => [
   strings("mirrors", MIRRORS, (mirror) => !mirror.includes("*")),
   strings(
     "ignoreQuery",
-    'a list of parameter names, such as ["v", "utm_*"]',
+    'an array of parameter names, such as ["v", "utm_*"]',
     (name) => !/^\?|[=&]/.test(name),
   ),
-  strings("ignorePath", 'a list of regular expressions as strings, such as ["/token=[^/]+"]', isRegExp),
+  strings("ignorePath", 'an array of regular expressions as strings, such as ["/token=[^/]+"]', isRegExp),
   globs("include"),
   globs("exclude"),
-  ["superPeers", Array.isArray, "a list of addresses"],
-  ["gateways", Array.isArray, "a list of addresses"],
+  ["superPeers", Array.isArray, "an array of super peer addresses"],
+  ["gateways", Array.isArray, "an array of IPFS gateway URLs"],
   flag("searchable"),
   flag("upload"),
-  whole("quotaBytes", 0),
-  whole("memoryBytes", LEAST_MEMORY_BYTES),
+  integer("quotaBytes", 0),
+  integer("memoryBytes", MIN_MEMORY_BYTES),
   ["maxSlowdown", (given) => Number.isFinite(given) && Number(given) >= 1, "a number of at least 1"],
-  optional(whole("patienceMs", 0)),
-  optional(whole("minBytesPerSecond", 1)),
-  whole("minBytes", 0),
-  whole("maxConnections", 1),
-  whole("uploadSlots", 0),
+  optional(integer("patienceMs", 0)),
+  optional(integer("minBytesPerSecond", 1)),
+  integer("minBytes", 0),
+  integer("maxConnections", 1),
+  integer("uploadSlots", 0),
   atLeast("maxUploadBytes", 0),
   oneOf("globalPrivacyControl", ["no-peers", "relay", "ignore"]),
   oneOf("saveData", ["no-uploads", "no-peers", "ignore"]),
@@ -83,12 +87,8 @@ const clientRules = (): readonly Rule[] => [
   oneOf("battery", ["no-uploads-hidden", "no-uploads", "ignore"]),
 ];
 
-function whole(name: keyof RivuletOptions, least: number): Rule {
-  return [
-    name,
-    (given) => Number.isInteger(given) && Number(given) >= least,
-    `a whole number of at least ${least}`,
-  ];
+function integer(name: keyof RivuletOptions, min: number): Rule {
+  return [name, (given) => Number.isInteger(given) && Number(given) >= min, `an integer of at least ${min}`];
 }
 
 function optional([name, holds, what]: Rule): Rule {
@@ -100,7 +100,7 @@ function flag(name: keyof RivuletOptions): Rule {
 }
 
 function globs(name: keyof RivuletOptions): Rule {
-  return strings(name, 'a list of globs of URL paths, such as ["/media/**", "*.mp4"]');
+  return strings(name, 'an array of globs of URL paths, such as ["/media/**", "*.mp4"]');
 }
 
 function strings(name: keyof RivuletOptions, what: string, holds = (_one: string): boolean => true): Rule {

@@ -4,55 +4,53 @@ import { MIB } from "../base/bytes.ts";
 export interface RivuletOptions {
   /** The signaling server, a `ws:` or `wss:` URL. */
   readonly signal: string;
-  /** The URL of the manifest that `rivulet manifest` wrote; it may be relative to the page's. Or `ipfs://CID`. */
+  /** The URL of the manifest that `rivulet manifest` generates, absolute or relative to the page. Or `ipfs://CID`. */
   readonly manifest: string;
-  /** The IPFS gateways that `ipfs:` URLs come from, in the order in which they are asked. They need not be trusted. */
+  /** The IPFS gateways for `ipfs:` URLs, in the order in which they are tried. They need not be trusted. */
   readonly gateways?: readonly string[];
   /**
-   * The Ed25519 key (32 bytes as base64url) that must have signed the manifest, as the manifest service of a signaling
-   * server shows it. By default the manifest need not be signed.
+   * The Ed25519 public key (32 bytes as base64url) that the manifest's signature must match. The signaling server's
+   * manifest service shows it. By default the manifest need not be signed.
    */
   readonly manifestKey?: string | undefined;
   /**
-   * Addresses that `rivulet seed --listen` printed. By them the page enters the network of peers, which finds other
-   * viewers when the signaling server is gone, or without any.
+   * Addresses that `rivulet seed --listen` prints. They bootstrap the overlay, a DHT that finds peers when the signaling
+   * server is down or there is none.
    */
   readonly superPeers?: readonly string[];
-  /** True: anybody in that network may `search` the names and URLs of the files that this page has. */
+  /** True: any peer in the overlay may `search` the names and URLs of the files that this page has. */
   readonly searchable?: boolean;
   /** The token that the signaling server requires; a function is called for each connection. */
   readonly token?: string | (() => string | Promise<string>);
-  /** STUN and TURN servers, beside those that the signaling server names. Without any, few peers can connect. */
+  /** STUN and TURN servers, in addition to the signaling server's. Without any, few peers behind a NAT can connect. */
   readonly iceServers?: readonly RTCIceServer[];
-  /** `relay`: peers are reached through TURN servers only, and do not learn this visitor's address. */
+  /** `relay`: peers are reached through TURN servers only, and do not learn this visitor's IP address. */
   readonly iceTransportPolicy?: "all" | "relay";
-  /** Where verified pieces are kept: `indexeddb` outlives the page, `memory` does not. */
+  /** Where verified pieces are cached: `indexeddb` outlives the page, `memory` does not. */
   readonly store?: "indexeddb" | "memory";
   /**
    * The URL of `rivulet-engine.js` on the page's own origin: engine, data channels, hashing and store then run in a worker.
-   * False: they run in the page. By default a script tag uses its own engine's script where it can; a module has none.
+   * False: they run on the main thread. By default the script tag uses a worker where it can, and the module does not.
    */
   readonly engineWorker?: string | false | undefined;
-  /** How many bytes of pieces the persistent store keeps; the least recently used are dropped first. */
+  /** How many bytes of pieces the persistent store keeps; the least recently used are evicted first. */
   readonly quotaBytes?: number;
   /** How many bytes of pieces are held in memory; at least 48 MiB. */
   readonly memoryBytes?: number;
-  /**
-   * How many times as long as from the origin alone a file may take, so that peers bring more of it; at least 1.
-   */
+  /** The longest load time of a file, as a multiple of its time from the origin alone; at least 1. Higher: more offload. */
   readonly maxSlowdown?: number;
-  /** How long the first byte of a file may wait for peers, also for those that are not connected yet, ms. */
+  /** First-byte deadline: how long a file may wait for peers, including those not yet connected, ms. */
   readonly patienceMs?: number | undefined;
-  /** A fixed rate that peers must keep after that, bytes per second, in place of the origin's and `maxSlowdown`. */
+  /** The throughput that peers must sustain after that deadline, bytes per second. It replaces `maxSlowdown`. */
   readonly minBytesPerSecond?: number | undefined;
   /**
-   * What a player's segment URL may have in its query beyond the listed URL. `signed`: the signature parameters of
-   * well-known CDNs. `ignore`: anything. `match`: nothing. `ignoreQuery` applies in each case.
+   * Which extra query parameters a player's segment URL may have. `signed`: those of well-known CDNs' signed URLs.
+   * `ignore`: any. `match`: none. `ignoreQuery` applies in each case.
    */
   readonly mediaQuery?: "signed" | "ignore" | "match";
-  /** URLs of folders that have the same files as the manifest's base folder, such as that on a second CDN. */
+  /** URLs of folders that have the same files as the manifest's base folder, for example on a second CDN. */
   readonly mirrors?: readonly string[];
-  /** Query parameters that never change a file's bytes, such as a version or a token: names, in which `*` is any text. */
+  /** Query parameters that never change a file's bytes, such as a version or a token. `*` in a name is a wildcard. */
   readonly ignoreQuery?: readonly string[];
   /** Regular expressions, as strings, for parts of a URL's path that never change a file's bytes: `/token=[^/]+`. */
   readonly ignorePath?: readonly string[];
@@ -67,21 +65,21 @@ export interface RivuletOptions {
   readonly minBytes?: number;
   /** False: this page never uploads. */
   readonly upload?: boolean;
-  /** The most connections to peers. */
+  /** The maximum number of peer connections. */
   readonly maxConnections?: number;
-  /** The most peers to which this page uploads at once. */
+  /** The maximum number of peers that this page uploads to concurrently. */
   readonly uploadSlots?: number;
-  /** Limit of all uploads together, bytes per second; `Infinity`: only the uplink limits them. */
+  /** The total upload bandwidth limit, bytes per second. `Infinity`: no limit. */
   readonly uploadBytesPerSecond?: number;
-  /** How many bytes this page uploads at most while it is open; after that it only downloads. */
+  /** The maximum number of bytes that this page uploads while it is open; after that it only downloads. */
   readonly maxUploadBytes?: number;
-  /** For a visitor with Global Privacy Control: no peers, only peers through TURN servers, or as for others. */
+  /** For a visitor with Global Privacy Control: no peers, only peers through TURN servers, or no restriction. */
   readonly globalPrivacyControl?: "no-peers" | "relay" | "ignore";
   /** While the browser's data-saver mode is on. `no-peers`: no signaling server and no peers, only store and origin. */
   readonly saveData?: "no-uploads" | "no-peers" | "ignore";
   /** While the browser says that the connection is mobile or metered. */
   readonly metered?: "no-uploads" | "no-peers" | "ignore";
-  /** While the device runs on battery: no uploads when the page is hidden, none at all, or as always. */
+  /** While the device runs on battery: no uploads when the page is hidden, none at all, or no restriction. */
   readonly battery?: "no-uploads-hidden" | "no-uploads" | "ignore";
 }
 
@@ -94,7 +92,7 @@ export interface ServerlessOptions extends Omit<RivuletOptions, "signal"> {
 export type GivenOptions = RivuletOptions | ServerlessOptions;
 
 export interface SearchOptions {
-  /** The most files to name, 1 to 50; by default 20. */
+  /** The maximum number of results, 1 to 50; by default 20. */
   readonly limit?: number;
 }
 

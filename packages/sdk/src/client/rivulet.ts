@@ -24,15 +24,15 @@ import { type Retry, startSession } from "./start.ts";
 import { NO_STATS, type RivuletStats } from "./statistics.ts";
 
 /**
- * Fetches what a manifest lists from other viewers first, verified, and from the origin when they are missing, slow or
- * wrong. Everything else, and everything when Rivulet cannot run, is fetched as without it.
+ * Fetches the files that a manifest lists from peers, verified by hash, and falls back to the origin when peers are absent,
+ * slow or send bad data. Other requests, and all requests when Rivulet cannot run, go to the browser's `fetch`.
  */
 export class Rivulet {
-  /** The release that this code is of, such as `1.2.3`. */
+  /** The SDK's version, such as `1.2.3`. */
   static readonly version: string = VERSION;
   /**
-   * Settles when the engine runs. Rejects with a RivuletError that says what to do; the origin then serves all. A manifest
-   * that did not load is retried while the page makes requests: see the event `recovered`.
+   * Settles when the engine runs. Rejects with a RivuletError that says what to do; the origin then serves everything.
+   * A manifest that did not load is retried while the page makes requests: see the event `recovered`.
    */
   readonly ready: Promise<void>;
   readonly #emitter = pageEmitter();
@@ -63,12 +63,12 @@ export class Rivulet {
   }
 
   /**
-   * As the page's own `fetch`, with a streaming Response, an AbortSignal and a Range header. A resource that the
+   * A drop-in for the global `fetch`, with streaming, `AbortSignal` and the Range header. A resource that the
    * manifest lists comes from peers first, and each piece is verified before the page gets a byte of it.
    * @throws what `fetch` throws: the signal's reason on abort, a TypeError when the origin fails too.
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
-    // The page may have another address by the time the origin is asked.
+    // The page's URL may change before the origin request is sent.
     const absolute = input instanceof Request ? input : resolveUrl(input, this.#environment.pageUrl).href;
     const request = plainGet(absolute, init, this.#environment.pageUrl);
     return (
@@ -80,7 +80,7 @@ export class Rivulet {
     );
   }
 
-  /** As `fetch`, but undefined for what only the origin can answer: not listed, or no first byte came. */
+  /** Like `fetch`, but undefined where only the origin can respond: the URL is not listed, or no first byte arrived. */
   async fetchListed(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response | undefined> {
     return this.#fetchListed(plainGet(input, init, this.#environment.pageUrl));
   }
@@ -127,18 +127,18 @@ export class Rivulet {
     return this.#session?.search(words, options) ?? [];
   }
 
-  /** Bytes by source, peers and resources, as of now. */
+  /** Current stats: bytes by source, by peer and by resource. */
   get stats(): RivuletStats {
     if (this.#session) return this.#session.stats;
     return this.#state.state === "starting" ? NO_STATS : { ...NO_STATS, tracker: "off" };
   }
 
-  /** What the page's connection was seen to do; undefined before anything was measured. */
+  /** The bandwidth estimate: throughput and time to first byte. Undefined before the first measurement. */
   get line(): Line | undefined {
-    return this.#session?.line;
+    return this.#session?.bandwidth;
   }
 
-  /** Whether this page downloads from other viewers and uploads to them, and which policies keep it from that. */
+  /** Whether this page downloads from peers and uploads to them, and which policies prevent that. */
   get sharing(): Sharing {
     return this.#session?.sharing ?? { downloads: false, uploads: false, because: [] };
   }
@@ -167,12 +167,12 @@ export class Rivulet {
     return sizeBytes;
   }
 
-  /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
+  /** Whether the page has peers, connected or being dialled. Undefined while that is unknown. */
   get company(): boolean | undefined {
-    return this.#session ? this.#session.company : false;
+    return this.#session ? this.#session.hasPeers : false;
   }
 
-  /** True for a URL whose listed resource is here as a whole, verified. */
+  /** True when all pieces of the URL's resource are cached and verified. */
   has(url: string): boolean {
     return this.#session?.has(url) ?? false;
   }
@@ -182,19 +182,19 @@ export class Rivulet {
     return (await this.#session?.adoption.availability(url, start, end)) ?? "none";
   }
 
-  /** The URLs of all listed resources of which some pieces are here. */
+  /** The URLs of the listed resources that have at least one cached piece. */
   had(): readonly string[] {
-    return this.#session?.startedUrls() ?? [];
+    return this.#session?.cachedUrls() ?? [];
   }
 
-  /** What the manifest lists, for a Service Worker; empty while it is not loaded. */
+  /** The manifest's file index, for a Service Worker. Empty until the manifest is loaded. */
   catalogue(): ListedFiles {
     return listedFiles(this.#session?.manifest);
   }
 
   /**
-   * Takes bytes of a listed resource, from byte `offset` on, that the page got without `fetch`. Each whole piece among
-   * them that is new is verified, stored, and offered to peers. Resolves with the number of bytes that were taken.
+   * Imports bytes of a listed resource that the page loaded without `fetch` into the piece cache. They start at `offset`.
+   * Each new, complete piece is verified, stored and offered to peers. Resolves with the number of bytes imported.
    */
   async adopt(url: string, bytes: Uint8Array, offset = 0): Promise<number> {
     return (await this.#session?.adoption.adopt(url, bytes, offset)) ?? 0;
@@ -210,7 +210,7 @@ export class Rivulet {
     this.#session?.adoption.used(url, start, end, from);
   }
 
-  /** False when another manifest than this one's is published by now; true when that cannot be found out. */
+  /** False when a different manifest has been published since this one was loaded. True if the check fails. */
   async isCurrent(): Promise<boolean> {
     return this.#session?.isCurrent() ?? true;
   }
@@ -227,7 +227,7 @@ export class Rivulet {
     this.#emitter.off(name, listener);
   }
 
-  /** Ends all connections and streams; `fetch` is then the page's own. */
+  /** Closes all connections and streams. Afterwards `fetch` forwards to the global one. */
   async destroy(): Promise<void> {
     const session = this.#session;
     this.#state = { state: "destroyed" };
@@ -243,21 +243,21 @@ export class Rivulet {
   }
 
   async #start(given: GivenOptions, retry?: Retry): Promise<void> {
-    // The page can add listeners first, and so gets the events of what fails at once.
+    // The page can add listeners first, so that it sees the events of an immediate failure.
     await Promise.resolve();
     const environment = this.#environment;
     try {
-      // React's strict mode destroys its first instance at once.
+      // React's strict mode destroys its first instance immediately.
       if (this.state === "destroyed") throw destroyedEarly();
       if (environment.isServer) {
         // The browser checks the same options against the real page.
         checkOptions(given, "http://localhost/");
         throw new RivuletError(
           "unsupported-browser",
-          "Rivulet runs in browsers. Here, its `fetch` is the usual one.",
+          "Rivulet runs only in browsers. On a server, its `fetch` forwards to the global one.",
         );
       }
-      // Only once: the page may have another address by the time of a retry.
+      // Only once: the page's URL may change before a retry.
       this.#checked ??= checkOptions(given, environment.pageUrl);
       const parts = {
         options: this.#checked,
@@ -312,7 +312,7 @@ export class Rivulet {
 }
 
 function destroyedEarly(): RivuletError {
-  return new RivuletError("destroyed", "Rivulet was destroyed while it started.");
+  return new RivuletError("destroyed", "Rivulet was destroyed during startup.");
 }
 
 /** `starting` until the manifest is loaded; `origin-only` when something is wrong and nothing comes from peers. */

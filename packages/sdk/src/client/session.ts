@@ -39,11 +39,11 @@ export interface SessionParts {
   readonly options: CheckedOptions;
   readonly environment: Environment;
   readonly emitter: Emitter<RivuletEvents>;
-  /** Reports to the site's owner what is wrong: on the console, and as an event. */
+  /** Reports a non-fatal error on the console and as an event. */
   readonly problem: (error: RivuletError) => void;
-  /** The manifest's URL gives another live stream by now. */
+  /** Called when the manifest's URL serves a different live stream. */
   readonly onReplaced: (session: Session) => void;
-  /** Those of the session that this one replaces. */
+  /** The stats of the session that this one replaces. */
   readonly statistics?: Statistics | undefined;
   readonly extension: LoadExtension;
   readonly conditions: Conditions;
@@ -57,18 +57,18 @@ export interface SessionParts {
   readonly network: Promise<PageNetwork | undefined>;
   /** Undefined where nothing may be kept for the next page. */
   readonly unreachable: Unreachable | undefined;
-  /** How long the tracker may take to be reached before no peers are expected from it, ms. 0: none are. */
+  /** How long to expect peers from a signaling server that is not connected yet, ms. 0: expect none. */
   readonly trackerGraceMs: number;
 }
 
 /**
- * A faster uplink is left to the browser's channels, bytes per second: a receiver whose page is busy looks like a slow
- * uplink, and would be held back for nothing.
+ * Above this rate, in bytes per second, pacing is left to the data channels: a receiver whose page is busy looks like a
+ * slow uplink, and would be throttled needlessly.
  */
 const UNPACED_UPLINK = 3_000_000;
 
 /** hls.js assumes at most 5 Mbit/s before it has measured the connection. */
-const UNKNOWN_LINE: Line = { bytesPerSecond: 625_000, firstByteMs: 0 };
+const DEFAULT_BANDWIDTH: Line = { bytesPerSecond: 625_000, firstByteMs: 0 };
 
 /** Everything that runs for one manifest in a page: the engine, and what performs its effects. */
 export class Session {
@@ -79,7 +79,7 @@ export class Session {
   readonly #lookup: Lookup;
   readonly #streams: OpenStreams;
   readonly #predictor: SegmentPredictor;
-  readonly #meter: BandwidthEstimator;
+  readonly #estimator: BandwidthEstimator;
   readonly #origin: OriginDownloads;
   readonly #engine: RunningEngine;
   /** Problems of a whole server are reported once, not for each of its files. */
@@ -112,7 +112,7 @@ export class Session {
     };
     const engine = parts.createEngine(
       { self: parts.peer, options: engineOptions },
-      { perform: (effect) => perform(effect), onChunk: (bytes) => this.#meter.peersSent(bytes) },
+      { perform: (effect) => perform(effect), onChunk: (bytes) => this.#estimator.peersSent(bytes) },
     );
     const input = (one: Input) => {
       engine.input(one);
@@ -129,7 +129,7 @@ export class Session {
       input({ type: "origin-measured", speed });
       if (speed.trustedMs > 0) stored?.write(speed.bytesPerSecond);
     });
-    this.#meter = new BandwidthEstimator(now, capacity);
+    this.#estimator = new BandwidthEstimator(now, capacity);
     const requests = this.#requests;
     this.#origin = new OriginDownloads({
       origin: parts.origin,
@@ -137,7 +137,7 @@ export class Session {
       requests,
       has: (piece) => engine.has(piece),
       input,
-      meter: this.#meter,
+      bandwidth: this.#estimator,
       now,
     });
     this.#streams = new OpenStreams(engine.unsaved, () => engine.isBusy);
@@ -162,7 +162,7 @@ export class Session {
       streams: this.#streams,
       adoption: this.adoption,
       statistics: this.#statistics,
-      line: (playback) => this.#meter.estimate ?? playback.line ?? this.line,
+      bandwidth: (playback) => this.#estimator.estimate ?? playback.line ?? this.bandwidth,
       onSegment: (segment) => {
         this.#predictor.requested(segment);
         this.#prefetch();
@@ -192,14 +192,14 @@ export class Session {
   }
 
   /**
-   * Answers a request from peers, the store or the origin; undefined for what the page has to fetch itself: it is not
-   * listed, or nothing brought its first byte.
+   * Serves a request from peers, the store or the origin; undefined for what the page has to fetch itself: it is not
+   * listed, or no source delivered its first byte.
    */
   async fetch(request: PlainGet): Promise<Response | undefined> {
     const { now } = this.#parts.environment;
     const since = now();
     const index = await this.#lookup.find(request);
-    // Playback went on while a live segment was looked up.
+    // Playback continued while a live segment was looked up.
     const playback = request.playback && later(request.playback, now() - since);
     // The page may have called `destroy` meanwhile.
     return index === undefined || this.#isClosed
@@ -207,7 +207,7 @@ export class Session {
       : this.#responder.respond(index, { ...request, playback });
   }
 
-  /** Has peers send the segments that a player will request next, unless the visitor has to save data or battery. */
+  /** Prefetches from peers the segments that a player will request next, unless the visitor has to save data or battery. */
   #prefetch(): void {
     const runs = this.#parts.conditions.sharingLimit === "none" ? this.#predictor.runs : [];
     this.#engine.input({ type: "prefetch", content: this.manifest.content, runs });
@@ -219,14 +219,14 @@ export class Session {
     return index === undefined ? undefined : this.manifest.resource(index).sizeBytes;
   }
 
-  /** Whether all pieces of a listed resource are here. */
+  /** Whether all pieces of a listed resource are cached. */
   has(url: string): boolean {
     const index = this.#find(url);
     return index !== undefined && this.#countPieces(index) === this.manifest.geometry.piecesOf(index).count;
   }
 
-  /** URLs of the listed resources of which some pieces are here, each written as `keyOf` has it. */
-  startedUrls(): string[] {
+  /** URLs of the listed resources that have at least one cached piece, normalized by `keyOf`. */
+  cachedUrls(): string[] {
     const { first, end } = this.manifest.geometry.indices;
     const urls: string[] = [];
     for (let index = first; index < end; index++)
@@ -234,7 +234,7 @@ export class Session {
     return urls;
   }
 
-  /** How many pieces of a resource are here. */
+  /** How many pieces of a resource are cached. */
   #countPieces(index: number): number {
     const { first, count } = this.manifest.geometry.piecesOf(index);
     let available = 0;
@@ -248,13 +248,13 @@ export class Session {
     return href === undefined ? undefined : this.manifest.find(href);
   }
 
-  /** What the page's connection was seen to do; a guess when only the store was read yet. */
-  get line(): Line | undefined {
-    return this.#meter.estimate ?? (this.#statistics.storeBytes > 0 ? UNKNOWN_LINE : undefined);
+  /** The bandwidth estimate; a default while all bytes have come from the store. */
+  get bandwidth(): Line | undefined {
+    return this.#estimator.estimate ?? (this.#statistics.storeBytes > 0 ? DEFAULT_BANDWIDTH : undefined);
   }
 
-  /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
-  get company(): boolean | undefined {
+  /** Whether any peer is connected or being dialled; undefined while that is unknown. */
+  get hasPeers(): boolean | undefined {
     return this.#engine.company;
   }
 
@@ -277,7 +277,7 @@ export class Session {
     return search({ ...this.#parts, engine: this.#engine }, words, options);
   }
 
-  /** False when another manifest is published by now. */
+  /** False when a different manifest has been published. */
   async isCurrent(): Promise<boolean> {
     const { file } = this.#parts;
     const revalidate: ManifestFile["fetch"] = (url, init) => file.fetch(url, { ...init, cache: "no-cache" });
@@ -335,17 +335,17 @@ export class Session {
     };
   }
 
-  /** Does what the visitor's conditions ask for, such as data-saver mode. */
+  /** Applies the limit that follows from the visitor's conditions, such as data-saver mode. */
   #limitSharing(sharingLimit: SharingLimit): void {
     const { options, signaling } = this.#parts;
     this.#engine.input({ type: "upload-allowed", allowed: sharingLimit === "none" && options.upload });
     const mayHavePeers = sharingLimit !== "no-peers";
-    // The tracker first, or the engine would ask it for others when its peers are gone.
+    // The tracker first, or the engine would request new peers from it when its own are gone.
     signaling.allow(mayHavePeers);
     this.#engine.connections.allow(mayHavePeers);
   }
 
-  /** Turns the engine's events into the page's events and figures. */
+  /** Turns the engine's events into the page's events and stats. */
   #onEvent(event: EngineEvent): void {
     const { emitter, problem, unreachable } = this.#parts;
     this.#chain?.onEvent(event);
@@ -361,7 +361,7 @@ export class Session {
       case "stale-resource": {
         const { error, resource } = event;
         this.#responder.originChanged(resource, error);
-        if (this.#origin.isExcused(resource)) return;
+        if (this.#origin.isMismatchExpected(resource)) return;
         if (!this.#reportedProblems.has(error.message)) problem(error);
         this.#reportedProblems.add(error.message);
         return;

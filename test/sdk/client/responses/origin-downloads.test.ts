@@ -50,7 +50,7 @@ async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Orig
     requests: new PageRequests(),
     has: () => false,
     input,
-    meter: new BandwidthEstimator(() => 0),
+    bandwidth: new BandwidthEstimator(() => 0),
     now: () => 0,
   });
   const until = async (count: number) => {
@@ -227,14 +227,14 @@ test("each answer is measured from its request to its end, however it ends, and 
         if (ends !== "done") throw new TypeError(ends);
       },
     };
-    const meter = new Noted(() => now);
+    const bandwidth = new Noted(() => now);
     const downloads = new OriginDownloads({
       origin,
       manifest,
       requests: new PageRequests(),
       has: () => false,
       input: () => undefined,
-      meter,
+      bandwidth,
       now: () => now,
     });
     downloads.start(MADE_UP);

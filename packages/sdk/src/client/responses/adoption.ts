@@ -19,10 +19,10 @@ interface Unsaved {
   readonly bytes: Uint8Array;
 }
 
-/** How much of a byte range can be had without the origin: from the store, or from connected peers. */
+/** How much of a byte range is available without the origin: from the store, or from connected peers. */
 export type Availability = "none" | "some" | "all";
 
-/** Bytes of listed resources that come or go without `fetch`: by the network, a Service Worker, or another tab. */
+/** Bytes of listed resources that bypass `fetch`: those that the browser, a Service Worker or another tab loaded. */
 export class Adoption {
   readonly #parts: AdoptionParts;
   readonly #partial = new PartialPieces();
@@ -31,7 +31,7 @@ export class Adoption {
     this.#parts = parts;
   }
 
-  /** Takes the pieces that these bytes complete, if they are right and new; returns how many bytes that were. */
+  /** Verifies and stores the new pieces that these bytes complete. Returns their total size in bytes. */
   async adopt(url: string, bytes: Uint8Array, offset: number): Promise<number> {
     const { manifest, engine, find } = this.#parts;
     const { geometry } = manifest;
@@ -41,16 +41,16 @@ export class Adoption {
     for (const piece of this.#piecesIn(resource, offset, offset + bytes.byteLength)) {
       // A live stream may have dropped the piece meanwhile.
       if (!geometry.has(piece) || engine.has(piece)) continue;
-      const place = geometry.place(piece);
-      const at = place.offset - offset;
+      const span = geometry.place(piece);
+      const at = span.offset - offset;
       const part = {
-        bytes: bytes.subarray(Math.max(0, at), at + place.length),
+        bytes: bytes.subarray(Math.max(0, at), at + span.length),
         offset: Math.max(0, -at),
-        length: place.length,
+        length: span.length,
       };
       // A copy, because the caller may change the bytes while they are being hashed.
       const whole = this.#partial.add(piece, part);
-      if (whole && (await engine.adopt(piece, whole))) adoptedBytes += place.length;
+      if (whole && (await engine.adopt(piece, whole))) adoptedBytes += span.length;
     }
     return adoptedBytes;
   }
@@ -59,7 +59,7 @@ export class Adoption {
     const { manifest, engine, find } = this.#parts;
     const resource = find(url);
     if (resource === undefined) return "none";
-    // Peers are never asked for a small resource.
+    // A small resource is never requested from peers.
     const isSmall = manifest.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
     const offered = isSmall
       ? new Set()
@@ -81,7 +81,7 @@ export class Adoption {
       });
   }
 
-  /** A page got bytes [start, end) of a resource from somebody else, who read them from the store or the origin. */
+  /** Counts bytes [start, end) of a resource that reached a page from the store or the origin without this session. */
   used(url: string, start: number, end: number, from: "store" | "origin"): void {
     const { engine, statistics, find } = this.#parts;
     const resource = find(url);

@@ -1,7 +1,7 @@
 import type { Geometry } from "../../content/geometry.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 
-/** The bytes of those pieces of a run that are not here. */
+/** The total size of a run's missing pieces. */
 export function missingBytes(
   geometry: Geometry,
   { first, count }: PieceRun,

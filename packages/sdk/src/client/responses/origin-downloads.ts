@@ -1,5 +1,5 @@
 import { RivuletError, staleManifest } from "../../base/errors.ts";
-import { isCompressible, isTransientStatus, isPrecompressed } from "../../base/http.ts";
+import { isCompressible, isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/io.ts";
 import type { Origin, OriginRequest } from "../../platform/origin/port.ts";
@@ -20,28 +20,28 @@ interface OriginDownloadsParts {
   readonly requests: PageRequests;
   readonly has: (piece: number) => boolean;
   readonly input: (input: Input) => void;
-  readonly meter: BandwidthEstimator;
+  readonly bandwidth: BandwidthEstimator;
   readonly now: () => number;
 }
 
 interface Download {
   readonly effect: FetchEffect;
   readonly abort: AbortController;
-  /** The request that it is made for, and what that keeps of the response. */
+  /** The page request that it serves, and the part of the response that is buffered for it. */
   readonly request: PageRequest | undefined;
   readonly response: OriginResponse | undefined;
   /** It is the page's own request: sent once, and in the page's cache mode. */
   readonly isOwn: boolean;
   isWhole: boolean;
-  isAnswered: boolean;
+  hasResponded: boolean;
 }
 
 /** Performs the engine's origin fetches: streams each response in, cut into pieces. */
 export class OriginDownloads {
   readonly #parts: OriginDownloadsParts;
   readonly #running = new Map<OriginFetchId, Download>();
-  /** The resources whose last response may differ from them although the manifest is right. */
-  readonly #excused = new WeakSet<object>();
+  /** Resources whose last response may differ from the listed bytes although the manifest is correct. */
+  readonly #expectedMismatches = new WeakSet<object>();
 
   constructor(parts: OriginDownloadsParts) {
     this.#parts = parts;
@@ -52,10 +52,10 @@ export class OriginDownloads {
     const [start, end] = this.#rangeOf(effect);
     const requests = this.#parts.requests
       .of(effect.resource)
-      .filter(({ answer: { range } }) => range.start < end && range.end > start);
+      .filter(({ plan: { range } }) => range.start < end && range.end > start);
     const request = requests.find(({ needsOrigin }) => needsOrigin) ?? requests.at(-1);
     if (request?.needsOrigin && request.avoidsRounding) {
-      // The engine may ask for this while the request is still being made.
+      // This effect may arrive while the request is still being constructed.
       queueMicrotask(() => {
         request.fail(new RivuletError("aborted", "The byte range is smaller than its pieces."));
         this.#parts.input({ type: "origin-done", fetch: effect.fetch });
@@ -63,18 +63,18 @@ export class OriginDownloads {
       return;
     }
     const isOwn = request !== undefined && this.#isOwn(effect, request);
-    const response = request?.needsOrigin ? request.link(abort, isOwn) : undefined;
-    const download = { effect, abort, request, response, isOwn, isWhole: effect.whole, isAnswered: false };
+    const response = request?.needsOrigin ? request.attachOrigin(abort, isOwn) : undefined;
+    const download = { effect, abort, request, response, isOwn, isWhole: effect.whole, hasResponded: false };
     this.#running.set(effect.fetch, download);
-    // A page gives up a request that stalls. Its next one must not wait for the same connection.
-    const giveUp = () => {
+    // A page aborts a stalled request. Its retry must not wait for the same connection.
+    const onAbort = () => {
       abort.abort();
       this.#input(download, { type: "origin-done", fetch: effect.fetch });
     };
     const signal = request?.request.signal;
-    signal?.addEventListener("abort", giveUp);
+    signal?.addEventListener("abort", onAbort);
     void this.#run(download).finally(() => {
-      signal?.removeEventListener("abort", giveUp);
+      signal?.removeEventListener("abort", onAbort);
       this.#running.delete(effect.fetch);
     });
   }
@@ -92,13 +92,13 @@ export class OriginDownloads {
 
   /** True while a page's own request for the resource has no response yet. */
   awaitsResponse(resource: number): boolean {
-    return this.#of(resource).some(({ isOwn, isAnswered }) => isOwn && !isAnswered);
+    return this.#of(resource).some(({ isOwn, hasResponded }) => isOwn && !hasResponded);
   }
 
-  /** True when the origin's response was not the listed file for a reason that no new manifest would mend. */
-  isExcused(resource: number): boolean {
+  /** True when the origin's response differed from the listed file for a reason that a new manifest would not fix. */
+  isMismatchExpected(resource: number): boolean {
     const { geometry } = this.#parts.manifest;
-    return geometry.hasResource(resource) && this.#excused.has(geometry.resource(resource));
+    return geometry.hasResource(resource) && this.#expectedMismatches.has(geometry.resource(resource));
   }
 
   #of(resource: number): Download[] {
@@ -112,8 +112,8 @@ export class OriginDownloads {
     return [geometry.place(first).offset, last.offset + last.length];
   }
 
-  /** Whether the fetch brings all that a request asks for. A segment's first piece may have come with the one before. */
-  #isOwn({ first, count, resource }: FetchEffect, { answer: { range }, request }: PageRequest): boolean {
+  /** Whether the fetch covers the whole request. A segment's first piece may have arrived with the previous segment. */
+  #isOwn({ first, count, resource }: FetchEffect, { plan: { range }, request }: PageRequest): boolean {
     const wanted = this.#parts.manifest.geometry.piecesIn(resource, range.start, range.end);
     if (first + count < wanted.first + wanted.count) return false;
     if (request.playback && range.start > 0) return first <= wanted.first + 1;
@@ -123,7 +123,7 @@ export class OriginDownloads {
   }
 
   async #run(download: Download): Promise<void> {
-    const { manifest, meter } = this.#parts;
+    const { manifest, bandwidth } = this.#parts;
     const { effect, abort, request, response, isOwn } = download;
     const { fetch, resource } = effect;
     const url = request?.request.url ?? manifest.listedUrl(resource);
@@ -147,7 +147,7 @@ export class OriginDownloads {
       if (isUnreadable(error)) manifest.unreadableOrigins.add(new URL(url).origin);
       this.#input(download, { type: "origin-failed", fetch, failure: failureOf(error) });
     } finally {
-      if (download.isAnswered) meter.originEnded();
+      if (download.hasResponded) bandwidth.originEnded();
     }
   }
 
@@ -165,7 +165,7 @@ export class OriginDownloads {
   }
 
   async #stream(download: Download, target: Target): Promise<void> {
-    const { origin, manifest, requests, meter, now } = this.#parts;
+    const { origin, manifest, requests, bandwidth, now } = this.#parts;
     const { effect, abort, request, response, isOwn } = download;
     const { fetch, resource } = effect;
     const listed = manifest.resource(resource);
@@ -173,11 +173,11 @@ export class OriginDownloads {
     const requestedAt = now();
     let [start, end] = this.#rangeOf(effect);
     let position = start;
-    // A whole resource may go on beyond its listed end, so its last piece waits for the end of the body.
+    // A whole resource may continue beyond its listed end, so its last piece waits for the end of the body.
     let last: Input | undefined;
     const cutter = new PieceCutter(manifest.geometry, effect, (piece, data) => {
       const input = { type: "origin-piece", fetch, piece, data } as const;
-      // The page may get this piece in place of that of another response, which may be of another version.
+      // The page may get this piece instead of the one from its own origin response, which may be another version.
       for (const other of requests.of(resource)) other.noteSource(response);
       if (download.isWhole && piece === all.first + all.count - 1) last = input;
       else this.#input(download, input);
@@ -186,7 +186,7 @@ export class OriginDownloads {
       ...target,
       start,
       end: download.isWhole ? undefined : end,
-      // The page would not have met this failure, and can no longer be given it. A player has a policy of its own.
+      // Retry only a failure that Rivulet caused and can no longer pass to the page. Players have their own retry policy.
       mayRetry: () =>
         !isOwn &&
         !effect.isOnPeers &&
@@ -194,20 +194,20 @@ export class OriginDownloads {
         requests.of(resource).some(({ hasBegun }) => hasBegun),
       onFailure: (outcome) => response?.fail(outcome) ?? false,
       onAnswer: ({ kind, response: head }) => {
-        download.isAnswered = true;
-        meter.originResponded(requestedAt);
+        download.hasResponded = true;
+        bandwidth.originResponded(requestedAt);
         if (response) response.head = head;
-        if (head && mayDiffer(head, listed, manifest.publishedAt)) this.#excused.add(listed);
+        if (head && mayDiffer(head, listed, manifest.publishedAt)) this.#expectedMismatches.add(listed);
         if (kind !== "whole") return;
         download.isWhole = true;
         [start, position, end] = [0, 0, listed.sizeBytes];
         cutter.restart(all);
-        const isPacked = head && isCompressible(listed.mediaType) && isCompressed(head, listed.sizeBytes);
-        if (!effect.whole || isPacked || (head && lacksRanges(head)))
+        const isEncoded = head && isCompressible(listed.mediaType) && isCompressed(head, listed.sizeBytes);
+        if (!effect.whole || isEncoded || (head && lacksRanges(head)))
           this.#input(download, { type: "origin-whole", fetch });
       },
       onBytes: async (bytes) => {
-        meter.originSent(bytes.byteLength);
+        bandwidth.originSent(bytes.byteLength);
         response?.push(bytes);
         cutter.push(bytes);
         position += bytes.byteLength;
@@ -224,10 +224,10 @@ export class OriginDownloads {
             end: response?.isTaken ? Number.POSITIVE_INFINITY : end,
           });
         if (!pause()) return;
-        // A pause of the page's says nothing about the origin's bandwidth.
-        meter.originEnded();
+        // Backpressure from the page says nothing about the origin's bandwidth.
+        bandwidth.originEnded();
         for (let paused = pause(); paused; paused = pause()) await paused;
-        meter.originResumed();
+        bandwidth.originResumed();
       },
     });
     response?.end();
@@ -240,16 +240,16 @@ export class OriginDownloads {
   }
 }
 
-/** True for a cache's copy from before the manifest, and for a file that is stored compressed and that the browser unpacks. */
+/** True for a cached copy that is older than the manifest, and for a precompressed file that the browser decodes. */
 function mayDiffer(head: Response, { sizeBytes, path }: Resource, publishedAt = 0): boolean {
   const { headers } = head;
   const isEncoded = head.type === "cors" || contentEncoding(headers) !== undefined;
-  const isPacked =
+  const isStoredCompressed =
     isPrecompressed(path) || (head.type !== "cors" && headers.get("content-length") === String(sizeBytes));
-  return (isEncoded && isPacked) || Date.parse(headers.get("date") ?? "") < publishedAt;
+  return (isEncoded && isStoredCompressed) || Date.parse(headers.get("date") ?? "") < publishedAt;
 }
 
-/** True when the server lets this page read nothing. */
+/** True when this page cannot read the server's responses, as without CORS headers. */
 function isUnreadable(error: unknown): boolean {
   return error instanceof RivuletError && error.cause === 0;
 }

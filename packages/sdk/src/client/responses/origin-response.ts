@@ -2,17 +2,17 @@ import { MIB } from "../../base/bytes.ts";
 import type { FetchOutcome } from "../../platform/origin/port.ts";
 import { deferred } from "../../platform/timers.ts";
 
-/** A page that does not read its response gives up the origin's own body when this much of it is held. */
-const MOST_HELD_BYTES = 32 * MIB;
+/** The origin's body is dropped when the page leaves this much of it unread. */
+const MAX_BUFFERED_BYTES = 32 * MIB;
 
 /**
- * What the origin answered to the fetch that stands for a page's request. The page gets its headers. If it is an error, or
- * not the listed file, the page gets all of it, so that the origin is not asked twice.
+ * The origin's response to the fetch that replaces a page's request. The page gets its headers. If it is an error, or not
+ * the listed file, the page gets the body too, which saves a second origin request.
  */
 export class OriginResponse {
   /** Its body is read by the fetch. */
   head: Response | undefined;
-  /** What came in place of a usable head. */
+  /** The error or error response that arrived instead of usable headers. */
   failure: FetchOutcome | undefined;
   readonly #abort: AbortController;
   /** The body from byte `#offset` on; undefined when it is not held. */
@@ -24,13 +24,13 @@ export class OriginResponse {
   #isClosed = false;
   #changed = deferred();
 
-  /** `holdsBody`: the body is the one that the page asked for. */
+  /** `holdsBody`: the body is the one that the page requested. */
   constructor(abort: AbortController, holdsBody: boolean) {
     this.#abort = abort;
     this.#chunks = holdsBody ? [] : undefined;
   }
 
-  /** True when the page reads this response, so that its request outlasts the engine's interest. */
+  /** True when the page reads this response, so the request continues even if the engine cancels it. */
   get isTaken(): boolean {
     return this.#isTaken;
   }
@@ -45,12 +45,12 @@ export class OriginResponse {
 
   push(bytes: Uint8Array): void {
     this.#length += bytes.byteLength;
-    if (this.#length - this.#offset > MOST_HELD_BYTES && !this.#isTaken) this.#chunks = undefined;
+    if (this.#length - this.#offset > MAX_BUFFERED_BYTES && !this.#isTaken) this.#chunks = undefined;
     this.#chunks?.push(bytes);
     this.#wake();
   }
 
-  /** The fetch fails. True when the page may still be given `outcome` in place of a response. */
+  /** The fetch fails. True when the page may still be given `outcome` instead of a response. */
   fail(outcome: FetchOutcome): boolean {
     const isKept = !this.head && !this.#isClosed;
     if (isKept) this.failure = outcome;
@@ -72,13 +72,13 @@ export class OriginResponse {
     }
   }
 
-  /** Reserves the body for the page; false when not all of it is to be had. */
+  /** Reserves the body for the page; false when part of it is lost. */
   take(): boolean {
     this.#isTaken ||= Boolean(this.head && this.#chunks && (this.#end || !this.isAborted));
     return this.#isTaken;
   }
 
-  /** After `take`: the next bytes from `position` on; undefined at the end. Throws what broke the body off. */
+  /** After `take`: the next bytes from `position` on; undefined at the end. Throws the error that interrupted the body. */
   async read(position: number): Promise<Uint8Array | undefined> {
     for (;;) {
       this.release(position);
@@ -91,7 +91,7 @@ export class OriginResponse {
     }
   }
 
-  /** The page needs nothing more of it. A fetch that still runs for the engine is left to that. */
+  /** The page needs nothing more of it. A fetch that the engine still needs continues. */
   close(reason?: unknown): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -39,7 +39,7 @@ export class PageRequests {
     this.#moved = deferred();
   }
 
-  /** For a fetch of bytes [start, end) that is at `position`: undefined while it may go on, else when to ask again. */
+  /** For a fetch of bytes [start, end) that is at `position`: undefined if it may continue, else when to check again. */
   backpressure(
     resource: number,
     fetch: Record<"start" | "position" | "end", number>,
@@ -54,25 +54,25 @@ export class PageRequests {
 interface PageRequestParts {
   readonly request: PlainGet;
   readonly resource: number;
-  readonly answer: ResponsePlan;
+  readonly plan: ResponsePlan;
   readonly avoidsRounding: boolean;
   readonly requests: PageRequests;
   /** See `restOfChanged`. */
   readonly restOfChanged: (position: number, error: RivuletError) => AsyncGenerator<Uint8Array>;
-  /** Asks the engine for the bytes. */
+  /** Requests the bytes from the engine. */
   readonly open: (events: { onDelivered(delivered: Delivered): void; onEnd(): void }) => WantStream;
 }
 
 /**
  * One request for a listed resource. Its body is what the engine delivers, verified. Where that fails and all bytes so
- * far were those of one response of the origin, it goes on with that response: the page then gets what it would have got
+ * far were those of one response of the origin, it continues with that response: the page then gets what it would have got
  * without Rivulet, and never parts of two versions.
  */
 export class PageRequest {
   readonly request: PlainGet;
   readonly resource: number;
-  readonly answer: ResponsePlan;
-  /** If its first bytes have to come from the origin, the page sends its own request in place of one for whole pieces. */
+  readonly plan: ResponsePlan;
+  /** If its first bytes have to come from the origin, the page sends its own request instead of one for whole pieces. */
   readonly avoidsRounding: boolean;
   /** The page has the bytes before this one of the resource. */
   position: number;
@@ -83,20 +83,12 @@ export class PageRequest {
   #hasBegun = false;
   #isAllFromOrigin = true;
 
-  constructor({
-    request,
-    resource,
-    answer,
-    avoidsRounding,
-    requests,
-    restOfChanged,
-    open,
-  }: PageRequestParts) {
+  constructor({ request, resource, plan, avoidsRounding, requests, restOfChanged, open }: PageRequestParts) {
     this.request = request;
     this.resource = resource;
-    this.answer = answer;
+    this.plan = plan;
     this.avoidsRounding = avoidsRounding;
-    this.position = answer.range.start;
+    this.position = plan.range.start;
     this.#requests = requests;
     this.#restOfChanged = restOfChanged;
     requests.add(this);
@@ -109,32 +101,32 @@ export class PageRequest {
     });
   }
 
-  /** True once the page has the head, and can no longer be given another status. */
+  /** True once the page has the headers, and can no longer be given another status. */
   get hasBegun(): boolean {
     return this.#hasBegun;
   }
 
   /** True for a request of the whole resource. */
   get isWhole(): boolean {
-    return this.answer.status === 200;
+    return this.plan.status === 200;
   }
 
   get isSegment(): boolean {
     return isSegment(this.request);
   }
 
-  /** True until a fetch from the origin stands for this request. */
+  /** True until an origin fetch is attached to this request. */
   get needsOrigin(): boolean {
     return !this.#hasBegun && (this.#origin?.isAborted ?? true);
   }
 
-  /** Makes a fetch stand for this request. `isSame`: it asks for the same bytes, and none of them is here. */
-  link(abort: AbortController, isSame: boolean): OriginResponse {
+  /** Attaches an origin fetch to this request. `isSame`: it requests the same bytes, and none of them is cached. */
+  attachOrigin(abort: AbortController, isSame: boolean): OriginResponse {
     this.#origin = new OriginResponse(abort, isSame && this.isWhole && this.request.caller === "page");
     return this.#origin;
   }
 
-  /** A fetch has brought a piece of the resource; `response` is what it was linked by. */
+  /** An origin fetch delivered a piece of the resource; `response` is what `attachOrigin` returned for that fetch. */
   noteSource(response: OriginResponse | undefined): void {
     this.#isAllFromOrigin &&= response === this.#origin;
   }
@@ -144,7 +136,7 @@ export class PageRequest {
     this.#close(error);
   }
 
-  /** The origin has another file than the listed one. */
+  /** The origin's file differs from the listed one. */
   originChanged(error: RivuletError): void {
     if (this.#takesOrigin()) this.#stream.fail(error);
   }
@@ -166,7 +158,7 @@ export class PageRequest {
     const head = caller === "page" ? this.#origin?.head : undefined;
     if (!head) this.#origin?.close();
     const body = caller === "page" ? this.#body() : stream.body;
-    return head ? respond(body, withHead(this.answer, head), head) : respond(body, this.answer, { url });
+    return head ? respond(body, withHead(this.plan, head), head) : respond(body, this.plan, { url });
   }
 
   /** The page will not get this response. */
@@ -189,13 +181,13 @@ export class PageRequest {
     );
   }
 
-  /** What the origin gave in place of the file, if the page's own request would have got the same. */
+  /** The origin's error response, if the page's own request would have got the same. */
   #failure(): Response | undefined {
     const { caller, signal } = this.request;
     const failure = caller === "page" ? this.#origin?.failure : undefined;
     if (failure && "error" in failure) throw failure.error;
     const status = failure?.response.status ?? 206;
-    // These depend on the range, which may have been another than the page's.
+    // These depend on the range, which may have differed from the page's.
     if (!failure || status === 206 || status === 416) return void this.#close();
     signal?.addEventListener("abort", () => this.#close(signal.reason), { once: true });
     return failure.response;
@@ -212,7 +204,7 @@ export class PageRequest {
       void rest?.return(undefined);
       this.#close();
     };
-    let position = this.answer.range.start;
+    let position = this.plan.range.start;
     const read = async (): Promise<Uint8Array | undefined> => {
       try {
         return (await verified.read()).value;
@@ -262,14 +254,14 @@ export class PageRequest {
   }
 }
 
-/** The origin's headers. Those of the length are the answer's, unless the origin sent the very same body. */
-function withHead(answer: ResponsePlan, head: Response): Pick<Response, "status" | "headers"> {
-  if (head.status !== 206 && answer.status === 200) return head;
+/** The origin's headers. Length, range and encoding are the planned ones, unless the origin sent the very same body. */
+function withHead(plan: ResponsePlan, head: Response): Pick<Response, "status" | "headers"> {
+  if (head.status !== 206 && plan.status === 200) return head;
   const headers = new Headers(head.headers);
   for (const name of ["content-length", "content-range", "content-encoding"]) {
-    const value = answer.headers.get(name);
+    const value = plan.headers.get(name);
     if (value === null) headers.delete(name);
     else headers.set(name, value);
   }
-  return { status: answer.status, headers };
+  return { status: plan.status, headers };
 }

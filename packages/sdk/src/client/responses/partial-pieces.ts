@@ -1,15 +1,15 @@
 import { MIB } from "../../base/bytes.ts";
 
 /** The oldest are dropped beyond this. */
-const MOST_BYTES = 8 * MIB;
+const MAX_BYTES = 8 * MIB;
 
 interface PartialPiece {
   readonly bytes: Uint8Array;
-  /** What is there, as [start, end) in the piece. */
+  /** The filled ranges, as [start, end) in the piece. */
   spans: readonly (readonly [number, number])[];
 }
 
-/** Puts pieces together of which responses brought parts: a page's byte ranges rarely end where pieces do. */
+/** Assembles pieces from the parts that several responses delivered: a page's byte ranges rarely end where pieces do. */
 export class PartialPieces {
   readonly #pieces = new Map<number, PartialPiece>();
   #bytes = 0;
@@ -23,14 +23,14 @@ export class PartialPieces {
     const partial = this.#take(piece) ?? { bytes: new Uint8Array(length), spans: [] };
     partial.bytes.set(bytes, offset);
     let [start, end] = [offset, offset + bytes.byteLength];
-    const apart = partial.spans.filter(([from, to]) => to < start || from > end);
+    const disjoint = partial.spans.filter(([from, to]) => to < start || from > end);
     for (const span of partial.spans)
-      if (!apart.includes(span)) [start, end] = [Math.min(start, span[0]), Math.max(end, span[1])];
+      if (!disjoint.includes(span)) [start, end] = [Math.min(start, span[0]), Math.max(end, span[1])];
     if (end - start === length) return partial.bytes;
-    partial.spans = [...apart, [start, end]];
+    partial.spans = [...disjoint, [start, end]];
     this.#pieces.set(piece, partial);
     this.#bytes += length;
-    for (const oldest of this.#pieces.keys()) if (this.#bytes > MOST_BYTES) this.#take(oldest);
+    for (const oldest of this.#pieces.keys()) if (this.#bytes > MAX_BYTES) this.#take(oldest);
     return undefined;
   }
 

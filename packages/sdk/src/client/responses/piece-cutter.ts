@@ -21,7 +21,7 @@ export class PieceCutter {
     return this.#next >= this.#end;
   }
 
-  /** The stream has other pieces than was expected. Nothing may have been pushed yet. */
+  /** Switches to another run of pieces. Allowed only before the first `push`. */
   restart(run: PieceRun): void {
     this.#next = run.first;
     this.#end = run.first + run.count;

@@ -34,22 +34,22 @@ interface ResponderParts {
   readonly adoption: Adoption;
   readonly statistics: Statistics;
   readonly problem: (error: RivuletError) => void;
-  /** The connection's speed, for media that is requested now. */
-  readonly line: (playback: Playback) => Line | undefined;
+  /** The bandwidth estimate for media that is requested now. */
+  readonly bandwidth: (playback: Playback) => Line | undefined;
   /** A player has requested this segment. */
   readonly onSegment: (segment: ByteRange & { readonly resource: number }) => void;
 }
 
-/** The engine fetches whole pieces. Beside peers those of a byte range may be this many times its bytes. */
-const MOST_ROUNDING = 1.05;
+/** The engine fetches whole pieces. With peers, an origin request may grow to this multiple of the requested range. */
+const MAX_ROUNDING = 1.05;
 const SMALL_RANGE_BYTES = 4 * MIB;
 
-/** Makes the responses to requests for listed resources. */
+/** Builds the responses to requests for listed resources. */
 export class Responder {
   readonly #parts: ResponderParts;
   readonly #fileDeadlines: FileDeadlines;
   readonly #segmentDeadlines: SegmentDeadlines;
-  /** The resources of which the origin has another version. */
+  /** Resources whose version at the origin differs from the listed one. */
   readonly #changed = new WeakSet<object>();
 
   constructor(parts: ResponderParts) {
@@ -65,40 +65,41 @@ export class Responder {
     if (this.#changed.has(resource)) return undefined;
     // A Service Worker of release 0.2.0 does not know the engine's own request, and passes it back.
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
-    const answer = planResponse(resource, request.range);
-    if (!answer) return unsatisfiable(resource, request.url);
-    const rounding = this.#rounding(index, answer, request);
+    const plan = planResponse(resource, request.range);
+    if (!plan) return unsatisfiable(resource, request.url);
+    const rounding = this.#rounding(index, plan, request);
     const ownRange = () =>
-      rounding > 1 && request.caller === "page" ? this.#fetchRange(request, answer) : undefined;
-    if (rounding > 1 && !(await this.#isOffered(index, answer.range))) return ownRange();
+      rounding > 1 && request.caller === "page" ? this.#fetchRange(request, plan) : undefined;
+    if (rounding > 1 && !(await this.#isOffered(index, plan.range))) return ownRange();
     // The first bytes are on their way while the manifest's hashes are checked.
-    const opened = this.#open({ resource: index, answer, request, avoidsRounding: rounding > MOST_ROUNDING });
+    const opened = this.#open({ resource: index, plan, request, avoidsRounding: rounding > MAX_ROUNDING });
     if (await manifest.hasValidHashes(index)) return (await opened.response()) ?? ownRange();
-    const message = `The manifest's hashes of "${resource.path}" do not add up; rebuild it.`;
+    const message = `The piece hashes of "${resource.path}" do not match its Merkle root. Rebuild the manifest.`;
     problem(new RivuletError("manifest-malformed", message));
     await opened.cancel();
     return undefined;
   }
 
-  /** The origin has another file than the listed one. */
+  /** The origin's file differs from the listed one. */
   originChanged(index: number, error: RivuletError): void {
     const { manifest, requests } = this.#parts;
     if (manifest.geometry.hasResource(index)) this.#changed.add(manifest.resource(index));
     for (const request of requests.of(index)) request.originChanged(error);
   }
 
-  #open(asked: Pick<PageRequest, "resource" | "answer" | "request" | "avoidsRounding">): PageRequest {
-    const { resource, answer, request } = asked;
-    const { environment, manifest, engine, requests, streams, statistics, line, onSegment } = this.#parts;
+  #open(wanted: Pick<PageRequest, "resource" | "plan" | "request" | "avoidsRounding">): PageRequest {
+    const { resource, plan, request } = wanted;
+    const { environment, manifest, engine, requests, streams, statistics, bandwidth, onSegment } =
+      this.#parts;
     const { signal, playback, caller } = request;
-    const { range } = answer;
+    const { range } = plan;
     const since = environment.now();
     const segment =
       playback &&
-      this.#segmentDeadlines.next(line(playback), { ...playback, lengthBytes: range.end - range.start });
+      this.#segmentDeadlines.next(bandwidth(playback), { ...playback, lengthBytes: range.end - range.start });
     const isMedia = /^(audio|video)\//.test(manifest.resource(resource).mediaType ?? "");
     const opened = new PageRequest({
-      ...asked,
+      ...wanted,
       requests,
       restOfChanged: (position, error) => {
         const fetch = () => this.#fetchOwn(request);
@@ -133,8 +134,8 @@ export class Responder {
   }
 
   /**
-   * The bytes of a small range's missing pieces, divided by its own. 1 where that does not count: a player's next segment
-   * follows in the same piece, and an owner who sets `patienceMs` waits for peers.
+   * The size of a small range's missing pieces ÷ the size of the range. 1 where rounding is harmless: a player's next
+   * segment continues in the same piece, and a site that sets `patienceMs` wants to wait for peers.
    */
   #rounding(index: number, { range: { start, end }, status }: ResponsePlan, { playback }: PlainGet): number {
     const { options, manifest, engine } = this.#parts;
@@ -172,7 +173,7 @@ export class Responder {
       adoption.used(url, start, end, "origin");
       await adoption.adopt(url, bytes, start);
     };
-    // The page notices a body that breaks off.
+    // The page sees a truncated body in its own copy.
     if (response.status === 206) adopt(response.clone()).catch(() => undefined);
     return response;
   }

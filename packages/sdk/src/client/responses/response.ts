@@ -6,17 +6,17 @@ import type { SaveQueue, VerifiedPieces } from "../../runtime/verified-pieces.ts
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Delivered } from "../statistics.ts";
 
-/** How a request for a resource is answered: with which bytes, and with which head. */
+/** The status, byte range and headers of the response to a request for a resource. */
 export interface ResponsePlan {
   readonly status: 200 | 206;
   readonly range: ByteRange;
   readonly headers: Headers;
 }
 
-/** What the head of an answer says of its resource. */
+/** What response headers say about a resource. */
 type DescribedResource = Pick<Resource, "sizeBytes" | "mediaType" | "root">;
 
-/** The answer to a request, as a good origin would give it; undefined for a range that cannot be satisfied. */
+/** The response that a well-behaved origin would send; undefined for a range that cannot be satisfied. */
 export function planResponse(
   resource: DescribedResource,
   rangeHeader: string | null,
@@ -45,7 +45,7 @@ export interface ByteRange {
 
 /**
  * Reads a Range header (RFC 9110 §14.2) for a body of `size` bytes. `unsatisfiable` deserves a 416; `ignored` is
- * anything that a server may answer with the whole body: several ranges, another unit, bad syntax.
+ * anything that a server may respond to with the whole body: several ranges, another unit, bad syntax.
  */
 export function readRange(header: string, size: number): ByteRange | "unsatisfiable" | "ignored" {
   const match = /^bytes=[ \t]*(\d*)-(\d*)$/i.exec(header.trim());
@@ -124,8 +124,8 @@ interface WantStreamParts {
   readonly onEnd?: () => void;
 }
 
-/** After this many bytes the page's other tasks get their turn, which a large stored file would block. */
-const TURN_BYTES = 1 * MIB;
+/** Yields to the event loop after this many bytes, so that a large cached file does not block the page. */
+const YIELD_BYTES = 1 * MIB;
 
 /** A byte range on its way to the page: what the engine delivers goes out in order, as fast as the page reads. */
 export class WantStream {
@@ -139,7 +139,7 @@ export class WantStream {
   #position: number;
   #failure: unknown;
   #ended = false;
-  #bytesInTurn = 0;
+  #bytesSinceYield = 0;
   #wake: () => void = () => undefined;
   #settleStarted!: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
@@ -180,7 +180,7 @@ export class WantStream {
     this.#wake();
   }
 
-  /** Asks the engine for what the page does not have yet. */
+  /** Requests from the engine what the page does not have yet. */
   #request(): void {
     const { manifest, resource, range, deadline, playing, isStreamed, streams, input } = this.#parts;
     if (this.#position >= range.end) return;
@@ -206,20 +206,20 @@ export class WantStream {
           this.#wake = resolve;
         });
       } else if (next.start === this.#position && (await this.#enqueue(controller, next))) {
-        // The end goes out with the last bytes, so that a reader need not ask once more.
+        // The end goes out with the last bytes, so that a reader needs no further read.
         if (this.#position >= end) {
           this.#end();
           controller.close();
         }
-        this.#bytesInTurn += next.end - next.start;
-        if (this.#bytesInTurn < TURN_BYTES) return;
-        this.#bytesInTurn = 0;
+        this.#bytesSinceYield += next.end - next.start;
+        if (this.#bytesSinceYield < YIELD_BYTES) return;
+        this.#bytesSinceYield = 0;
         return nextTask();
       }
     }
   }
 
-  /** False when the store no longer has the piece: the engine is then asked again, from there on. */
+  /** False when the store no longer has the piece: the rest is then requested from the engine again. */
   async #enqueue(
     controller: ReadableStreamDefaultController<Uint8Array>,
     { piece, start, end, source, parts: readAhead }: ReadyRange,
@@ -260,7 +260,7 @@ export class WantStream {
   }
 }
 
-/** Unlike a timer's, this task comes at once in a hidden page too. */
+/** Unlike a timer, a message is not throttled in a hidden page. */
 function nextTask(): Promise<void> {
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
@@ -279,7 +279,7 @@ export class OpenStreams {
   readonly #isBusy: () => boolean;
   #nextWant = 1;
 
-  /** `unsaved` is notified when the page begins to wait for bytes, and when it waits for none any more. */
+  /** `unsaved` is notified when the page begins to wait for bytes, and when it stops waiting. */
   constructor(unsaved: Pick<SaveQueue, "pageWaits">, isBusy: () => boolean) {
     this.#unsaved = unsaved;
     this.#isBusy = isBusy;
