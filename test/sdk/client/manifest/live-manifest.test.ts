@@ -98,7 +98,9 @@ test("a manifest of another stream is no problem, but ends all searches and asks
   await pass(20);
   assert.deepEqual(both, [{ found: undefined }, { found: undefined }]);
   const before = asked.length;
-  assert.deepEqual([look(0, 3000), look(3, 3000)].length, 2);
+  const listedAndUnlisted = [look(0, 3000), look(3, 3000)];
+  await settled();
+  assert.deepEqual(listedAndUnlisted, [{ found: undefined }, { found: undefined }]);
   await pass(2000);
   assert.deepEqual([asked.length, problems.length, inputs.length], [before, 0, 0]);
   assert.equal((parts.onReplaced as Mock<() => void>).mock.callCount(), 1);
