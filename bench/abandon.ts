@@ -1,15 +1,15 @@
-// Bytes that leave the origin when viewers leave early, ÷ those without peers: what was prefetched for nobody.
+// Origin egress when viewers leave early, ÷ that without peers: the cost of unused prefetching.
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../test/support/median.ts";
 import type { Engine } from "../test/support/video/engines.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, figure, medianAndRange, printTable, sum } from "./support/figures.ts";
-import { type FilmSite, filmSite } from "./support/film-site.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
+import { type VideoSite, videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
-import { film } from "./support/media-recipes.ts";
-import { HOME_LINE, openVideoStage, type VideoStage } from "./support/video-stage.ts";
+import { video } from "./support/media-recipes.ts";
+import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
-/** When viewers leave, seconds after they came. */
+/** When viewers leave, seconds after they arrived. */
 const STAYS = ["10", "30", "60"];
 /** Between two arrivals, ms. */
 const STAGGER_MS = 1000;
@@ -30,7 +30,7 @@ async function main(): Promise<void> {
     engines,
     viewers: [viewers = 3],
   } = options;
-  const site = await filmSite({ media: await openMedia(film(container)), segments, playlist });
+  const site = await videoSite({ media: await openMedia(video(container)), segments, playlist });
   const stays = STAYS.filter((seconds) => options.cases.includes(seconds));
   const stage = await openVideoStage({ engines, files: site.files });
   const measured: Measured[] = [];
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
   }
   const bytesOf = (engine: Engine, seconds: string) =>
     measured.filter((one) => one.engine === engine && one.seconds === seconds).map(({ bytes }) => bytes);
-  /** Run by run, against the same run of plain hls.js. */
+  /** Compared with the same run of plain hls.js. */
   const ratiosOf = (engine: Engine, seconds: string) => {
     const plain = bytesOf("plain", seconds);
     return bytesOf(engine, seconds).flatMap((bytes, run) => (plain[run] ? [bytes / plain[run]] : []));
@@ -62,16 +62,16 @@ async function main(): Promise<void> {
       ]),
     ),
   );
-  const figures = engines
+  const summary = engines
     .filter((engine) => engine !== "plain")
     .map((engine) => {
       const each = stays.map((seconds) => ({ seconds, ratios: ratiosOf(engine, seconds) }));
       const worst = each.map(({ ratios }) => ratios).sort((a, b) => median(b) - median(a))[0] ?? [];
       return {
-        ...figure(fieldName(engine, "originRatio"), worst),
+        ...metric(fieldName(engine, "originRatio"), worst),
         ...Object.assign(
           {},
-          ...each.map(({ seconds, ratios }) => figure(fieldName(engine, `originRatio${seconds}`), ratios)),
+          ...each.map(({ seconds, ratios }) => metric(fieldName(engine, `originRatio${seconds}`), ratios)),
         ),
       };
     });
@@ -79,18 +79,18 @@ async function main(): Promise<void> {
   console.log(
     JSON.stringify(
       Object.assign(
-        { bench: "abandon", runs, viewers, container, playlist, line: HOME_LINE },
-        ...figures,
+        { bench: "abandon", runs, viewers, container, playlist, line: HOME_LINK },
+        ...summary,
         Object.fromEntries(plainBytes),
       ),
     ),
   );
 }
 
-/** Everything of the film that leaves the origin, playlist and manifest included. */
+/** Origin egress for the video, including playlist and manifest. */
 async function leavingRound(given: {
   readonly stage: VideoStage;
-  readonly site: FilmSite;
+  readonly site: VideoSite;
   readonly engine: Engine;
   readonly viewers: number;
   readonly stayMs: number;

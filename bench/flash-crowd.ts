@@ -1,22 +1,22 @@
-// Copies of a 16 MB file that a seeder sends when 4 and 8 pages want it at once, and their time ÷ what the lines allow.
+// Seeder upload and completion time when 4 and 8 pages request a 16 MB file simultaneously.
 import { parseArgs } from "node:util";
 import { median } from "../test/support/median.ts";
 import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.ts";
 import { limitUplink } from "../test/support/pages/uplink.ts";
 import { fetchAll, stats } from "../test/support/pages/visit.ts";
-import { readArguments, wholeNumber, wholeNumbers } from "./support/arguments.ts";
+import { positiveInteger, positiveIntegers, readArguments } from "./support/arguments.ts";
 import { CROWD_PAGE, leave, visit } from "./support/crowd-page.ts";
-import { figure } from "./support/figures.ts";
+import { metric } from "./support/figures.ts";
 import { type KernelUplink, KernelUplinks } from "./support/kernel-uplinks.ts";
-import { goBehindLine } from "./support/limited-line.ts";
+import { limitBandwidth } from "./support/limited-line.ts";
 
-const FILE = "film.bin";
+const FILE = "video.bin";
 const SIZE = 16 * 1000 * 1000;
-const USAGE = `npm run bench -- flash-crowd [ROUNDS] [OPTIONS]: three rounds, unless another number is given.
+const USAGE = `npm run bench -- flash-crowd [ROUNDS] [OPTIONS]: three rounds by default.
 Options:
-  --crowds N,…   how many come at once (4,8)
-  --uplink MBIT  what each page can send, the seeder too (4); "off": what the machine does
-  --kernel       the uplinks are queues of the kernel, in a network namespace of its own (Linux, as root)`;
+  --crowds N,…   number of pages that arrive simultaneously (4,8)
+  --uplink MBIT  upload bandwidth of each page and the seeder (4); "off": unlimited
+  --kernel       limit the uplinks with kernel queues, in a separate network namespace (Linux, as root)`;
 
 const {
   rounds: ROUNDS,
@@ -33,20 +33,20 @@ const {
   if (values.kernel && values.uplink === "off")
     throw new Error("--kernel needs a rate for its queues: give --uplink in Mbit/s.");
   return {
-    rounds: wholeNumber(positionals[0] ?? "3"),
-    crowds: wholeNumbers(values.crowds),
+    rounds: positiveInteger(positionals[0] ?? "3"),
+    crowds: positiveIntegers(values.crowds),
     /** Bytes per second. */
-    uplink: values.uplink === "off" ? undefined : wholeNumber(values.uplink) * 125_000,
+    uplink: values.uplink === "off" ? undefined : positiveInteger(values.uplink) * 125_000,
     isKernel: values.kernel,
   };
 }, USAGE);
 
-if (isKernel) await goBehindLine("off");
+if (isKernel) await limitBandwidth("off");
 const kernel = isKernel ? new KernelUplinks() : undefined;
 
 /** A page behind an uplink of its own. */
 interface Member extends Viewer {
-  /** Undefined unless the kernel keeps it. */
+  /** Undefined without `--kernel`. */
   readonly line: KernelUplink | undefined;
 }
 
@@ -56,12 +56,12 @@ async function openPage(stage: Stage, path: string): Promise<Member> {
   return { ...(await stage.open(path, line?.carry ?? ((page) => limitUplink(page, uplink)))), line };
 }
 
-/** One crowd's visit: what left the seeder, and how long each page took. */
+/** One round: what the seeder uploaded, and how long each page took. */
 interface Round {
   readonly seederCopies: number;
   readonly elapsedMs: readonly number[];
   readonly refusals: number;
-  /** How long the seeder's other traffic waited on its uplink, ms; empty without `--kernel`. */
+  /** Queueing delay of other traffic on the seeder's uplink, ms; empty without `--kernel`. */
   readonly delaysMs: readonly number[];
 }
 
@@ -74,37 +74,37 @@ async function main(): Promise<void> {
     stage.origin.faults.set(`/assets/${FILE}`, { status: 503 });
     const before = stage.originBytes();
     const rounds = crowds.map((size) => ({ size, rounds: [] as Round[] }));
-    // In turns, so that other load on the machine affects all of them alike.
+    // Alternating, so that other load on the machine affects all sizes alike.
     for (let turn = 0; turn < ROUNDS; turn++)
       for (const crowd of rounds) crowd.rounds.push(await crowdRound(stage, seeder, crowd.size));
     const originBytes = stage.originBytes() - before;
     if (originBytes > 0) throw new Error(`The origin sent ${originBytes} bytes.`);
     // With equal uplinks nothing is faster than the seeder sending the file once.
     const boundMs = uplink && (SIZE * 1000) / uplink;
-    const figures = { bench: "flash-crowd", bytes: SIZE, rounds: ROUNDS, boundMs };
+    const summary = { bench: "flash-crowd", bytes: SIZE, rounds: ROUNDS, boundMs };
     for (const { size, rounds: all } of rounds) {
       const slowestMs = all.map(({ elapsedMs }) => Math.max(...elapsedMs));
       Object.assign(
-        figures,
-        figure(
+        summary,
+        metric(
           `seederCopies${size}`,
           all.map(({ seederCopies }) => seederCopies),
         ),
-        figure(`slowestMs${size}`, slowestMs),
+        metric(`slowestMs${size}`, slowestMs),
         boundMs &&
-          figure(
+          metric(
             `timeOverBound${size}`,
             slowestMs.map((ms) => ms / boundMs),
           ),
         kernel &&
-          figure(
+          metric(
             `delayMs${size}`,
             all.map(({ delaysMs }) => median(delaysMs)),
           ),
         { [`refusals${size}`]: all.reduce((sum, { refusals }) => sum + refusals, 0) },
       );
     }
-    console.log(JSON.stringify(figures));
+    console.log(JSON.stringify(summary));
   } finally {
     kernel?.close();
     await stage.close();
@@ -125,7 +125,7 @@ async function crowdRound(stage: Stage, seeder: Member, size: number): Promise<R
   await new Promise((resolve) => setTimeout(resolve, 500));
   const sent = (await stats(seeder)).uploadedBytes - before.uploadedBytes;
   if (seeder.line && seeder.line.sentBytes() - passedBefore < sent)
-    throw new Error("Some of the seeder's bytes went past its uplink.");
+    throw new Error("Some of the seeder's bytes bypassed its uplink limit.");
   const statistics = await Promise.all(viewers.map(stats));
   for (const viewer of viewers) await leave(viewer);
   const received = statistics.flatMap(({ peers }) => peers).filter(({ peer }) => peer === before.peer);
@@ -134,7 +134,7 @@ async function crowdRound(stage: Stage, seeder: Member, size: number): Promise<R
     received.reduce((sum, { downloadedBytes }) => sum + downloadedBytes, 0),
   );
   for (const { sha256 } of visits)
-    if (sha256 !== stage.hashes.get(FILE)) throw new Error("A page has wrong bytes.");
+    if (sha256 !== stage.hashes.get(FILE)) throw new Error("A page received corrupt data.");
   const elapsedMs = visits.map(({ elapsedMs }) => elapsedMs).sort((a, b) => a - b);
   const seederCopies = sent / SIZE;
   const times = elapsedMs.map((ms) => (ms / 1000).toFixed(1)).join(" ");
@@ -149,7 +149,7 @@ async function crowdRound(stage: Stage, seeder: Member, size: number): Promise<R
 /** The seeder's count of sent bytes has to match what the others received, except for connections that ended early. */
 function checkSent(sent: number, received: number): void {
   if (received > sent || received < 0.95 * sent)
-    throw new Error(`The seeder says it sent ${sent} bytes, the pages that they received ${received}.`);
+    throw new Error(`The seeder reports ${sent} bytes sent, but the pages ${received} received.`);
 }
 
 await main();

@@ -1,7 +1,7 @@
-// Pages and video between homes behind NAT, with round trips, asymmetric bandwidth, queues and loss (Linux, as root).
+// Pages and video between homes behind NAT, with latency, asymmetric bandwidth, queues and packet loss (Linux, as root).
 import { loadavg } from "node:os";
 import { readArguments } from "./support/arguments.ts";
-import { figure, medianAndRange, printTable, rounded } from "./support/figures.ts";
+import { medianAndRange, metric, printTable, rounded } from "./support/figures.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
 import { PRIVATE_FILES } from "./support/internet/network.ts";
 import { internetOptions, type Scenario, USAGE } from "./support/internet/options.ts";
@@ -13,7 +13,7 @@ import { enterNamespaces } from "./support/namespaces.ts";
 
 type Round = (stage: InternetStage) => Promise<Measurements>;
 
-const { scenarios, worldName, world, runs, withPlain } = readArguments(
+const { scenarios, profileName, world, runs, withPlain } = readArguments(
   () => internetOptions(process.argv.slice(2)),
   USAGE,
 );
@@ -55,11 +55,11 @@ const conditions = {
   worstLatenessMs: stage.network.worstLatenessMs,
   loadAverage: rounded(loadavg()[0] ?? 0),
 };
-const lastLine = JSON.stringify({ world: { name: worldName, ...world }, runs, ...results, ...conditions });
-// The end of this process ends browsers and servers.
+const lastLine = JSON.stringify({ world: { name: profileName, ...world }, runs, ...results, ...conditions });
+// Browsers and servers exit with this process.
 process.stdout.write(`${lastLine}\n`, () => process.exit(0));
 
-/** Prints a table, and returns the same for the last line. */
+/** Prints a table, and returns the same results for the JSON line. */
 function summarize(name: string, measured: readonly Measurements[]): Record<string, unknown> {
   const fields = [...new Set(measured.flatMap(Object.keys))];
   const valuesOf = (field: string): number[] => measured.flatMap((round) => round[field] ?? []);
@@ -67,5 +67,5 @@ function summarize(name: string, measured: readonly Measurements[]): Record<stri
     [name, "median (range)"],
     fields.map((field) => [field, medianAndRange(valuesOf(field), /Ms\d?$|^stalls$/.test(field) ? 0 : 2)]),
   );
-  return Object.assign({}, ...fields.map((field) => figure(field, valuesOf(field))));
+  return Object.assign({}, ...fields.map((field) => metric(field, valuesOf(field))));
 }

@@ -1,18 +1,18 @@
-// Copies of a live stream's segments and bytes of its listing that leave the origin, and how far behind its viewers are.
+// Origin egress of a live stream's segments and manifests, and the viewers' live latency.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Engine } from "../test/support/video/engines.ts";
 import { type BenchOptions, benchOptions } from "./support/bench-options.ts";
-import { fieldName, figure, mean, medianAndRange, printTable, sum } from "./support/figures.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
 import { type Arrival, type LiveRound, liveRound } from "./support/live-round.ts";
 import { type Media, openMedia } from "./support/media-library.ts";
-import { brisk, broadcast, film } from "./support/media-recipes.ts";
-import { HOME_LINE, openVideoStage, type VideoStage } from "./support/video-stage.ts";
+import { brisk, broadcast, video } from "./support/media-recipes.ts";
+import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 /** The window of the playlist: segments × seconds. */
 const WINDOWS = {
-  "6x4": { recipe: film, windowSegments: 6, countedSegments: 12 },
+  "6x4": { recipe: video, windowSegments: 6, countedSegments: 12 },
   "10x1": { recipe: brisk, windowSegments: 10, countedSegments: 30 },
   "64x4": { recipe: broadcast, windowSegments: 64, countedSegments: 12 },
 } as const;
@@ -62,7 +62,16 @@ async function main(): Promise<void> {
     ),
   );
   printTable(
-    ["Live", "copies per segment", "listing, kB", "joining, kB", "behind, s", "wished, s", "stalls", "hung"],
+    [
+      "Live",
+      "copies per segment",
+      "manifests, kB",
+      "joining, kB",
+      "latency, s",
+      "target, s",
+      "stalls",
+      "hung",
+    ],
     groups.map(({ window, engine, arrival, rounds }) => [
       `${window}, ${viewers} viewers, ${arrival}, ${engine}`,
       medianAndRange(rounds.map(({ copies }) => copies)),
@@ -76,13 +85,13 @@ async function main(): Promise<void> {
       sum(rounds.map(({ hung }) => hung)),
     ]),
   );
-  const figures = windows.flatMap((window) =>
+  const summary = windows.flatMap((window) =>
     variantsOf(engines).map((engine) =>
-      figuresOf(groups.filter((group) => group.window === window && group.engine === engine)),
+      summaryOf(groups.filter((group) => group.window === window && group.engine === engine)),
     ),
   );
   console.log(
-    JSON.stringify(Object.assign({ bench: "live", runs, viewers, container, line: HOME_LINE }, ...figures)),
+    JSON.stringify(Object.assign({ bench: "live", runs, viewers, container, line: HOME_LINK }, ...summary)),
   );
 }
 
@@ -97,14 +106,14 @@ function groupOf(measured: readonly Measured[], { window, engine, arrival }: Omi
   return { window, engine, arrival, rounds };
 }
 
-/** Of one engine and one window: the arrival that costs the origin more, by its median; the rest of both arrivals. */
-function figuresOf(groups: readonly Group[]): Record<string, unknown> {
+/** For one engine and window: copies of the arrival pattern with the higher median; the other results cover both. */
+function summaryOf(groups: readonly Group[]): Record<string, unknown> {
   const [first] = groups;
   if (!first) return {};
   const { engine, window } = first;
   const worst = (field: string, of: (round: LiveRound) => number) => {
     const name = fieldName(engine, field + window);
-    const each = groups.map(({ rounds }) => figure(name, rounds.map(of)));
+    const each = groups.map(({ rounds }) => metric(name, rounds.map(of)));
     return each.sort((a, b) => Number(b[name]) - Number(a[name]))[0];
   };
   const all = groups.flatMap(({ rounds }) => rounds);
@@ -112,8 +121,8 @@ function figuresOf(groups: readonly Group[]): Record<string, unknown> {
     ...worst("copiesPerSegment", ({ copies }) => copies),
     ...worst("listingBytes", ({ listingBytes }) => listingBytes),
     ...worst("joiningBytes", ({ joiningBytes }) => joiningBytes),
-    ...figure(fieldName(engine, `latencyMs${window}`), all.map(latencyOf)),
-    ...figure(fieldName(engine, `stalls${window}`), all.map(stallsOf)),
+    ...metric(fieldName(engine, `latencyMs${window}`), all.map(latencyOf)),
+    ...metric(fieldName(engine, `stalls${window}`), all.map(stallsOf)),
   };
 }
 
@@ -151,7 +160,7 @@ async function measure(given: {
 
 function printRound(label: string, round: LiveRound, verbose: boolean): void {
   const behind = round.reports.map(({ latencyMs }) => ((latencyMs ?? 0) / 1000).toFixed(1)).join(" ");
-  const listing = `${round.listingBytes.toFixed(0)} B of listing in ${round.listingRequests.toFixed(1)} requests`;
+  const listing = `${round.listingBytes.toFixed(0)} B of manifests in ${round.listingRequests.toFixed(1)} requests`;
   const hung = round.hung > 0 ? `, ${round.hung} hung` : "";
   console.log(
     `${label}: ${round.copies.toFixed(2)} copies, ${listing}, ${stallsOf(round)} stalls, behind ${behind} s${hung}`,

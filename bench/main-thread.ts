@@ -1,10 +1,10 @@
-// What the page's main thread does while 100 MB arrive: long tasks, share of its time, dropped frames; beside plain fetch.
+// Main-thread load while 100 MB arrive: long tasks, CPU time and dropped frames, against plain fetch.
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import type { Page } from "puppeteer-core";
 import { Pace } from "../test/support/test-origin-pace.ts";
-import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
-import { fieldName, figure, medianAndRange, printTable, sum } from "./support/figures.ts";
+import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
 import { PairStage, readFile, SETTLE_MS } from "./support/pair-stage.ts";
 import { type ThreadLoad, watchThread } from "./support/thread-watch.ts";
 import { inTurn } from "./support/turns.ts";
@@ -14,7 +14,7 @@ const BYTES = 100_000_000;
 const PLAIN_PACE = new Pace(0, 12_500_000);
 const KINDS = ["plain", "rivulet", "inPage"] as const;
 type Kind = (typeof KINDS)[number];
-const USAGE = `npm run bench -- main-thread [ROUNDS] [--only NAME,…]: three rounds, of ${KINDS.join(", ")}.`;
+const USAGE = `npm run bench -- main-thread [ROUNDS] [--only NAME,…]: by default three rounds of ${KINDS.join(", ")}.`;
 
 interface Round {
   readonly receiving: ThreadLoad;
@@ -28,7 +28,7 @@ const { rounds, kinds } = readArguments(() => {
     allowPositionals: true,
     options: { only: { type: "string" } },
   });
-  return { rounds: wholeNumber(positionals[0] ?? "3"), kinds: someOf(values.only, KINDS) };
+  return { rounds: positiveInteger(positionals[0] ?? "3"), kinds: someOf(values.only, KINDS) };
 }, USAGE);
 
 async function main(): Promise<void> {
@@ -39,7 +39,7 @@ async function main(): Promise<void> {
     for (let round = 0; round < rounds; round++) {
       for (const [kind, { still, animated }] of inTurn([...results], round)) {
         isPlain = kind === "plain";
-        // An animation costs the thread time of its own, so the share is measured without one.
+        // An animation costs CPU time itself, so CPU time is measured without one.
         still.push(await measure(pair, kind, false));
         animated.push(await measure(pair, kind, true));
         console.log(
@@ -50,7 +50,7 @@ async function main(): Promise<void> {
   } finally {
     await pair.close();
   }
-  const figures = { bench: "main-thread", bytes: BYTES, rounds };
+  const summary = { bench: "main-thread", bytes: BYTES, rounds };
   const rows = [...results].map(([kind, { still, animated }]) => {
     const all = [...still, ...animated];
     const longTasks = sum(
@@ -63,13 +63,13 @@ async function main(): Promise<void> {
       droppedFramesPercent: animated.map(({ receiving }) => 100 * (receiving.droppedShare ?? Number.NaN)),
       mbPerSecond: still.map(({ mbPerSecond }) => mbPerSecond),
     };
-    Object.assign(figures, { [fieldName(kind, "longTasks")]: longTasks });
+    Object.assign(summary, { [fieldName(kind, "longTasks")]: longTasks });
     for (const [name, values] of Object.entries(series))
-      Object.assign(figures, figure(fieldName(kind, name), values));
+      Object.assign(summary, metric(fieldName(kind, name), values));
     return [kind, longTasks, ...Object.values(series).map((values) => medianAndRange(values, 1))];
   });
   printTable(["", "long tasks", "thread, %", "thread, ms", "sender's, %", "dropped frames, %", "MB/s"], rows);
-  console.log(JSON.stringify(figures));
+  console.log(JSON.stringify(summary));
 }
 
 async function measure(pair: PairStage, kind: Kind, animates: boolean): Promise<Round> {
@@ -78,7 +78,7 @@ async function measure(pair: PairStage, kind: Kind, animates: boolean): Promise<
   const received = await watchThread(viewer, animates);
   const elapsedMs = seeder
     ? await pair.fetchFromPeer(viewer)
-    : (await readFile(viewer, "film.bin")).elapsedMs;
+    : (await readFile(viewer, "video.bin")).elapsedMs;
   const round = {
     receiving: await received(),
     sending: await sent?.(),

@@ -1,20 +1,20 @@
-// Goodput and processor time of one pair of browsers, against a bare RTCDataChannel between the same two.
+// Goodput and CPU time between two browsers, against a bare RTCDataChannel.
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
+import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
 import { bareTransfer, WARM_UP_BYTES } from "./support/bare-channel.ts";
-import { fieldName, figure, medianAndRange, printTable } from "./support/figures.ts";
-import { goBehindLine } from "./support/limited-line.ts";
-import { PairStage, type Place, SETTLE_MS } from "./support/pair-stage.ts";
-import { type Cost, costFigures, countCost, describeCost } from "./support/transfer-cost.ts";
+import { fieldName, medianAndRange, metric, printTable } from "./support/figures.ts";
+import { limitBandwidth } from "./support/limited-line.ts";
+import { type EngineHost, PairStage, SETTLE_MS } from "./support/pair-stage.ts";
+import { type Cost, costSummary, countCost, describeCost } from "./support/transfer-cost.ts";
 import { inTurn } from "./support/turns.ts";
 
 const BYTES = 64_000_000;
 const KINDS = ["bare", "rivulet", "inPage"] as const;
-const USAGE = `npm run bench -- pair [ROUNDS] [OPTIONS]: five rounds, unless another number is given.
+const USAGE = `npm run bench -- pair [ROUNDS] [OPTIONS]: five rounds by default.
 Options:
-  --only NAME,…  beside the bare channel only rivulet or inPage
-  --line MBIT    behind a line of so many Mbit/s, in a network namespace of its own (Linux, as root)`;
+  --only NAME,…  compare only rivulet or inPage with the bare channel
+  --line MBIT    limit the bandwidth, in a separate network namespace (Linux, as root)`;
 
 interface Round {
   readonly mbPerSecond: number;
@@ -25,14 +25,14 @@ const { rounds, kinds, lineMbit } = readArguments(() => {
   const options = { only: { type: "string" }, line: { type: "string" } } as const;
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   return {
-    rounds: wholeNumber(positionals[0] ?? "5"),
+    rounds: positiveInteger(positionals[0] ?? "5"),
     kinds: someOf(values.only && `bare,${values.only}`, KINDS),
-    lineMbit: values.line === undefined ? undefined : wholeNumber(values.line),
+    lineMbit: values.line === undefined ? undefined : positiveInteger(values.line),
   };
 }, USAGE);
 
 async function main(): Promise<void> {
-  if (lineMbit !== undefined) await goBehindLine(lineMbit);
+  if (lineMbit !== undefined) await limitBandwidth(lineMbit);
   const pair = await PairStage.open(BYTES);
   const results = { bare: [] as Round[], rivulet: [] as Round[], inPage: [] as Round[] };
   try {
@@ -48,13 +48,13 @@ async function main(): Promise<void> {
   } finally {
     await pair.close();
   }
-  const figures = { bench: "pair", bytes: BYTES, rounds, lineMbit };
+  const summary = { bench: "pair", bytes: BYTES, rounds, lineMbit };
   const rows = kinds.map((kind) => {
     const rates = results[kind].map(({ mbPerSecond }) => mbPerSecond);
     const ratios = rates.map((rate, round) => rate / (results.bare[round]?.mbPerSecond ?? 0));
     const costs = results[kind].map(({ cost }) => cost);
-    Object.assign(figures, figure(fieldName(kind, "mbPerSecond"), rates), costFigures(kind, costs));
-    if (kind !== "bare") Object.assign(figures, figure(fieldName(kind, "goodputRatio"), ratios));
+    Object.assign(summary, metric(fieldName(kind, "mbPerSecond"), rates), costSummary(kind, costs));
+    if (kind !== "bare") Object.assign(summary, metric(fieldName(kind, "goodputRatio"), ratios));
     const ends = [costs.map(({ sending }) => sending), costs.map(({ receiving }) => receiving)];
     return [
       kind,
@@ -64,12 +64,12 @@ async function main(): Promise<void> {
     ];
   });
   printTable(["", "MB/s", "÷ bare", "sender, s/GB", "receiver, s/GB"], rows);
-  console.log(JSON.stringify(figures));
+  console.log(JSON.stringify(summary));
 }
 
 /** Pieces are kept in memory, as the bare channel writes nothing either. */
-async function rivuletRound(pair: PairStage, place: Place): Promise<Round> {
-  const { seeder, viewer } = await pair.connect(place, "memory");
+async function rivuletRound(pair: PairStage, host: EngineHost): Promise<Round> {
+  const { seeder, viewer } = await pair.connect(host, "memory");
   const counted = countCost(pair.sender, pair.receiver);
   const elapsedMs = await pair.fetchFromPeer(viewer);
   const cost = counted(BYTES);

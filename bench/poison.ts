@@ -1,19 +1,19 @@
-// Wrong bytes and stalls when a peer flips bits, when one falls silent, and when the signaling server dies for 10 s.
+// Corrupt bytes and stalls when a peer flips bits, when one stops responding, and during a 10 s signaling outage.
 
 import type { Engine } from "../test/support/video/engines.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, figure, medianAndRange, printTable, sum } from "./support/figures.ts";
-import { filmSite } from "./support/film-site.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
+import { videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
-import { film } from "./support/media-recipes.ts";
+import { video } from "./support/media-recipes.ts";
 import { flippedBits, outage, type PoisonRound, silence } from "./support/poison-rounds.ts";
-import { HOME_LINE, openVideoStage } from "./support/video-stage.ts";
+import { HOME_LINK, openVideoStage } from "./support/video-stage.ts";
 
 const CASES = { bits: flippedBits, silence, outage } as const;
 
 type Case = keyof typeof CASES;
 const NAMES: readonly Case[] = ["bits", "silence", "outage"];
-/** A minute of film. */
+/** A minute of video. */
 const SEGMENTS = 15;
 
 interface Measured {
@@ -28,7 +28,7 @@ async function main(): Promise<void> {
   // Without peers there is nothing to poison.
   const engines = options.engines.filter((engine) => engine !== "plain");
   const names = NAMES.filter((name) => options.cases.includes(name));
-  const site = await filmSite({ media: await openMedia(film(container)), segments, playlist });
+  const site = await videoSite({ media: await openMedia(video(container)), segments, playlist });
   const stage = await openVideoStage({ engines, files: site.files });
   const measured: Measured[] = [];
   try {
@@ -61,14 +61,14 @@ async function main(): Promise<void> {
       }),
     ),
   );
-  const figures = engines.map((engine) => figuresOf(engine, names, of));
+  const summary = engines.map((engine) => summaryOf(engine, names, of));
   console.log(
-    JSON.stringify(Object.assign({ bench: "poison", runs, container, line: HOME_LINE }, ...figures)),
+    JSON.stringify(Object.assign({ bench: "poison", runs, container, line: HOME_LINK }, ...summary)),
   );
 }
 
-/** Wrong bytes, stalls and hung viewers are added up, because a single one is too many. */
-function figuresOf(
+/** Corrupt bytes, stalls and hung viewers are summed, because a single one is too many. */
+function summaryOf(
   engine: Engine,
   names: readonly Case[],
   of: (engine: Engine, name: Case) => readonly PoisonRound[],
@@ -79,7 +79,7 @@ function figuresOf(
     [fieldName(engine, "wrongBytes")]: sum(all.map((round) => round.wrongBytes)),
     [fieldName(engine, "stalls")]: sum(all.map((round) => round.stalls)),
     [fieldName(engine, "hung")]: sum(all.map((round) => round.hung)),
-    ...figure(
+    ...metric(
       fieldName(engine, "remeshMs"),
       rounds.flatMap(({ remeshMs }) => remeshMs ?? []),
     ),

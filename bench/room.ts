@@ -1,15 +1,15 @@
-// A room beside trystero and PeerJS: from joining to the first message with 2 and 10 members, and 10 MB to 4 members.
+// Rooms against trystero and PeerJS: join latency with 2 and 10 members, and a 10 MB broadcast to 4 members.
 import { parseArgs } from "node:util";
-import { readArguments, someOf, wholeNumber } from "./support/arguments.ts";
-import { figure, medianAndRange, printTable } from "./support/figures.ts";
+import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
+import { medianAndRange, metric, printTable } from "./support/figures.ts";
 import { CASES, type Case, RUNS, type Times } from "./support/room/cases.ts";
 import { LIBRARIES, type Library } from "./support/room/libraries.ts";
 import { type BenchStage, openBenchStage } from "./support/room/stage.ts";
 
-const USAGE = `npm run bench -- room [CASE…] [OPTIONS]: all of ${CASES.join(", ")} unless some are named.
+const USAGE = `npm run bench -- room [CASE…] [OPTIONS]: by default all of ${CASES.join(", ")}.
 Options:
   --only LIBRARY  ${LIBRARIES.join(", ")}; several separated by commas (all three)
-  --rounds N      how often everything is measured (9)`;
+  --rounds N      number of rounds (9)`;
 
 const { cases, libraries, rounds } = readArguments(() => {
   const { values, positionals } = parseArgs({
@@ -19,7 +19,7 @@ const { cases, libraries, rounds } = readArguments(() => {
   return {
     cases: someOf(positionals.length > 0 ? positionals.join() : undefined, CASES),
     libraries: someOf(values.only, LIBRARIES),
-    rounds: wholeNumber(values.rounds),
+    rounds: positiveInteger(values.rounds),
   };
 }, USAGE);
 
@@ -56,20 +56,20 @@ function report(results: readonly Result[]): void {
       ["failed", ...libraries.map(failed)],
     ],
   );
-  const figures = libraries.map((library) => [
+  const summary = libraries.map((library) => [
     library,
     Object.assign(
       { failed: failed(library) },
-      ...fields.map((field) => figure(field, values(library, field))),
+      ...fields.map((field) => metric(field, values(library, field))),
     ),
   ]);
-  console.log(JSON.stringify({ bench: "room", rounds, ...Object.fromEntries(figures) }));
+  console.log(JSON.stringify({ bench: "room", rounds, ...Object.fromEntries(summary) }));
 }
 
 const stage = await openBenchStage(libraries);
 const results: Result[] = [];
 try {
-  console.log("Not counted, while browser and servers warm up:");
+  console.log("Warm-up, not counted:");
   for (const library of libraries) await measure(stage, "two", library);
   for (let round = 0; round < rounds; round++) {
     console.log(`Round ${round + 1} of ${rounds}:`);

@@ -1,4 +1,4 @@
-// Ten times the usual size: a manifest of 100,000 files and a film of 10 hours, against a tenth of each.
+// Large manifests: 100,000 files and a 10-hour video, against a tenth of each.
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
@@ -13,8 +13,8 @@ import {
 import { median } from "../test/support/median.ts";
 import { blankPage } from "../test/support/pages/stage.ts";
 import { waitForStats } from "../test/support/pages/visit.ts";
-import { readArguments, wholeNumber } from "./support/arguments.ts";
-import { fieldName, figure, medianAndRange, printTable } from "./support/figures.ts";
+import { positiveInteger, readArguments } from "./support/arguments.ts";
+import { fieldName, medianAndRange, metric, printTable } from "./support/figures.ts";
 import { PairStage, SETTLE_MS } from "./support/pair-stage.ts";
 import { countCost } from "./support/transfer-cost.ts";
 
@@ -24,7 +24,7 @@ const CASES = {
   film: { counts: [900, 9000], sizeBytes: 800_000, playing: true },
 } as const;
 const FETCHED = 30;
-const FIGURES = {
+const RESULTS = {
   readyMs: "ready, ms",
   memoryMb: "memory, MB",
   fetchMs: "30 fetches, ms",
@@ -32,17 +32,17 @@ const FIGURES = {
 };
 
 type Case = (typeof CASES)[keyof typeof CASES];
-type Round = Record<keyof typeof FIGURES, number>;
+type Round = Record<keyof typeof RESULTS, number>;
 
 const rounds = readArguments(
-  () => wholeNumber(process.argv[2] ?? "3"),
-  "npm run bench -- scale [ROUNDS]: three rounds, unless another number is given.",
+  () => positiveInteger(process.argv[2] ?? "3"),
+  "npm run bench -- scale [ROUNDS]: three rounds by default.",
 );
 
 async function main(): Promise<void> {
-  const figures = { bench: "scale", rounds };
+  const summary = { bench: "scale", rounds };
   const rows: string[][] = [];
-  const keys = Object.keys(FIGURES) as (keyof Round)[];
+  const keys = Object.keys(RESULTS) as (keyof Round)[];
   for (const [name, one] of Object.entries(CASES)) {
     const [small = [], large = []] = await measureCase(one);
     for (const [at, all] of [small, large].entries())
@@ -58,17 +58,17 @@ async function main(): Promise<void> {
     for (const key of keys) {
       const field = fieldName(name, key);
       const growth = large.map((round, at) => round[key] / (small[at]?.[key] ?? 0));
-      Object.assign(figures, {
+      Object.assign(summary, {
         [field]: [small, large].map((all) => Math.round(median(all.map((round) => round[key])))),
       });
-      Object.assign(figures, figure(`${field}Growth`, growth));
+      Object.assign(summary, metric(`${field}Growth`, growth));
     }
   }
-  printTable(["", ...Object.values(FIGURES)], rows);
-  console.log(JSON.stringify(figures));
+  printTable(["", ...Object.values(RESULTS)], rows);
+  console.log(JSON.stringify(summary));
 }
 
-/** The rounds of each size, in turns. */
+/** The rounds of each size, alternating. */
 async function measureCase(one: Case): Promise<Round[][]> {
   const names = Array.from({ length: FETCHED }, (_, at) => `real-${at}.bin`);
   const files = Object.fromEntries(names.map((name) => [name, randomBytes(one.sizeBytes)]));
@@ -94,7 +94,7 @@ async function measureCase(one: Case): Promise<Round[][]> {
   }
 }
 
-/** The real resources among made-up ones of their size, `count` in all. */
+/** The real resources among synthetic ones of the same size, `count` in all. */
 function padded(real: readonly Resource[], count: number): Resource[] {
   const step = Math.floor(count / real.length);
   const { sizeBytes = 0 } = real[0] ?? {};
@@ -120,7 +120,7 @@ async function measure(pair: PairStage, names: readonly string[], playing: boole
   await pause(SETTLE_MS);
   const counted = countCost(pair.sender, pair.receiver);
   const fetchMs = await fetchInTurn(viewer, names, playing);
-  // The seconds for a GB, of a GB.
+  // Seconds per GB × 1 GB: the CPU time itself.
   const { sending, receiving } = counted(1e9);
   await waitForStats({ page: viewer }, ({ offloadRatio }) => offloadRatio === 1, 1);
   const round = {
@@ -148,7 +148,7 @@ function fetchInTurn(page: Page, names: readonly string[], playing: boolean): Pr
   );
 }
 
-/** Objects and buffers of the page and its worker, after a collection. */
+/** Objects and buffers of the page and its worker, after garbage collection. */
 async function heldMb(page: Page): Promise<number> {
   let bytes = 0;
   for (const session of [await page.createCDPSession(), ...page.workers().map(({ client }) => client)]) {

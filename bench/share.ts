@@ -1,6 +1,6 @@
-// A share between pages: rate, copies in a crowd beside WebTorrent, memory, ten thousand files, and the wait for a first byte.
+// File sharing: throughput and sender upload against WebTorrent, memory, 10,000 files, and time to first byte.
 import { openShareStage, type ShareStage } from "../test/support/pages/share-stage.ts";
-import { goBehindLine } from "./support/limited-line.ts";
+import { limitBandwidth } from "./support/limited-line.ts";
 import { crowdCase } from "./support/share/crowd-case.ts";
 import { firstByteCase } from "./support/share/first-byte-case.ts";
 import { memoryCase } from "./support/share/memory-case.ts";
@@ -21,15 +21,15 @@ const RUNS: Readonly<Record<Case, Run>> = {
 async function main(): Promise<void> {
   const options = shareBenchOptions();
   const { lineMbit } = options;
-  if (lineMbit !== undefined) await goBehindLine(lineMbit);
+  if (lineMbit !== undefined) await limitBandwidth(lineMbit);
   const stage = await openShareStage();
-  const figures: Record<string, unknown> = {};
+  const summary: Record<string, unknown> = {};
   try {
-    for (const name of options.cases) Object.assign(figures, await RUNS[name](stage, options));
+    for (const name of options.cases) Object.assign(summary, await RUNS[name](stage, options));
   } finally {
     await stage.close();
   }
-  console.log(JSON.stringify({ bench: "share", rounds: options.rounds, lineMbit, ...figures }));
+  console.log(JSON.stringify({ bench: "share", rounds: options.rounds, lineMbit, ...summary }));
 }
 
 await main();

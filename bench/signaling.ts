@@ -1,4 +1,4 @@
-// The signaling server beside bittorrent-tracker and bare ws: speed, memory, and what it withstands.
+// The signaling server against bittorrent-tracker and bare ws: throughput, memory, and behaviour under abuse.
 import { printTable } from "./support/figures.ts";
 import { announceCase } from "./support/signaling/announce-case.ts";
 import { clusterCase } from "./support/signaling/cluster-case.ts";

@@ -1,21 +1,21 @@
-// Time from navigation to the first frame, alone and into a swarm, ÷ that of plain hls.js.
+// Time from navigation to the first frame, without and with peers, ÷ that of plain hls.js.
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../test/support/median.ts";
 import type { Engine } from "../test/support/video/engines.ts";
 import { hasFrame, type VideoViewer } from "../test/support/video/viewer.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, figure, medianAndRange, printTable, rounded, sum } from "./support/figures.ts";
-import { type FilmSite, filmSite } from "./support/film-site.ts";
+import { fieldName, medianAndRange, metric, printTable, rounded, sum } from "./support/figures.ts";
+import { type VideoSite, videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
-import { film } from "./support/media-recipes.ts";
+import { video } from "./support/media-recipes.ts";
 import { inTurn } from "./support/turns.ts";
-import { HOME_LINE, openVideoStage, type VideoStage } from "./support/video-stage.ts";
+import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 type Case = "alone" | "joining";
 const CASES: readonly Case[] = ["alone", "joining"];
-/** A start takes a second or two and varies much: each run is several of them. */
+/** Startup takes a second or two and varies widely, so each run has several. */
 const STARTS_A_RUN = 4;
-/** How many watch already when a viewer joins. */
+/** Viewers that are already watching when another joins. */
 const SWARM = 2;
 const START_WITHIN_MS = 30_000;
 
@@ -23,14 +23,14 @@ interface Measured {
   readonly engine: Engine;
   readonly name: Case;
   readonly turn: number;
-  /** Null when it never came. */
+  /** Null if no frame was shown. */
   readonly firstFrameMs: number | null;
 }
 
 async function main(): Promise<void> {
   const options = benchOptions({ viewers: [], cases: CASES });
   const { runs, container, playlist, segments, engines } = options;
-  const site = await filmSite({ media: await openMedia(film(container)), segments, playlist });
+  const site = await videoSite({ media: await openMedia(video(container)), segments, playlist });
   const names = CASES.filter((name) => options.cases.includes(name));
   const measured: Measured[] = [];
   const stage = await openVideoStage({ engines, files: site.files });
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
   }
   const of = (engine: Engine, name: Case) =>
     measured.filter((one) => one.engine === engine && one.name === name);
-  /** Turn by turn, against plain hls.js's start just before or after. */
+  /** Compared with the plain hls.js startup just before or after. */
   const ratiosOf = (engine: Engine, name: Case) =>
     of(engine, name).flatMap(({ turn, firstFrameMs }) => {
       const plain = of("plain", name).find((one) => one.turn === turn)?.firstFrameMs;
@@ -61,9 +61,9 @@ async function main(): Promise<void> {
       ]),
     ),
   );
-  const figures = engines.map((engine) => {
+  const summary = engines.map((engine) => {
     const times = names.map((name) =>
-      figure(fieldName(engine, `${name}FirstFrameMs`), timesOf(engine, name)),
+      metric(fieldName(engine, `${name}FirstFrameMs`), timesOf(engine, name)),
     );
     const never = sum(names.map((name) => of(engine, name).length - timesOf(engine, name).length));
     if (engine === "plain") return Object.assign({}, ...times);
@@ -71,15 +71,15 @@ async function main(): Promise<void> {
     const worst = Math.max(...ratios.map(({ values }) => median(values)));
     return Object.assign(
       { [fieldName(engine, "firstFrameRatio")]: rounded(worst), [fieldName(engine, "neverStarted")]: never },
-      ...ratios.map(({ name, values }) => figure(fieldName(engine, `${name}FirstFrameRatio`), values)),
+      ...ratios.map(({ name, values }) => metric(fieldName(engine, `${name}FirstFrameRatio`), values)),
       ...times,
     );
   });
   console.log(
     JSON.stringify(
       Object.assign(
-        { bench: "startup", runs, startsARun: STARTS_A_RUN, container, playlist, line: HOME_LINE },
-        ...figures,
+        { bench: "startup", runs, startsARun: STARTS_A_RUN, container, playlist, line: HOME_LINK },
+        ...summary,
       ),
     ),
   );
@@ -87,7 +87,7 @@ async function main(): Promise<void> {
 
 async function measure(given: {
   readonly stage: VideoStage;
-  readonly site: FilmSite;
+  readonly site: VideoSite;
   readonly engines: readonly Engine[];
   readonly name: Case;
   readonly turns: number;
@@ -99,7 +99,7 @@ async function measure(given: {
   const open = (engine: Engine, swarm: string) => stage.open({ engine, playlist, manifest, swarm });
   try {
     if (name === "joining") {
-      // All engines' viewers at once, so that the machine is equally busy for each viewer that joins.
+      // All engines' viewers play concurrently, so that the machine is equally busy for each viewer that joins.
       for (const engine of engines)
         for (let i = 0; i < SWARM; i++) present.push(await open(engine, "joining"));
       for (const viewer of present) await viewer.until(hasFrame, START_WITHIN_MS);

@@ -1,7 +1,7 @@
-// A whole page of 100 assets with and without Rivulet: copies that leave the origin, time until complete, main-thread work.
+// A page of 100 assets with and without Rivulet: origin egress, load time and main-thread work.
 import { makeAssets } from "../test/support/pages/page-with-assets.ts";
 import { openSite, type Site } from "../test/support/pages/page-with-assets-stage.ts";
-import { HOME_LINE } from "./support/video-stage.ts";
+import { HOME_LINK } from "./support/video-stage.ts";
 import { aloneCase } from "./support/whole-page/alone.ts";
 import { coldCase } from "./support/whole-page/cold.ts";
 import { mainThreadCase } from "./support/whole-page/main-thread.ts";
@@ -22,12 +22,12 @@ const RUNS: Readonly<Record<Case, Run>> = {
 
 async function main(): Promise<void> {
   const options = wholePageOptions();
-  if (!HAS_WORKER) console.log("The build has no Service Worker: what needs it is left out.");
-  const site = await openSite({ assets: makeAssets(options.page), line: HOME_LINE });
-  const figures: Record<string, unknown> = {};
+  if (!HAS_WORKER) console.log("The build has no Service Worker: the cases that need it are skipped.");
+  const site = await openSite({ assets: makeAssets(options.page), line: HOME_LINK });
+  const summary: Record<string, unknown> = {};
   try {
     for (const name of CASES.filter((name) => options.cases.includes(name)))
-      Object.assign(figures, await RUNS[name](site, options));
+      Object.assign(summary, await RUNS[name](site, options));
   } finally {
     await site.close();
   }
@@ -40,8 +40,8 @@ async function main(): Promise<void> {
       viewers,
       assets: page.count,
       totalBytes,
-      line: HOME_LINE,
-      ...figures,
+      line: HOME_LINK,
+      ...summary,
     }),
   );
 }

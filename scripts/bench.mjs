@@ -7,7 +7,7 @@ import { SetupError } from "./setup/download.mjs";
 import { ensureBuilt, ensureInstalled, ensureTestPackages } from "./setup/ensure.mjs";
 import { ensureProgram } from "./setup/programs.mjs";
 
-/** These play films that ffmpeg makes, and compare with P2P Media Loader unless `--only` names other engines. */
+/** These play videos that ffmpeg encodes, and compare with P2P Media Loader unless `--only` names other engines. */
 const VIDEO_BENCHES = ["abandon", "live", "poison", "startup", "vod"];
 
 const folder = join(root, "bench");
@@ -21,7 +21,7 @@ const names = existsSync(folder)
 const [name, ...args] = process.argv.slice(2);
 if (names.includes(name)) process.exitCode = bench();
 else {
-  if (name !== undefined) console.error(`There is no program bench/${name}.ts.`);
+  if (name !== undefined) console.error(`There is no benchmark bench/${name}.ts.`);
   console.log(`npm run bench -- NAME, where NAME is one of:\n${names.map(describe).join("\n")}`);
   process.exitCode = 2;
 }
@@ -61,7 +61,7 @@ function bench() {
   return status ?? 1;
 }
 
-/** A pair and a crowd have WebTorrent beside them. A case is named by a word; with none of them named all run. */
+/** `pair` and `crowd` compare with WebTorrent. Without a named case, all run. */
 function mayRunWebTorrent() {
   return args.includes("pair") || args.includes("crowd") || !/^[a-z]/.test(args[0] ?? "");
 }

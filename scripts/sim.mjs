@@ -6,9 +6,9 @@ import { SetupError } from "./setup/download.mjs";
 import { ensureInstalled } from "./setup/ensure.mjs";
 import { packagesOutside } from "./test/files.mjs";
 
-/** A world of 15,000 engines needs some gigabytes; Node's own limit may be lower. */
+/** A simulation of 15,000 engines needs some gigabytes; Node's own limit may be lower. */
 const HEAP_MEBIBYTES = 8192;
-/** With Node's 16, what is on its way between thousands of hosts outlives the young generation, and is copied twice. */
+/** With Node's 16, data in flight between thousands of hosts outlives the young generation, and is copied twice. */
 const YOUNG_MEBIBYTES = 256;
 
 process.exitCode = await simulate();
@@ -33,7 +33,7 @@ async function simulate() {
   return status ?? 1;
 }
 
-/** One file of plain JavaScript: what loaders do to each function, to keep its name, would cost half as much again. */
+/** Bundles to plain JavaScript: tsx wraps each function to keep its name, which would take 50 % longer. */
 async function bundle() {
   const { build } = await import("esbuild");
   const outfile = join(root, "node_modules/.cache/rivulet/sim.mjs");

@@ -1,4 +1,4 @@
-// `npm start`: sees to it that everything is there, then runs the demo. Plain JavaScript, because packages may be missing.
+// `npm start`: installs and builds what is missing, then runs the demo. Plain JavaScript, because packages may be missing.
 import { spawn } from "node:child_process";
 import { root } from "./root.mjs";
 import { SetupError } from "./setup/download.mjs";
@@ -29,13 +29,13 @@ async function start(args) {
   return runServer(args);
 }
 
-/** ffmpeg draws the clock into the live channel. Without it the channel shows the same picture without a clock. */
+/** ffmpeg draws the clock into the live channel. Without it the channel has no clock. */
 function offerFfmpeg() {
   try {
     ensureProgram("ffmpeg");
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
-    console.error(`${error.message} Until then, the live channel has no clock in its picture.`);
+    console.error(`${error.message} Until then, the live channel shows no clock.`);
   }
 }
 

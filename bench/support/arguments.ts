@@ -1,4 +1,4 @@
-/** Runs what reads a bench's command line. `--help` prints how it is called and ends the program; so does a mistake. */
+/** Runs a bench's argument parser. `--help` and invalid arguments print the usage and exit. */
 export function readArguments<Options>(read: () => Options, usage: string): Options {
   if (process.argv.includes("--help")) {
     console.log(usage);
@@ -12,23 +12,23 @@ export function readArguments<Options>(read: () => Options, usage: string): Opti
   }
 }
 
-export function wholeNumber(text: string): number {
+export function positiveInteger(text: string): number {
   const number = Number(text);
-  if (!Number.isInteger(number) || number < 1) throw new Error(`"${text}" is no whole number of at least 1.`);
+  if (!Number.isInteger(number) || number < 1) throw new Error(`"${text}" is not a positive integer.`);
   return number;
 }
 
-export function wholeNumbers(text: string): number[] {
-  return text.split(",").map(wholeNumber);
+export function positiveIntegers(text: string): number[] {
+  return text.split(",").map(positiveInteger);
 }
 
 export function oneOf<Name extends string>(text: string, names: readonly Name[]): Name {
   const found = names.find((name) => name === text);
-  if (found === undefined) throw new Error(`"${text}" is none of ${names.join(", ")}.`);
+  if (found === undefined) throw new Error(`"${text}" is not one of ${names.join(", ")}.`);
   return found;
 }
 
-/** The names that a text lists, separated by commas, in the order of `names`; all of them without a text. */
+/** The names in a comma-separated list, in the order of `names`; all of them without a list. */
 export function someOf<Name extends string>(
   text: string | undefined,
   names: readonly Name[],

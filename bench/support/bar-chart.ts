@@ -1,4 +1,4 @@
-/** The figures that the chart shows: by bench, the fields of its last line. */
+/** The results in the chart: for each bench, the fields of its JSON line. */
 export type Charted = Readonly<Record<string, Readonly<Record<string, number>>>>;
 
 interface Panel {
@@ -13,7 +13,7 @@ interface Panel {
 const PANELS: readonly Panel[] = [
   {
     bench: "vod",
-    title: "Copies of a film from the origin",
+    title: "Origin egress, in copies of the video",
     note: "six viewers; fewer is better",
     bars: {
       copiesPerSegment6: "Rivulet",
@@ -24,7 +24,7 @@ const PANELS: readonly Panel[] = [
   },
   {
     bench: "main-thread",
-    title: "Work on the page's thread",
+    title: "Main-thread CPU time",
     note: "ms while 100 MB arrive; less is better",
     bars: {
       threadMs: "Rivulet",
@@ -35,8 +35,8 @@ const PANELS: readonly Panel[] = [
   },
   {
     bench: "share",
-    title: "A file between two browsers",
-    note: "MB a second; more is better",
+    title: "Throughput between two browsers",
+    note: "MB/s; more is better",
     bars: {
       pairShareMbPerSecond: "Rivulet",
       pairWebtorrentMbPerSecond: "WebTorrent",
@@ -46,7 +46,7 @@ const PANELS: readonly Panel[] = [
   },
   {
     bench: "signaling",
-    title: "Announces a second",
+    title: "Announces per second",
     note: "one core of the server; more is better",
     bars: {
       announcesPerSecond1000: "Rivulet",
@@ -56,20 +56,20 @@ const PANELS: readonly Panel[] = [
   },
 ];
 
-/** Takes over what a bench printed. Throws unless its last line has all figures of one panel. */
+/** Imports a bench's output. Throws unless its last line has all results of one panel. */
 export function withOutput(charted: Charted, output: string): Charted {
   const last = output.trimEnd().split("\n").at(-1) ?? "";
-  const figures = last.startsWith("{") ? JSON.parse(last) : {};
-  const panel = PANELS.find(({ bench }) => bench === figures.bench);
-  if (!panel) throw new Error("A file does not end with the figures of a bench that the chart shows.");
-  const fields = Object.keys(panel.bars).map((field) => [field, figureOf(panel, figures, field)]);
+  const summary = last.startsWith("{") ? JSON.parse(last) : {};
+  const panel = PANELS.find(({ bench }) => bench === summary.bench);
+  if (!panel) throw new Error("A file does not end with the results of a charted bench.");
+  const fields = Object.keys(panel.bars).map((field) => [field, resultOf(panel, summary, field)]);
   return { ...charted, [panel.bench]: Object.fromEntries(fields) };
 }
 
-function figureOf({ bench }: Panel, figures: Charted[string] | undefined, field: string): number {
-  const value = figures?.[field];
+function resultOf({ bench }: Panel, summary: Charted[string] | undefined, field: string): number {
+  const value = summary?.[field];
   if (typeof value !== "number")
-    throw new Error(`The figures of ${bench} lack ${field}: run it with all rivals.`);
+    throw new Error(`The results of ${bench} lack ${field}: run it with all baselines.`);
   return value;
 }
 
@@ -102,10 +102,10 @@ ${panels.join("\n")}
 `;
 }
 
-function drawPanel(panel: Panel, figures: Charted[string] | undefined): string {
+function drawPanel(panel: Panel, summary: Charted[string] | undefined): string {
   const bars = Object.entries(panel.bars).map(([field, label]) => ({
     label,
-    value: figureOf(panel, figures, field),
+    value: resultOf(panel, summary, field),
   }));
   const most = Math.max(...bars.map(({ value }) => value));
   const rows = bars.map(({ label, value }, at) => {

@@ -6,8 +6,7 @@ export const WARM_UP_BYTES = 64 * 65_536;
 
 /**
  * Sends bytes from one page to another over a bare RTCDataChannel: 64 KiB messages, two watermarks, nothing else.
- * Returns the milliseconds for that many bytes after the first `WARM_UP_BYTES`, when the channel has its slow start
- * behind it.
+ * Returns the milliseconds for that many bytes after the first `WARM_UP_BYTES`, when the channel is past slow start.
  */
 export async function bareTransfer(options: {
   sender: Page;

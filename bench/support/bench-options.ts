@@ -1,11 +1,11 @@
 import { parseArgs } from "node:util";
 import { ENGINES, type Engine } from "../../test/support/video/engines.ts";
-import { oneOf, readArguments, someOf, wholeNumber, wholeNumbers } from "./arguments.ts";
+import { oneOf, positiveInteger, positiveIntegers, readArguments, someOf } from "./arguments.ts";
 import type { Container } from "./media-recipes.ts";
 
 const ARRIVALS = ["simultaneous", "staggered"] as const;
 
-/** How a video bench is called; every one takes the same options, and ignores those that mean nothing to it. */
+/** Options of the video benches. Each ignores those that do not apply to it. */
 export interface BenchOptions {
   readonly runs: number;
   readonly engines: readonly Engine[];
@@ -15,7 +15,7 @@ export interface BenchOptions {
   readonly container: Container;
   /** The parts of the bench to run. */
   readonly cases: readonly string[];
-  /** How viewers come, in `copies`. */
+  /** Arrival patterns, in `copies`. */
   readonly arrivals: readonly (typeof ARRIVALS)[number][];
   /** `media`: the rendition's own playlist, for which hls.js buffers 30 s ahead; `master`: one that has its bit rate. */
   readonly playlist: "media" | "master";
@@ -23,15 +23,15 @@ export interface BenchOptions {
 }
 
 const USAGE = `Options:
-  --runs N           how often everything is measured (5); a number alone means the same
+  --runs N           number of runs (5); also as a positional argument
   --only ENGINE      plain, rivulet or p2pml; several separated by commas (all three)
-  --viewers N        sizes of the swarms, separated by commas
-  --segments N       play only so many segments
-  --cases NAME       run only these parts, separated by commas
+  --viewers N        swarm sizes, separated by commas
+  --segments N       play only the first N segments
+  --cases NAME       run only these cases, separated by commas
   --arrivals NAME    simultaneous or staggered (both)
   --container NAME   fmp4 or ts (fmp4)
-  --playlist NAME    media or master: what the player is given, where there is one rendition (media)
-  --verbose          tell of every viewer`;
+  --playlist NAME    media or master: the playlist to load for a single rendition (media)
+  --verbose          print results for each viewer`;
 
 export function benchOptions(defaults: {
   readonly viewers: readonly number[];
@@ -53,10 +53,10 @@ export function benchOptions(defaults: {
       },
     });
     return {
-      runs: wholeNumber(values.runs ?? positionals[0] ?? "5"),
+      runs: positiveInteger(values.runs ?? positionals[0] ?? "5"),
       engines: someOf(values.only, ENGINES),
-      viewers: values.viewers === undefined ? defaults.viewers : wholeNumbers(values.viewers),
-      segments: values.segments === undefined ? undefined : wholeNumber(values.segments),
+      viewers: values.viewers === undefined ? defaults.viewers : positiveIntegers(values.viewers),
+      segments: values.segments === undefined ? undefined : positiveInteger(values.segments),
       container: oneOf(values.container, ["fmp4", "ts"]),
       cases: someOf(values.cases, defaults.cases),
       arrivals: someOf(values.arrivals, ARRIVALS),

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** What a browser's processes hold, bytes: memory of their own and their part of what they share, without mapped files. */
+/** Memory of a browser's processes, bytes: private plus proportional shared memory, without mapped files. */
 export interface ProcessMemory {
-  /** The processes of its pages. */
+  /** Renderer processes. */
   readonly renderer: number;
-  /** The process that has all sockets. */
+  /** The network process. */
   readonly network: number;
   /** The browser itself, graphics, storage. */
   readonly others: number;
@@ -20,7 +20,7 @@ export function browserMemory(browserPid: number): ProcessMemory {
 /** The kernel counts in hundredths of a second, on every architecture that Chromium runs on. */
 const TICKS_PER_SECOND = 100;
 
-/** The processor time that all processes of a browser have used so far, s. Linux only. */
+/** The CPU time that all processes of a browser have used so far, s. Linux only. */
 export function browserSeconds(browserPid: number): number {
   let ticks = 0;
   for (const pid of family(browserPid)) {
@@ -36,7 +36,7 @@ function statOf(pid: number | string): string[] {
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
 
-/** A process and all that come of it: renderers are children of a helper that Chromium forks them from. */
+/** A process and its descendants: renderers are children of a helper that Chromium forks them from. */
 function family(first: number): number[] {
   const children = new Map<number, number[]>();
   for (const name of readdirSync("/proc")) {
@@ -58,7 +58,7 @@ function kindOf(pid: number): keyof ProcessMemory {
 function heldBytes(pid: number): number {
   const text = read(`/proc/${pid}/smaps_rollup`);
   const kilobytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB$`, "m").exec(text)?.[1] ?? 0);
-  // Pages of the program's file, which come in as its code is first used, are not what a transfer holds.
+  // File-backed pages are the program's code, which a transfer does not allocate.
   return (kilobytes("Pss_Anon") + kilobytes("Pss_Shmem") + kilobytes("SwapPss")) * 1024;
 }
 

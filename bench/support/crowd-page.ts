@@ -10,7 +10,7 @@ export interface Visit {
   /** From making the instance to the last byte, ms. */
   readonly elapsedMs: number;
   readonly sha256: string;
-  /** How often no known peer had the file, so that the origin was asked, which refused. */
+  /** How often no known peer had the file, so that the request went to the origin and failed. */
   readonly refusals: number;
 }
 
@@ -59,7 +59,7 @@ export function visit(viewer: Viewer, signal: string, path: string): Promise<Vis
   );
 }
 
-/** A closed context fires no `pagehide`, so its connections would keep their places at the seeder in the next round. */
+/** A closed context fires no `pagehide`, so its connections would keep their slots at the seeder in the next round. */
 export async function leave(viewer: Viewer): Promise<void> {
   await viewer.page.goto("about:blank");
   await viewer.close();

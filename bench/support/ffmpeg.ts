@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { program } from "../../scripts/setup/programs.mjs";
 
-/** Films are encoded once, and kept here. */
+/** Cache of encoded videos. */
 export const MEDIA_CACHE = new URL("../../node_modules/.cache/rivulet-media/", import.meta.url);
 
-/** H.264 that is padded to this rate, so that all parts of a film have the same size. */
+/** H.264 that is padded to this rate, so that all segments have the same size. */
 export function constantRate(bitsPerSecond: number, framesBetweenKeys: number): readonly string[] {
   const [rate, keyEvery] = [String(bitsPerSecond), String(framesBetweenKeys)];
   return [

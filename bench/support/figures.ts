@@ -1,7 +1,7 @@
 import { median } from "../../test/support/median.ts";
 
-/** A figure and its range, for the last line of a bench. */
-export function figure(name: string, values: readonly number[]): Record<string, unknown> {
+/** A result's median and range, for a bench's JSON line. */
+export function metric(name: string, values: readonly number[]): Record<string, unknown> {
   if (values.length === 0) return {};
   return { [name]: rounded(median(values)), [`${name}Range`]: range(values) };
 }
@@ -22,7 +22,7 @@ export function mean(values: readonly number[]): number {
   return values.length === 0 ? 0 : sum(values) / values.length;
 }
 
-/** A table with a head, for people. */
+/** Prints an aligned table with a header row. */
 export function printTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): void {
   const texts = [head, ...rows].map((row) => row.map(String));
   const widths = head.map((_, column) => Math.max(...texts.map((row) => row[column]?.length ?? 0)));
@@ -45,7 +45,7 @@ export function medianAndRange(values: readonly number[], digits = 2): string {
   return `${median(values).toFixed(digits)} (${least.toFixed(digits)}–${most.toFixed(digits)})`;
 }
 
-/** Rivulet's figures have the bare name; the others' begin with the engine's. */
+/** Rivulet's results have the bare name; the others are prefixed with their engine. */
 export function fieldName(engine: string, name: string): string {
   return engine === "rivulet" ? name : `${engine}${name[0]?.toUpperCase()}${name.slice(1)}`;
 }

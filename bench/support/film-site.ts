@@ -1,31 +1,31 @@
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import { firstSegments, type Media } from "./media-library.ts";
 
-/** A film as a site serves it: its files, Rivulet's manifest, and where they are. */
-export interface FilmSite {
+/** A video as a site serves it: its files, Rivulet's manifest, and their paths. */
+export interface VideoSite {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly manifest: string;
   readonly playlist: string;
-  readonly segments: readonly FilmSegment[];
+  readonly segments: readonly VideoSegment[];
   readonly seconds: number;
 }
 
-export interface FilmSegment {
+export interface VideoSegment {
   readonly path: string;
   readonly rendition: string;
   readonly bytes: number;
 }
 
-export interface FilmOptions {
+export interface VideoOptions {
   readonly media: Media;
-  /** The film is cut after this many segments. */
+  /** The video is truncated after this many segments. */
   readonly segments: number | undefined;
   /** Which playlist the player loads: see bench-options.ts. */
   readonly playlist: "media" | "master";
 }
 
-/** Serves a film below a folder of its own, named after its recipe. */
-export async function filmSite({ media, segments: limit, playlist }: FilmOptions): Promise<FilmSite> {
+/** Serves a video from its own folder, named after its recipe. */
+export async function videoSite({ media, segments: limit, playlist }: VideoOptions): Promise<VideoSite> {
   const { recipe, folder } = media;
   const at = `/${recipe.name}`;
   const count = Math.min(limit ?? recipe.segments, recipe.segments);

@@ -3,11 +3,11 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import type { Page } from "puppeteer-core";
 
-/** A home router's buffer: what the line sends in this time, s. */
+/** A home router's buffer: what the uplink sends in this time, s. */
 const BUFFER_SECONDS = 1;
 const PROBE_EVERY_MS = 100;
 
-/** One page's way out. */
+/** One page's uplink. */
 export interface KernelUplink {
   /** From now on the page's connections send through it. Must be called before the page is opened. */
   carry(page: Page): Promise<void>;
@@ -17,11 +17,11 @@ export interface KernelUplink {
   sentBytes(): number;
 }
 
-/** Uplinks that are queues of the kernel, for a program in a network namespace of its own (`limited-line.ts`). */
+/** Uplinks limited by kernel queues, for a program in its own network namespace (`bandwidth-limit.ts`). */
 export class KernelUplinks {
-  // One process for all commands: a port has to be on its line before its connection opens.
+  // One process for all commands: a port has to be assigned to its uplink before its connection opens.
   readonly #tc = spawn("tc", ["-force", "-batch", "-"], { stdio: ["pipe", "ignore", "inherit"] });
-  #lines = 0;
+  #count = 0;
   #ports = 0;
 
   constructor() {
@@ -29,16 +29,16 @@ export class KernelUplinks {
   }
 
   add(bytesPerSecond: number): KernelUplink {
-    const line = `1:${(++this.#lines).toString(16)}`;
+    const classId = `1:${(++this.#count).toString(16)}`;
     this.#run(
-      `class add dev lo parent 1: classid ${line} htb rate ${bytesPerSecond}bps burst 3k quantum 1500`,
+      `class add dev lo parent 1: classid ${classId} htb rate ${bytesPerSecond}bps burst 3k quantum 1500`,
     );
-    this.#run(`qdisc add dev lo parent ${line} bfifo limit ${bytesPerSecond * BUFFER_SECONDS}`);
+    this.#run(`qdisc add dev lo parent ${classId} bfifo limit ${bytesPerSecond * BUFFER_SECONDS}`);
     return {
-      carry: (page) => onPorts(page, (port) => this.#route(port, line)),
-      probe: () => probe((port) => this.#route(port, line)),
+      carry: (page) => onPorts(page, (port) => this.#route(port, classId)),
+      probe: () => probe((port) => this.#route(port, classId)),
       sentBytes: () => {
-        const shown = execFileSync("tc", ["-s", "class", "show", "dev", "lo", "classid", line]);
+        const shown = execFileSync("tc", ["-s", "class", "show", "dev", "lo", "classid", classId]);
         return Number(/Sent (\d+)/.exec(String(shown))?.[1]);
       },
     };
@@ -49,10 +49,12 @@ export class KernelUplinks {
   }
 
   /** Ports are used again, so a later rule comes before the earlier ones. */
-  #route(port: number, line: string): void {
+  #route(port: number, classId: string): void {
     const handle = `800::${(0xfff - ++this.#ports).toString(16)}`;
     const match = `match ip protocol 17 0xff match ip sport ${port} 0xffff`;
-    this.#run(`filter add dev lo parent 1: protocol ip prio 1 handle ${handle} u32 ${match} flowid ${line}`);
+    this.#run(
+      `filter add dev lo parent 1: protocol ip prio 1 handle ${handle} u32 ${match} flowid ${classId}`,
+    );
   }
 
   #run(command: string): void {

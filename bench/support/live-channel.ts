@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { LiveChannel } from "../../test/support/live-channel.ts";
 import type { Media } from "./media-library.ts";
 
-/** A channel that shows an encoded film once, from a folder, which must be empty. */
+/** A live channel that publishes an encoded video once, into a folder that must be empty. */
 export async function liveChannel(options: {
   readonly media: Media;
   readonly folder: string;
@@ -12,7 +12,7 @@ export async function liveChannel(options: {
   const { media, folder, windowSegments } = options;
   const { segmentSeconds, container, renditions } = media.recipe;
   const [files = []] = media.segments.values();
-  /** As packagers do: nobody sees half a file. */
+  /** Atomically, as packagers do. */
   const write = async (name: string, bytes: Uint8Array) => {
     const draft = join(folder, `${name}.tmp`);
     await writeFile(draft, bytes);

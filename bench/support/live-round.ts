@@ -11,12 +11,12 @@ import { startManifestWatcher } from "./manifest-watcher.ts";
 import type { Media } from "./media-library.ts";
 import type { VideoStage } from "./video-stage.ts";
 
-/** A viewer without a picture after this time counts as hung, ms. */
+/** A viewer without a first frame after this time counts as hung, ms. */
 const JOIN_WITHIN_MS = 30_000;
 
 /**
- * Together, viewers ask for the playlist in the same moment, again and again; otherwise their requests spread over a
- * segment's time, as those of strangers do.
+ * Viewers that start together reload the playlist in lockstep; otherwise their requests spread over a segment's
+ * duration, as those of real viewers do.
  */
 export type Arrival = "together" | "spread";
 
@@ -26,7 +26,7 @@ export interface LiveRoundOptions {
   readonly root: string;
   readonly media: Media;
   readonly engine: Engine;
-  /** False: the viewers' browsers lack Ed25519, so that Rivulet goes by the manifest alone. */
+  /** False: the viewers' browsers lack Ed25519, so that Rivulet uses only the manifest. */
   readonly chain: boolean;
   readonly viewers: number;
   readonly arrival: Arrival;
@@ -39,13 +39,13 @@ export interface LiveRound {
   /** Bytes that left the origin ÷ bytes, over the counted segments, and of each. */
   readonly copies: number;
   readonly bySegment: readonly number[];
-  /** Bytes of manifests and links that left the origin for all viewers, for each segment after everybody had joined. */
+  /** Bytes of manifests and chain entries that left the origin for all viewers, for each segment after everybody had joined. */
   readonly listingBytes: number;
   readonly listingRequests: number;
   /** The same until then, for each viewer: the first manifests. */
   readonly joiningBytes: number;
   readonly reports: readonly PlayerReport[];
-  /** Viewers that had no picture in time, or do not answer. */
+  /** Viewers that showed no frame in time, or do not respond. */
   readonly hung: number;
   readonly console: readonly string[];
 }

@@ -8,7 +8,7 @@ import { AUDIO_BITS_PER_SECOND, type MediaRecipe, type Rendition } from "./media
 
 const CACHE = fileURLToPath(MEDIA_CACHE);
 const FRAMES_PER_SECOND = 24;
-/** Raise it when the commands below change, so that films in the cache are encoded again. */
+/** Raise it when the commands below change, so that cached videos are encoded again. */
 const VERSION = 1;
 
 /** One stream's files by their name below its folder, such as `main/000.m4s`. */
@@ -81,7 +81,7 @@ function encodeRendition(recipe: MediaRecipe, rendition: Rendition, folder: stri
 
 function masterPlaylist({ renditions }: MediaRecipe): string {
   const entries = renditions.flatMap(({ name, width, height, videoBitsPerSecond }) => {
-    // Containers and the audio's own cost come on top.
+    // Allows for container overhead and audio.
     const bandwidth = Math.ceil((videoBitsPerSecond + AUDIO_BITS_PER_SECOND) * 1.05);
     const codecs = "avc1.4d401e,mp4a.40.2";
     return [
@@ -92,7 +92,7 @@ function masterPlaylist({ renditions }: MediaRecipe): string {
   return ["#EXTM3U", "#EXT-X-VERSION:7", ...entries, ""].join("\n");
 }
 
-/** The first segments of a playlist that ffmpeg wrote, as a whole film. */
+/** The first segments of a playlist that ffmpeg wrote, as a complete VOD playlist. */
 export function firstSegments(playlist: string, count: number): string {
   const lines = playlist.split("\n");
   const at = lines.findIndex((line, i) => countOf(lines, i) === count && !line.startsWith("#"));

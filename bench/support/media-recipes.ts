@@ -1,4 +1,4 @@
-/** How one stream is encoded. The name of its folder in the cache is made of all of it. */
+/** How one stream is encoded. All fields go into the name of its cache folder. */
 export interface MediaRecipe {
   readonly name: string;
   readonly segments: number;
@@ -13,18 +13,18 @@ export interface Rendition {
   readonly name: string;
   readonly width: number;
   readonly height: number;
-  /** Of the pictures alone; they are padded to it, so that every segment weighs the same. */
+  /** Of the video track, which is padded to it so that all segments have the same size. */
   readonly videoBitsPerSecond: number;
 }
 
 export const AUDIO_BITS_PER_SECOND = 64_000;
 
-// Small pictures: the bench is of the network, and six viewers decode on the same few cores.
+// Low resolution: the bench measures the network, and six viewers decode on the same few cores.
 const MAIN: Rendition = { name: "main", width: 426, height: 240, videoBitsPerSecond: 1_500_000 };
 
 /** Two minutes, 0.8 MB a segment. */
-export function film(container: Container): MediaRecipe {
-  return { name: "film", segments: 30, segmentSeconds: 4, container, renditions: [MAIN] };
+export function video(container: Container): MediaRecipe {
+  return { name: "video", segments: 30, segmentSeconds: 4, container, renditions: [MAIN] };
 }
 
 /** The same in segments of a second, for a live window that moves fast. */

@@ -7,9 +7,9 @@ import { waitForStats } from "../../test/support/pages/visit.ts";
 import { watchedPage } from "../../test/support/pages/watched-page.ts";
 import { WARM_UP_BYTES } from "./bare-channel.ts";
 
-/** Where Rivulet's engine runs: where it chooses, or in the page, as where there can be no worker. */
-export const PLACES = { rivulet: "", inPage: 'data-engine-worker="off"' } as const;
-export type Place = keyof typeof PLACES;
+/** Where Rivulet's engine runs: where it does by default, or in the page, as without worker support. */
+export const ENGINE_HOSTS = { rivulet: "", inPage: 'data-engine-worker="off"' } as const;
+export type EngineHost = keyof typeof ENGINE_HOSTS;
 
 /** Pages that have just been opened keep the browser busy for a while, ms. */
 export const SETTLE_MS = 700;
@@ -31,7 +31,10 @@ export class PairStage {
   }
 
   static async open(bytes: number, options: Omit<StageOptions, "sizes"> = {}): Promise<PairStage> {
-    const stage = await openStage({ ...options, sizes: { "film.bin": bytes, "warm-up.bin": WARM_UP_BYTES } });
+    const stage = await openStage({
+      ...options,
+      sizes: { "video.bin": bytes, "warm-up.bin": WARM_UP_BYTES },
+    });
     const sender = await launchChromium({ args: IN_PARALLEL, networkEnabled: false });
     const receiver = await launchChromium({ args: IN_PARALLEL, networkEnabled: false });
     const close = async () => {
@@ -55,13 +58,13 @@ export class PairStage {
   }
 
   /** A page that has the file, and one that is connected to it and past the connection's slow start. */
-  async connect(place: Place, store: "memory" | "indexeddb"): Promise<{ seeder: Page; viewer: Page }> {
+  async connect(host: EngineHost, store: "memory" | "indexeddb"): Promise<{ seeder: Page; viewer: Page }> {
     const { origin, signalUrl } = this.stage;
-    const attributes = `data-store="${store}" data-patience-ms="60000" ${PLACES[place]}`;
+    const attributes = `data-store="${store}" data-patience-ms="60000" ${ENGINE_HOSTS[host]}`;
     origin.files.set("/pair.html", new TextEncoder().encode(blankPage(signalUrl, attributes)));
     const seeder = await this.page(this.sender, "/pair.html");
     await readFile(seeder, "warm-up.bin");
-    await readFile(seeder, "film.bin");
+    await readFile(seeder, "video.bin");
     const viewer = await this.page(this.receiver, "/pair.html");
     await waitForStats({ page: viewer }, ({ peers }) => peers.length === 1);
     await readFile(viewer, "warm-up.bin");
@@ -72,10 +75,10 @@ export class PairStage {
   /** From the request to the last byte, ms. Throws unless all came from the peer. */
   async fetchFromPeer(viewer: Page): Promise<number> {
     const before = this.stage.originBytes();
-    const { elapsedMs, bytes } = await readFile(viewer, "film.bin");
+    const { elapsedMs, bytes } = await readFile(viewer, "video.bin");
     if (bytes !== this.#bytes) throw new Error(`The page got ${bytes} bytes of ${this.#bytes}.`);
     if (this.stage.originBytes() !== before)
-      throw new Error("The origin was asked: this was no transfer between two peers.");
+      throw new Error("The origin got a request, so this was not a pure peer-to-peer transfer.");
     return elapsedMs;
   }
 }

@@ -5,7 +5,7 @@ import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
 import { isUnderWay, type VideoViewer } from "../../test/support/video/viewer.ts";
 import { sum } from "./figures.ts";
-import type { FilmSite } from "./film-site.ts";
+import type { VideoSite } from "./film-site.ts";
 import type { VideoStage } from "./video-stage.ts";
 import { wrongBytes } from "./wrong-bytes.ts";
 
@@ -15,22 +15,22 @@ export interface PoisonRound {
   readonly handedBytes: number;
   readonly stalls: number;
   readonly stallMs: number;
-  /** Viewers that did not come to the end of the film. */
+  /** Viewers that did not reach the end of the video. */
   readonly hung: number;
   readonly fromPeersBytes: number;
   /** From the servers' return until every viewer is connected to all others, ms; null when it never was. */
   readonly remeshMs: number | null;
-  /** The same for each viewer: the two who were there, the one who came in the outage, the one who came after. */
+  /** The same for each viewer: two from before the outage, one that joined during it, and one after. */
   readonly meshedMs: readonly (number | null)[];
 }
 
 export interface PoisonOptions {
   readonly stage: VideoStage;
-  readonly site: FilmSite;
+  readonly site: VideoSite;
   readonly engine: Engine;
 }
 
-/** A minute more than the film lasts. */
+/** A minute more than the video lasts. */
 const GRACE_MS = 60_000;
 const HONEST = 2;
 /** In the middle of a piece and of a segment. */
@@ -48,7 +48,7 @@ export function silence(options: PoisonOptions): Promise<PoisonRound> {
   return withBadPeer(options, (page) => fallSilentAfter(page, MESSAGES_BEFORE_SILENCE));
 }
 
-/** The bad peer comes first, so that the others ask it. */
+/** The bad peer comes first, so that the others request from it. */
 async function withBadPeer(
   options: PoisonOptions,
   misbehave: (page: Page) => Promise<void>,
@@ -68,7 +68,7 @@ async function withBadPeer(
   }
 }
 
-/** Two viewers watch, a third comes while nobody can introduce it, a fourth when that is over. */
+/** Two viewers watch, a third joins during the signaling outage, and a fourth after it. */
 export async function outage(options: PoisonOptions): Promise<PoisonRound> {
   const { stage, site } = options;
   const visit = opener(options);
@@ -77,11 +77,11 @@ export async function outage(options: PoisonOptions): Promise<PoisonRound> {
     viewers.push(await visit(), await visit());
     for (const viewer of viewers) await viewer.until(isUnderWay, GRACE_MS);
     await pause(2000);
-    await stage.cutIntroducers();
+    await stage.stopSignaling();
     const cutAt = performance.now();
     viewers.push(await visit());
     await pause(cutAt + OUTAGE_MS - performance.now());
-    await stage.mendIntroducers();
+    await stage.restoreSignaling();
     const backAt = performance.now();
     viewers.push(await visit());
     const others = viewers.length - 1;
@@ -94,7 +94,7 @@ export async function outage(options: PoisonOptions): Promise<PoisonRound> {
     );
     return await watchToTheEnd(site, viewers, meshedMs);
   } finally {
-    await stage.mendIntroducers();
+    await stage.restoreSignaling();
     for (const viewer of viewers) await viewer.close().catch(() => undefined);
   }
 }
@@ -114,7 +114,7 @@ function opener({ stage, site, engine }: PoisonOptions) {
 }
 
 async function watchToTheEnd(
-  site: FilmSite,
+  site: VideoSite,
   viewers: readonly VideoViewer[],
   meshedMs: readonly (number | null)[],
 ): Promise<PoisonRound> {

@@ -1,13 +1,13 @@
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
 import { sum } from "./figures.ts";
-import type { FilmSegment } from "./film-site.ts";
+import type { VideoSegment } from "./film-site.ts";
 import { copiesOfChosen, type Round } from "./swarm-round.ts";
 
 export interface RoundDetails {
   readonly label: string;
   readonly round: Round;
-  readonly segments: readonly FilmSegment[];
-  /** Of every segment and every viewer, too. */
+  readonly segments: readonly VideoSegment[];
+  /** Also prints each segment and viewer. */
   readonly verbose: boolean;
 }
 
@@ -19,14 +19,14 @@ export function printRound({ label, round, segments, verbose }: RoundDetails): v
   const frames = reports.map(({ firstFrameMs }) =>
     firstFrameMs === null ? "never" : Math.round(firstFrameMs),
   );
-  const left = hung > 0 ? `, ${hung} did not come to the end` : "";
+  const left = hung > 0 ? `, ${hung} did not finish` : "";
   console.log(`${label}: ${copies} copies, ${stalls} stalls, first frames ${frames.join(" ")} ms${left}`);
   if (verbose) printDetails(round, segments);
 }
 
 function printDetails(
   { originBytes, reports, console: consoleLines }: Round,
-  segments: readonly FilmSegment[],
+  segments: readonly VideoSegment[],
 ): void {
   const bySegment = segments.map(({ path, bytes }) => ((originBytes.get(path) ?? 0) / bytes).toFixed(1));
   console.log(`  by segment: ${bySegment.join(" ")}`);

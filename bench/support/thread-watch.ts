@@ -4,11 +4,11 @@ import type { Page } from "puppeteer-core";
 export interface ThreadLoad {
   /** Tasks of 50 ms or more (the Long Tasks API, https://w3c.github.io/longtasks/). */
   readonly longTasks: number;
-  /** The thread's processor time ÷ the time that passed. */
+  /** The thread's CPU time ÷ wall time. */
   readonly share: number;
-  /** The thread's processor time, ms. */
+  /** The thread's CPU time, ms. */
   readonly threadMs: number;
-  /** Frames that an animation left out ÷ those that it should have shown; undefined without one. */
+  /** Frames that an animation dropped ÷ those that it should have shown; undefined without one. */
   readonly droppedShare: number | undefined;
 }
 

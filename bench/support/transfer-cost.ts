@@ -1,8 +1,8 @@
 import type { Browser } from "puppeteer-core";
 import { browserSeconds } from "./browser-processes.ts";
-import { fieldName, figure } from "./figures.ts";
+import { fieldName, metric } from "./figures.ts";
 
-/** Processor time of the two browsers of a transfer, with all their processes, s for each GB. */
+/** CPU time of the two browsers of a transfer, with all their processes, s for each GB. */
 export interface Cost {
   readonly sending: number;
   readonly receiving: number;
@@ -18,13 +18,13 @@ export function countCost(sender: Browser, receiver: Browser): (bytes: number) =
   });
 }
 
-export function costFigures(engine: string, costs: readonly Cost[]): Record<string, unknown> {
+export function costSummary(engine: string, costs: readonly Cost[]): Record<string, unknown> {
   return {
-    ...figure(
+    ...metric(
       fieldName(engine, "sendingSecondsPerGb"),
       costs.map(({ sending }) => sending),
     ),
-    ...figure(
+    ...metric(
       fieldName(engine, "receivingSecondsPerGb"),
       costs.map(({ receiving }) => receiving),
     ),

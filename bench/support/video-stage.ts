@@ -12,14 +12,14 @@ import { openViewer, type VideoViewer, type VisitOptions } from "../../test/supp
 const HLS = fileURLToPath(new URL("../../node_modules/hls.js/dist/", import.meta.url));
 
 /** A viewer's connection to the origin. Connections between viewers are not limited. */
-export interface LineOptions {
-  /** Until the first byte of each answer, ms. */
+export interface LinkOptions {
+  /** Time to first byte of each response, ms. */
   readonly latencyMs: number;
   readonly bytesPerSecond: number;
 }
 
-/** A common line at home: 20 Mbit/s, and an origin that is not next door. */
-export const HOME_LINE: LineOptions = { latencyMs: 40, bytesPerSecond: 2_500_000 };
+/** A typical home connection: 20 Mbit/s, and a distant origin. */
+export const HOME_LINK: LinkOptions = { latencyMs: 40, bytesPerSecond: 2_500_000 };
 
 type Closer = () => Promise<unknown>;
 
@@ -33,18 +33,18 @@ export interface VideoStageOptions {
 /** A site with a stream, what the engines need beside it, and a browser for its viewers. */
 export interface VideoStage {
   readonly origin: TestOrigin;
-  /** A viewer in a browser context of its own, with a line of its own. */
+  /** A viewer with its own browser context and link. */
   open(visit: VisitOptions): Promise<VideoViewer>;
-  /** Cuts the signaling server and the tracker off, so that new viewers find no peers. */
-  cutIntroducers(): Promise<void>;
-  /** They are back, at the same addresses. */
-  mendIntroducers(): Promise<void>;
+  /** Makes the signaling server and the tracker unreachable, so that new viewers find no peers. */
+  stopSignaling(): Promise<void>;
+  /** Makes them reachable again, at the same addresses. */
+  restoreSignaling(): Promise<void>;
   close(): Promise<void>;
 }
 
 export async function openVideoStage(options: VideoStageOptions): Promise<VideoStage> {
   const { engines, root, files = new Map() } = options;
-  const lines = new Map<string, { readonly site: Pace; readonly film: Pace }>();
+  const links = new Map<string, { readonly site: Pace; readonly video: Pace }>();
   const closers: Closer[] = [];
   const close = async () => {
     for (const one of closers.reverse()) await one().catch((error: unknown) => console.error(error));
@@ -52,15 +52,15 @@ export async function openVideoStage(options: VideoStageOptions): Promise<VideoS
   };
   try {
     const pages = await playerPages(engines);
-    const introducers = await startIntroducers(engines, closers);
+    const introducers = await startSignaling(engines, closers);
     const origin = await startTestOrigin({
       files: new Map([...pages, ...files]),
       mounts: { "/hls/": HLS },
       compress: true,
       ...(root === undefined ? {} : { root }),
       paceOf: ({ headers, url }) => {
-        const paces = lines.get(String(headers["x-viewer"]));
-        return /^\/(bench|hls)\//.test(url ?? "") ? paces?.site : paces?.film;
+        const paces = links.get(String(headers["x-viewer"]));
+        return /^\/(bench|hls)\//.test(url ?? "") ? paces?.site : paces?.video;
       },
     });
     closers.push(() => origin.close());
@@ -74,15 +74,15 @@ export async function openVideoStage(options: VideoStageOptions): Promise<VideoS
       origin,
       open: (visit) => {
         const viewer = String(++opened);
-        const site = paceOf(visit.line ?? HOME_LINE);
-        lines.set(viewer, { site, film: visit.filmLine ? paceOf(visit.filmLine) : site });
+        const site = paceOf(visit.line ?? HOME_LINK);
+        links.set(viewer, { site, video: visit.videoLink ? paceOf(visit.videoLink) : site });
         const { signal, tracker } = introducers;
         return openViewer({ browser: chromium.browser, url: origin.url, viewer, signal, tracker, visit });
       },
-      cutIntroducers: async () => {
+      stopSignaling: async () => {
         await introducers.cut();
       },
-      mendIntroducers: async () => {
+      restoreSignaling: async () => {
         await introducers.mend();
       },
       close,
@@ -93,7 +93,7 @@ export async function openVideoStage(options: VideoStageOptions): Promise<VideoS
   }
 }
 
-function paceOf({ latencyMs, bytesPerSecond }: LineOptions): Pace {
+function paceOf({ latencyMs, bytesPerSecond }: LinkOptions): Pace {
   return new Pace(latencyMs, bytesPerSecond);
 }
 
@@ -105,7 +105,7 @@ interface Introducers {
 }
 
 /** Rivulet's signaling server and P2P Media Loader's tracker, both on this machine. */
-async function startIntroducers(engines: readonly Engine[], closers: Closer[]): Promise<Introducers> {
+async function startSignaling(engines: readonly Engine[], closers: Closer[]): Promise<Introducers> {
   const signaling = await startSignalingServer({ port: 0, logLevel: "warn" });
   closers.push(() => signaling.close());
   const ports = [signaling.port];

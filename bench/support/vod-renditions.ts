@@ -1,32 +1,32 @@
 import { median } from "../../test/support/median.ts";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { BenchOptions } from "./bench-options.ts";
-import { fieldName, figure, mean, medianAndRange, printTable, rounded, sum } from "./figures.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, rounded, sum } from "./figures.ts";
 import { ladder } from "./media-recipes.ts";
 import { copiesOfChosen, type Round } from "./swarm-round.ts";
-import type { LineOptions } from "./video-stage.ts";
+import type { LinkOptions } from "./video-stage.ts";
 import { vodRounds } from "./vod-rounds.ts";
 
 /** One for each rendition; two viewers have each. 16, 3 and 1 Mbit/s. */
-const LINES: readonly LineOptions[] = [
+const LINKS: readonly LinkOptions[] = [
   { latencyMs: 40, bytesPerSecond: 2_000_000 },
   { latencyMs: 40, bytesPerSecond: 375_000 },
   { latencyMs: 40, bytesPerSecond: 125_000 },
 ];
-const VIEWERS = 2 * LINES.length;
+const VIEWERS = 2 * LINKS.length;
 
 interface Measured {
   readonly copies: number;
   readonly round: Round;
 }
 
-/** Copies of each segment of each rendition, when lines differ; and whether the player switches as it does alone. */
+/** Copies of each rendition's segments when bandwidths differ, and whether ABR switches as it does without peers. */
 export async function renditionsCase(options: BenchOptions): Promise<Record<string, unknown>> {
   const { site, rounds } = await vodRounds(options, {
     label: "renditions",
     recipe: ladder(options.container),
     playlist: "master",
-    watched: { viewers: VIEWERS, staggerMs: 0, lines: LINES },
+    watched: { viewers: VIEWERS, staggerMs: 0, links: LINKS },
   });
   const of = (engine: Engine): readonly Measured[] =>
     (rounds.get(engine) ?? []).map((round) => ({
@@ -34,7 +34,7 @@ export async function renditionsCase(options: BenchOptions): Promise<Record<stri
       round,
     }));
   printTable(
-    ["Renditions, 2 viewers a line", "copies", "switches", "mean rendition", "stalls"],
+    ["ABR, 2 viewers per bandwidth", "copies", "switches", "mean rendition", "stalls"],
     options.engines.map((engine) => [
       engine,
       medianAndRange(of(engine).map(({ copies }) => copies)),
@@ -43,11 +43,11 @@ export async function renditionsCase(options: BenchOptions): Promise<Record<stri
       sum(of(engine).flatMap(({ round }) => round.reports.map(({ stalls }) => stalls))),
     ]),
   );
-  const figures = options.engines.map((engine) => figuresOf(engine, of(engine), of("plain")));
-  return Object.assign({ renditionLines: LINES }, ...figures);
+  const summary = options.engines.map((engine) => summaryOf(engine, of(engine), of("plain")));
+  return Object.assign({ renditionLines: LINKS }, ...summary);
 }
 
-function figuresOf(
+function summaryOf(
   engine: Engine,
   measured: readonly Measured[],
   plain: readonly Measured[],
@@ -59,13 +59,13 @@ function figuresOf(
       ? {}
       : { [name("switchesAdded")]: rounded(median(switches) - median(plain.map(switchesOf))) };
   return {
-    ...figure(
+    ...metric(
       name("copiesPerRendition"),
       measured.map(({ copies }) => copies),
     ),
-    ...figure(name("switches"), switches),
+    ...metric(name("switches"), switches),
     ...added,
-    ...figure(name("meanRendition"), measured.map(meanLevelOf)),
+    ...metric(name("meanRendition"), measured.map(meanLevelOf)),
   };
 }
 

@@ -2,18 +2,18 @@ import { median } from "../../test/support/median.ts";
 import { limitUplink } from "../../test/support/pages/uplink.ts";
 import { hasFrame } from "../../test/support/video/viewer.ts";
 import type { BenchOptions } from "./bench-options.ts";
-import { fieldName, figure, mean, medianAndRange, printTable, rounded, sum } from "./figures.ts";
-import { film, heavy } from "./media-recipes.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, rounded, sum } from "./figures.ts";
+import { heavy, video } from "./media-recipes.ts";
 import { copies, type Round } from "./swarm-round.ts";
-import { HOME_LINE, type LineOptions } from "./video-stage.ts";
+import { HOME_LINK, type LinkOptions } from "./video-stage.ts";
 import { vodRounds } from "./vod-rounds.ts";
 
 const VIEWERS = 3;
 /** 1 Mbit/s. */
 const UPLINK_BYTES_PER_SECOND = 125_000;
-/** Everything of the film comes after 3.5 s; the site itself is quick. */
-const SLOW_ORIGIN: LineOptions = { ...HOME_LINE, latencyMs: 3500 };
-/** Nobody waits longer than this for a film to start, ms. */
+/** Time to first byte of every video request; the rest of the site is fast. */
+const SLOW_ORIGIN: LinkOptions = { ...HOME_LINK, latencyMs: 3500 };
+/** Startup timeout, ms. */
 const START_WITHIN_MS = 45_000;
 
 /** Stalls that the engine adds when segments of 4 MB meet uplinks of 1 Mbit/s. */
@@ -29,7 +29,7 @@ export async function uplinkCase(options: BenchOptions): Promise<Record<string, 
     },
   });
   printTable(
-    ["Uplinks of 1 Mbit/s, 4 MB segments", "stalls", "stalled, s", "copies", "did not end"],
+    ["Uplinks of 1 Mbit/s, 4 MB segments", "stalls", "stalled, s", "copies", "did not finish"],
     [...rounds].map(([engine, list]) => [
       engine,
       medianAndRange(list.map(stallsOf)),
@@ -39,25 +39,25 @@ export async function uplinkCase(options: BenchOptions): Promise<Record<string, 
     ]),
   );
   const plain = rounds.get("plain");
-  const figures = [...rounds].map(([engine, list]) => ({
-    ...figure(fieldName(engine, "uplinkStalls"), list.map(stallsOf)),
+  const summary = [...rounds].map(([engine, list]) => ({
+    ...metric(fieldName(engine, "uplinkStalls"), list.map(stallsOf)),
     ...(engine === "plain" || !plain
       ? {}
       : { [fieldName(engine, "stallsAdded")]: median(list.map(stallsOf)) - median(plain.map(stallsOf)) }),
   }));
-  return Object.assign({}, ...figures);
+  return Object.assign({}, ...summary);
 }
 
 /** When the first frame comes from an origin that takes 3.5 s for the first byte of everything. */
 export async function slowOriginCase(options: BenchOptions): Promise<Record<string, unknown>> {
   const { rounds } = await vodRounds(options, {
     label: "slow origin",
-    recipe: film(options.container),
+    recipe: video(options.container),
     playlist: options.playlist,
     watched: {
       viewers: VIEWERS,
       staggerMs: 0,
-      filmLine: SLOW_ORIGIN,
+      videoLink: SLOW_ORIGIN,
       done: hasFrame,
       timeoutMs: START_WITHIN_MS,
     },
@@ -72,14 +72,14 @@ export async function slowOriginCase(options: BenchOptions): Promise<Record<stri
     ]),
   );
   const plain = starts.get("plain") ?? [];
-  const figures = [...rounds].map(([engine, list]) => ({
-    ...figure(fieldName(engine, "slowOriginFirstFrameMs"), starts.get(engine) ?? []),
+  const summary = [...rounds].map(([engine, list]) => ({
+    ...metric(fieldName(engine, "slowOriginFirstFrameMs"), starts.get(engine) ?? []),
     [fieldName(engine, "slowOriginNeverStarted")]: sum(list.map(({ hung }) => hung)),
     ...(engine === "plain" || plain.length === 0
       ? {}
       : { [fieldName(engine, "slowOriginRatio")]: rounded(ratio(starts.get(engine) ?? [], plain)) }),
   }));
-  return Object.assign({}, ...figures);
+  return Object.assign({}, ...summary);
 }
 
 function stallsOf({ reports }: Round): number {

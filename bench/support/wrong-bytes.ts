@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
-import type { FilmSite } from "./film-site.ts";
+import type { VideoSite } from "./film-site.ts";
 
 /** What the player was handed, and how much of it is not what the site serves. */
 export interface HandedBytes {
@@ -10,7 +10,7 @@ export interface HandedBytes {
 }
 
 /** Compares the SHA-256 of every segment that players were handed with that of the file. */
-export function wrongBytes(site: FilmSite, reports: readonly PlayerReport[]): HandedBytes {
+export function wrongBytes(site: VideoSite, reports: readonly PlayerReport[]): HandedBytes {
   const hashes = new Map(site.segments.map(({ path }) => [path, sha256(site.files.get(path))]));
   const segments = reports
     .flatMap((report) => report.segments)

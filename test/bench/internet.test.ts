@@ -2,21 +2,21 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sentBytes } from "#bench/support/internet/access-log.ts";
 import { internetOptions } from "#bench/support/internet/options.ts";
-import { WORLDS } from "#bench/support/internet/worlds.ts";
+import { PROFILES } from "#bench/support/internet/worlds.ts";
 
 test("without arguments the internet bench runs page and vod in the city", () => {
   const { scenarios, world } = internetOptions([]);
   assert.deepEqual(scenarios, ["page", "vod"]);
-  assert.deepEqual(world, WORLDS.city);
+  assert.deepEqual(world, PROFILES.city);
 });
 
-test("an option changes one property of the world, also to no loss", () => {
+test("an option changes one property of the network profile, also to no loss", () => {
   const { scenarios, world } = internetOptions(["channel", "--world", "far", "--loss", "0", "--up", "20"]);
   assert.deepEqual(scenarios, ["channel"]);
-  assert.deepEqual(world, { ...WORLDS.far, lossPercent: 0, upMbit: 20 });
+  assert.deepEqual(world, { ...PROFILES.far, lossPercent: 0, upMbit: 20 });
 });
 
-test("unknown scenarios and worlds, and impossible links, are refused", () => {
+test("unknown scenarios and profiles, and impossible links, are refused", () => {
   assert.throws(() => internetOptions(["video"]), /"video" is none of page, vod, live, channel/);
   assert.throws(() => internetOptions(["--world", "moon"]), /none of city, continent, far/);
   assert.throws(() => internetOptions(["--loss", "100"]), /no percentage below 100/);

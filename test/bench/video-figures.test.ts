@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import type { FilmSite } from "../../bench/support/film-site.ts";
+import type { VideoSite } from "../../bench/support/film-site.ts";
 import { firstSegments } from "../../bench/support/media-library.ts";
 import { copies, copiesOfChosen } from "../../bench/support/swarm-round.ts";
 import { wrongBytes } from "../../bench/support/wrong-bytes.ts";
@@ -43,11 +43,11 @@ test("of renditions that nobody chose, or began and left, only what was fetched 
 });
 
 const RIGHT = new Uint8Array([1, 2, 3]);
-const SITE: FilmSite = {
-  files: new Map([["/film/000.m4s", RIGHT]]),
-  manifest: "/film/rivulet.json",
-  playlist: "/film/index.m3u8",
-  segments: [{ path: "/film/000.m4s", rendition: "main", bytes: 3 }],
+const SITE: VideoSite = {
+  files: new Map([["/video/000.m4s", RIGHT]]),
+  manifest: "/video/rivulet.json",
+  playlist: "/video/index.m3u8",
+  segments: [{ path: "/video/000.m4s", rendition: "main", bytes: 3 }],
   seconds: 4,
 };
 
@@ -72,9 +72,9 @@ function reportOf(path: string, bytes: Uint8Array): PlayerReport {
 }
 
 test("one wrong bit makes a whole segment wrong, and files that are no segments do not count", () => {
-  const right = reportOf("/film/000.m4s", RIGHT);
-  const flipped = reportOf("/film/000.m4s", new Uint8Array([1, 2, 2]));
-  const other = reportOf("/film/init.mp4", new Uint8Array(9));
+  const right = reportOf("/video/000.m4s", RIGHT);
+  const flipped = reportOf("/video/000.m4s", new Uint8Array([1, 2, 2]));
+  const other = reportOf("/video/init.mp4", new Uint8Array(9));
   assert.deepEqual(wrongBytes(SITE, [right, other]), { handed: 3, wrong: 0 });
   assert.deepEqual(wrongBytes(SITE, [right, flipped, other]), { handed: 6, wrong: 3 });
 });

@@ -12,7 +12,7 @@ export const IN_PARALLEL = [
   "--disable-backgrounding-occluded-windows",
 ];
 
-/** Made-up devices, which pages get without asking. Of the three cameras, WebRTC gets no frames from the second. */
+/** Fake devices, which pages get without a prompt. Of the three cameras, WebRTC gets no frames from the second. */
 export const FAKE_DEVICES = [
   "--use-fake-device-for-media-stream=device-count=3",
   "--use-fake-ui-for-media-stream",

@@ -15,7 +15,7 @@ const PREFERENCES = {
   "dom.timeout.enable_budget_timer_throttling": false,
 };
 
-/** A made-up camera and microphone, which pages get and play without asking. */
+/** A fake camera and microphone, without permission prompts or autoplay limits. */
 export const FAKE_DEVICE_PREFERENCES = {
   "media.navigator.streams.fake": true,
   "media.navigator.permission.disabled": true,

@@ -20,7 +20,7 @@ export const USER_ENV: NodeJS.ProcessEnv = {
   YARN_ENABLE_TELEMETRY: "0",
 };
 
-/** Runs a line as a user types it in that folder. Returns all that it prints; fails with that unless it ends with 0. */
+/** Runs a shell command in that folder. Returns its output; throws with the output unless it exits with 0. */
 export async function typeIn(folder: string, line: string): Promise<string> {
   const running = promisify(execFile)("sh", ["-ec", `exec 2>&1\n${line}`], { cwd: folder, env: USER_ENV });
   const { stdout } = await running.catch((error) => {

@@ -9,7 +9,7 @@ import { freePort } from "./free-port.ts";
 export interface RedisServerOptions {
   /** Clients then have to give it. */
   readonly password?: string;
-  /** The processor core that it has to itself; by default it runs on any (Linux, with `taskset`). */
+  /** The CPU core that it has to itself; by default it runs on any (Linux, with `taskset`). */
   readonly core?: number;
 }
 
@@ -26,7 +26,7 @@ export class RedisServer {
     this.#options = options;
   }
 
-  /** Resolves when it answers. */
+  /** Resolves when it responds. */
   static async start(options: RedisServerOptions = {}): Promise<RedisServer> {
     const folder = await mkdtemp(join(tmpdir(), "rivulet-redis-"));
     const server = new RedisServer(await freePort(), folder, options);

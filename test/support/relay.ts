@@ -26,7 +26,7 @@ export class Relay {
     return relay;
   }
 
-  /** Stays the same when the relay is cut and mended. */
+  /** Stays the same when the relay is cut and restored. */
   get port(): number {
     return this.#port;
   }

@@ -5,7 +5,7 @@ import { type Fault, takeFault } from "./test-origin-faults.ts";
 import type { LoggedRequest, RequestLog } from "./test-origin-log.ts";
 import type { Pace } from "./test-origin-pace.ts";
 
-/** What an answer depends on. */
+/** What a response depends on. */
 export interface Site extends StaticFilesOptions {
   readonly faults: Map<string, Fault>;
   readonly log: RequestLog;

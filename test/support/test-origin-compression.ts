@@ -6,11 +6,11 @@ import type { StaticFile } from "./static-files.ts";
 const WORTH_IT = /^(text\/|application\/(json|vnd\.apple\.mpegurl|dash\+xml)|image\/svg)/;
 const MAX_KEPT = 64;
 
-/** The compressed forms of texts, as a CDN keeps them. */
+/** Caches compressed text files, as a CDN does. */
 export class CompressedFiles {
   readonly #files = new Map<string, StaticFile>();
 
-  /** The file as it goes out to who takes gzip: itself when that is no gain, or a part of it is asked for. */
+  /** The file for a client that accepts gzip; uncompressed for a range request, or when compression gains nothing. */
   async of(file: StaticFile, { headers }: IncomingMessage): Promise<StaticFile> {
     const takesGzip = String(headers["accept-encoding"] ?? "").includes("gzip");
     if (!takesGzip || headers.range !== undefined || !WORTH_IT.test(file.mediaType)) return file;

@@ -4,23 +4,23 @@ export interface Fault {
   readonly times?: number;
   /** The fault of later requests. */
   readonly afterwards?: Fault;
-  /** Answer with this status and no content. */
+  /** Respond with this status and no content. */
   readonly status?: number;
   /** The Retry-After header that goes with the status. */
   readonly retryAfter?: string;
-  /** Answer a Range request with 200 and the whole file. */
+  /** Respond to a Range request with 200 and the whole file. */
   readonly ignoreRange?: boolean;
-  /** Cut the connection after this many bytes of the body. */
+  /** Drop the connection after this many bytes of the body. */
   readonly cutAfterBytes?: number;
   /** Send nothing more after this many bytes of the body, but keep the connection. */
   readonly stallAfterBytes?: number;
-  /** Cut the connection without an answer. */
+  /** Drop the connection without a response. */
   readonly down?: boolean;
-  /** Never answer, but keep the connection. */
+  /** Never respond, but keep the connection. */
   readonly silent?: boolean;
-  /** Answer as without the fault, but only once this has settled. */
+  /** Respond normally, but only once this has settled. */
   readonly until?: Promise<unknown>;
-  /** Headers to lie with: another ETag, a wrong Content-Range, a Content-Encoding. Those that go with the status, too. */
+  /** False headers: another ETag, a wrong Content-Range, a Content-Encoding. Those that go with the status, too. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 

@@ -6,15 +6,15 @@ export interface LoggedRequest {
   /** The Range header, if there was one. */
   readonly range: string | undefined;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  /** 0 until it is answered, and when the connection was cut instead. */
+  /** 0 until the response starts, and when the connection was dropped instead. */
   status: number;
-  /** Length of the whole file, whatever part of it was asked for. */
+  /** Length of the whole file, whatever part of it was requested. */
   sizeBytes: number;
   /** Bytes of the body that were handed to the network so far. */
   bytes: number;
-  /** True once the answer was sent in full. */
+  /** True once the response was sent in full. */
   finished: boolean;
-  /** True once the answer was sent or the client has disconnected: the numbers are final. */
+  /** True once the response was sent or the client has disconnected: the numbers are final. */
   closed: boolean;
 }
 
@@ -59,7 +59,7 @@ export class RequestLog {
     return this.bytes(path) / (this.#sizes.get(path) || 1);
   }
 
-  /** Forgets everything; requests under way go on counting from here. */
+  /** Forgets everything; requests in flight keep counting from here. */
   reset(): void {
     this.#requests = [];
     this.#bytes.clear();

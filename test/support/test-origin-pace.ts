@@ -14,9 +14,9 @@ const REAL_CLOCK: Clock = {
   sleep: (ms, signal) => sleep(ms, undefined, { signal }),
 };
 
-/** How fast an origin answers: one pace for all its connections together. It may be changed at any time. */
+/** An origin's latency and bandwidth, shared by all its connections. It may be changed at any time. */
 export class Pace {
-  /** Wait before the first byte of each answer, ms. */
+  /** Time to first byte of each response, ms. */
   latencyMs: number;
   /** Unlimited when undefined. */
   bytesPerSecond: number | undefined;

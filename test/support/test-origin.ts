@@ -18,22 +18,22 @@ export interface TestOriginOptions {
   readonly mounts?: Readonly<Record<string, string>>;
   /** Bytes served at a path, before any directory is looked at. */
   readonly files?: ReadonlyMap<string, Uint8Array>;
-  /** Wait before the first byte of each answer, ms. */
+  /** Time to first byte of each response, ms. */
   readonly latencyMs?: number;
   /** What all connections share, bytes per second; unlimited when absent. */
   readonly bytesPerSecond?: number;
-  /** The pace of one request's answer, for clients with lines of their own; the common one when it gives none. */
+  /** The pace of one response, for clients with their own links; undefined means the common one. */
   readonly paceOf?: (request: IncomingMessage) => Pace | undefined;
-  /** Whether texts (scripts, playlists, manifests) are compressed for clients that accept it, as a CDN does. */
+  /** Whether text files (scripts, playlists, manifests) are compressed for clients that accept it, as a CDN does. */
   readonly compress?: boolean;
-  /** Whether Range requests are honoured or answered with the whole file. */
+  /** Whether Range requests are honoured, or get the whole file. */
   readonly ranges?: boolean;
   /** What goes wrong, by path; `"*"` is for paths without a fault of their own. */
   readonly faults?: Readonly<Record<string, Fault>>;
-  /** Whether pages of other sites may read the answers. */
+  /** Whether responses have CORS headers. */
   readonly cors?: boolean;
   readonly cacheControl?: string;
-  /** Sent with every answer. */
+  /** Sent with every response. */
   readonly headers?: Readonly<Record<string, string>>;
   /** The port on 127.0.0.1; 0 is any free one. */
   readonly port?: number;
@@ -61,7 +61,7 @@ export interface TestOrigin {
   readonly pace: Pace;
   /** For other things that share the port, a WebSocket for example. */
   readonly server: Server;
-  /** Cuts all connections and frees the port. */
+  /** Drops all connections and frees the port. */
   close(): Promise<void>;
 }
 
@@ -73,7 +73,7 @@ export async function startTestOrigin(given: TestOriginOptions = {}): Promise<Te
   const faults = new Map(Object.entries(options.faults ?? {}));
   const pace = new Pace(options.latencyMs, options.bytesPerSecond);
   const closing = new AbortController();
-  // Every answer under way listens; that many at once is what an origin is for.
+  // Every response in flight adds a listener, and an origin has many.
   setMaxListeners(0, closing.signal);
   const compressed = options.compress ? new CompressedFiles() : undefined;
   const site = { ...options, compressed, log, files, faults, pace, closing: closing.signal };

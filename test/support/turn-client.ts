@@ -22,10 +22,10 @@ const FAMILY = { 4: 1, 6: 2 };
 
 type Attribute = readonly [type: number, value: Uint8Array];
 
-/** What a TURN server answered: 0 for yes, or the number of its error. */
+/** A TURN server's response: 0 for success, or the error code. */
 export type TurnAnswer = number;
 
-/** Asks a TURN server for relays and for permissions, and sends nothing through them. */
+/** Requests allocations and permissions from a TURN server, and sends nothing through them. */
 export class TurnClient {
   readonly #socket: Socket;
   readonly #username: string;

@@ -9,8 +9,8 @@ export interface WaitOptions<Seen> {
 const LONGEST_PAUSE_MS = 50;
 
 /**
- * Looks again and again until it sees what is wanted, and returns that. After `seconds` it fails with what it saw last; only
- * the pauses between two looks count, so that a busy machine fails no test.
+ * Polls until the condition holds, and returns the value. After `seconds` it fails with the last value; only the
+ * pauses between polls count, so that a busy machine fails no test.
  */
 export async function waitFor<Seen>(
   look: () => Seen | Promise<Seen>,

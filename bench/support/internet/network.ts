@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { BYTES_PER_MBIT, type World } from "./worlds.ts";
+import { BYTES_PER_MBIT, type NetworkProfile } from "./worlds.ts";
 
 /** All public addresses are of this range, which is reserved for benchmarks (RFC 2544). */
 export const PUBLIC_RANGE = "198.18.0.0/15";
@@ -39,14 +39,14 @@ export interface Home {
 export class Network {
   /** How much later than due a packet left the backbone, at worst. */
   worstLatenessMs = 0;
-  readonly #world: World;
+  readonly #world: NetworkProfile;
   #homes = 0;
 
-  private constructor(world: World) {
+  private constructor(world: NetworkProfile) {
     this.#world = world;
   }
 
-  static async build(world: World): Promise<Network> {
+  static async build(world: NetworkProfile): Promise<Network> {
     const network = new Network(world);
     execFileSync("cc", ["-O2", "-o", join(tmpdir(), "delay"), DELAY_SOURCE]);
     addNamespace("backbone");

@@ -1,14 +1,14 @@
 import { parseArgs } from "node:util";
-import { oneOf, someOf, wholeNumber } from "../arguments.ts";
-import { WORLD_NAMES, WORLDS, type World, type WorldName } from "./worlds.ts";
+import { oneOf, positiveInteger, someOf } from "../arguments.ts";
+import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./worlds.ts";
 
 const SCENARIOS = ["page", "vod", "live", "channel"] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
 export interface InternetOptions {
   readonly scenarios: readonly Scenario[];
-  readonly worldName: WorldName;
-  readonly world: World;
+  readonly profileName: ProfileName;
+  readonly world: NetworkProfile;
   readonly runs: number;
   /** Whether video is also played without Rivulet. */
   readonly withPlain: boolean;
@@ -16,14 +16,14 @@ export interface InternetOptions {
 
 export const USAGE = `npm run bench -- internet [SCENARIO,…] [OPTIONS]: ${SCENARIOS.join(", ")} (page,vod). Linux, as root.
 Options:
-  --world NAME    ${WORLD_NAMES.join(", ")} (city)
+  --world NAME    network profile: ${PROFILE_NAMES.join(", ")} (city)
   --runs N        rounds of each scenario (3)
   --plain         vod and live: also play without Rivulet
-These change the world:
-  --rtt MS        round trip between two homes
+These override the profile:
+  --rtt MS        round-trip time between two homes
   --down MBIT     a home's downlink
   --up MBIT       its uplink
-  --loss PERCENT  of the packets in each direction between homes; half of it to the origin
+  --loss PERCENT  packet loss in each direction between homes; half as much to the origin
   --queue MS      length of a link's queue`;
 
 export function internetOptions(args: readonly string[]): InternetOptions {
@@ -41,20 +41,20 @@ export function internetOptions(args: readonly string[]): InternetOptions {
       queue: { type: "string" },
     },
   });
-  const worldName = oneOf(values.world, WORLD_NAMES);
+  const profileName = oneOf(values.world, PROFILE_NAMES);
   const { rtt, down, up, loss, queue } = values;
   return {
     scenarios: someOf(positionals.join(",") || "page,vod", SCENARIOS),
-    worldName,
+    profileName,
     world: {
-      ...WORLDS[worldName],
-      ...(rtt !== undefined && { peerRttMs: wholeNumber(rtt) }),
-      ...(down !== undefined && { downMbit: wholeNumber(down) }),
-      ...(up !== undefined && { upMbit: wholeNumber(up) }),
+      ...PROFILES[profileName],
+      ...(rtt !== undefined && { peerRttMs: positiveInteger(rtt) }),
+      ...(down !== undefined && { downMbit: positiveInteger(down) }),
+      ...(up !== undefined && { upMbit: positiveInteger(up) }),
       ...(loss !== undefined && { lossPercent: percentage(loss) }),
-      ...(queue !== undefined && { queueMs: wholeNumber(queue) }),
+      ...(queue !== undefined && { queueMs: positiveInteger(queue) }),
     },
-    runs: wholeNumber(values.runs),
+    runs: positiveInteger(values.runs),
     withPlain: values.plain,
   };
 }

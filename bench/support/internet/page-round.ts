@@ -19,7 +19,7 @@ type Part = (typeof PARTS)[number];
 
 /**
  * Visitors come one after the other, and stay. Each loads the images and then the download, first without Rivulet and then with
- * it. Names end in the number of holders, the visitors who were there before.
+ * it. Names end in the number of seeders, which are the earlier visitors.
  */
 export async function pageRound(stage: InternetStage): Promise<Measurements> {
   const { site } = stage;

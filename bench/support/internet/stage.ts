@@ -1,7 +1,7 @@
 import { Network } from "./network.ts";
 import { Site } from "./site.ts";
 import { Visitor } from "./visitor.ts";
-import type { World } from "./worlds.ts";
+import type { NetworkProfile } from "./worlds.ts";
 
 /** What one round measured, by name. */
 export type Measurements = Readonly<Record<string, number>>;
@@ -14,18 +14,18 @@ export const SETTLE_MS = 700;
 
 /** The network, its site and its homes. It has no `close`: all of it ends with the process's namespaces. */
 export class InternetStage {
-  readonly world: World;
+  readonly world: NetworkProfile;
   readonly network: Network;
   readonly site: Site;
   readonly #visitors: Visitor[] = [];
 
-  private constructor(world: World, network: Network, site: Site) {
+  private constructor(world: NetworkProfile, network: Network, site: Site) {
     this.world = world;
     this.network = network;
     this.site = site;
   }
 
-  static async open(world: World): Promise<InternetStage> {
+  static async open(world: NetworkProfile): Promise<InternetStage> {
     return new InternetStage(world, await Network.build(world), await Site.start());
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import { bundlePage } from "../../../test/support/pages/bundle-page.ts";
 import { sum } from "../figures.ts";
-import { filmSite } from "../film-site.ts";
+import { videoSite } from "../film-site.ts";
 import { liveChannel } from "../live-channel.ts";
 import { startManifestWatcher } from "../manifest-watcher.ts";
 import { openMedia } from "../media-library.ts";
@@ -32,7 +32,11 @@ export type Player = "rivulet" | "plain";
 /** Viewers join a video one after the other; the round ends when each has buffered all of it. */
 export async function vodRound(stage: InternetStage, player: Player): Promise<Measurements> {
   const folder = stage.site.newFolder();
-  const video = await filmSite({ media: await openMedia(VIDEO), segments: VOD.segments, playlist: "master" });
+  const video = await videoSite({
+    media: await openMedia(VIDEO),
+    segments: VOD.segments,
+    playlist: "master",
+  });
   for (const [path, bytes] of video.files) stage.site.publish(folder + path, bytes);
   const stream = { folder, player, manifest: folder + video.manifest, playlist: folder + video.playlist };
   const tabs = await watch(stage, stream, VOD.staggerMs);
@@ -45,13 +49,13 @@ export async function vodRound(stage: InternetStage, player: Player): Promise<Me
   return conclude(stage, tabs, counted);
 }
 
-/** Viewers watch a live stream; the segments count that appear after all have joined. */
+/** Viewers watch a live stream; only segments published after all have joined count. */
 export async function liveRound(stage: InternetStage, player: Player): Promise<Measurements> {
   const folder = stage.site.newFolder();
   const directory = join(stage.site.root, folder);
   const { windowSegments, staggerMs, countedSegments, trailingSegments } = LIVE;
   const channel = await liveChannel({ media: await openMedia(VIDEO), folder: directory, windowSegments });
-  // Browsers start before the stream does: it is only so long.
+  // The stream is short, so the browsers start first.
   for (let index = 0; index < VIEWERS; index++) await stage.visitor(index);
   await channel.start();
   const watcher = player === "rivulet" ? await startManifestWatcher(directory) : undefined;

@@ -30,18 +30,18 @@ export const RUNS: Readonly<Record<Case, (room: BenchRoom) => Promise<Times>>> =
     const arrivals = await Promise.all(receivers.map((page) => page.evaluate(() => member.receivedAt())));
     for (const page of receivers)
       if ((await page.evaluate(() => member.receivedHash())) !== sent.hash)
-        throw new Error("Wrong bytes arrived.");
+        throw new Error("Corrupt data arrived.");
     return { bytesMs: Math.max(...arrivals) - sent.at };
   },
 };
 
-/** Members join one after the other, and each hears all others. */
-async function gather({ open, place }: BenchRoom, count: number): Promise<Page[]> {
+/** Members join one after the other, and each receives a message from all others. */
+async function gather({ open, address }: BenchRoom, count: number): Promise<Page[]> {
   const pages: Page[] = [];
   for (let others = 0; others < count; others++) {
     const page = await open();
     pages.push(page);
-    await page.evaluate((place) => member.join(place), place);
+    await page.evaluate((address) => member.join(address), address);
     for (const each of pages) await each.evaluate((others) => member.greetedBy(others), others);
   }
   return pages;
@@ -52,11 +52,11 @@ async function arrive(room: BenchRoom, others: number): Promise<{ loadMs: number
   const newcomer = await room.open();
   await pause(SETTLE_MS);
   return newcomer.evaluate(
-    async (place, others) => {
-      member.join(place);
+    async (address, others) => {
+      member.join(address);
       return { loadMs: member.loadMs, greetingsMs: await member.greetedBy(others) };
     },
-    room.place,
+    room.address,
     others,
   );
 }

@@ -1,10 +1,10 @@
-// The page's script, the same for each library: a member greets whoever it meets, and notes what it hears.
+// The page's script, the same for each library: a member sends "hello" to each new member, and records what it receives.
 
 export type Payload = string | Uint8Array<ArrayBuffer>;
 
-export interface Place {
+export interface RoomAddress {
   readonly port: number;
-  /** A link of Rivulet's, which the others take as a name. */
+  /** Rivulet's invite URL, which the other libraries use as the room name. */
   readonly room: string;
 }
 
@@ -16,7 +16,7 @@ export interface MemberEvents {
 /** To one member, or to all. */
 type Send = (value: Payload, to?: string) => void;
 
-export type Join = (place: Place, events: MemberEvents) => Send;
+export type Join = (address: RoomAddress, events: MemberEvents) => Send;
 
 const PATIENCE_MS = 60_000;
 
@@ -34,9 +34,9 @@ export class BenchMember {
     this.#join = join;
   }
 
-  join(place: Place): void {
+  join(address: RoomAddress): void {
     const start = performance.now();
-    this.#send = this.#join(place, {
+    this.#send = this.#join(address, {
       onMember: (id) => this.#send?.("hello", id),
       onMessage: (value, from) => {
         if (typeof value !== "string") this.#received = { at: Date.now(), bytes: value };
@@ -74,7 +74,7 @@ export class BenchMember {
   #heard<Seen>(look: () => Seen | undefined): Promise<Seen> {
     return new Promise((resolve, reject) => {
       setTimeout(
-        () => reject(new Error(`A message is missing, after ${this.#greetings.size} greetings.`)),
+        () => reject(new Error(`A message is missing, after ${this.#greetings.size} hellos.`)),
         PATIENCE_MS,
       );
       this.#onHeard = () => {

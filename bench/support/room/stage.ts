@@ -4,10 +4,10 @@ import { IN_PARALLEL, launchChromium } from "#test/support/chromium.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 import { bundleForBrowser } from "../../../scripts/build/browser.mjs";
 import { type Library, MODULES, SERVERS } from "./libraries.ts";
-import type { Place } from "./page.ts";
+import type { RoomAddress } from "./page.ts";
 
 export interface BenchRoom {
-  readonly place: Place;
+  readonly address: RoomAddress;
   /** A page in a context of its own, which has loaded the library and not joined. */
   open(): Promise<Page>;
 }
@@ -59,7 +59,7 @@ export async function openBenchStage(libraries: readonly Library[]): Promise<Ben
         return page;
       };
       try {
-        return await run({ place: { port: server.port, room: newRoomLink() }, open });
+        return await run({ address: { port: server.port, room: newRoomLink() }, open });
       } finally {
         await Promise.all(contexts.map((context) => context.close()));
         await server.close();

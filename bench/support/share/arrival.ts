@@ -6,8 +6,8 @@ import type { Arrival, BenchPage } from "./bench-page.ts";
 declare const window: Window & BenchPage;
 
 /**
- * Has a page open a link, and note when what is there; it does not wait for the end.
- * @param notes `end`: only when all is there. To look at the progress costs a page with very many files some of its time
+ * Has a page open a share URL and record its milestones; does not wait for the end.
+ * @param notes `end`: record only completion. Polling the progress slows down a page with many files
  */
 export async function openLink(
   page: Page,
@@ -45,14 +45,14 @@ export async function openLink(
   );
 }
 
-/** What a page has noted once it has everything. A call into the page may not last that long, so it is asked again and again. */
+/** A page's milestones once it has everything. Polls, because one call into the page could time out. */
 export async function arrived(page: Page, seconds: number): Promise<Required<Omit<Arrival, "error">>> {
   const { openedAt, firstAt, warmAt, warmBytes, doneAt, error } = await waitFor(
     () => page.evaluate(() => ({ openedAt: 0, ...window.arrival })),
     {
       until: ({ doneAt, error }) => doneAt !== undefined || error !== undefined,
       seconds,
-      otherwise: "The receiver has not got everything",
+      otherwise: "The receiver did not finish",
     },
   ).catch(async (error: Error) => {
     const state = await page.evaluate(() => {
@@ -62,7 +62,7 @@ export async function arrived(page: Page, seconds: number): Promise<Required<Omi
     throw new Error(`${error.message} ${JSON.stringify(state)}`);
   });
   if (error !== undefined || doneAt === undefined) throw new Error(`The receiver failed: ${error}`);
-  // What is smaller than a warm-up is warm when it is there.
+  // A share smaller than the warm-up counts as warm on completion.
   return {
     openedAt,
     firstAt: firstAt ?? doneAt,

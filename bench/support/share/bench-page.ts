@@ -4,7 +4,7 @@ import type { SharePageGlobals, ShareStage } from "../../../test/support/pages/s
 
 /** Globals of a page of this bench. */
 export interface BenchPage extends SharePageGlobals {
-  /** What this page made up to share. */
+  /** The files that this page generated. */
   made?: readonly { readonly path: string; readonly file: File }[];
   arrival?: Arrival;
 }
@@ -21,7 +21,7 @@ export interface Arrival {
   error?: string;
 }
 
-/** One end of a transfer: a browser of its own, whose default profile is on disk, as a person's is. */
+/** One end of a transfer: a browser of its own, whose default profile is on disk, like a real user's. */
 export interface Side {
   readonly chromium: Chromium;
   /** A page of the stage: one that can share. */
@@ -29,7 +29,7 @@ export interface Side {
   close(): Promise<void>;
 }
 
-/** Contexts of one's own keep their files in memory, in another process: for what must be written, that is no disk. */
+/** Incognito contexts keep files in memory, in another process, so they would not measure disk writes. */
 export async function openSide(stage: ShareStage): Promise<Side> {
   const chromium = await launchChromium({ args: IN_PARALLEL, headless: true });
   return {

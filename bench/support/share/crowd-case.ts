@@ -4,7 +4,7 @@ import { median } from "../../../test/support/median.ts";
 import type { SharePage, ShareStage } from "../../../test/support/pages/share-stage.ts";
 import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
-import { figure, rounded } from "../figures.ts";
+import { metric, rounded } from "../figures.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { makeUp, shareMade, untilHashed, uploadedBytes } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
@@ -37,13 +37,13 @@ interface CrowdGiven {
   readonly torrentWithinMs: number;
 }
 
-/** One peer has a file and several want it at the same moment: a share and WebTorrent, in turns. */
+/** One peer has a file and several request it simultaneously: a share and WebTorrent, alternating. */
 export async function crowdCase(
   stage: ShareStage,
   { rounds, crowds, sizes, torrentWithinMs }: ShareBenchOptions,
 ): Promise<Record<string, unknown>> {
   serveWebTorrent(stage.origin, new URL("webtorrent/", THIRD_PARTY));
-  const figures: Record<string, unknown> = { crowdBytes: sizes.crowdBytes };
+  const summary: Record<string, unknown> = { crowdBytes: sizes.crowdBytes };
   for (const size of crowds) {
     const given = { stage, size, bytes: sizes.crowdBytes, torrentWithinMs };
     const shares: CrowdRound[] = [];
@@ -57,24 +57,24 @@ export async function crowdCase(
     }
     const copiesOf = (all: readonly CrowdRound[]) => all.map(({ copies }) => copies);
     const timesOf = (all: readonly CrowdRound[]) => all.map(({ slowestMs }) => slowestMs);
-    Object.assign(figures, {
-      ...figure(`crowdCopies${size}`, copiesOf(shares)),
-      ...figure(
+    Object.assign(summary, {
+      ...metric(`crowdCopies${size}`, copiesOf(shares)),
+      ...metric(
         `crowdTimeRatio${size}`,
         shares.map(({ slowestMs }, round) => slowestMs / (torrents[round]?.slowestMs ?? 0)),
       ),
       [`crowdSlowestMs${size}`]: rounded(median(timesOf(shares))),
       [`webtorrentSlowestMs${size}`]: rounded(median(timesOf(torrents))),
-      ...figure(`webtorrentCopies${size}`, copiesOf(torrents)),
+      ...metric(`webtorrentCopies${size}`, copiesOf(torrents)),
       // Unfinished ones count with the time limit, so the real ratio of times is lower still.
       [`webtorrentUnfinished${size}`]: torrents.reduce((sum, { unfinished }) => sum + unfinished, 0),
     });
   }
-  return figures;
+  return summary;
 }
 
 async function shareRound({ stage, size, bytes }: CrowdGiven): Promise<CrowdRound> {
-  const files = [{ path: "film.bin", sizeBytes: bytes }];
+  const files = [{ path: "video.bin", sizeBytes: bytes }];
   const pages: SharePage[] = [];
   for (let at = 0; at <= size; at++) pages.push(await stage.open());
   const [sender, ...receivers] = pages.map(({ page }) => page);
@@ -104,7 +104,7 @@ async function torrentRound({ stage, size, bytes, torrentWithinMs }: CrowdGiven)
   if (!seeder) throw new Error("There is no seeder.");
   const magnet = await seedMade(
     seeder,
-    { path: "film.bin", sizeBytes: bytes },
+    { path: "video.bin", sizeBytes: bytes },
     `${stage.signalUrl}/announce`,
   );
   await pause(SETTLE_MS);
@@ -120,7 +120,7 @@ async function torrentRound({ stage, size, bytes, torrentWithinMs }: CrowdGiven)
   if (unfinished > 0) {
     const got = (await Promise.all(leechers.map(torrentDownloaded))).map((part) => (part / bytes).toFixed(2));
     console.log(
-      `WebTorrent did not finish in ${torrentWithinMs} ms; its leechers got of the file: ${got.join(" ")}`,
+      `WebTorrent did not finish in ${torrentWithinMs} ms; its leechers' progress: ${got.join(" ")}`,
     );
   }
   const copies = (await torrentUploaded(seeder)) / bytes;

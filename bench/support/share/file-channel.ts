@@ -5,14 +5,14 @@ import type { BenchPage } from "./bench-page.ts";
 
 declare const window: Window & BenchPage;
 
-/** What the sender reads at once, and the receiver hashes and writes at once, bytes. */
+/** Bytes per read at the sender, and per hash and write at the receiver. */
 const READ_BYTES = 4 << 20;
 const PIECE_BYTES = 1 << 20;
 
 /**
- * Sends the first file that a page made up over a bare RTCDataChannel to the disk of another, and does nothing beside that a
- * share could do without: reads it, passes it to a worker, hashes it piece by piece there and writes it. There is no list,
- * no link, no proof and no check. Returns the milliseconds for all but the first `WARM_UP_BYTES`, until the rest is on disk.
+ * Sends a page's first generated file over a bare RTCDataChannel to another page's disk, with the minimum that a share
+ * needs: reads it, passes it to a worker, and there hashes and writes each piece. There is no manifest, share URL,
+ * handshake or verification. Returns the milliseconds for all but the first `WARM_UP_BYTES`, until the rest is on disk.
  */
 export async function fileChannelTransfer(options: { sender: Page; receiver: Page }): Promise<number> {
   const { sender, receiver } = options;

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
-import { figure } from "../figures.ts";
+import { metric } from "../figures.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { bareFirstByteMs } from "./bare-first-byte.ts";
 import { openSide, type Side } from "./bench-page.ts";
@@ -9,7 +9,7 @@ import { makeUp, shareMade, untilHashed } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { endShare } from "./same-content.ts";
 
-/** A page that receives what its address leads to as soon as it loads, and notes when that page's visit began: at 0. */
+/** A page that starts receiving the share in its URL on load. Its times count from the navigation. */
 const OPENED_PAGE = `<!doctype html><meta charset="utf-8"><title>opened</title><link rel="icon" href="data:,">
 <script type="module">
 import { receive } from "/sdk/share.js";
@@ -31,18 +31,18 @@ const WITHIN_SECONDS = 60;
 interface FirstBytes {
   /** From the call of `receive` in a page that is loaded. */
   readonly receiveMs: number;
-  /** From the navigation to the link. */
+  /** From the navigation to the share URL. */
   readonly openMs: number;
   readonly bareMs: number;
 }
 
-/** How long a receiver waits for its first verified piece, beside a bare connection's first byte. */
+/** How long a receiver waits for its first verified piece, against a bare connection's first byte. */
 export async function firstByteCase(
   stage: ShareStage,
   { rounds, sizes }: ShareBenchOptions,
 ): Promise<Record<string, unknown>> {
   stage.origin.files.set("/opened.html", new TextEncoder().encode(OPENED_PAGE));
-  const files = [{ path: "film.bin", sizeBytes: sizes.firstByteBytes }];
+  const files = [{ path: "video.bin", sizeBytes: sizes.firstByteBytes }];
   const [from, to] = [await openSide(stage), await openSide(stage)];
   const all: FirstBytes[] = [];
   try {
@@ -51,7 +51,7 @@ export async function firstByteCase(
     const opened = `${stage.origin.url}/opened.html?signal=${encodeURIComponent(stage.signalUrl)}`;
     const { link } = await shareMade(sender, stage.signalUrl, opened);
     await untilHashed(sender);
-    // One round is a quick look; more are measured as often as medians of milliseconds need.
+    // One round is a smoke test; otherwise there are enough for a stable median.
     for (let round = 0; round < (rounds === 1 ? 1 : Math.max(rounds, LEAST_ROUNDS)); round++) {
       all.push({
         bareMs: await bareRound(from, to),
@@ -70,15 +70,15 @@ export async function firstByteCase(
     await to.close();
   }
   return {
-    ...figure(
+    ...metric(
       "firstByteMs",
       all.map(({ receiveMs }) => receiveMs),
     ),
-    ...figure(
+    ...metric(
       "firstByteOpenedMs",
       all.map(({ openMs }) => openMs),
     ),
-    ...figure(
+    ...metric(
       "firstByteBareMs",
       all.map(({ bareMs }) => bareMs),
     ),
@@ -113,7 +113,7 @@ async function openRound(to: Side, link: string): Promise<number> {
   return firstOf(receiver);
 }
 
-/** All of it is waited for, so that the next round finds nothing under way. */
+/** Waits for the whole share, so that nothing is in flight in the next round. */
 async function firstOf(receiver: Page): Promise<number> {
   const { openedAt, firstAt } = await arrived(receiver, WITHIN_SECONDS);
   await endShare(receiver);

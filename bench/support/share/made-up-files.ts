@@ -9,7 +9,7 @@ declare const window: Window & BenchPage;
 const HASHED_WITHIN_SECONDS = 600;
 
 /**
- * Has a page make up files, to share later. They are one block of noise again and again with its number in front: neither
+ * Has a page generate files to share later. They repeat one numbered block of noise, so that neither
  * the page nor the browser holds more than that block, however large the file is.
  */
 export async function makeUp(page: Page, files: readonly FileShape[]): Promise<void> {
@@ -32,7 +32,7 @@ export async function makeUp(page: Page, files: readonly FileShape[]): Promise<v
   }, files);
 }
 
-/** Has a page share what it made up; returns the link and how long `share` took. */
+/** Has a page share what it generated; returns the share URL and how long `share` took. */
 export function shareMade(
   page: Page,
   signal: string,

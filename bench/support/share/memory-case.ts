@@ -18,7 +18,7 @@ interface Phase {
   readonly seen: readonly Held[];
 }
 
-/** What the tabs at both ends hold while a large file goes from one to the other, beside a bare data channel. Linux only. */
+/** Memory of both tabs during the transfer of a large file, against a bare data channel. Linux only. */
 export async function memoryCase(
   stage: ShareStage,
   { sizes, collects }: ShareBenchOptions,
@@ -30,7 +30,7 @@ export async function memoryCase(
     sharePhases({ stage, sender, receiver, bytes: sizes.memoryBytes, collects }),
   );
   const phases = [...bare, ...shared];
-  console.log("Most above idle, MB; middle: the renderer's median while it lasts, above idle.");
+  console.log("Peak memory above idle, MB; middle: the renderer's median during the transfer, above idle.");
   printTable(
     ["", ...PARTS, "middle"],
     phases.map((phase) => [
@@ -39,7 +39,7 @@ export async function memoryCase(
       middle(phase).toFixed(1),
     ]),
   );
-  const figures: Record<string, unknown> = {
+  const summary: Record<string, unknown> = {
     memoryBytes: sizes.memoryBytes,
     memoryBareBytes: sizes.bareMemoryBytes,
     memoryCollected: collects,
@@ -47,11 +47,11 @@ export async function memoryCase(
   for (const phase of phases) {
     for (const part of PARTS) {
       const suffix = part === "renderer" ? "" : `${part[0]?.toUpperCase()}${part.slice(1)}`;
-      figures[`memory${phase.name}${suffix}Mb`] = rounded(peak(phase, part));
+      summary[`memory${phase.name}${suffix}Mb`] = rounded(peak(phase, part));
     }
-    figures[`memory${phase.name}MiddleMb`] = rounded(middle(phase));
+    summary[`memory${phase.name}MiddleMb`] = rounded(middle(phase));
   }
-  return figures;
+  return summary;
 }
 
 function peak({ idle, seen }: Phase, part: keyof Held): number {
@@ -106,7 +106,7 @@ async function barePhases({ sender, receiver, bytes, collects }: Transfer): Prom
 }
 
 async function sharePhases({ stage, collects, ...sides }: Transfer): Promise<Phase[]> {
-  const files = [{ path: "film.bin", sizeBytes: sides.bytes }];
+  const files = [{ path: "video.bin", sizeBytes: sides.bytes }];
   const sender = await sides.sender.openShare();
   const receiver = await sides.receiver.openShare();
   await makeUp(sender, files);

@@ -4,13 +4,13 @@ import { median } from "../../../test/support/median.ts";
 import { browserMemory, type ProcessMemory } from "../browser-processes.ts";
 import type { Side } from "./bench-page.ts";
 
-/** What one end holds at one moment, bytes. */
+/** Memory of one end at one moment, bytes. */
 export interface Held extends ProcessMemory {
   /** Objects of the scripts of the page and its workers, and the browser's objects that these see. */
   readonly heap: number;
   /** What their ArrayBuffers hold. */
   readonly buffers: number;
-  /** What else the pages' processes hold: what is sent or has come and no script has yet, compiled code, and the rest. */
+  /** The renderers' other memory: network buffers, compiled code, and the rest. */
   readonly rest: number;
 }
 
@@ -42,7 +42,7 @@ export class MemoryWatch {
     this.#collects = parts.collects;
   }
 
-  /** @param collects have garbage collected before each look at the scripts: what is left is in use */
+  /** @param collects collect garbage before each sample, so that only live memory counts */
   static async of({ chromium: { browser } }: Side, page: Page, collects: boolean): Promise<MemoryWatch> {
     // The blank page that it opens with would be a renderer of its own.
     for (const other of await browser.pages()) if (other !== page) await other.close();
@@ -51,7 +51,7 @@ export class MemoryWatch {
     return new MemoryWatch({ pid, page, session: await page.createCDPSession(), collects });
   }
 
-  /** What it holds at rest, without garbage. */
+  /** Idle memory, after garbage collection. */
   async idle(): Promise<Held> {
     await pause(SETTLE_MS);
     await this.#session.send("HeapProfiler.collectGarbage");
@@ -79,7 +79,7 @@ export class MemoryWatch {
     const { heap, buffers } = this.#scripts;
     this.#seen.push({ ...memory, heap, buffers, rest: memory.renderer - heap - buffers });
     if (this.#isAsking) return;
-    // A busy page answers late; the memory of its processes is read anyway.
+    // A busy page responds late; the memory of its processes is read anyway.
     this.#isAsking = true;
     this.#ask()
       .catch(() => undefined)

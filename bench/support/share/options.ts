@@ -1,21 +1,21 @@
 import { parseArgs } from "node:util";
-import { readArguments, someOf, wholeNumber, wholeNumbers } from "../arguments.ts";
+import { positiveInteger, positiveIntegers, readArguments, someOf } from "../arguments.ts";
 
 export const CASES = ["pair", "crowd", "memory", "tiny", "first-byte"] as const;
 export type Case = (typeof CASES)[number];
 
 export interface ShareBenchOptions {
   readonly cases: readonly Case[];
-  /** How often everything is measured, but for memory. */
+  /** Rounds of each case except memory. */
   readonly rounds: number;
   readonly sizes: ShareSizes;
-  /** How many receive at once in `crowd`. */
+  /** Concurrent receivers in `crowd`. */
   readonly crowds: readonly number[];
-  /** How long WebTorrent is waited for, ms. */
+  /** Timeout for WebTorrent, ms. */
   readonly torrentWithinMs: number;
-  /** Whether memory is looked at after garbage was collected. */
+  /** Whether garbage is collected before each memory sample. */
   readonly collects: boolean;
-  /** What all connections together carry, Mbit/s; undefined: what the machine does. */
+  /** Bandwidth shared by all connections, Mbit/s; undefined: unlimited. */
   readonly lineMbit: number | undefined;
 }
 
@@ -38,7 +38,7 @@ const WHOLE: ShareSizes = {
   tinyFiles: 10_000,
   firstByteBytes: 16 * MB,
 };
-/** For `--quick`: shows that everything works; the figures mean nothing. */
+/** For `--quick`: a smoke test, whose results mean nothing. */
 const QUICK: ShareSizes = {
   pairBytes: 16 * MB,
   crowdBytes: 2 * MB,
@@ -50,16 +50,16 @@ const QUICK: ShareSizes = {
 
 const DEFAULT_CROWDS = "4,8";
 const DEFAULT_TORRENT_SECONDS = "150";
-const USAGE = `npm run bench -- share [CASE…] [OPTIONS]: all of ${CASES.join(", ")} unless some are named.
+const USAGE = `npm run bench -- share [CASE…] [OPTIONS]: by default all of ${CASES.join(", ")}.
 Options:
-  --rounds N           how often everything but memory is measured (3; first-byte 5)
-  --mb N               the size of what is shared in pair, crowd and memory, whatever it is by default
-  --crowds N           how many receive at once, separated by commas (${DEFAULT_CROWDS})
-  --files N            how many tiny files (${WHOLE.tinyFiles})
-  --torrent-seconds N  how long WebTorrent is waited for (${DEFAULT_TORRENT_SECONDS})
-  --collect            memory: have garbage collected before each look, to tell what is in use from what is left over
-  --line MBIT          behind a line of so many Mbit/s, in a network namespace of its own (Linux, as root)
-  --quick              a fraction of everything, once: whether it works, not how well`;
+  --rounds N           rounds of each case except memory (3; first-byte 5)
+  --mb N               override the file size in pair, crowd and memory
+  --crowds N           numbers of concurrent receivers, separated by commas (${DEFAULT_CROWDS})
+  --files N            number of tiny files (${WHOLE.tinyFiles})
+  --torrent-seconds N  timeout for WebTorrent (${DEFAULT_TORRENT_SECONDS})
+  --collect            memory: collect garbage before each sample, so that only live memory counts
+  --line MBIT          limit the bandwidth, in a separate network namespace (Linux, as root)
+  --quick              smoke test: one round with small sizes`;
 
 export function shareBenchOptions(): ShareBenchOptions {
   return readArguments(() => {
@@ -78,18 +78,18 @@ export function shareBenchOptions(): ShareBenchOptions {
     });
     const { quick, mb, files, line } = values;
     const sizes = quick ? QUICK : WHOLE;
-    const bytes = mb === undefined ? undefined : wholeNumber(mb) * MB;
+    const bytes = mb === undefined ? undefined : positiveInteger(mb) * MB;
     return {
       cases: someOf(positionals.length > 0 ? positionals.join() : undefined, CASES),
-      rounds: wholeNumber(values.rounds ?? (quick ? "1" : "3")),
-      crowds: wholeNumbers(values.crowds ?? (quick ? "2" : DEFAULT_CROWDS)),
-      torrentWithinMs: wholeNumber(values["torrent-seconds"]) * 1000,
+      rounds: positiveInteger(values.rounds ?? (quick ? "1" : "3")),
+      crowds: positiveIntegers(values.crowds ?? (quick ? "2" : DEFAULT_CROWDS)),
+      torrentWithinMs: positiveInteger(values["torrent-seconds"]) * 1000,
       collects: values.collect,
-      lineMbit: line === undefined ? undefined : wholeNumber(line),
+      lineMbit: line === undefined ? undefined : positiveInteger(line),
       sizes: {
         ...sizes,
         ...(bytes !== undefined && { pairBytes: bytes, crowdBytes: bytes, memoryBytes: bytes }),
-        ...(files !== undefined && { tinyFiles: wholeNumber(files) }),
+        ...(files !== undefined && { tinyFiles: positiveInteger(files) }),
       },
     };
   }, USAGE);

@@ -4,9 +4,9 @@ import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
 import { waitFor } from "../../../test/support/wait-for.ts";
 import { bareTransfer, WARM_UP_BYTES } from "../bare-channel.ts";
-import { figure } from "../figures.ts";
+import { metric } from "../figures.ts";
 import { SETTLE_MS } from "../pair-stage.ts";
-import { type Cost, costFigures, countCost, describeCost } from "../transfer-cost.ts";
+import { type Cost, costSummary, countCost, describeCost } from "../transfer-cost.ts";
 import { inTurn } from "../turns.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { openSide, type Side } from "./bench-page.ts";
@@ -22,9 +22,9 @@ const WITHIN_SECONDS = 600;
 const KINDS = ["bare", "file", "share", "webtorrent"] as const;
 
 interface PairRound {
-  /** After the warm-up; WebTorrent's from opening the link on. */
+  /** After the warm-up; WebTorrent's from opening the magnet link. */
   readonly bytesPerSecond: number;
-  /** Of a share: from opening the link to the last byte. */
+  /** Of a share: from opening the share URL to the last byte. */
   readonly wholeMs?: number;
   readonly cost: Cost;
 }
@@ -39,7 +39,7 @@ interface PairGiven {
 
 /**
  * One share against a bare data channel, against one that only reads, hashes and writes, and against WebTorrent, with the
- * same number of bytes, in turns.
+ * same number of bytes, alternating.
  */
 export async function pairCase(
   stage: ShareStage,
@@ -73,13 +73,13 @@ export async function pairCase(
     rates.map((rate, round) => rate / (ratesOf(kind)[round] ?? 0));
   const wholeMs = results.share.map((round) => round.wholeMs ?? Number.NaN);
   const wholeRates = wholeMs.map((ms) => ((bytes + WARM_UP_BYTES) * 1000) / ms);
-  const figures = {
+  const summary = {
     pairBytes: bytes,
-    ...figure("pairGoodputRatio", over(ratesOf("share"), "bare")),
-    ...figure("pairFileChannelRatio", over(ratesOf("share"), "file")),
-    ...figure("pairWholeRatio", over(wholeRates, "bare")),
-    ...figure("pairWebtorrentRatio", over(wholeRates, "webtorrent")),
-    ...figure("pairWholeMs", wholeMs),
+    ...metric("pairGoodputRatio", over(ratesOf("share"), "bare")),
+    ...metric("pairFileChannelRatio", over(ratesOf("share"), "file")),
+    ...metric("pairWholeRatio", over(wholeRates, "bare")),
+    ...metric("pairWebtorrentRatio", over(wholeRates, "webtorrent")),
+    ...metric("pairWholeMs", wholeMs),
   };
   const names = {
     bare: "pairBare",
@@ -90,15 +90,15 @@ export async function pairCase(
   for (const kind of KINDS) {
     const costs = results[kind].map(({ cost }) => cost);
     Object.assign(
-      figures,
-      figure(`${names[kind]}MbPerSecond`, ratesOf(kind).map(toMb)),
-      costFigures(names[kind], costs),
+      summary,
+      metric(`${names[kind]}MbPerSecond`, ratesOf(kind).map(toMb)),
+      costSummary(names[kind], costs),
     );
   }
-  return figures;
+  return summary;
 }
 
-/** Begins to count the processor time of both ends; the returned function ends that. */
+/** Starts counting the CPU time of both ends; the returned function stops. */
 function counting({ sender, receiver, bytes }: PairGiven): () => Cost {
   const counted = countCost(sender.chromium.browser, receiver.chromium.browser);
   return () => counted(bytes + WARM_UP_BYTES);
@@ -119,7 +119,7 @@ async function bareRound(given: PairGiven): Promise<PairRound> {
 async function fileRound(given: PairGiven): Promise<PairRound> {
   const { sender, receiver, bytes } = given;
   const pages = { sender: await sender.openShare(), receiver: await receiver.openShare() };
-  await makeUp(pages.sender, [{ path: "film.bin", sizeBytes: bytes + WARM_UP_BYTES }]);
+  await makeUp(pages.sender, [{ path: "video.bin", sizeBytes: bytes + WARM_UP_BYTES }]);
   await pause(SETTLE_MS);
   const counted = counting(given);
   const elapsedMs = await fileChannelTransfer(pages);
@@ -134,7 +134,7 @@ async function torrentRound(given: PairGiven): Promise<PairRound> {
   const sizeBytes = given.bytes + WARM_UP_BYTES;
   const sender = await torrentPage(stage, given.sender.chromium.browser.defaultBrowserContext());
   const receiver = await torrentPage(stage, given.receiver.chromium.browser.defaultBrowserContext());
-  const magnet = await seedMade(sender, { path: "film.bin", sizeBytes }, `${stage.signalUrl}/announce`);
+  const magnet = await seedMade(sender, { path: "video.bin", sizeBytes }, `${stage.signalUrl}/announce`);
   await pause(SETTLE_MS);
   const counted = counting(given);
   await openMagnet(receiver, magnet);
@@ -147,7 +147,7 @@ async function torrentRound(given: PairGiven): Promise<PairRound> {
 
 async function sharedRound(given: PairGiven): Promise<PairRound> {
   const { stage, bytes } = given;
-  const files = [{ path: "film.bin", sizeBytes: bytes + WARM_UP_BYTES }];
+  const files = [{ path: "video.bin", sizeBytes: bytes + WARM_UP_BYTES }];
   const sender = await given.sender.openShare();
   const receiver = await given.receiver.openShare();
   await makeUp(sender, files);

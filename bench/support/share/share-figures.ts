@@ -1,6 +1,6 @@
 import { median } from "../../../test/support/median.ts";
 
-/** A file that is made up. */
+/** A generated file. */
 export interface FileShape {
   readonly path: string;
   readonly sizeBytes: number;
@@ -13,7 +13,7 @@ export interface Sample {
   readonly to: number;
 }
 
-/** A share's rate once it is warm, bytes per second; times in ms. */
+/** A share's throughput after the warm-up, bytes per second; times in ms. */
 export function warmRate(arrival: {
   readonly warmAt: number;
   readonly warmBytes: number;
@@ -24,7 +24,7 @@ export function warmRate(arrival: {
   return doneAt > warmAt ? ((totalBytes - warmBytes) * 1000) / (doneAt - warmAt) : 0;
 }
 
-/** So many files, a hundred folders. */
+/** `count` files in a hundred folders. */
 export function tinyFiles(count: number, sizeBytes: number): FileShape[] {
   return Array.from({ length: count }, (_, at) => ({
     path: `folder ${at % 100}/file ${at}.txt`,
@@ -32,17 +32,17 @@ export function tinyFiles(count: number, sizeBytes: number): FileShape[] {
   }));
 }
 
-/** Places in the files, evenly spread over all their bytes, the first and the last among them. */
+/** Sample ranges in the files, evenly spread over all their bytes, the first and the last among them. */
 export function samplesOf(files: readonly FileShape[], count: number, longest: number): Sample[] {
   const total = files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const places = Array.from({ length: count }, (_, at) =>
+  const offsets = Array.from({ length: count }, (_, at) =>
     Math.floor((at * (total - 1)) / Math.max(1, count - 1)),
   );
   const samples: Sample[] = [];
   let start = 0;
   for (const { path, sizeBytes } of files) {
-    while (places[0] !== undefined && places[0] < start + sizeBytes) {
-      const from = Math.max(0, Math.min(Number(places.shift()) - start, sizeBytes - longest));
+    while (offsets[0] !== undefined && offsets[0] < start + sizeBytes) {
+      const from = Math.max(0, Math.min(Number(offsets.shift()) - start, sizeBytes - longest));
       samples.push({ path, from, to: Math.min(sizeBytes, from + longest) });
     }
     start += sizeBytes;
@@ -50,7 +50,7 @@ export function samplesOf(files: readonly FileShape[], count: number, longest: n
   return samples;
 }
 
-/** How many files of one list the other has not, with that path and size; both ways together. */
+/** How many files, by path and size, are in only one of the two lists. */
 export function treeDifferences(wanted: readonly FileShape[], got: readonly FileShape[]): number {
   const name = ({ path, sizeBytes }: FileShape) => `${sizeBytes} ${path}`;
   const there = new Set(got.map(name));

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
-import { figure } from "../figures.ts";
+import { metric } from "../figures.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { type BenchPage, openSide, type Side } from "./bench-page.ts";
 import { makeUp, shareMade } from "./made-up-files.ts";
@@ -15,15 +15,15 @@ const TINY_BYTES = 1600;
 const WITHIN_SECONDS = 300;
 
 interface TinyRound {
-  /** From the call of `share` until there is a link. */
+  /** From the call of `share` until there is a share URL. */
   readonly shareMs: number;
   /** From the call of `receive`, which follows, until everything is there. */
   readonly receiveMs: number;
-  /** What the browser takes to read all files once, as blobs of many: the least that anybody who sends them waits. */
+  /** Time for the browser to read all files once, in combined blobs: the lower bound for any sender. */
   readonly readMs: number;
 }
 
-/** Very many very small files against one file of as many bytes, in turns; nothing is hashed beforehand. */
+/** Many tiny files against one file of the same total size, alternating; nothing is hashed beforehand. */
 export async function tinyCase(
   stage: ShareStage,
   { rounds, sizes }: ShareBenchOptions,
@@ -48,20 +48,20 @@ export async function tinyCase(
   }
   return {
     tinyFiles: manyFiles.length,
-    ...figure(
+    ...metric(
       "tinyRatio",
       many.map((round, at) => wholeMs(round) / wholeMs(one[at])),
     ),
-    ...figure("tinyMs", many.map(wholeMs)),
-    ...figure(
+    ...metric("tinyMs", many.map(wholeMs)),
+    ...metric(
       "tinyShareMs",
       many.map(({ shareMs }) => shareMs),
     ),
-    ...figure(
+    ...metric(
       "tinyReadMs",
       many.map(({ readMs }) => readMs),
     ),
-    ...figure("tinyOneFileMs", one.map(wholeMs)),
+    ...metric("tinyOneFileMs", one.map(wholeMs)),
   };
 }
 
@@ -70,7 +70,7 @@ function wholeMs(round: TinyRound | undefined): number {
 }
 
 function medianAndRange(round: TinyRound | undefined): string {
-  return `${Math.round(wholeMs(round))} ms (${Math.round(round?.shareMs ?? 0)} of them until there is a link; ${Math.round(round?.readMs ?? 0)} ms to read them once)`;
+  return `${Math.round(wholeMs(round))} ms (${Math.round(round?.shareMs ?? 0)} of them until the share URL; ${Math.round(round?.readMs ?? 0)} ms to read them once)`;
 }
 
 async function tinyRound(given: {
@@ -94,7 +94,7 @@ async function tinyRound(given: {
   return { shareMs, receiveMs: doneAt - openedAt, readMs };
 }
 
-/** Reads a quarter of the files at once, as hashing does. */
+/** Reads a quarter of the files concurrently, as hashing does. */
 function readAll(page: Page): Promise<number> {
   return page.evaluate(async () => {
     const files = (window.made ?? []).map(({ file }) => file);

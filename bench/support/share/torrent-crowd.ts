@@ -36,7 +36,7 @@ export async function torrentPage({ origin }: ShareStage, context: BrowserContex
   return page;
 }
 
-/** Has a page seed a file that it makes up; returns the magnet link once it is hashed. */
+/** Has a page seed a file that it generates; returns the magnet link once it is hashed. */
 export async function seedMade(page: Page, file: FileShape, tracker: string): Promise<string> {
   await makeUp(page, [file]);
   return page.evaluate((tracker) => {
@@ -45,7 +45,7 @@ export async function seedMade(page: Page, file: FileShape, tracker: string): Pr
     return new Promise<string>((resolve, reject) => {
       client.on("error", reject);
       const [made] = window.made ?? [];
-      if (!made) throw new Error("The page made up nothing.");
+      if (!made) throw new Error("The page generated no file.");
       client.seed(made.file, { announce: [tracker] }, (torrent) => {
         window.torrent = torrent;
         resolve(torrent.magnetURI);

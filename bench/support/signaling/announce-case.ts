@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { figure, medianAndRange, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../figures.ts";
 import type { LoopResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import { many, type Outcome, percent, type Row, ratios } from "./outcome.ts";
@@ -16,7 +16,7 @@ const LOAD_LIMIT = 0.9;
 const SERVER_LIMIT = 0.9;
 const CONTESTANTS: readonly ServerName[] = ["rivulet", "bittorrent-tracker"];
 
-/** Announces a second on the WebTorrent path, everybody announcing again as soon as answered. */
+/** Announces per second on the WebTorrent path, in a closed loop. */
 export async function announceCase({ runs, sizes, servers }: SignalingBenchOptions): Promise<Outcome> {
   const contestants = CONTESTANTS.filter((name) => servers.includes(name));
   const rows: Row[] = [];
@@ -35,7 +35,7 @@ export async function announceCase({ runs, sizes, servers }: SignalingBenchOptio
     const theirs = rates.get("bittorrent-tracker") ?? [];
     for (const [name, of] of results) {
       const field = name === "rivulet" ? "announces" : "bittorrentTrackerAnnounces";
-      Object.assign(fields, figure(`${field}PerSecond${count}`, rates.get(name) ?? []));
+      Object.assign(fields, metric(`${field}PerSecond${count}`, rates.get(name) ?? []));
       fields[`${field}P99Ms${count}`] = rounded(median(of.map(({ p99Ms }) => p99Ms)));
       rows.push([
         `${count}, ${name}`,
@@ -49,11 +49,11 @@ export async function announceCase({ runs, sizes, servers }: SignalingBenchOptio
         percent(median(of.map(({ loadBusy }) => loadBusy))),
       ]);
     }
-    Object.assign(fields, figure(`announceRatio${count}`, ratios(ours, theirs)));
+    Object.assign(fields, metric(`announceRatio${count}`, ratios(ours, theirs)));
     const [ourBusy, theirBusy] = (["rivulet", "bittorrent-tracker"] as const).map((name) =>
       (results.get(name) ?? []).map(busyRate),
     );
-    Object.assign(fields, figure(`announceBusyRatio${count}`, ratios(ourBusy ?? [], theirBusy ?? [])));
+    Object.assign(fields, metric(`announceBusyRatio${count}`, ratios(ourBusy ?? [], theirBusy ?? [])));
   }
   const head = [
     "connections",
@@ -62,14 +62,14 @@ export async function announceCase({ runs, sizes, servers }: SignalingBenchOptio
     "offers each",
     "p50 ms",
     "p99 ms",
-    "a busy second",
+    "per CPU second",
     "server",
     "load",
   ];
   return { title: "Announces on the WebTorrent path", head, rows, fields, doubts };
 }
 
-/** Announces per second of the server's processor time, which does not depend on other programs on its core. */
+/** Announces per second of the server's CPU time, which does not depend on other programs on its core. */
 function busyRate(result: LoopResult): number {
   return rate(result) / result.serverBusy;
 }
@@ -104,7 +104,7 @@ async function announceRound(
   }
 }
 
-/** What makes a measurement doubtful: a load that is the bottleneck, and anything that was answered wrong. */
+/** What makes a measurement doubtful: a load that is the bottleneck, and any invalid response. */
 export function doubtsOf(what: string, result: LoopResult): string[] {
   const { loadBusy, serverBusy, relayedPerRequest, replies, checked, closed } = result;
   const errors = errorCount(result);
@@ -116,7 +116,7 @@ export function doubtsOf(what: string, result: LoopResult): string[] {
     ...(replies > 0 && Math.abs(relayedPerRequest - OFFERS) > 0.001
       ? [`${relayedPerRequest.toFixed(3)} offers came for each announce`]
       : []),
-    ...(errors > 0 ? [`${errors} wrong answers: ${JSON.stringify(result.errors)}`] : []),
+    ...(errors > 0 ? [`${errors} invalid responses: ${JSON.stringify(result.errors)}`] : []),
     ...(closed > 0 ? [`${closed} connections were closed`] : []),
     ...(checked === 0 ? ["nothing was checked"] : []),
   ].map((doubt) => `${what}: ${doubt}.`);

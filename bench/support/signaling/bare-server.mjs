@@ -1,5 +1,5 @@
-// The least that a WebSocket server on `ws` can do. Arguments: the port, and what becomes of what comes in: with `echo` it
-// goes back, with `sink` nothing.
+// A minimal WebSocket server on `ws`. Arguments: the port, and the mode: `echo` sends each message back,
+// `sink` discards it.
 import { WebSocketServer } from "ws";
 
 const [port, name] = process.argv.slice(2);

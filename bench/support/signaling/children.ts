@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 
-/** The processor core of everything that is measured. */
+/** The CPU core of the measured servers. */
 export const SERVER_CORE = 0;
-/** The core of everything that puts load on it. */
+/** The CPU core of the load generators. */
 export const LOAD_CORE = 1;
 
 const STDERR_KEPT = 4000;
@@ -12,7 +12,7 @@ const living = new Set<ChildProcess>();
 export interface Child {
   readonly process: ChildProcess;
   readonly pid: number;
-  /** Settles when the process has ended; how, in words. */
+  /** Resolves with a description of how the process exited. */
   readonly ended: Promise<string>;
   isAlive(): boolean;
   /** The end of what it wrote to stderr. */
@@ -57,17 +57,17 @@ export function startPinned(core: number, command: string, args: readonly string
 }
 
 /** Sends a request to a child over IPC and waits for its next message. */
-export async function ask(child: Child, question: object): Promise<unknown> {
-  const [answer] = await Promise.race([
+export async function request(child: Child, message: object): Promise<unknown> {
+  const [response] = await Promise.race([
     new Promise<[unknown]>((resolve, reject) => {
       once(child.process, "message").then(([message]) => resolve([message]), reject);
-      child.process.send(question, (error) => error && reject(error));
+      child.process.send(message, (error) => error && reject(error));
     }),
     child.ended.then((how): never => {
-      throw new Error(`A process ended while it was asked (${how}): ${child.stderr()}`);
+      throw new Error(`A process exited during a request (${how}): ${child.stderr()}`);
     }),
   ]);
-  return answer;
+  return response;
 }
 
 function endAll(): void {

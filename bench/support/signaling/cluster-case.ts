@@ -1,6 +1,6 @@
 import { median } from "../../../test/support/median.ts";
 import { RedisServer } from "../../../test/support/redis-server.ts";
-import { figure, medianAndRange, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../figures.ts";
 import { SERVER_CORE } from "./children.ts";
 import type { WatchResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
@@ -10,7 +10,7 @@ import type { SignalingBenchOptions } from "./signaling-options.ts";
 import { errorCount } from "./tally.ts";
 
 const PROCESSES = 3;
-/** Every swarm has members at every process, few enough that an answer lists a good part of them. */
+/** Every swarm has members at every process, few enough that a response lists a good part of them. */
 const SWARM = 30;
 const PER_ADDRESS = 500;
 /** Announces of each peer, so that a member that is still listed is seen within a moment. */
@@ -42,7 +42,7 @@ export async function clusterCase({ runs, servers, sizes }: SignalingBenchOption
       ],
     ],
     fields: {
-      ...figure(
+      ...metric(
         "clusterGoneMs",
         results.map(({ goneMs }) => goneMs),
       ),

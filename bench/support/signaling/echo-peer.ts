@@ -3,7 +3,7 @@ import { LoadPeer } from "./load-peer.ts";
 import { RivuletPeer } from "./rivulet-peer.ts";
 import type { Tally } from "./tally.ts";
 
-/** A client of the bare echo server: what it sends is as long as an introduction. */
+/** A client of the bare echo server: its messages are as long as an `introduce`. */
 export class EchoPeer extends LoadPeer {
   readonly work = "relays";
   readonly #frame: Buffer;

@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { figure, medianAndRange, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../figures.ts";
 import type { Crowd, FloodResult, Results } from "./load-commands.ts";
 import { type LoadProcess, startLoad } from "./load-process.ts";
 import { type Outcome, type Row, ratios } from "./outcome.ts";
@@ -14,8 +14,8 @@ const PROBE_EACH_MS = 500;
 /** As many as a household has: nothing here meets the server's limits on one address. */
 const PER_ADDRESS = 50;
 /**
- * Our server's defaults for one connection are 500 messages at once, of which joining took some, and 50 a second: at
- * that rate for long, after all at once, and far beyond it.
+ * The server's default limit for one connection is a burst of 500 messages, some of which joining took, and 50 a second.
+ * The floods are: sustained at that rate, a burst and then that rate, and far beyond it.
  */
 const FLOODS = {
   steady: { burst: 0, perSecond: 45 },
@@ -36,7 +36,7 @@ interface Round {
   }[];
 }
 
-/** What others wait while one client floods and a third of them is frozen, with the limits that the server has. */
+/** Other clients' latency while one client floods and a third are frozen, with the default limits. */
 export async function floodCase({ runs, servers, sizes }: SignalingBenchOptions): Promise<Outcome> {
   const rows: Row[] = [];
   const doubts: string[] = [];
@@ -57,8 +57,8 @@ export async function floodCase({ runs, servers, sizes }: SignalingBenchOptions)
         ours.push(median(each));
         oursAdded.push(median(added));
       }
-      Object.assign(fields, figure(fieldOf("floodP99Ratio", subject, name), each));
-      Object.assign(fields, figure(fieldOf("floodP99ToElsewhere", subject, name), added));
+      Object.assign(fields, metric(fieldOf("floodP99Ratio", subject, name), each));
+      Object.assign(fields, metric(fieldOf("floodP99ToElsewhere", subject, name), added));
       const middle = (count: (flood: FloodResult) => number) =>
         rounded(median(floods.map(({ flood }) => count(flood))));
       const counts = [middle(({ sent }) => sent), middle(errorCount), middle(({ reopened }) => reopened)];
@@ -107,7 +107,7 @@ async function floodRound(
   const sink = await startServer("sink");
   const [quiet, frozen, flooder, stray] = [startLoad(), startLoad(), startLoad(), startLoad()];
   try {
-    // In turn, so that every swarm has the same share of frozen clients.
+    // Round-robin, so that every swarm has the same share of frozen clients.
     const swarms = Math.ceil(floodClients / SWARM);
     const frozenCount = Math.round(floodClients * FROZEN_PART);
     const crowd = { protocol, port: server.port, swarmSize: SWARM, swarms, perAddress: PER_ADDRESS };
@@ -123,7 +123,7 @@ async function floodRound(
         quiet.run<"probe">(probe),
         load.run<"flood">({ type: "flood", ...FLOODS[name], windowMs, targets }),
       ]);
-    // Once for the compiler, probes and flood: code that runs for the first time is slow on both sides.
+    // A warm-up for the JIT compiler, with probes and flood.
     await during(flooder, "steady");
     const quietResult = await quiet.run<"probe">(probe);
     frozen.freeze();
@@ -148,8 +148,8 @@ async function join(load: LoadProcess, crowd: Crowd): Promise<void> {
 function doubtsOf(what: string, { quiet, floods }: Round): string[] {
   return [quiet, ...floods.flatMap(({ elsewhere, others }) => [elsewhere, others])]
     .flatMap((probe) => [
-      ...(probe.unanswered > 0 ? [`${probe.unanswered} requests had no answer in time`] : []),
-      ...(probe.closed > 0 ? [`${probe.closed} quiet clients were cut off`] : []),
+      ...(probe.unanswered > 0 ? [`${probe.unanswered} requests timed out`] : []),
+      ...(probe.closed > 0 ? [`${probe.closed} quiet clients were disconnected`] : []),
       ...(errorCount(probe) > 0 ? [`quiet clients were refused: ${JSON.stringify(probe.errors)}`] : []),
     ])
     .map((doubt) => `${what}: ${doubt}.`);

@@ -14,18 +14,18 @@ export interface Destination {
   readonly from: string;
 }
 
-/** An upgrade that was answered with something else than 101. */
+/** An upgrade whose response status was not 101. */
 export class UpgradeRefused extends Error {
   readonly status: number;
 
   constructor(status: number) {
-    super(`The upgrade was answered with ${status}.`);
+    super(`The upgrade got status ${status}.`);
     this.status = status;
   }
 }
 
 const READ_BYTES = 256 * 1024;
-/** One for all: a read is handled before the next one begins. */
+/** Shared by all sockets: a read is handled before the next one begins. */
 const readBuffer = Buffer.allocUnsafe(READ_BYTES);
 const HEAD_END = "\r\n\r\n";
 

@@ -1,4 +1,4 @@
-import { figure, medianAndRange } from "../figures.ts";
+import { medianAndRange, metric } from "../figures.ts";
 import { startLoad } from "./load-process.ts";
 import { many, type Outcome, type Row, ratios } from "./outcome.ts";
 import { NO_LIMITS, startServer } from "./servers.ts";
@@ -13,11 +13,11 @@ const PATHS = [
 ] as const;
 
 interface Cost {
-  /** Of the server's processor time, for one announce. */
+  /** The server's CPU time per announce. */
   readonly microseconds: number;
   /** For one peer. Resident memory moves by more than 200 peers take. */
   readonly heapBytes: number;
-  /** Wrong answers and closed connections. */
+  /** Invalid responses and closed connections. */
   readonly faults: number;
 }
 
@@ -30,7 +30,7 @@ export async function growthCase({ runs, sizes }: SignalingBenchOptions): Promis
     const small = { peers: sizes.swarmPeers, costs: [] as Cost[] };
     const large = { peers: TIMES * sizes.swarmPeers, costs: [] as Cost[] };
     for (let run = 0; run < runs; run++) {
-      // Both at once, on one core: a shared machine's speed changes by more between two turns than what is looked for.
+      // Concurrently on one core: a shared machine's speed varies between two runs by more than the effect measured.
       const meet = meetingOf(2);
       await Promise.all(
         [small, large].map(async ({ peers, costs }) =>
@@ -46,21 +46,21 @@ export async function growthCase({ runs, sizes }: SignalingBenchOptions): Promis
         many(costs.map(({ heapBytes }) => heapBytes)),
       ]);
       if (costs.some(({ faults }) => faults > 0))
-        doubts.push(`growth, ${peers} on ${path}: there were wrong answers or closed connections.`);
+        doubts.push(`growth, ${peers} on ${path}: there were invalid responses or closed connections.`);
     }
     const growth = (of: keyof Cost) =>
       ratios(
         large.costs.map((cost) => cost[of]),
         small.costs.map((cost) => cost[of]),
       );
-    Object.assign(fields, figure(`growthOfTime${field}`, growth("microseconds")));
-    Object.assign(fields, figure(`growthOfMemory${field}`, growth("heapBytes")));
+    Object.assign(fields, metric(`growthOfTime${field}`, growth("microseconds")));
+    Object.assign(fields, metric(`growthOfMemory${field}`, growth("heapBytes")));
   }
-  const head = ["peers", "µs an announce", "heap a peer, bytes"];
+  const head = ["peers", "µs per announce", "heap per peer, bytes"];
   return { title: "One swarm, and one ten times as large", head, rows, fields, doubts };
 }
 
-/** What is returned resolves when it has been called this many times. */
+/** A barrier: the returned function resolves once it has been called this many times. */
 function meetingOf(count: number): () => Promise<void> {
   const waiting: (() => void)[] = [];
   return () =>
@@ -83,7 +83,7 @@ async function costIn(count: number, { protocol, sizes, meet }: Setting): Promis
   try {
     const crowd = { protocol, port: server.port, perAddress: PER_ADDRESS, announces: true } as const;
     const loop = { type: "loop", serverPid: server.pid, depth: 1 } as const;
-    // Another swarm does the same first, and stays: compiled code is no peer's memory.
+    // Another swarm warms up first and stays, so that compiled code does not count as peers' memory.
     await earlier.run<"open">({
       type: "open",
       crowd: { ...crowd, first: 1_000_000, count: swarmPeers, swarmSize: swarmPeers },

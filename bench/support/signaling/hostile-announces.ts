@@ -85,7 +85,7 @@ const NAMES = [
     "params",
   ],
 ];
-/** Texts with which other servers are known to have trouble. */
+/** Messages that are known to break other servers. */
 const LITERAL: readonly string[] = [
   ...[
     "",

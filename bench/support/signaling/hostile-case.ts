@@ -1,4 +1,4 @@
-import { figure, medianAndRange } from "../figures.ts";
+import { medianAndRange, metric } from "../figures.ts";
 import type { Protocol } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import type { Outcome, Row } from "./outcome.ts";
@@ -13,20 +13,20 @@ const BATCH = 16;
 const WARMUP_PART = 0.1;
 /** After this many crashes the server is not started again. */
 const MOST_CRASHES = 10;
-/** Also when its messages are sent singly, to see which one it is that the server dies of. */
+/** Batch size while looking for the message that crashes the server. */
 const SINGLE = 1;
 
 interface Round {
   readonly sent: number;
   readonly crashes: number;
-  /** The first message that a server died of, and which it was. */
+  /** The first message that crashed a server, and its number. */
   readonly fatal: { readonly no: number; readonly text: string; readonly error: string } | undefined;
   readonly closed: number;
-  /** Resident memory at the end ÷ that after the warm-up; of a server that lived through. */
+  /** Resident memory at the end ÷ that after the warm-up; only for a server that survived. */
   readonly memoryRatio: number | undefined;
 }
 
-/** A corpus of messages that nobody should send, half-open sockets, and clients that do not read. */
+/** A corpus of malformed messages, half-open sockets, and clients that do not read. */
 export async function hostileCase({ servers, sizes }: SignalingBenchOptions): Promise<Outcome> {
   const rows: Row[] = [];
   const fields: Record<string, unknown> = {};
@@ -43,13 +43,13 @@ export async function hostileCase({ servers, sizes }: SignalingBenchOptions): Pr
     rows.push([subject.name, round.sent, round.crashes, round.closed, ratio]);
     if (round.fatal) {
       const { no, text, error } = round.fatal;
-      doubts.push(`hostile, ${subject.name} died at message ${no}, ${text.slice(0, 200)}: ${error}`);
+      doubts.push(`hostile, ${subject.name} crashed at message ${no}, ${text.slice(0, 200)}: ${error}`);
     }
   }
   if (ours.length > 0) {
     fields.hostileCrashes = ours.reduce((total, { crashes }) => total + crashes, 0);
     const grown = ours.flatMap(({ memoryRatio }) => memoryRatio ?? []);
-    if (grown.length > 0) Object.assign(fields, figure("hostileMemoryRatio", [Math.max(...grown)]));
+    if (grown.length > 0) Object.assign(fields, metric("hostileMemoryRatio", [Math.max(...grown)]));
   }
   return {
     title: "Hostile messages, beside half-open sockets and slow readers",

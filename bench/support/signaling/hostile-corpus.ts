@@ -25,7 +25,7 @@ const BROKEN: readonly Buffer[] = [
 
 export interface HostileFrame {
   readonly frame: Buffer;
-  /** For people. */
+  /** A printable description. */
   readonly text: string;
 }
 

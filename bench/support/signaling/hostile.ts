@@ -15,13 +15,13 @@ const SENDERS = 8;
 const HALF_OPEN = 100;
 const SLOW_READERS = 20;
 const SIGN_LIMIT_MS = 10_000;
-/** A slow reader that has not been cut off waits with more until the server has taken what it sent. */
+/** A slow reader that is still connected sends no more until the server has read its last message. */
 const SLOW_WAITING_BYTES = 64 * 1024;
 const LAST_KEPT = 3;
 /** The one that the corpus names; the peer that it names is the first sender. */
 const CONTENT = parseContentId("c0".repeat(32));
 
-/** Sends the corpus, beside connections that never finish a sentence and others that never read. */
+/** Sends the corpus, beside connections that never finish a message and others that never read. */
 export async function sendHostile(command: HostileCommand): Promise<HostileResult> {
   const { protocol, port, count, seed, batch, from } = command;
   const corpus = new HostileCorpus(protocol, seed);
@@ -76,7 +76,7 @@ class Sender {
     this.#socket = undefined;
   }
 
-  /** Waits for the answer to a ping, or for the end of the connection. */
+  /** Waits for a pong, or for the end of the connection. */
   async #sign(): Promise<void> {
     if (!this.#socket?.isOpen) return;
     await new Promise<void>((resolve) => {
@@ -105,7 +105,7 @@ class Sender {
     this.#socket = socket;
     return await socket.opened().then(
       () => {
-        // Messages of a member of the corpus's swarm get further than those of a stranger.
+        // Messages of a member of the corpus's swarm get further than those of a non-member.
         if (protocol === "rivulet") for (const frame of greeting(this.#no)) socket.write(frame);
         return true;
       },
@@ -114,7 +114,7 @@ class Sender {
   }
 }
 
-/** Peers of one swarm that never read, and speak on: what the server has for them piles up. */
+/** Peers of one swarm that keep sending and never read, so that the server's send buffers fill. */
 class SlowReaders {
   readonly #peers: LoadPeer[];
   #turn = 0;
@@ -124,7 +124,7 @@ class SlowReaders {
     this.#peers = Array.from({ length: SLOW_READERS }, (_, no) => crowdPeer(crowd, no, new Tally()));
   }
 
-  /** One of them says something large. */
+  /** One of them sends a large message. */
   async speak(): Promise<void> {
     const peer = this.#peers[this.#turn++ % SLOW_READERS];
     if (!peer) return;

@@ -17,17 +17,17 @@ export interface Crowd {
   readonly first: number;
   readonly port: number;
   readonly swarmSize: number;
-  /** How many swarms the peers are dealt out to in turn; left out: one after the other is filled. */
+  /** Number of swarms over which peers are spread round-robin; by default swarms are filled one after the other. */
   readonly swarms?: number;
   /** Connections from one loopback address. */
   readonly perAddress: number;
-  /** Left out: they join their swarms; `idle`: they connect, and say nothing. */
+  /** Left out: they join their swarms; `idle`: they connect, and send nothing. */
   readonly idle?: boolean;
-  /** Of our own protocol: in a loop they announce, and send no introductions. */
+  /** Rivulet's protocol only: they announce in a loop, and send no `introduce`. */
   readonly announces?: boolean;
 }
 
-/** What a load process can be asked for; it answers each with the type of the same name below. */
+/** Commands of a load process; each responds with the type of the same name below. */
 export type Command =
   /** Opens connections, and joins; more of them add to those that are there. */
   | { readonly type: "open"; readonly crowd: Crowd }
@@ -37,12 +37,12 @@ export type Command =
       readonly warmupMs: number;
       readonly windowMs: number;
       readonly serverPid: number;
-      /** Messages under way for each connection, where messages are relayed. */
+      /** Messages in flight for each connection, where messages are relayed. */
       readonly depth: number;
     }
   /** Everybody sends the smallest request now and then. */
   | { readonly type: "probe"; readonly everyMs: number; readonly windowMs: number }
-  /** The only peer sends large requests: `burst` at once, then `perSecond`. */
+  /** The only peer sends large requests: a burst of `burst`, then `perSecond`. */
   | {
       readonly type: "flood";
       readonly burst: number;
@@ -80,7 +80,7 @@ export type Command =
 
 export interface LoopResult extends Counts {
   readonly seconds: number;
-  /** Processor time in the window as a share of it: of the server, and of the load. */
+  /** CPU utilisation in the window, of the server and of the load. */
   readonly serverBusy: number;
   readonly loadBusy: number;
   /** Relayed messages ÷ requests, over the whole loop, all of both delivered. */
@@ -89,7 +89,7 @@ export interface LoopResult extends Counts {
 
 export interface FloodResult extends Counts {
   readonly sent: number;
-  /** How often it was cut off, and came back. */
+  /** How often it was disconnected, and reconnected. */
   readonly reopened: number;
 }
 
@@ -102,7 +102,7 @@ export interface ReconnectResult {
   readonly back: number;
   /** Nobody listened: the server was not there yet. */
   readonly unreachable: number;
-  /** Answered with something else than an upgrade, or with an error, by what it was. */
+  /** Failed upgrades and error responses, by kind. */
   readonly refusals: Readonly<Record<string, number>>;
 }
 
@@ -124,7 +124,7 @@ export interface WatchResult {
   readonly listedBefore: number;
   readonly before: Counts;
   readonly after: Counts;
-  /** Announces of the others that had no answer at the end, before and after. */
+  /** Announces of the others that had no response at the end, before and after. */
   readonly unanswered: number;
 }
 
@@ -140,6 +140,6 @@ export interface Results {
   readonly close: { readonly closed: number };
 }
 
-export type Answer =
+export type LoadResponse =
   | { readonly type: "result"; readonly result: Results[keyof Results] }
   | { readonly type: "failure"; readonly message: string };

@@ -3,7 +3,7 @@ import type { Tally } from "./tally.ts";
 
 /** One of this many long messages is read as a whole. A prime number, so that no regularity of the load hides errors. */
 const CHECKED_EACH = 101;
-/** Answers are shorter than this, relayed messages longer. */
+/** Responses are shorter than this, relayed messages longer. */
 const LONG_BYTES = 400;
 const JOIN_LIMIT_MS = 15_000;
 
@@ -14,13 +14,13 @@ export abstract class LoadPeer {
   #socket: FrameSocket | undefined;
   #sentAt = 0;
   #isWaiting = false;
-  /** What the last right answer looked like. */
+  /** What the last valid response looked like. */
   #replyLength = 0;
   #replyMark = 0;
   #joining: { resolve(): void; reject(error: Error): void } | undefined;
   /** Called when a connection ends that `leave` did not end. */
   onLost: (() => void) | undefined;
-  /** In a closed loop, the next request is sent when the last one was answered. */
+  /** In a closed loop, the next request is sent on the last one's response. */
   isLooping = false;
   /** For each message that others caused, one is sent. */
   isAnswering = false;
@@ -40,10 +40,10 @@ export abstract class LoadPeer {
     await socket.opened();
   }
 
-  /** Sends its id and joins its swarm; settles when the server has answered. */
+  /** Sends its id and joins its swarm; settles when the server has responded. */
   async join(): Promise<void> {
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error("no answer to joining")), JOIN_LIMIT_MS);
+      const timer = setTimeout(() => reject(new Error("joining timed out")), JOIN_LIMIT_MS);
       const done = (act: () => void) => () => {
         clearTimeout(timer);
         this.#joining = undefined;
@@ -69,7 +69,7 @@ export abstract class LoadPeer {
     return this.#joining !== undefined;
   }
 
-  /** Whether long messages may be answers, and are all read. */
+  /** Whether long messages may be responses, and are all read. */
   protected get readsAll(): boolean {
     return false;
   }
@@ -88,7 +88,7 @@ export abstract class LoadPeer {
     this.#socket?.write(frame);
   }
 
-  /** Sends a request whose answer is timed; false when the last one has none yet. */
+  /** Sends a request whose response is timed; false when the last one has none yet. */
   request(frame: Buffer): boolean {
     if (this.#isWaiting) return false;
     this.#isWaiting = true;
@@ -97,25 +97,25 @@ export abstract class LoadPeer {
     return true;
   }
 
-  /** What is measured of it: how fast requests are answered, or how fast messages are relayed. */
-  abstract readonly work: "answers" | "relays";
+  /** What is measured of it: responses or relayed messages per second. */
+  abstract readonly work: "responses" | "relays";
   /** Sends a large request. */
   spin(): void {
     this.request(this.floodFrame());
   }
-  /** The smallest request that is answered. */
+  /** The smallest request that gets a response. */
   abstract probeFrame(): Buffer;
   /** A large request that makes the server send to others. */
   abstract floodFrame(): Buffer;
   protected abstract joinFrames(): readonly Buffer[];
-  /** Reads an answer: `joined` ends joining, `reply` answers a request; a word of complaint is an error. */
+  /** Parses a response: `joined` ends joining, `reply` ends a request; any other string describes an error. */
   protected abstract readShort(message: Readonly<Record<string, unknown>>): string;
-  /** Whether a relayed message is as it should be: a word of complaint, or undefined. */
+  /** Validates a relayed message; returns a description of the error, or undefined. */
   protected abstract complaint(message: Readonly<Record<string, unknown>>): string | undefined;
   #receive(bytes: Buffer, start: number, end: number): void {
     if (end - start < LONG_BYTES) this.#short(bytes, start, end);
-    // An answer may list many peers, and is then as long as what is relayed.
-    else if ((this.#joining || this.readsAll) && this.#answer(this.#readShort(bytes, start, end))) return;
+    // A response may list many peers, and is then as long as what is relayed.
+    else if ((this.#joining || this.readsAll) && this.#onResponse(this.#readShort(bytes, start, end))) return;
     else {
       if (++this.tally.relayed % CHECKED_EACH === 0) this.#check(bytes, start, end);
       if (this.isAnswering) this.write(this.floodFrame());
@@ -123,17 +123,17 @@ export abstract class LoadPeer {
   }
 
   #short(bytes: Buffer, start: number, end: number): void {
-    // An answer that was awaited and looks like the last right one is not read.
+    // An expected response that looks like the last valid one is not parsed.
     const isReply =
       this.#isWaiting && end - start === this.#replyLength && bytes[start + 2] === this.#replyMark;
     const what = isReply ? "reply" : this.#readShort(bytes, start, end);
-    if (this.#answer(what) || what === "") return;
+    if (this.#onResponse(what) || what === "") return;
     this.tally.error(what);
     this.#joining?.reject(new Error(what));
   }
 
   /** Whether it was one. */
-  #answer(what: string): boolean {
+  #onResponse(what: string): boolean {
     if (what === "joined") this.#joining?.resolve();
     else if (what === "reply") {
       this.tally.replies += 1;

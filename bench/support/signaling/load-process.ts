@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { ask, LOAD_CORE, startPinned } from "./children.ts";
+import { LOAD_CORE, request, startPinned } from "./children.ts";
 import type { Command, Results } from "./load-commands.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -15,18 +15,18 @@ export interface LoadProcess {
   end(): Promise<void>;
 }
 
-/** Starts a process of load on the load's core. */
+/** Starts a load generator on the load's core. */
 export function startLoad(): LoadProcess {
   const options = ["--conditions=rivulet-source", "--import", "tsx", "--max-semi-space-size=64"];
   const child = startPinned(LOAD_CORE, process.execPath, [...options, PROGRAM], ROOT);
   return {
     run: async <Type extends Command["type"]>(command: Extract<Command, { readonly type: Type }>) => {
-      const answer: unknown = await ask(child, command);
-      if (typeof answer === "object" && answer !== null) {
-        if ("result" in answer) return answer.result as Results[Type];
-        if ("message" in answer) throw new Error(`The load failed: ${String(answer.message)}`);
+      const response: unknown = await request(child, command);
+      if (typeof response === "object" && response !== null) {
+        if ("result" in response) return response.result as Results[Type];
+        if ("message" in response) throw new Error(`The load failed: ${String(response.message)}`);
       }
-      throw new Error("The load gave no answer.");
+      throw new Error("The load did not respond.");
     },
     freeze: () => child.process.kill("SIGSTOP"),
     end: () => child.kill(),

@@ -1,6 +1,6 @@
-// One process of load: does what its parent asks for over IPC, one thing at a time.
+// A load generator: runs its parent's IPC commands, one at a time.
 import { openCrowd } from "./crowd.ts";
-import type { Answer, Command, Results } from "./load-commands.ts";
+import type { Command, LoadResponse, Results } from "./load-commands.ts";
 import type { LoadPeer } from "./load-peer.ts";
 import { flood, loop, probe, quiet } from "./loops.ts";
 import { reconnect } from "./reconnecting.ts";
@@ -21,13 +21,13 @@ async function perform(command: Command): Promise<Results[keyof Results]> {
       return await probe(peers, tally, command);
     case "flood": {
       const [peer] = peers;
-      if (!peer) throw new Error("Nobody is there to flood.");
+      if (!peer) throw new Error("There is no peer to flood from.");
       return await flood(peer, tally, command);
     }
     case "announce-once":
       for (const peer of peers) {
         peer.write(peer.floodFrame());
-        // All at once would fill the server's buffers with what is measured.
+        // A single burst would fill the server's buffers with what is measured.
         if (peer.waiting > 0) await new Promise((resolve) => setTimeout(resolve, 1));
       }
       await quiet(tally);
@@ -52,13 +52,13 @@ async function perform(command: Command): Promise<Results[keyof Results]> {
 }
 
 process.on("message", async (command: Command) => {
-  let answer: Answer;
+  let response: LoadResponse;
   try {
-    answer = { type: "result", result: await perform(command) };
+    response = { type: "result", result: await perform(command) };
   } catch (error) {
-    answer = { type: "failure", message: error instanceof Error ? error.message : String(error) };
+    response = { type: "failure", message: error instanceof Error ? error.message : String(error) };
   }
-  process.send?.(answer);
+  process.send?.(response);
 });
 
 // Its parent may be killed before it can end what it started.

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command, FloodResult, LoopResult, Results } from "./load-commands.ts";
 import type { LoadPeer } from "./load-peer.ts";
-import { processorMs } from "./process-stat.ts";
+import { cpuTimeMs } from "./process-stat.ts";
 import { RivuletPeer } from "./rivulet-peer.ts";
 import type { Tally } from "./tally.ts";
 
@@ -19,7 +19,7 @@ export async function loop(
   { warmupMs, windowMs, serverPid, depth }: CommandOf<"loop">,
 ): Promise<LoopResult> {
   const relays = peers.filter(({ work }) => work === "relays");
-  const others = peers.filter(({ work }) => work === "answers");
+  const others = peers.filter(({ work }) => work === "responses");
   tally.reset();
   for (const peer of relays) {
     peer.isAnswering = true;
@@ -31,11 +31,11 @@ export async function loop(
   }
   await pause(warmupMs);
   const before = { replies: tally.replies, relayed: tally.relayed, latencies: tally.latenciesMs.length };
-  const start = { at: performance.now(), server: processorMs(serverPid), load: processorMs(process.pid) };
+  const start = { at: performance.now(), server: cpuTimeMs(serverPid), load: cpuTimeMs(process.pid) };
   await pause(windowMs);
   const spentMs = performance.now() - start.at;
-  const serverBusy = (processorMs(serverPid) - start.server) / spentMs;
-  const loadBusy = (processorMs(process.pid) - start.load) / spentMs;
+  const serverBusy = (cpuTimeMs(serverPid) - start.server) / spentMs;
+  const loadBusy = (cpuTimeMs(process.pid) - start.load) / spentMs;
   const replies = tally.replies - before.replies;
   const relayed = tally.relayed - before.relayed;
   tally.forget(before.latencies);
@@ -71,7 +71,7 @@ export async function probe(
   const start = performance.now();
   let sent = 0;
   let blocked = 0;
-  // In small steps: a handful of requests at once would time each other.
+  // In small steps: concurrent requests would delay each other.
   const eachMs = everyMs / peers.length;
   for (let elapsed = 0; elapsed < windowMs; elapsed = performance.now() - start) {
     const due = Math.floor(elapsed / eachMs);
@@ -104,7 +104,7 @@ export async function flood(
       .then(() => {
         isBack = true;
       })
-      // Kept out for good: what is left of the window, it is silent.
+      // Banned: it stays silent for the rest of the window.
       .catch((error: unknown) => tally.error(error instanceof Error ? error.message : String(error)));
   };
   const start = performance.now();

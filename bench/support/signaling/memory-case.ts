@@ -1,4 +1,4 @@
-import { figure } from "../figures.ts";
+import { metric } from "../figures.ts";
 import type { Protocol } from "./load-commands.ts";
 import { type LoadProcess, startLoad } from "./load-process.ts";
 import { many, type Outcome, ratios } from "./outcome.ts";
@@ -8,12 +8,12 @@ import type { SignalingBenchOptions } from "./signaling-options.ts";
 const SWARM = 100;
 const PER_ADDRESS = 500;
 /**
- * As many, for each one measured, are there before the first measurement and stay: what the process has grown by then,
- * its young generation above all, is no connection's.
+ * Warm-up connections per measured one. They stay open, so that the process's initial growth, mainly its young
+ * generation, does not count as connections' memory.
  */
 const EARLIER_PART = 0.2;
 
-/** They announce as often as all that come later do: the buffers of that many messages are no peer's either. */
+/** They announce as often as all later peers together, so that message buffers do not count as peers' memory. */
 const EARLIER_ROUNDS = 5;
 
 interface Subject {
@@ -40,7 +40,7 @@ interface Bytes {
   readonly heap: number[];
 }
 
-/** What a connection and a peer cost in memory, beside a connection to bare `ws`. */
+/** What a connection and a peer cost in memory, against a connection to bare `ws`. */
 export async function memoryCase({ runs, servers, sizes }: SignalingBenchOptions): Promise<Outcome> {
   const subjects = SUBJECTS.filter(({ server }) => servers.includes(server));
   const results = new Map<Subject, Bytes>(subjects.map((subject) => [subject, { rss: [], heap: [] }]));
@@ -72,10 +72,10 @@ export async function memoryCase({ runs, servers, sizes }: SignalingBenchOptions
         .join(" "),
     ]),
     fields: {
-      ...figure("memoryPerIdleConnectionRatio", worst(true, "rss")),
-      ...figure("memoryPerAnnouncedPeerRatio", worst(false, "rss")),
-      ...figure("heapPerIdleConnectionRatio", worst(true, "heap")),
-      ...figure("heapPerAnnouncedPeerRatio", worst(false, "heap")),
+      ...metric("memoryPerIdleConnectionRatio", worst(true, "rss")),
+      ...metric("memoryPerAnnouncedPeerRatio", worst(false, "rss")),
+      ...metric("heapPerIdleConnectionRatio", worst(true, "heap")),
+      ...metric("heapPerAnnouncedPeerRatio", worst(false, "heap")),
       bytesPerConnection: Object.fromEntries(
         [...results].map(([{ name }, { rss }]) => [
           name,
@@ -97,7 +97,7 @@ async function bytesEach(
     const crowd = { protocol, port: server.port, swarmSize: SWARM, perAddress: PER_ADDRESS } as const;
     const come = async (load: LoadProcess, first: number, count: number) => {
       await load.run<"open">({ type: "open", crowd: { ...crowd, first, count, idle: isIdle } });
-      // Five offers of each, which the server hands on and must remember until they are answered.
+      // Five offers of each, which the server relays and must remember until they are answered.
       if (!isIdle) await load.run<"announce-once">({ type: "announce-once" });
     };
     await come(earlier, 1_000_000, Math.round(count * EARLIER_PART));

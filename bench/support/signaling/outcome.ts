@@ -1,10 +1,10 @@
 import { median } from "../../../test/support/median.ts";
 import { range } from "../figures.ts";
 
-/** A row for people: what it is of, and its cells. */
+/** A table row: its label and cells. */
 export type Row = readonly (string | number)[];
 
-/** What a case leaves: a table, fields of the last line, and doubts about the measurement itself. */
+/** A case's output: a table, fields of the JSON line, and warnings about the measurement. */
 export interface Outcome {
   readonly title: string;
   readonly head: readonly string[];
@@ -24,7 +24,7 @@ export function percent(part: number): string {
   return `${Math.round(part * 100)} %`;
 }
 
-/** Of each run, the quotient of what was measured in turns. */
+/** The ratio of two alternating measurements, for each run. */
 export function ratios(values: readonly number[], to: readonly number[]): number[] {
   return values.map((value, run) => value / (to[run] ?? Number.NaN)).filter(Number.isFinite);
 }

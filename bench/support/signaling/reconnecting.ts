@@ -39,7 +39,7 @@ export async function reconnect(
     peer.onLost = () => {
       firstLostAt ??= performance.now();
       lost += 1;
-      // A second loss, after it came back, is one that the server has to answer for.
+      // A second disconnect, after reconnecting, is the server's fault.
       if (lost > peers.length) refusals["lost again"] = (refusals["lost again"] ?? 0) + 1;
       void comeBack(peer);
     };

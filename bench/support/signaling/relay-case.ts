@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { figure } from "../figures.ts";
+import { metric } from "../figures.ts";
 import { doubtsOf } from "./announce-case.ts";
 import type { LoopResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
@@ -9,11 +9,11 @@ import type { SignalingBenchOptions } from "./signaling-options.ts";
 
 const SWARM = 100;
 const PER_ADDRESS = 500;
-/** Messages under way for each connection. */
+/** Messages in flight for each connection. */
 const DEPTH = 1;
 const CONTESTANTS: readonly ServerName[] = ["rivulet", "echo"];
 
-/** Introductions a second on our own protocol against what `ws` sends back by itself. */
+/** Relayed `introduce` messages per second, against a bare `ws` echo server. */
 export async function relayCase({ runs, sizes, servers }: SignalingBenchOptions): Promise<Outcome> {
   const contestants = CONTESTANTS.filter((name) => servers.includes(name));
   const results = new Map<ServerName, LoopResult[]>(contestants.map((name) => [name, []]));
@@ -25,12 +25,12 @@ export async function relayCase({ runs, sizes, servers }: SignalingBenchOptions)
       doubts.push(...doubtsOf(`relay, ${name}`, result));
     }
   const rates = (name: ServerName) => (results.get(name) ?? []).map((of) => of.relayed / of.seconds);
-  /** Per second of the server's processor time, which does not depend on other programs on its core. */
+  /** Per second of the server's CPU time, which does not depend on other programs on its core. */
   const busyRates = (name: ServerName) =>
     (results.get(name) ?? []).map((of) => of.relayed / of.seconds / of.serverBusy);
   return {
     title: `Messages of 1 kB relayed between pairs, ${sizes.relays} connections`,
-    head: ["server", "messages/s", "a busy second", "server", "load"],
+    head: ["server", "messages/s", "per CPU second", "server", "load"],
     rows: [...results].map(([name, of]) => [
       name,
       many(rates(name)),
@@ -39,10 +39,10 @@ export async function relayCase({ runs, sizes, servers }: SignalingBenchOptions)
       percent(median(of.map(({ loadBusy }) => loadBusy))),
     ]),
     fields: {
-      ...figure("relayRatio", ratios(rates("rivulet"), rates("echo"))),
-      ...figure("relayBusyRatio", ratios(busyRates("rivulet"), busyRates("echo"))),
-      ...figure("relayedPerSecond", rates("rivulet")),
-      ...figure("echoedPerSecond", rates("echo")),
+      ...metric("relayRatio", ratios(rates("rivulet"), rates("echo"))),
+      ...metric("relayBusyRatio", ratios(busyRates("rivulet"), busyRates("echo"))),
+      ...metric("relayedPerSecond", rates("rivulet")),
+      ...metric("echoedPerSecond", rates("echo")),
     },
     doubts,
   };

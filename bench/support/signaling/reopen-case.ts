@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { figure, medianAndRange, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../figures.ts";
 import type { ReconnectResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import type { Outcome, Row } from "./outcome.ts";
@@ -13,7 +13,7 @@ const LIMIT_MS = 60_000;
 const PER_ADDRESS = 50;
 const FLAGS = ["--max-connections", "12000"];
 
-/** Everybody comes back after the server was killed and started again. */
+/** All clients reconnect after the server was killed and restarted. */
 export async function reopenCase({ runs, servers, sizes }: SignalingBenchOptions): Promise<Outcome> {
   const rows: Row[] = [];
   const fields: Record<string, unknown> = {};
@@ -27,7 +27,7 @@ export async function reopenCase({ runs, servers, sizes }: SignalingBenchOptions
     else
       Object.assign(
         fields,
-        figure(
+        metric(
           "bittorrentTrackerReopenMs",
           results.map(({ backMs }) => backMs),
         ),
@@ -46,7 +46,7 @@ export async function reopenCase({ runs, servers, sizes }: SignalingBenchOptions
   if (ours.length > 0) {
     Object.assign(
       fields,
-      figure(
+      metric(
         "reopenMs",
         ours.map(({ backMs }) => backMs),
       ),
@@ -56,7 +56,7 @@ export async function reopenCase({ runs, servers, sizes }: SignalingBenchOptions
   }
   const { connections, reconnectWithinMs } = sizes;
   return {
-    title: `${connections} connections come back within ${reconnectWithinMs / 1000} s after a restart`,
+    title: `${connections} clients reconnect within ${reconnectWithinMs / 1000} s after a restart`,
     head: ["server", "99 % back, s", "all back, s", "refused", "nobody there", "missing"],
     rows,
     fields,
@@ -84,7 +84,8 @@ async function reopenRound(
     const second = await startServer(name, { flags: FLAGS, port: first.port });
     servers.push(second);
     const result = await reconnecting;
-    if (!second.isAlive()) throw new Error(`The server died under those who came back: ${second.stderr()}`);
+    if (!second.isAlive())
+      throw new Error(`The server crashed while clients reconnected: ${second.stderr()}`);
     return result;
   } finally {
     await load.end();

@@ -10,18 +10,18 @@ const PING = textFrame(encodeClientMessage({ type: "ping" }));
 const COUNTER_DIGITS = 8;
 const WANT = 30;
 
-/** A client of our own protocol, which sends introductions to a partner of its swarm. */
+/** A client of our own protocol, which sends `introduce` messages to a partner of its swarm. */
 export class RivuletPeer extends LoadPeer {
   readonly work: LoadPeer["work"] = "relays";
   readonly no: number;
-  /** Called with the peers that each answer to an announce lists. Answers are parsed only when it is set, to save time. */
+  /** Called with the peers in each announce response. Responses are parsed only when it is set, to save time. */
   onListed: ((peers: readonly string[]) => void) | undefined;
   readonly #identity: Identity;
   readonly #swarm: number;
   #introduction: Buffer | undefined;
   #counterAt = 0;
   #count = 0;
-  /** Whom it introduces itself to: the other one of its pair. */
+  /** The other peer of its pair. */
   #partner: number;
 
   constructor(no: number, swarm: number, destination: Destination, tally: Tally) {
@@ -45,9 +45,9 @@ export class RivuletPeer extends LoadPeer {
     return PING;
   }
 
-  /** An introduction of a dial that was not there before. */
+  /** An `introduce` with a new dial id. */
   floodFrame(): Buffer {
-    const frame = this.#introductionFrame();
+    const frame = this.#introduceFrame();
     frame.write((++this.#count).toString(16).padStart(COUNTER_DIGITS, "0"), this.#counterAt, "latin1");
     return frame;
   }
@@ -79,10 +79,11 @@ export class RivuletPeer extends LoadPeer {
   }
 
   protected complaint({ type, from, content, signal }: Readonly<Record<string, unknown>>) {
-    if (type !== "introduce" || content !== contentNo(this.#swarm)) return "an introduction of another swarm";
-    if (from === this.#identity.peer) return "its own introduction";
+    if (type !== "introduce" || content !== contentNo(this.#swarm))
+      return "an introduce message of another swarm";
+    if (from === this.#identity.peer) return "its own introduce message";
     const isWhole = typeof signal === "object" && signal !== null && "sdp" in signal && signal.sdp === SDP;
-    return isWhole ? undefined : "an introduction that was changed";
+    return isWhole ? undefined : "a modified introduce message";
   }
 
   #listed(peers: unknown): void {
@@ -91,7 +92,7 @@ export class RivuletPeer extends LoadPeer {
     this.onListed(listings.flatMap((each) => (isListing(each) ? [each.peer] : [])));
   }
 
-  #introductionFrame(): Buffer {
+  #introduceFrame(): Buffer {
     if (this.#introduction) return this.#introduction;
     const dial = dialNo(this.no);
     const message = {
@@ -109,10 +110,10 @@ export class RivuletPeer extends LoadPeer {
 
 /** A client of our own protocol whose requests are announces. */
 export class AnnouncingPeer extends RivuletPeer {
-  override readonly work = "answers";
+  override readonly work = "responses";
   readonly #announce = this.announceFrame();
 
-  /** Its answers are as long as what is relayed. */
+  /** Its responses are as long as what is relayed. */
   protected override get readsAll(): boolean {
     return true;
   }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../../test/support/free-port.ts";
-import { ask, type Child, SERVER_CORE, startPinned } from "./children.ts";
+import { type Child, request, SERVER_CORE, startPinned } from "./children.ts";
 
 /** `rivulet` is ours; `echo` is `ws` and nothing else. */
 export const SERVERS = ["rivulet", "bittorrent-tracker", "echo"] as const;
@@ -15,7 +15,7 @@ export interface Memory {
 
 export interface TestServer extends Child {
   readonly port: number;
-  /** After collections. */
+  /** After garbage collection. */
   memory(): Promise<Memory>;
 }
 
@@ -58,29 +58,29 @@ export async function startServer(
     ...child,
     port: at,
     memory: async () => {
-      const answer: unknown = await ask(child, { ask: "memory" });
-      return memoryOf(answer);
+      const response: unknown = await request(child, { ask: "memory" });
+      return memoryOf(response);
     },
   };
 }
 
-function memoryOf(answer: unknown): Memory {
-  if (typeof answer === "object" && answer !== null && "rssBytes" in answer && "heapBytes" in answer)
-    return { rssBytes: Number(answer.rssBytes), heapBytes: Number(answer.heapBytes) };
-  throw new Error("The server did not tell its memory.");
+function memoryOf(response: unknown): Memory {
+  if (typeof response === "object" && response !== null && "rssBytes" in response && "heapBytes" in response)
+    return { rssBytes: Number(response.rssBytes), heapBytes: Number(response.heapBytes) };
+  throw new Error("The server did not report its memory.");
 }
 
-/** Waits until somebody listens at a port of this machine. */
+/** Waits until a local port accepts connections. */
 async function accepting(child: Child, port: number): Promise<void> {
   const deadline = performance.now() + START_LIMIT_MS;
-  while (!(await answers(port))) {
-    if (!child.isAlive()) throw new Error(`A server ended as it started: ${child.stderr()}`);
-    if (performance.now() > deadline) throw new Error(`Nothing listens at port ${port}: ${child.stderr()}`);
+  while (!(await isListening(port))) {
+    if (!child.isAlive()) throw new Error(`A server exited during startup: ${child.stderr()}`);
+    if (performance.now() > deadline) throw new Error(`Nothing listens on port ${port}: ${child.stderr()}`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
-function answers(port: number): Promise<boolean> {
+function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
     socket.once("error", () => resolve(false));

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { readArguments, someOf, wholeNumber, wholeNumbers } from "../arguments.ts";
+import { positiveInteger, positiveIntegers, readArguments, someOf } from "../arguments.ts";
 import { SERVERS, type ServerName } from "./servers.ts";
 
 export const CASES = [
@@ -27,7 +27,7 @@ export interface Sizes {
   readonly relays: number;
   readonly warmupMs: number;
   readonly windowMs: number;
-  /** Connections whose memory is measured, and that come back after a restart. */
+  /** Connections whose memory is measured, and that reconnect after a restart. */
   readonly connections: number;
   /** Peers in the smaller of the two swarms that are compared. */
   readonly swarmPeers: number;
@@ -51,7 +51,7 @@ const WHOLE: Sizes = {
   hostileMessages: 100_000,
   clusterPeers: 200,
 };
-/** For `--quick`: shows that everything works; the figures mean nothing. */
+/** For `--quick`: a smoke test, whose results mean nothing. */
 const QUICK: Sizes = {
   announcers: [200],
   relays: 200,
@@ -68,11 +68,11 @@ const QUICK: Sizes = {
 
 const DEFAULT_RUNS = "3";
 const USAGE = `Options:
-  --runs N        how often everything is measured (${DEFAULT_RUNS}); a number alone means the same
+  --runs N        number of runs (${DEFAULT_RUNS}); also as a positional argument
   --only NAME     run only these cases, separated by commas: ${CASES.join(", ")}
   --servers NAME  only these of ${SERVERS.join(", ")}
-  --announcers N  connections in the case announce, separated by commas
-  --quick         a fraction of the load and one run: whether it works, not how well`;
+  --announcers N  connections in the announce case, separated by commas
+  --quick         smoke test: one run with a small load`;
 
 export function signalingBenchOptions(): SignalingBenchOptions {
   return readArguments(() => {
@@ -88,11 +88,13 @@ export function signalingBenchOptions(): SignalingBenchOptions {
     });
     const sizes = values.quick ? QUICK : WHOLE;
     return {
-      runs: wholeNumber(values.runs ?? positionals[0] ?? (values.quick ? "1" : DEFAULT_RUNS)),
+      runs: positiveInteger(values.runs ?? positionals[0] ?? (values.quick ? "1" : DEFAULT_RUNS)),
       cases: someOf(values.only, CASES),
       servers: someOf(values.servers, SERVERS),
       sizes:
-        values.announcers === undefined ? sizes : { ...sizes, announcers: wholeNumbers(values.announcers) },
+        values.announcers === undefined
+          ? sizes
+          : { ...sizes, announcers: positiveIntegers(values.announcers) },
     };
   }, USAGE);
 }

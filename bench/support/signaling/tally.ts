@@ -1,14 +1,14 @@
 /** Counts of one load process over a window. */
 export class Tally {
-  /** Answers to what was asked: announce replies, pongs. */
+  /** Responses: announce replies, pongs. */
   replies = 0;
-  /** Messages that others caused: offers, introductions, echoes. */
+  /** Messages that others caused: offers, `introduce` messages, echoes. */
   relayed = 0;
-  /** Wrong answers: how often each kind came. */
+  /** Invalid responses, by kind. */
   readonly errors = new Map<string, number>();
   /** Connections that the server closed. */
   closed = 0;
-  /** Messages that were read as a whole and found right. */
+  /** Messages that were fully parsed and valid. */
   checked = 0;
   #latenciesMs: number[] = [];
 

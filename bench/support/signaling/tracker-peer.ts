@@ -6,14 +6,14 @@ import { SDP } from "./sdp.ts";
 import type { Tally } from "./tally.ts";
 
 const OFFERS = 5;
-/** The end of each offer id is a number in these digits, written anew for every announce. */
+/** The end of each offer id is a number in these digits, rewritten for every announce. */
 const DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_";
 const COUNTER_DIGITS = 4;
 const DIGIT_CODES = Buffer.from(DIGITS);
 
 /** A client of the WebTorrent protocol, whose announces bring five offers of 900 bytes. */
 export class TrackerPeer extends LoadPeer {
-  readonly work = "answers";
+  readonly work = "responses";
   readonly #infoHash: string;
   readonly #peerId: string;
   #announce: Buffer | undefined;
@@ -51,7 +51,7 @@ export class TrackerPeer extends LoadPeer {
   protected readShort(message: Readonly<Record<string, unknown>>): string {
     if (message["failure reason"] !== undefined) return `failure: ${String(message["failure reason"])}`;
     if (message.action !== "announce" || message.info_hash !== this.#infoHash) return "not its own swarm's";
-    if (typeof message.interval !== "number") return "an answer without an interval";
+    if (typeof message.interval !== "number") return "a response without an interval";
     return this.isJoining ? "joined" : "reply";
   }
 

@@ -1,22 +1,22 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { makeAssets } from "../../../test/support/pages/page-with-assets.ts";
 import { openSite, type Site, type Visitor } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { figure, medianAndRange, printTable } from "../figures.ts";
-import { HOME_LINE } from "../video-stage.ts";
+import { medianAndRange, metric, printTable } from "../figures.ts";
+import { HOME_LINK } from "../video-stage.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 
-/** Whether the page is new to the visitor, and whether a worker was there before the page. */
+/** Whether the page is new to the visitor, and whether the Service Worker was already installed. */
 const VISITS = ["First", "InPlace", "Again"] as const;
 type Visit = (typeof VISITS)[number];
 
-/** 100 files that take a few seconds on a home line. */
+/** 100 files that take a few seconds on a home connection. */
 const PAGE = { count: 100, mostBytes: 300_000 };
 /** A page stays open for this time, so that late files are stored too, ms. */
 const LOOK_MS = 4000;
 
 interface Load {
-  /** From the navigation's start, ms: the first picture is there; the `load` event. */
+  /** From the navigation's start, ms: the first image has loaded; the `load` event. */
   readonly pictureMs: number;
   readonly loadMs: number;
   /** For the page's files. */
@@ -25,14 +25,14 @@ interface Load {
 
 /** A page of 100 assets without peers: what Rivulet costs a visitor who gains nothing from it. */
 export async function aloneCase(options: WholePageOptions): Promise<Record<string, unknown>> {
-  const site = await openSite({ assets: makeAssets(PAGE), line: HOME_LINE });
+  const site = await openSite({ assets: makeAssets(PAGE), line: HOME_LINK });
   const loads = new Map<string, Load[]>();
   const keep = (kind: string, visit: Visit, load: Load) => {
     const list = loads.get(kind + visit) ?? [];
     loads.set(kind + visit, [...list, load]);
   };
   try {
-    // The first of all has caches to fill that are nobody's.
+    // The first visit only warms up the browser's caches.
     await visitsOf(site, "plain", () => undefined);
     for (let turn = 0; turn < options.loads; turn++) {
       const kinds = turn % 2 === 0 ? (["plain", "unmarked"] as const) : (["unmarked", "plain"] as const);
@@ -46,7 +46,7 @@ export async function aloneCase(options: WholePageOptions): Promise<Record<strin
     return (loads.get(`unmarked${visit}`) ?? []).map((one, turn) => one[field] / (plain[turn]?.[field] ?? 0));
   };
   printTable(
-    ["Nobody else is there", "first picture ÷ plain", "load event ÷ plain", "requests ÷ plain"],
+    ["Without peers", "first image ÷ plain", "load event ÷ plain", "requests ÷ plain"],
     VISITS.map((visit) => [
       visit,
       medianAndRange(ratios(visit, "pictureMs")),
@@ -57,9 +57,9 @@ export async function aloneCase(options: WholePageOptions): Promise<Record<strin
   return Object.assign(
     {},
     ...VISITS.flatMap((visit) => [
-      figure(`alonePictureRatio${visit}`, ratios(visit, "pictureMs")),
-      figure(`aloneLoadRatio${visit}`, ratios(visit, "loadMs")),
-      figure(`aloneRequestRatio${visit}`, ratios(visit, "requests")),
+      metric(`alonePictureRatio${visit}`, ratios(visit, "pictureMs")),
+      metric(`aloneLoadRatio${visit}`, ratios(visit, "loadMs")),
+      metric(`aloneRequestRatio${visit}`, ratios(visit, "requests")),
     ]),
   );
 }

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import type { Site, Variant } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { figure, medianAndRange, printTable, rounded, sum } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded, sum } from "../figures.ts";
 import type { ArrivalName, Kind, WholePageOptions } from "./options.ts";
 import { type Crowd, HAS_WORKER, newCrowd, visitAll, wrongAssets } from "./visits.ts";
 
@@ -29,7 +29,7 @@ const ARRIVALS: readonly Arrival[] = [
   { name: "Apart", staggerMs: 3000 },
 ];
 
-/** What one crowd's visits came to. */
+/** The results of one crowd's visits. */
 interface Outcome {
   readonly key: string;
   /** Until complete, ms, in the order of arrival. */
@@ -55,12 +55,12 @@ interface Compared {
   readonly plainTimes: readonly number[];
 }
 
-/** Everybody is new: what leaves the origin, how long the page takes ÷ plain visits; then the same viewers come again. */
+/** First visits: origin egress, and load time ÷ that of plain visits; then the same viewers' repeat visits. */
 export async function coldCase(site: Site, options: WholePageOptions): Promise<Record<string, unknown>> {
   const compared: Compared[] = [];
   for (let run = 0; run < options.runs; run++)
     for (const arrival of ARRIVALS.filter(({ name }) => options.arrivals.includes(name))) {
-      // Whatever else the machine does must not always befall the same side.
+      // Alternating, so that other load on the machine affects both sides alike.
       const order = run % 2 === 0 ? [PLAIN, ...FIRST_VISITS] : [...FIRST_VISITS, PLAIN];
       const outcomes: Outcome[] = [];
       for (const visit of order.filter(({ name }) => options.kinds.includes(name))) {
@@ -71,7 +71,7 @@ export async function coldCase(site: Site, options: WholePageOptions): Promise<R
       const plainTimes = outcomes.find(({ key }) => key === arrival.name + PLAIN.name)?.times ?? [];
       compared.push(...outcomes.map((outcome) => ({ outcome, plainTimes })));
     }
-  return figuresOf(compared);
+  return summaryOf(compared);
 }
 
 async function measure(given: {
@@ -104,10 +104,10 @@ async function measure(given: {
   }
 }
 
-/** So long everybody looks at the complete page before leaving, ms. */
+/** How long viewers stay on the complete page, ms. */
 const LOOK_MS = 5000;
 
-/** All pages are closed before the first opens again: nobody is left to ask but the browser's own store. */
+/** All pages are closed before the first opens again: only the browser's own store is left as a source. */
 async function comeAgain(site: Site, { variant }: FirstVisit, { visits }: Crowd): Promise<Again & Crowd> {
   await pause(LOOK_MS);
   for (const { page } of visits) await page.close();
@@ -139,9 +139,9 @@ function ratios(times: readonly number[], plain: readonly number[]): number[] {
   return times.map((ms, turn) => ms / (plain[turn] ?? Number.NaN));
 }
 
-function figuresOf(compared: readonly Compared[]): Record<string, unknown> {
+function summaryOf(compared: readonly Compared[]): Record<string, unknown> {
   const rows: (string | number)[][] = [];
-  const figures: Record<string, unknown> = {};
+  const summary: Record<string, unknown> = {};
   for (const key of new Set(compared.map(({ outcome }) => outcome.key))) {
     const list = compared.filter(({ outcome }) => outcome.key === key);
     const copies = list.map(({ outcome }) => outcome.copies);
@@ -158,31 +158,31 @@ function figuresOf(compared: readonly Compared[]): Record<string, unknown> {
       failed,
       wrong ?? "–",
     ]);
-    Object.assign(figures, figure(`copies${key}`, copies), { [`failed${key}`]: failed });
+    Object.assign(summary, metric(`copies${key}`, copies), { [`failed${key}`]: failed });
     if (key.endsWith(PLAIN.name))
-      figures[`pageMs${key}`] = rounded(median(list.flatMap(({ outcome }) => outcome.times)));
+      summary[`pageMs${key}`] = rounded(median(list.flatMap(({ outcome }) => outcome.times)));
     else
-      Object.assign(figures, figure(`pageRatio${key}`, pages), figure(`slowestRatio${key}`, slowest), {
+      Object.assign(summary, metric(`pageRatio${key}`, pages), metric(`slowestRatio${key}`, slowest), {
         [`wrong${key}`]: wrong,
       });
     const next = list.flatMap(({ outcome: { again }, plainTimes }) => (again ? [{ again, plainTimes }] : []));
     const name = key.endsWith(PLAIN.name) ? "warmPlain" : "warm";
     Object.assign(
-      figures,
-      figure(
+      summary,
+      metric(
         `${name}Bytes`,
         next.map(({ again }) => again.originBytes),
       ),
-      figure(
+      metric(
         `${name}Requests`,
         next.map(({ again }) => again.originRequests),
       ),
-      figure(
+      metric(
         `${name}Ratio`,
         next.map(({ again, plainTimes }) => median(ratios(again.times, plainTimes))),
       ),
     );
   }
   printTable(["First visits", "copies", "page ÷ plain", "slowest ÷ plain", "failed", "wrong"], rows);
-  return figures;
+  return summary;
 }

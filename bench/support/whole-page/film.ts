@@ -6,14 +6,14 @@ import type { Asset } from "../../../test/support/pages/page-with-assets.ts";
 import { constantRate, MEDIA_CACHE, runFfmpeg } from "../ffmpeg.ts";
 
 const CACHE = fileURLToPath(MEDIA_CACHE);
-/** Part of the file's name: what other commands made is not taken for it. */
+/** Part of the file name, so that the output of other ffmpeg commands is not reused. */
 const VERSION = 1;
 const SECONDS = 60;
-/** 20 MB in a minute; the pictures are padded to it. */
+/** 20 MB in a minute; the video track is padded to it. */
 const BITS_PER_SECOND = 2_670_000;
 
-/** A film of a minute and 20 MB in one file with its index at the front; made once, by ffmpeg. */
-export function wholeFilm(): Asset {
+/** A one-minute, 20 MB MP4 with its index at the front (faststart); encoded once, by ffmpeg. */
+export function progressiveVideo(): Asset {
   const file = join(CACHE, `whole-film-${VERSION}.mp4`);
   if (!existsSync(file)) encode(file);
   const bytes = readFileSync(file);
@@ -21,9 +21,9 @@ export function wholeFilm(): Asset {
   return { path: "/assets/film.mp4", kind: "video", bytes, sha256 };
 }
 
-/** Under another name first: what was interrupted must not be taken for whole. */
+/** Writes a temporary file first, so that an interrupted encoding is never used. */
 function encode(file: string): void {
-  console.error("Encoding a film with ffmpeg …");
+  console.error("Encoding a video with ffmpeg …");
   mkdirSync(CACHE, { recursive: true });
   const draft = `${file}.${process.pid}.mp4`;
   runFfmpeg([

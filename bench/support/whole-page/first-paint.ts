@@ -1,6 +1,6 @@
 import type { Page } from "puppeteer-core";
 
-/** What a trace of the browser has to have in it for `workBeforePaint`. */
+/** The trace categories that `workBeforePaint` needs. */
 export const TRACE_CATEGORIES = [
   "disabled-by-default-devtools.timeline",
   "devtools.timeline",
@@ -16,7 +16,7 @@ interface TraceEvent {
   /** Microseconds. */
   readonly ts: number;
   readonly dur?: number;
-  /** Of `dur`, what the thread was on a processor. */
+  /** The CPU time within `dur`. */
   readonly tdur?: number;
   readonly args?: { readonly data?: { readonly navigationId?: string; readonly documentLoaderURL?: string } };
 }

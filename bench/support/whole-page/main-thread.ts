@@ -1,12 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import type { Site, Variant } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { figure, medianAndRange, printTable, rounded } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded } from "../figures.ts";
 import { paintedFirst, TRACE_CATEGORIES, type Trace, workBeforePaint } from "./first-paint.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 
-/** Between two loads, so that what the one leaves behind does not fall to the next, ms. */
+/** Between two loads, so that one's cleanup does not count toward the next, ms. */
 const REST_MS = 300;
 
 interface Kind {
@@ -24,7 +24,7 @@ const KINDS: readonly Kind[] = [
 
 interface Load {
   readonly paintMs: number;
-  /** Processor time of the main thread, and the time by the clock that it was at work, before the first paint. */
+  /** The main thread's CPU time and busy wall time before the first paint. */
   readonly cpuMs: number;
   readonly busyMs: number;
 }
@@ -35,7 +35,7 @@ export async function mainThreadCase(
   options: WholePageOptions,
 ): Promise<Record<string, unknown>> {
   const loads = new Map<string, Load[]>(KINDS.map(({ name }) => [name, []]));
-  // The first of all has caches to fill that are nobody's.
+  // The first visit only warms up the browser's caches.
   await load(site, PLAIN);
   for (let turn = 0; turn < options.loads; turn++) {
     const first = turn % KINDS.length;
@@ -46,7 +46,7 @@ export async function mainThreadCase(
   }
   const valuesOf = (name: string, field: keyof Load) => (loads.get(name) ?? []).map((one) => one[field]);
   printTable(
-    ["Before the first contentful paint", "processor, ms", "busy, ms", "paint, ms"],
+    ["Before the first contentful paint", "CPU, ms", "busy, ms", "paint, ms"],
     KINDS.map(({ name }) => [
       name,
       medianAndRange(valuesOf(name, "cpuMs")),
@@ -56,21 +56,21 @@ export async function mainThreadCase(
   );
   const added = (name: string, field: keyof Load) =>
     rounded(median(valuesOf(name, field)) - median(valuesOf("Plain", field)));
-  const figures = KINDS.map(({ name }) => ({
-    ...figure(`mainThreadCpuMs${name}`, valuesOf(name, "cpuMs")),
-    ...figure(`firstPaintMs${name}`, valuesOf(name, "paintMs")),
+  const summary = KINDS.map(({ name }) => ({
+    ...metric(`mainThreadCpuMs${name}`, valuesOf(name, "cpuMs")),
+    ...metric(`firstPaintMs${name}`, valuesOf(name, "paintMs")),
     ...(name === "Plain"
       ? {}
       : {
           [`mainThreadAddedMs${name}`]: added(name, "cpuMs"),
           [`mainThreadAddedBusyMs${name}`]: added(name, "busyMs"),
-          ...figure(
+          ...metric(
             `firstPaintRatio${name}`,
             valuesOf(name, "paintMs").map((ms, turn) => ms / (valuesOf("Plain", "paintMs")[turn] ?? ms)),
           ),
         }),
   }));
-  return Object.assign({ loads: options.loads }, ...figures);
+  return Object.assign({ loads: options.loads }, ...summary);
 }
 
 async function load(site: Site, { variant, landed }: Kind): Promise<Load> {

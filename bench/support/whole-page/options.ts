@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { type AssetOptions, SMALL_PAGE, WHOLE_PAGE } from "../../../test/support/pages/page-with-assets.ts";
-import { readArguments, someOf, wholeNumber } from "../arguments.ts";
+import { positiveInteger, readArguments, someOf } from "../arguments.ts";
 
 export const CASES = ["alone", "cold", "originDown", "video", "mainThread"] as const;
 export type Case = (typeof CASES)[number];
@@ -18,17 +18,17 @@ export interface WholePageOptions {
   readonly arrivals: readonly ArrivalName[];
   readonly page: AssetOptions;
   readonly viewers: number;
-  /** Loads of each kind whose main thread is looked at. */
+  /** Loads of each kind whose main thread is traced. */
   readonly loads: number;
 }
 
 const USAGE = `Options:
-  --runs N          how often everything is measured (3)
-  --cases NAME      run only these parts, separated by commas: ${CASES.join(", ")}
-  --kinds NAME      of first visits, only these: ${KINDS.join(", ")}
+  --runs N          number of runs (3)
+  --cases NAME      run only these cases, separated by commas: ${CASES.join(", ")}
+  --kinds NAME      only these kinds of first visit: ${KINDS.join(", ")}
   --arrivals NAME   only ${ARRIVALS.join(" or ")}
-  --viewers N       who come together (5)
-  --quick           a page of 6 MB in 40 files, 3 viewers, one run: a quick look`;
+  --viewers N       number of viewers (5)
+  --quick           smoke test: a page of 6 MB in 40 files, 3 viewers, one run`;
 
 export function wholePageOptions(): WholePageOptions {
   return readArguments(() => {
@@ -44,12 +44,12 @@ export function wholePageOptions(): WholePageOptions {
     });
     const { quick } = values;
     return {
-      runs: wholeNumber(values.runs ?? (quick ? "1" : "3")),
+      runs: positiveInteger(values.runs ?? (quick ? "1" : "3")),
       cases: someOf(values.cases, CASES),
       kinds: someOf(values.kinds, KINDS),
       arrivals: someOf(values.arrivals, ARRIVALS),
       page: quick ? SMALL_PAGE : WHOLE_PAGE,
-      viewers: wholeNumber(values.viewers ?? (quick ? "3" : "5")),
+      viewers: positiveInteger(values.viewers ?? (quick ? "3" : "5")),
       loads: quick ? 3 : 11,
     };
   }, USAGE);

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Site } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { figure, medianAndRange, printTable, rounded } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded } from "../figures.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 
@@ -10,7 +10,7 @@ const STORED_WITHIN_MS = 2000;
 /** A page that takes longer counts as never complete. */
 const COMPLETE_WITHIN_MS = 60_000;
 
-/** One viewer has everything, and the origin answers all requests for assets with 503. Measures what a newcomer gets. */
+/** One viewer has everything, and the origin returns 503 for all assets. Measures what a newcomer gets. */
 export async function originDownCase(
   site: Site,
   options: WholePageOptions,
@@ -24,7 +24,7 @@ export async function originDownCase(
     await Promise.all([land(first), land(second)]);
     const complete = await first.open("unmarked");
     await complete.done();
-    // What an element was not given whole, a player's for one, is fetched now.
+    // Fetches the rest of what elements loaded only partly, such as media.
     await complete.right();
     await pause(STORED_WITHIN_MS);
     site.setAssetsDown(true);
@@ -44,13 +44,13 @@ export async function originDownCase(
     await second.close();
   }
   printTable(
-    ["Origin answers 503", "right ÷ all", "page, s"],
+    ["Origin returns 503", "intact ÷ all", "page, s"],
     [["one complete peer", medianAndRange(shares), medianAndRange(times.map((ms) => ms / 1000))]],
   );
   return {
-    ...figure("originDownRight", shares),
+    ...metric("originDownRight", shares),
     originDownRightLeast: rounded(Math.min(...shares)),
-    ...figure("originDownPageMs", times),
-    ...figure("originDownRefused", refused),
+    ...metric("originDownPageMs", times),
+    ...metric("originDownRefused", refused),
   };
 }

@@ -6,31 +6,31 @@ import {
   type Site,
   type Visitor,
 } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { figure, medianAndRange, printTable, sum } from "../figures.ts";
-import { HOME_LINE } from "../video-stage.ts";
-import { wholeFilm } from "./film.ts";
+import { medianAndRange, metric, printTable, sum } from "../figures.ts";
+import { HOME_LINK } from "../video-stage.ts";
+import { progressiveVideo } from "./film.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 
-/** Where the viewer jumps to, of the film's duration. */
-const PLACES = [0.9, 0.1, 0.5, 0.75, 0.25, 0.95, 0.4, 0.6, 0.05, 0.85];
-/** A jump without a picture by then counts as failed. */
+/** Seek targets, as fractions of the duration. */
+const TARGETS = [0.9, 0.1, 0.5, 0.75, 0.25, 0.95, 0.4, 0.6, 0.05, 0.85];
+/** A seek without a frame by then counts as failed. */
 const SEEKED_WITHIN_MS = 15_000;
 /** By then the last pieces are stored and announced. */
 const STORED_WITHIN_MS = 2000;
 
-/** How one viewer's jumps went. */
+/** How one viewer's seeks went. */
 interface Watched {
   /** From setting `currentTime` to `seeked`, ms. */
   readonly seekMs: readonly number[];
-  /** From the navigation's start until the film could play, ms. */
+  /** From the navigation's start until the video could play, ms. */
   readonly canPlayMs: number;
   readonly originBytes: number;
 }
 
-/** A film in a plain `<video src>`, of which one peer has everything: how long jumps take, ÷ a page without Rivulet. */
+/** A plain `<video src>` with one seeder: seek time ÷ that of a page without Rivulet. */
 export async function videoCase(options: WholePageOptions): Promise<Record<string, unknown>> {
-  const site = await openSite({ assets: [wholeFilm()], line: HOME_LINE });
+  const site = await openSite({ assets: [progressiveVideo()], line: HOME_LINK });
   try {
     const plain: Watched[] = [];
     const rivulet: Watched[] = [];
@@ -51,7 +51,7 @@ export async function videoCase(options: WholePageOptions): Promise<Record<strin
     }
     await complete?.close();
     printTable(
-      ["A film of 20 MB, ten jumps", "jump, ms", "slowest, ms", "can play, ms", "from the origin, MB"],
+      ["20 MB video, ten seeks", "seek, ms", "slowest, ms", "can play, ms", "from the origin, MB"],
       [
         { name: "plain", list: plain },
         { name: "Rivulet", list: rivulet },
@@ -63,27 +63,27 @@ export async function videoCase(options: WholePageOptions): Promise<Record<strin
         medianAndRange(list.map(({ originBytes }) => originBytes / 1e6)),
       ]),
     );
-    /** Run by run, place by place. */
+    /** Run by run, target by target. */
     const ratios = rivulet.flatMap(({ seekMs }, run) =>
       seekMs.map((ms, i) => ms / (plain[run]?.seekMs[i] ?? ms)),
     );
     const totals = rivulet.map(({ seekMs }, run) => sum(seekMs) / sum(plain[run]?.seekMs ?? seekMs));
     return {
-      ...figure(
+      ...metric(
         "seekPlainMs",
         plain.flatMap(({ seekMs }) => seekMs),
       ),
-      ...figure(
+      ...metric(
         "seekMs",
         rivulet.flatMap(({ seekMs }) => seekMs),
       ),
-      ...figure("seekRatio", ratios),
-      ...figure("seekTotalRatio", totals),
-      ...figure(
+      ...metric("seekRatio", ratios),
+      ...metric("seekTotalRatio", totals),
+      ...metric(
         "canPlayRatio",
         rivulet.map(({ canPlayMs }, run) => canPlayMs / (plain[run]?.canPlayMs ?? canPlayMs)),
       ),
-      ...figure(
+      ...metric(
         "videoOriginBytes",
         rivulet.map(({ originBytes }) => originBytes),
       ),
@@ -114,10 +114,10 @@ async function watch(
     if (variant === "unmarked") await land(visitor);
     const page = await visitor.open(variant);
     const { completeMs } = await page.done();
-    const seekMs = await jumps(page.page);
+    const seekMs = await seekTimes(page.page);
     const originBytes = site.assetBytes(visitor);
     console.log(
-      `${variant}: can play ${completeMs.toFixed(0)} ms; jumps ${seekMs.map(Math.round).join(" ")} ms`,
+      `${variant}: can play ${completeMs.toFixed(0)} ms; seeks ${seekMs.map(Math.round).join(" ")} ms`,
     );
     await afterwards?.(page);
     return { seekMs, canPlayMs: completeMs, originBytes };
@@ -126,23 +126,23 @@ async function watch(
   }
 }
 
-function jumps(page: Page): Promise<number[]> {
+function seekTimes(page: Page): Promise<number[]> {
   return page.evaluate(
-    async (places, withinMs) => {
+    async (targets, withinMs) => {
       const video = document.querySelector("video");
       if (!video) throw new Error("The page has no video.");
       const took: number[] = [];
-      for (const place of places) {
+      for (const target of targets) {
         const startedAt = performance.now();
         const seeked = new Promise((resolve) => video.addEventListener("seeked", resolve, { once: true }));
-        video.currentTime = place * video.duration;
+        video.currentTime = target * video.duration;
         await Promise.race([seeked, new Promise((resolve) => setTimeout(resolve, withinMs))]);
         took.push(performance.now() - startedAt);
         await new Promise((resolve) => setTimeout(resolve, 300));
       }
       return took;
     },
-    PLACES,
+    TARGETS,
     SEEKED_WITHIN_MS,
   );
 }

@@ -17,7 +17,7 @@ export const HAS_WORKER = existsSync(new URL("../../../packages/sdk/dist/rivulet
 
 /** A page that takes longer counts as never complete. */
 const COMPLETE_WITHIN_MS = 180_000;
-/** A worker that is not in charge by then will not be, ms. */
+/** Timeout for the Service Worker to control the page, ms. */
 const CONTROL_WITHIN_MS = 30_000;
 /** What was cancelled, or sent last, is in the origin's log by then, ms. */
 const SETTLE_MS = 500;
@@ -26,9 +26,9 @@ export interface CrowdOptions {
   readonly site: Site;
   readonly variant: Variant;
   readonly viewers: number;
-  /** Between the arrivals of two viewers, ms; 0: all at once. */
+  /** Between the arrivals of two viewers, ms; 0: simultaneous. */
   readonly staggerMs: number;
-  /** Whether everybody was on a page with the script before, so that the worker is installed. */
+  /** Whether everybody was on a page with the script before, so that the Service Worker is installed. */
   readonly landed: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface Crowd {
   close(): Promise<void>;
 }
 
-/** Everybody is new, and comes at once or one after the other; over when each page is complete. */
+/** First visits, simultaneous or staggered; resolves when each page is complete. */
 export async function newCrowd({ site, variant, viewers, staggerMs, landed }: CrowdOptions): Promise<Crowd> {
   const visitors = await Promise.all(Array.from({ length: viewers }, () => site.visitor()));
   if (landed) await Promise.all(visitors.map(land));
@@ -79,7 +79,7 @@ export async function visitAll(given: {
   };
 }
 
-/** Visits a page with the script tag, stays until the worker is in charge and knows what is listed, and leaves. */
+/** Visits a page with the script tag, stays until the Service Worker controls it and has the manifest, and leaves. */
 export async function land(visitor: Visitor): Promise<void> {
   const { page, close } = await visitor.open("landing");
   await page.waitForFunction("window.Rivulet?.current", { timeout: CONTROL_WITHIN_MS });
@@ -89,7 +89,7 @@ export async function land(visitor: Visitor): Promise<void> {
   await close();
 }
 
-/** Assets that a page has, and does not have with the right bytes; null where there is no worker to ask. */
+/** Assets that a page received corrupt; null without a Service Worker. */
 export async function wrongAssets(site: Site, { page }: Visit): Promise<number | null> {
   // Without a worker, what the page would fetch to be hashed would come from the origin.
   if (!(await isControlled(page.page, 0))) return null;

@@ -26,7 +26,7 @@ export function chainOrigin({ files, log }: TestOrigin) {
       writer = nodeChainWriter("links/");
       write();
     },
-    /** The size of each answer with links. */
+    /** The size of each response with chain entries. */
     links: () =>
       log
         .requests()

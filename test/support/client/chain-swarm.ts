@@ -6,7 +6,7 @@ import type { ChainEffect, ChainInput, SignedLink } from "#sdk/client/extensions
 import { KEPT_ENTRIES } from "#sdk/content/chain-entry.ts";
 import { peerNo } from "../engine/stage.ts";
 
-/** A link as if it had been checked; one comes every 2 s. */
+/** A chain entry that counts as verified; one is published every 2 s. */
 export function linkNo(number: number, chain = "a"): SignedLink {
   const [hash, before] = [`${chain}${number}`, `${chain}${number - 1}`];
   return { chain, number, hash, before, time: 2 * number, resources: [], bytes: Uint8Array.of(number) };
@@ -21,7 +21,7 @@ interface Viewer {
   readonly follower: Follower;
   /** The delay to each neighbour, ms. */
   readonly lines: Map<PeerId, number>;
-  /** The newest link that it has listed, and that its player waits for. */
+  /** The newest chain entry that it has listed, and that its player waits for. */
   has: number;
   need: number | undefined;
   wakeAt: number;
@@ -29,11 +29,11 @@ interface Viewer {
 
 const ORIGIN_MS = 60;
 
-/** Followers in virtual time, each with four or more neighbours 5 to 40 ms away. Nobody may be cut. */
+/** Followers in virtual time, each with four or more neighbours 5 to 40 ms away. None may be disconnected. */
 export class ChainSwarm {
   readonly viewers = new Map<PeerId, Viewer>();
   readonly random: Random;
-  /** The publisher's; numbers go on when it is changed. */
+  /** The publisher's; numbering continues when it is changed. */
   chain = "a";
   #head = 0;
   #sent = { links: 0, manifests: 0 };
@@ -48,7 +48,7 @@ export class ChainSwarm {
     this.pass(2000);
   }
 
-  /** `behind`: by how many links its manifest is old. */
+  /** `behind`: by how many chain entries its manifest is old. */
   join(behind = 0): void {
     const self = peerNo(++this.#joined);
     const others = [...this.viewers];

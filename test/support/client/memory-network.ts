@@ -12,7 +12,7 @@ class MemoryConnection implements Connection {
   #other: MemoryConnection | undefined;
   #closed = false;
 
-  /** Everything has left at once. */
+  /** Nothing is ever buffered. */
   readonly bufferedBytes = 0;
 
   constructor({ peer, initiator, events }: ConnectOptions, network: MemoryNetwork) {
@@ -69,7 +69,7 @@ class MemoryConnection implements Connection {
 export class MemoryNetwork {
   /** False: trackers connect for ever. */
   trackerAnswers = true;
-  /** When a tracker is reached, and when it welcomes, ms; 0 and 0: at once. */
+  /** When a tracker is reached, and when it welcomes, ms; 0 and 0: immediately. */
   reachedAfterMs = 0;
   welcomeAfterMs = 0;
   /** Whom the tracker hands out. */

@@ -72,7 +72,7 @@ export function assertSame(
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
   assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plain.load.bytes, `More bytes: ${what}`);
-  // Beside peers that send parts of a file the origin is asked in ranges.
+  // When peers send parts of a file, the origin gets range requests.
   const ranges = canPeersHelp ? bytes.length / PIECE_BYTES : 0;
   assert.ok(
     rivulet.load.requests.length <= plain.load.requests.length + 2 + ranges,

@@ -21,7 +21,7 @@ export const CONTENT = simContent(1, [20 * CHUNK]);
 
 type Of<Type extends Effect["type"]> = Extract<Effect, { type: Type }>;
 
-/** One engine on a stage: the test plays everybody else. */
+/** One engine in isolation: the test plays all other parties. */
 export class Stage {
   readonly engine: Engine;
   readonly effects: Effect[] = [];
@@ -104,7 +104,7 @@ export class Stage {
     return this.input({ type: "frame", peer, frame });
   }
 
-  /** The peer answers a request; `good: false` is a lie. */
+  /** The peer responds to a request; `good: false` sends corrupt data. */
   answers(peer: PeerId, { request, piece, offset, length }: RequestFrame): Effect[] {
     const data = { byteLength: length };
     return this.receives(peer, { type: "chunk", handle: 1, request, piece, offset, data });

@@ -27,7 +27,7 @@ export const SUFFIXES: Readonly<Record<AssetKind, string>> = {
   audio: "mp4",
 };
 
-/** Films that play, with an index and no further files; what is wanted of other sizes is padded. */
+/** Playable, self-contained videos with an index; other sizes are reached by padding. */
 const FILMS = {
   video: readFileSync(new URL("../media/video.mp4", import.meta.url)),
   audio: readFileSync(new URL("../media/audio.mp4", import.meta.url)),
@@ -77,7 +77,7 @@ function withText(before: string, after: string, sizeBytes: number, random: Rand
   return Buffer.from(before + noise(between, random).toString("base64").slice(0, between) + after);
 }
 
-/** 24 bits a pixel, about square; what is left over lies behind the pixels, where nobody looks. */
+/** 24 bits a pixel, about square; the remaining bytes follow the pixels, and decoders ignore them. */
 function bitmap(sizeBytes: number, random: Random): Buffer {
   const headBytes = 54;
   const width = Math.max(4, Math.floor(Math.sqrt(sizeBytes / 3) / 4) * 4);

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import type { Asset } from "./page-with-assets.ts";
 
-/** What `rivulet manifest` writes for these files. Its paths are relative to itself: it lies at the site's root. */
+/** What `rivulet manifest` writes for these files. Its paths are relative to itself: it is served from the site's root. */
 export async function manifestOf(assets: readonly Asset[]): Promise<Uint8Array> {
   const directory = await mkdtemp(join(tmpdir(), "rivulet-assets-"));
   try {

@@ -26,7 +26,7 @@ interface OnWindow {
 
 /** How long the requests of scripts wait for the Service Worker, ms. */
 const WORKER_WITHIN_MS = 3000;
-/** Two requests less than a browser allows a host at once. */
+/** Two fewer than a browser's limit of concurrent requests per host. */
 const HASHED_AT_ONCE = 4;
 
 const assets: readonly Named[] = JSON.parse(document.getElementById("assets")?.textContent ?? "[]");
@@ -44,7 +44,7 @@ async function load(): Promise<Completion> {
     .filter(({ kind }) => kind === "background")
     .map(({ path }) => new Promise<void>((resolve) => styled.set(path, (ok) => resolve(settle(path, ok)))));
   new PerformanceObserver((list) => {
-    // What Rivulet itself asks for has the same name.
+    // Rivulet's own requests have the same name.
     for (const entry of list.getEntries() as PerformanceResourceTiming[])
       if (entry.initiatorType === "css")
         styled.get(new URL(entry.name).pathname)?.(isOk(entry.responseStatus));
@@ -96,7 +96,7 @@ function fromElement({ path, kind }: Named): Promise<void> {
   return new Promise((resolve) => {
     const end = (ok: boolean) => resolve(settle(path, ok));
     const onError = () => {
-      // A marked one gets a second chance, from the origin.
+      // An element with `data-rivulet` is retried from the origin.
       if (!element.dataset.rivulet || element.dataset.rivuletState === "origin") end(false);
     };
     if (isShown()) return end(true);

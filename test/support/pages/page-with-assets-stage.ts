@@ -24,7 +24,7 @@ export type Variant = "plain" | "marked" | "unmarked" | "landing";
 
 export interface SiteOptions {
   readonly assets: readonly Asset[];
-  /** Of each visitor's own line to the origin: wait before the first byte of each answer, ms, and bytes per second. */
+  /** Each visitor's link to the origin: time to first byte, ms, and bytes per second. */
   readonly line?: { readonly latencyMs: number; readonly bytesPerSecond: number };
   /** More attributes of the script tag. */
   readonly attributes?: string;
@@ -35,12 +35,12 @@ export interface Site {
   readonly origin: TestOrigin;
   readonly assets: readonly Asset[];
   readonly totalBytes: number;
-  /** Somebody new: a context of the site's Chromium, or of the browser that is given, on a line of its own. */
+  /** A new visitor with its own link: a context of the site's Chromium, or of the given browser. */
   visitor(browser?: Browser): Promise<Visitor>;
   /** Bytes of assets that left the origin since its log was last reset, and requests for them: of all, or of one visitor. */
   assetBytes(visitor?: Visitor): number;
   assetRequests(visitor?: Visitor): number;
-  /** While true, the origin answers all requests for assets with 503. */
+  /** While true, the origin returns 503 for all assets. */
   setAssetsDown(down: boolean): void;
   close(): Promise<void>;
 }

@@ -81,7 +81,7 @@ export interface DocumentOptions {
   readonly marked: boolean;
 }
 
-/** The page: text to paint at once, the elements, and a script that asks for what no element names. */
+/** The page: text that paints immediately, the elements, and a script that requests the other assets. */
 export function pageWithAssets({ assets, scriptTag, marked }: DocumentOptions): string {
   const named = assets.map(({ path, kind }) => ({ path, kind }));
   const elements = assets.map((asset, index) => elementOf(asset, index, marked));

@@ -21,13 +21,13 @@ export interface StageOptions {
   readonly sizes: Readonly<Record<string, number>>;
   /** Further files at `/assets/`, listed like the others. */
   readonly files?: Readonly<Record<string, Uint8Array>>;
-  /** Wait before each of the origin's answers, ms, and what all its connections share, bytes per second. */
+  /** The origin's time to first byte, ms, and the bandwidth that all its connections share, bytes per second. */
   readonly latencyMs?: number;
   readonly bytesPerSecond?: number;
-  /** A line of its own for who asks with such a request; the common one when it gives none. */
+  /** The pace for this request's client; undefined means the common one. */
   readonly paceOf?: TestOriginOptions["paceOf"];
   readonly ranges?: boolean;
-  /** Whether the origin compresses texts, as a CDN does. */
+  /** Whether the origin compresses text, as a CDN does. */
   readonly compress?: boolean;
   /** False: there is no signaling server at the URL that pages are given. */
   readonly signaling?: boolean;
@@ -50,7 +50,7 @@ export interface Stage {
   copies(): number;
   /** The origin has another version of a file from here on, and the manifest that goes with it. */
   deploy(name: string, bytes: Uint8Array): Promise<void>;
-  /** From now on nobody answers at `signalUrl`. */
+  /** From now on `signalUrl` is unreachable. */
   stopSignaling(): Promise<void>;
   close(): Promise<void>;
 }
@@ -75,7 +75,7 @@ export function withFixedDeadlines(attributes = ""): string {
   return [attributes, ...missing.map(([name, value]) => `${name}="${value}"`)].join(" ");
 }
 
-/** A page whose script tag serves nothing by itself: the tests ask. */
+/** A page whose script tag serves nothing by itself: the tests call it. */
 export function blankPage(signalUrl: string, attributes = "", { hasDefaults = false } = {}): string {
   return `<!doctype html><meta charset="utf-8"><title>e2e</title>
 <script src="/sdk/rivulet.js" data-signal="${signalUrl}" data-manifest="/rivulet.json" ${hasDefaults ? attributes : withFixedDeadlines(attributes)}></script>`;

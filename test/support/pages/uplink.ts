@@ -3,7 +3,7 @@ import { besideEngine } from "./beside-engine.ts";
 
 /**
  * From now on all data channels of the page together send at most this many bytes a second, whichever engine's they are.
- * `bufferedAmount` and `bufferedamountlow` tell what waits for that line, and a channel's messages stay in order. A message
+ * `bufferedAmount` and `bufferedamountlow` report that uplink's queue, and a channel's messages stay in order. A message
  * of up to 1 KiB costs nothing on an idle channel. Must be called before the page is opened.
  */
 export async function limitUplink(page: Page, bytesPerSecond: number): Promise<void> {
@@ -17,7 +17,7 @@ export async function limitUplink(page: Page, bytesPerSecond: number): Promise<v
       const thresholds = new WeakMap<RTCDataChannel, number>();
       const line: (() => void)[] = [];
       let freeAt = 0;
-      // What the real channel holds has passed the line. Counted again, it would look like a queue on a line that is idle.
+      // The real channel's buffer has already passed the uplink. Counted again, it would look like a queue on an idle link.
       Object.defineProperties(prototype, {
         bufferedAmount: {
           get(this: RTCDataChannel) {
@@ -51,7 +51,7 @@ export async function limitUplink(page: Page, bytesPerSecond: number): Promise<v
             this.dispatchEvent(new Event("bufferedamountlow"));
         });
         freeAt = Math.max(freeAt, performance.now()) + (bytes.byteLength * 1000) / rate;
-        // Delays are cut to whole milliseconds, so timers may overtake each other: each sends the oldest message.
+        // Delays are truncated to whole milliseconds, so timers may overtake each other: each sends the oldest message.
         setTimeout(() => line.shift()?.(), freeAt - performance.now());
       } as RTCDataChannel["send"];
     },

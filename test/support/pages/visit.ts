@@ -25,7 +25,7 @@ export interface RivuletWindow {
 
 declare const window: RivuletWindow;
 
-/** Fetches files through Rivulet, all at once, as a page with many images does. */
+/** Fetches files through Rivulet, concurrently, as a page with many images does. */
 export function fetchAll(viewer: Viewer, names: readonly string[]): Promise<Got[]> {
   return viewer.page.evaluate(async (names) => {
     const rivulet = window.Rivulet.current;
@@ -58,7 +58,7 @@ export function assertRight(stage: Stage, got: readonly Got[]): void {
   }
 }
 
-/** Waits until the page's figures are as wanted; fails with the last ones after `seconds`. */
+/** Waits until the page's stats match; fails with the last ones after `seconds`. */
 export function waitForStats(
   viewer: Pick<Viewer, "page">,
   until: (stats: RivuletStats) => boolean,

@@ -1,6 +1,6 @@
 import type { BrowserContext, Page } from "puppeteer-core";
 
-/** A page that is ready for functions of the tests, and what its console says. `prepare` may change it before it loads. */
+/** A page that is ready for functions of the tests, and its console output. `prepare` may change it before it loads. */
 export async function watchedPage(
   context: BrowserContext,
   prepare?: (page: Page) => Promise<unknown>,

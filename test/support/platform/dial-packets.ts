@@ -28,7 +28,7 @@ export function dialPacket(dialled: string, own = "page"): Buffer {
   return Buffer.concat([signed, checksum]);
 }
 
-/** Noise, broken STUN, malformed ICE names, and dials that nobody goes on with. */
+/** Noise, broken STUN, malformed ICE names, and abandoned dials. */
 export const JUNK: readonly ((nth: number) => Buffer)[] = [
   (nth) => randomBytes(nth % 1200),
   (nth) => dialPacket(dialledName()).subarray(0, nth % 170),

@@ -2,7 +2,7 @@ import type { TestContext } from "node:test";
 import type { Line, RivuletRequestInit } from "#sdk/client/playback.ts";
 import type { SegmentSource } from "#sdk/players/segment-source.ts";
 
-/** One request to a Rivulet. The test sends its answer part by part. */
+/** One request to a Rivulet. The test sends its response part by part. */
 export class SourceRequest {
   readonly url: string;
   readonly init: RivuletRequestInit;
@@ -31,7 +31,7 @@ export class SourceRequest {
     return new Headers(this.init.headers);
   }
 
-  /** Sends the head of the answer. */
+  /** Sends the response's status and headers. */
   async answer(init: ResponseInit = {}, url = this.url): Promise<void> {
     const body = new ReadableStream<Uint8Array>({
       start: (controller) => {
@@ -65,7 +65,7 @@ export class SourceRequest {
     await settled();
   }
 
-  /** Sends the whole answer at once. */
+  /** Sends the whole response. */
   async respond(bytes: Uint8Array, init: ResponseInit = {}): Promise<void> {
     await this.answer({ headers: { "Content-Length": String(bytes.byteLength) }, ...init });
     await this.send(bytes);
@@ -73,7 +73,7 @@ export class SourceRequest {
   }
 }
 
-/** A Rivulet whose answers the test sends. */
+/** A Rivulet whose responses the test sends. */
 export class FakeSource implements SegmentSource {
   readonly requests: SourceRequest[] = [];
   line: Line | undefined;
@@ -87,7 +87,7 @@ export class FakeSource implements SegmentSource {
   /** The newest request. */
   get last(): SourceRequest {
     const last = this.requests.at(-1);
-    if (!last) throw new Error("Nothing was asked of Rivulet.");
+    if (!last) throw new Error("Rivulet got no request.");
     return last;
   }
 

@@ -15,7 +15,7 @@ export class MemoryNet {
   readonly #rooms = new Map<ContentId, Map<PeerId, TrackerEvents>>();
   readonly #ends = new Map<string, MemoryEnd>();
   tamper: Tamper = (signal) => signal;
-  /** The signaling server does not answer before this settles. */
+  /** The signaling server does not respond before this settles. */
   trackerUp: Promise<void> = Promise.resolve();
   /** Changes a frame on its way; undefined drops it. */
   alter: (bytes: Uint8Array) => Uint8Array | undefined = (bytes) => bytes;

@@ -35,7 +35,7 @@ export class StageEnd {
   other: StageEnd | undefined;
   bufferedBytes = 0;
   isClosed = false;
-  /** It loses everything, and nobody is told. */
+  /** It drops everything silently. */
   isDead = false;
   #windowBytes = 32 * KIB;
   #freeAt = 0;

@@ -17,7 +17,7 @@ export function testPeer() {
     bufferedBytes: 0,
     sendMessage: (message: ManifestMessage) => void received.push(message),
     disconnect: (error: unknown) => void disconnects.push(error as { readonly code?: string }),
-    /** The bytes from which it was asked for the listing. */
+    /** The offsets from which the listing was requested. */
     get asks() {
       return received.flatMap((message) => (message.type === "ask" ? [message.listingFrom] : []));
     },

@@ -7,8 +7,7 @@ export const anyCharacter = fc.integer({ min: 0, max: 0x10ffff - SURROGATES.coun
   (number) => String.fromCodePoint(number < SURROGATES.first ? number : number + SURROGATES.count),
   (character) => {
     const point = typeof character === "string" ? character.codePointAt(0) : undefined;
-    if (point === undefined || String.fromCodePoint(point) !== character)
-      throw new Error("It is no character.");
+    if (point === undefined || String.fromCodePoint(point) !== character) throw new Error("Not a character.");
     return point < SURROGATES.first ? point : point - SURROGATES.count;
   },
 );

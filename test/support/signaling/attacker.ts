@@ -53,11 +53,11 @@ export interface Manner {
   readonly address: string;
   /** Its first message on each connection. */
   readonly greeting: string | undefined;
-  /** Names an answer. */
+  /** Names a response. */
   readonly kindOf: (message: Readonly<Record<string, unknown>>) => string;
 }
 
-/** Sends its messages and notes every kind of answer. Connects again when the server closes. */
+/** Sends its messages and records every kind of response. Reconnects when the server closes. */
 export class Attacker {
   readonly answers = new Set<string>();
   sent = 0;
@@ -101,7 +101,7 @@ export class Attacker {
   }
 }
 
-/** Resolves when the server has answered all that was sent, or has closed. */
+/** Resolves when the server has responded to all that was sent, or has closed. */
 function flushed(socket: WebSocket): Promise<void> {
   return new Promise((resolve) => {
     socket.once("close", () => resolve());

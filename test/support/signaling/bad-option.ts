@@ -1,6 +1,6 @@
 import { RivuletError } from "@rivulet/sdk/protocol";
 
-/** For assert.throws: a complaint about options, in one line that says this. */
+/** For assert.throws: a one-line option error that matches. */
 export function complains(pattern: RegExp) {
   return (error: unknown) =>
     error instanceof RivuletError &&

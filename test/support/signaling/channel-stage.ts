@@ -8,7 +8,7 @@ import { mediaPlaylist, pathsOf, type Stage, stage } from "./manifest-stage.ts";
 
 export const media = fileURLToPath(new URL("../media/", import.meta.url));
 
-/** Real media, cut as a packager would: bytes are all that counts here. */
+/** Real media, segmented as a packager would: bytes are all that counts here. */
 const film = readFileSync(join(media, "film.mpegts"));
 export const segment = (n: number): Uint8Array =>
   film.subarray((n % 20) * 20_000, (n % 20) * 20_000 + 150_000 + n);

@@ -1,6 +1,6 @@
 import { Counts, type Figures } from "#signaling/monitoring/counts.ts";
 
-/** The figures of an idle server, with a test's own in their place. */
+/** The stats of an idle server, with a test's overrides. */
 export function figures(known: Partial<Figures> = {}): Figures {
   return {
     counts: new Counts(),

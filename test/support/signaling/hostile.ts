@@ -8,7 +8,7 @@ import {
 import { anyCharacter } from "./any-character.ts";
 import { identity } from "./identities.ts";
 
-// A peer that may be there, so that some introductions arrive; its hello below is a lie.
+// A peer that may be there, so that some `introduce` messages arrive; its hello below is forged.
 const { peer } = identity(0);
 const content = parseContentId("c0".repeat(32));
 const dial = parseDialId("d1".repeat(8));
@@ -72,7 +72,7 @@ const FIELDS = [
   ],
 ];
 
-/** Texts that an attacker, or a bug, would send: noise, any JSON, and valid messages with something wrong. */
+/** Messages that an attacker, or a bug, would send: noise, any JSON, and valid messages with something wrong. */
 export function hostileText(): fc.Arbitrary<string> {
   return fc.oneof(
     { weight: 2, arbitrary: fc.string({ unit: anyCharacter, maxLength: 60 }) },

@@ -76,7 +76,7 @@ export interface Stage {
   readonly service: ManifestService;
   readonly clock: HandClock;
   readonly warnings: readonly string[];
-  /** Asks for a manifest of these, each a path of the origin or a whole URL. */
+  /** Requests a manifest of these, each a path of the origin or a whole URL. */
   ask(names: readonly string[], call?: Call): Promise<ManifestAnswer>;
   /** As `ask`, for what must be a manifest. */
   manifest(...names: string[]): Promise<Manifest>;
@@ -152,7 +152,7 @@ export function pathsOf({ resources }: Manifest): string[] {
   return resources.map(({ path }) => path);
 }
 
-/** Checks a signature as somebody would who knows nothing but the documentation. */
+/** Checks a signature independently, as the documentation describes it. */
 export function isSigned(answer: ManifestAnswer, key: string): boolean {
   const publicKey = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x: key }, format: "jwk" });
   const signed = Buffer.concat([Buffer.from("rivulet manifest 1\n"), answer.body]);

@@ -11,7 +11,7 @@ const SERVER = 'instance="signal-1:8787",job="rivulet-signal"';
 
 /**
  * What Prometheus complains of when it is to find just these alerts firing at the end; empty when it does. `minutes` are a
- * server's answers to `/metrics`, a minute apart; undefined is one that did not come.
+ * server's responses to `/metrics`, a minute apart; undefined is a failed scrape.
  */
 export function complaints(minutes: readonly (string | undefined)[], firing: readonly string[]): string {
   const scrapes = minutes.map((text) =>

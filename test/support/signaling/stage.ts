@@ -96,7 +96,7 @@ export class Stage {
     return this.send(connection, { type: "hello", version: 1, peer, secret });
   }
 
-  /** Connects, greets and joins. */
+  /** Connects, sends `hello` and joins. */
   member(who: Identity, newcomer: Newcomer = {}): ConnectionId {
     const connection = this.connect(newcomer);
     this.hello(connection, who);

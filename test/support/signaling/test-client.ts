@@ -21,7 +21,7 @@ export class TestClient extends TextSocket {
     return client;
   }
 
-  /** Connected, and greeted as this peer. */
+  /** Connected, after the `hello` handshake as this peer. */
   static async greet(url: string, { peer, secret }: Identity): Promise<TestClient> {
     const client = await TestClient.connect(url);
     client.send({ type: "hello", version: 1, peer, secret });
@@ -33,7 +33,7 @@ export class TestClient extends TextSocket {
     this.socket.send(encodeClientMessage(message));
   }
 
-  /** Joins a swarm and returns the answer. */
+  /** Joins a swarm and returns the response. */
   async announce(content: ContentId, want = 50, complete = false): Promise<OfKind<"peers">> {
     this.send({ type: "announce", content, want, complete });
     return this.next("peers");
@@ -51,7 +51,7 @@ function isKind<K extends Kind>(message: ServerMessage, kind: K): message is OfK
   return message.type === kind;
 }
 
-/** The HTTP answer of a server that refuses the upgrade. */
+/** The HTTP response of a server that refuses the upgrade. */
 export function refusedUpgrade(
   url: string,
   options: ClientOptions = {},

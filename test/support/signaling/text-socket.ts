@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ClientOptions, type RawData, WebSocket } from "ws";
 
-/** A real WebSocket that keeps the texts that it receives, in order. */
+/** A real WebSocket that keeps the text messages that it receives, in order. */
 export class TextSocket {
   readonly socket: WebSocket;
   /** Resolves when the connection is closed, with the close code and its reason. */
@@ -33,7 +33,7 @@ export class TextSocket {
     });
   }
 
-  /** The next text. `what` names it in the error when the connection closes first. */
+  /** The next message. `what` names it in the error when the connection closes first. */
   async nextText(what = "a message"): Promise<string> {
     for (;;) {
       const text = this.#inbox.shift();

@@ -18,13 +18,13 @@ export class TrackerClient extends TextSocket {
     this.socket.send(text);
   }
 
-  /** Announces as this peer and returns the answer. */
+  /** Announces as this peer and returns the response. */
   async announce(n: number, fields: Message = {}): Promise<Message> {
     this.send(announceText({ peer_id: peerIdNo(n), left: 1, ...fields }));
     return this.next();
   }
 
-  /** Announces as this peer until the answer counts this many leechers. News takes a moment from one process to another. */
+  /** Announces as this peer until the response counts this many leechers, since a cluster is eventually consistent. */
   async announceUntil(n: number, leechers: number): Promise<void> {
     await waitFor(async () => (await this.announce(n)).incomplete, { until: (count) => count === leechers });
   }

@@ -2,7 +2,7 @@ import { type AssetSource, serveElements } from "#sdk/site/elements/elements.ts"
 
 export const SVG = '<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"/>';
 
-/** A picture that browsers show without a request. Each name gives another URL. */
+/** An image that browsers show without a request. Each name gives another URL. */
 export function imageUrl(name: string): string {
   return `data:image/svg+xml,${encodeURIComponent(SVG)}#${name}`;
 }
@@ -39,7 +39,7 @@ export interface Saved {
 }
 
 export interface Page {
-  /** The files that the source lists, and its answers. */
+  /** The files that the source lists, and its responses. */
   readonly files: Map<string, { sizeBytes?: number; answer: () => Promise<Response> }>;
   readonly fetched: string[];
   readonly created: string[];
@@ -52,7 +52,7 @@ export interface Page {
     name: Name,
     attributes: Readonly<Record<string, string>>,
   ): HTMLElementTagNameMap[Name];
-  /** `controlled`: whether a Service Worker answers the elements' requests. */
+  /** `controlled`: whether a Service Worker handles the elements' requests. */
   serve(ready?: Promise<void>, controlled?: Promise<boolean>): void;
 }
 
@@ -106,7 +106,7 @@ function watch({ created, revoked, saved, timers }: Page): (() => void)[] {
     return url;
   };
   URL.revokeObjectURL = (url) => {
-    // A picture of an earlier test may be loaded only now.
+    // An image of an earlier test may be loaded only now.
     if (created.includes(url)) revoked.push(url);
     revokeObjectURL(url);
   };

@@ -19,7 +19,7 @@ const CHUNK_BYTES = 10_000;
 export interface FakeNetwork {
   readonly requests: NetworkRequest[];
   bytes: Uint8Array;
-  /** Whether the origin honours ranges, or answers with the whole file. */
+  /** Whether the origin honours ranges, or responds with the whole file. */
   ranges: boolean;
   /** Replaces the usual headers; null removes one. */
   headers: Readonly<Record<string, string | null>>;

@@ -69,14 +69,14 @@ function bytesIn(sent: readonly RemoteFetchReply[]): number {
   return sent.reduce((sum, message) => sum + (message.type === "bytes" ? message.bytes.byteLength : 0), 0);
 }
 
-/** The answer. Throws when there is none. */
+/** The response. Throws when there is none. */
 export async function responseOf(asking: ReturnType<RemoteFetchClient["fetch"]>): Promise<RemoteAnswer> {
   const answer = await asking;
-  if (typeof answer !== "object") throw new Error(`There is no answer: ${answer}.`);
+  if (typeof answer !== "object") throw new Error(`There is no response: ${answer}.`);
   return answer;
 }
 
-/** All bytes of an answer, one after the other. */
+/** All bytes of a response, one after the other. */
 export async function bytesOfResponse(answer: Pick<RemoteAnswer, "read">): Promise<number[]> {
   const all: number[] = [];
   for (let bytes = await answer.read(); bytes; bytes = await answer.read()) all.push(...bytes);

@@ -1,5 +1,5 @@
 import type { Browser, Page } from "puppeteer-core";
-import type { LineOptions } from "../../../bench/support/video-stage.ts";
+import type { LinkOptions } from "../../../bench/support/video-stage.ts";
 import { watchedPage } from "../pages/watched-page.ts";
 import type { Engine } from "./engines.ts";
 import type { PlayerReport } from "./page/player-watch.ts";
@@ -11,10 +11,10 @@ export interface VisitOptions {
   readonly manifest: string;
   /** Rounds do not meet: each has a swarm of its own. */
   readonly swarm: string;
-  /** A line other than the common one. */
-  readonly line?: LineOptions;
-  /** For the film alone, where the rest of the site is quick. */
-  readonly filmLine?: LineOptions;
+  /** A link other than the common one. */
+  readonly line?: LinkOptions;
+  /** For the video alone, where the rest of the site is quick. */
+  readonly videoLink?: LinkOptions;
   /** Hash every segment that the player is handed. */
   readonly hash?: boolean;
   /** May change the page before it loads. */
@@ -40,14 +40,14 @@ export function hasFrame({ firstFrameMs }: PlayerReport): boolean {
   return firstFrameMs !== null;
 }
 
-/** True when the viewer has a picture and its engine, which may be loaded only then, has brought something. */
+/** True when the viewer has a first frame and its engine, which may load only then, has delivered something. */
 export function isUnderWay(report: PlayerReport): boolean {
   const { traffic } = report;
   return hasFrame(report) && (!traffic || traffic.originBytes + traffic.peerBytes > 0);
 }
 
 const LOOK_EVERY_MS = 200;
-/** A page that does not answer within this time counts as hung. */
+/** A page that does not respond within this time counts as hung. */
 const ANSWER_WITHIN_MS = 20_000;
 
 export async function openViewer(options: {
@@ -97,7 +97,7 @@ export async function openViewer(options: {
 async function within<Value>(answer: Promise<Value>): Promise<Value> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error("A viewer's page does not answer.")), ANSWER_WITHIN_MS);
+    timer = setTimeout(() => reject(new Error("A viewer's page does not respond.")), ANSWER_WITHIN_MS);
   });
   try {
     return await Promise.race([answer, late]);

@@ -13,7 +13,7 @@ play({
       // hls.js's worker takes away the buffers that it is given, and P2P Media Loader's cache keeps the same ones: with the
       // worker, viewers send each other empty segments, and freeze.
       enableWorker: false,
-      // Its defaults but for the servers: its own are somebody else's, on the Internet.
+      // Its defaults, except for the servers, which are public third-party ones.
       p2p: { core: { swarmId: swarm, announceTrackers: [tracker], rtcConfig: { iceServers: [] } } },
     });
     const { p2pEngine } = hls;

@@ -1,7 +1,7 @@
 import type Hls from "hls.js";
 import type { HandedSegment } from "./hash-segments.ts";
 
-/** What an engine says of its peers. */
+/** An engine's peer stats. */
 export interface Traffic {
   readonly peers: number;
   readonly peerBytes: number;

@@ -1,4 +1,4 @@
-/** What the URL of a page says. */
+/** The settings in a page's URL. */
 export interface Setup {
   readonly playlist: string;
   /** Rivulet's signaling server and manifest. */
