@@ -3,10 +3,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../test/support/median.ts";
 import type { Engine } from "../test/support/video/engines.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
-import { type VideoSite, videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
 import { video } from "./support/media-recipes.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/results.ts";
+import { type VideoSite, videoSite } from "./support/video-site.ts";
 import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 /** When viewers leave, seconds after they arrived. */

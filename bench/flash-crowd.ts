@@ -5,10 +5,10 @@ import { openStage, type Stage, type Viewer } from "../test/support/pages/stage.
 import { limitUplink } from "../test/support/pages/uplink.ts";
 import { fetchAll, stats } from "../test/support/pages/visit.ts";
 import { positiveInteger, positiveIntegers, readArguments } from "./support/arguments.ts";
+import { limitBandwidth } from "./support/bandwidth-limit.ts";
 import { CROWD_PAGE, leave, visit } from "./support/crowd-page.ts";
-import { metric } from "./support/figures.ts";
 import { type KernelUplink, KernelUplinks } from "./support/kernel-uplinks.ts";
-import { limitBandwidth } from "./support/limited-line.ts";
+import { metric } from "./support/results.ts";
 
 const FILE = "video.bin";
 const SIZE = 16 * 1000 * 1000;

@@ -1,7 +1,6 @@
 // Pages and video between homes behind NAT, with latency, asymmetric bandwidth, queues and packet loss (Linux, as root).
 import { loadavg } from "node:os";
 import { readArguments } from "./support/arguments.ts";
-import { medianAndRange, metric, printTable, rounded } from "./support/figures.ts";
 import { channelRound } from "./support/internet/channel-round.ts";
 import { PRIVATE_FILES } from "./support/internet/network.ts";
 import { internetOptions, type Scenario, USAGE } from "./support/internet/options.ts";
@@ -10,6 +9,7 @@ import { unmetRequirement } from "./support/internet/requirements.ts";
 import { InternetStage, type Measurements } from "./support/internet/stage.ts";
 import { liveRound, vodRound } from "./support/internet/video-rounds.ts";
 import { enterNamespaces } from "./support/namespaces.ts";
+import { medianAndRange, metric, printTable, rounded } from "./support/results.ts";
 
 type Round = (stage: InternetStage) => Promise<Measurements>;
 

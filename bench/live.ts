@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Engine } from "../test/support/video/engines.ts";
 import { type BenchOptions, benchOptions } from "./support/bench-options.ts";
-import { fieldName, mean, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
 import { type Arrival, type LiveRound, liveRound } from "./support/live-round.ts";
 import { type Media, openMedia } from "./support/media-library.ts";
 import { brisk, broadcast, video } from "./support/media-recipes.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, sum } from "./support/results.ts";
 import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 /** The window of the playlist: segments × seconds. */

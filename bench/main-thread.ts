@@ -4,8 +4,8 @@ import { parseArgs } from "node:util";
 import type { Page } from "puppeteer-core";
 import { Pace } from "../test/support/test-origin-pace.ts";
 import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
-import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
 import { PairStage, readFile, SETTLE_MS } from "./support/pair-stage.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/results.ts";
 import { type ThreadLoad, watchThread } from "./support/thread-watch.ts";
 import { inTurn } from "./support/turns.ts";
 

@@ -2,10 +2,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
+import { limitBandwidth } from "./support/bandwidth-limit.ts";
 import { bareTransfer, WARM_UP_BYTES } from "./support/bare-channel.ts";
-import { fieldName, medianAndRange, metric, printTable } from "./support/figures.ts";
-import { limitBandwidth } from "./support/limited-line.ts";
 import { type EngineHost, PairStage, SETTLE_MS } from "./support/pair-stage.ts";
+import { fieldName, medianAndRange, metric, printTable } from "./support/results.ts";
 import { type Cost, costSummary, countCost, describeCost } from "./support/transfer-cost.ts";
 import { inTurn } from "./support/turns.ts";
 

@@ -2,11 +2,11 @@
 
 import type { Engine } from "../test/support/video/engines.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, medianAndRange, metric, printTable, sum } from "./support/figures.ts";
-import { videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
 import { video } from "./support/media-recipes.ts";
 import { flippedBits, outage, type PoisonRound, silence } from "./support/poison-rounds.ts";
+import { fieldName, medianAndRange, metric, printTable, sum } from "./support/results.ts";
+import { videoSite } from "./support/video-site.ts";
 import { HOME_LINK, openVideoStage } from "./support/video-stage.ts";
 
 const CASES = { bits: flippedBits, silence, outage } as const;

@@ -1,7 +1,7 @@
 // Rooms against trystero and PeerJS: join latency with 2 and 10 members, and a 10 MB broadcast to 4 members.
 import { parseArgs } from "node:util";
 import { positiveInteger, readArguments, someOf } from "./support/arguments.ts";
-import { medianAndRange, metric, printTable } from "./support/figures.ts";
+import { medianAndRange, metric, printTable } from "./support/results.ts";
 import { CASES, type Case, RUNS, type Times } from "./support/room/cases.ts";
 import { LIBRARIES, type Library } from "./support/room/libraries.ts";
 import { type BenchStage, openBenchStage } from "./support/room/stage.ts";

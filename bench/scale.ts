@@ -14,8 +14,8 @@ import { median } from "../test/support/median.ts";
 import { blankPage } from "../test/support/pages/stage.ts";
 import { waitForStats } from "../test/support/pages/visit.ts";
 import { positiveInteger, readArguments } from "./support/arguments.ts";
-import { fieldName, medianAndRange, metric, printTable } from "./support/figures.ts";
 import { PairStage, SETTLE_MS } from "./support/pair-stage.ts";
+import { fieldName, medianAndRange, metric, printTable } from "./support/results.ts";
 import { countCost } from "./support/transfer-cost.ts";
 
 /** A segment has 4 s. Only `FETCHED` resources exist, evenly spread among the others; a viewer gets these from a peer. */

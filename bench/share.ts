@@ -1,6 +1,6 @@
 // File sharing: throughput and sender upload against WebTorrent, memory, 10,000 files, and time to first byte.
 import { openShareStage, type ShareStage } from "../test/support/pages/share-stage.ts";
-import { limitBandwidth } from "./support/limited-line.ts";
+import { limitBandwidth } from "./support/bandwidth-limit.ts";
 import { crowdCase } from "./support/share/crowd-case.ts";
 import { firstByteCase } from "./support/share/first-byte-case.ts";
 import { memoryCase } from "./support/share/memory-case.ts";

@@ -1,5 +1,5 @@
 // The signaling server against bittorrent-tracker and bare ws: throughput, memory, and behaviour under abuse.
-import { printTable } from "./support/figures.ts";
+import { printTable } from "./support/results.ts";
 import { announceCase } from "./support/signaling/announce-case.ts";
 import { clusterCase } from "./support/signaling/cluster-case.ts";
 import { floodCase } from "./support/signaling/flood-case.ts";

@@ -4,11 +4,11 @@ import { median } from "../test/support/median.ts";
 import type { Engine } from "../test/support/video/engines.ts";
 import { hasFrame, type VideoViewer } from "../test/support/video/viewer.ts";
 import { benchOptions } from "./support/bench-options.ts";
-import { fieldName, medianAndRange, metric, printTable, rounded, sum } from "./support/figures.ts";
-import { type VideoSite, videoSite } from "./support/film-site.ts";
 import { openMedia } from "./support/media-library.ts";
 import { video } from "./support/media-recipes.ts";
+import { fieldName, medianAndRange, metric, printTable, rounded, sum } from "./support/results.ts";
 import { inTurn } from "./support/turns.ts";
+import { type VideoSite, videoSite } from "./support/video-site.ts";
 import { HOME_LINK, openVideoStage, type VideoStage } from "./support/video-stage.ts";
 
 type Case = "alone" | "joining";

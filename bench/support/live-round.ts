@@ -5,10 +5,10 @@ import type { Page } from "puppeteer-core";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
 import { isUnderWay, type VideoViewer } from "../../test/support/video/viewer.ts";
-import { sum } from "./figures.ts";
 import { liveChannel } from "./live-channel.ts";
 import { startManifestWatcher } from "./manifest-watcher.ts";
 import type { Media } from "./media-library.ts";
+import { sum } from "./results.ts";
 import type { VideoStage } from "./video-stage.ts";
 
 /** A viewer without a first frame after this time counts as hung, ms. */

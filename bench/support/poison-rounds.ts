@@ -4,8 +4,8 @@ import { fallSilentAfter, flipBits } from "../../test/support/pages/misbehaving-
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
 import { isUnderWay, type VideoViewer } from "../../test/support/video/viewer.ts";
-import { sum } from "./figures.ts";
-import type { VideoSite } from "./film-site.ts";
+import { sum } from "./results.ts";
+import type { VideoSite } from "./video-site.ts";
 import type { VideoStage } from "./video-stage.ts";
 import { wrongBytes } from "./wrong-bytes.ts";
 

@@ -1,7 +1,7 @@
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
-import { sum } from "./figures.ts";
-import type { VideoSegment } from "./film-site.ts";
+import { sum } from "./results.ts";
 import { copiesOfChosen, type Round } from "./swarm-round.ts";
+import type { VideoSegment } from "./video-site.ts";
 
 export interface RoundDetails {
   readonly label: string;

@@ -3,8 +3,8 @@ import type { TestOrigin } from "../../test/support/test-origin.ts";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
 import type { VideoViewer, VisitOptions } from "../../test/support/video/viewer.ts";
-import { sum } from "./figures.ts";
-import type { VideoSegment, VideoSite } from "./film-site.ts";
+import { sum } from "./results.ts";
+import type { VideoSegment, VideoSite } from "./video-site.ts";
 import type { LinkOptions, VideoStage } from "./video-stage.ts";
 
 /** A viewer that takes this much longer than the video counts as hung, ms. */

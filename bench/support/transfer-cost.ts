@@ -1,6 +1,6 @@
 import type { Browser } from "puppeteer-core";
 import { browserSeconds } from "./browser-processes.ts";
-import { fieldName, metric } from "./figures.ts";
+import { fieldName, metric } from "./results.ts";
 
 /** CPU time of the two browsers of a transfer, with all their processes, s for each GB. */
 export interface Cost {

@@ -1,12 +1,12 @@
 import type { Engine } from "../../test/support/video/engines.ts";
 import { hasFrame } from "../../test/support/video/viewer.ts";
 import type { BenchOptions } from "./bench-options.ts";
-import { fieldName, mean, medianAndRange, metric, printTable, sum } from "./figures.ts";
-import { type VideoSite, videoSite } from "./film-site.ts";
 import { openMedia } from "./media-library.ts";
 import { video } from "./media-recipes.ts";
 import { printRound } from "./print-round.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, sum } from "./results.ts";
 import { copies, type Round, swarmRound } from "./swarm-round.ts";
+import { type VideoSite, videoSite } from "./video-site.ts";
 import { HOME_LINK, openVideoStage, type VideoStage } from "./video-stage.ts";
 
 /** Between two arrivals, ms. */

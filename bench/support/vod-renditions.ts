@@ -1,8 +1,8 @@
 import { median } from "../../test/support/median.ts";
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { BenchOptions } from "./bench-options.ts";
-import { fieldName, mean, medianAndRange, metric, printTable, rounded, sum } from "./figures.ts";
 import { ladder } from "./media-recipes.ts";
+import { fieldName, mean, medianAndRange, metric, printTable, rounded, sum } from "./results.ts";
 import { copiesOfChosen, type Round } from "./swarm-round.ts";
 import type { LinkOptions } from "./video-stage.ts";
 import { vodRounds } from "./vod-rounds.ts";

@@ -1,10 +1,10 @@
 import type { Engine } from "../../test/support/video/engines.ts";
 import type { BenchOptions } from "./bench-options.ts";
-import { type VideoSite, videoSite } from "./film-site.ts";
 import { openMedia } from "./media-library.ts";
 import type { MediaRecipe } from "./media-recipes.ts";
 import { printRound } from "./print-round.ts";
 import { type Round, type RoundOptions, swarmRound } from "./swarm-round.ts";
+import { type VideoSite, videoSite } from "./video-site.ts";
 import { openVideoStage } from "./video-stage.ts";
 
 /** One case of the bench: which video, and how it is watched. */

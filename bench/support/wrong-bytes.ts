@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { PlayerReport } from "../../test/support/video/page/player-watch.ts";
-import type { VideoSite } from "./film-site.ts";
+import type { VideoSite } from "./video-site.ts";
 
 /** What the player was handed, and how much of it is not what the site serves. */
 export interface HandedBytes {

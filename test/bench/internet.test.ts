@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sentBytes } from "#bench/support/internet/access-log.ts";
 import { internetOptions } from "#bench/support/internet/options.ts";
-import { PROFILES } from "#bench/support/internet/worlds.ts";
+import { PROFILES } from "#bench/support/internet/profiles.ts";
 
 test("without arguments the internet bench runs page and vod in the city", () => {
   const { scenarios, world } = internetOptions([]);

@@ -1,11 +1,11 @@
 import { once, setMaxListeners } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { Socket } from "node:net";
-import { answer } from "./test-origin-answer.ts";
 import { CompressedFiles } from "./test-origin-compression.ts";
 import type { Fault } from "./test-origin-faults.ts";
 import { RequestLog } from "./test-origin-log.ts";
 import { Pace } from "./test-origin-pace.ts";
+import { answer } from "./test-origin-response.ts";
 
 export type { Fault } from "./test-origin-faults.ts";
 export type { LoggedRequest, RequestLog } from "./test-origin-log.ts";

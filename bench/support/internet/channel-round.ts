@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { Rivulet } from "@rivulet/sdk";
 import { readFile } from "../pair-stage.ts";
+import { BYTES_PER_MBIT } from "./profiles.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD } from "./stage.ts";
-import { BYTES_PER_MBIT } from "./worlds.ts";
 
 const MEASURED_SECONDS = 12;
 const FIRST_BYTE_WITHIN_MS = 30_000;

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { BYTES_PER_MBIT, type NetworkProfile } from "./worlds.ts";
+import { BYTES_PER_MBIT, type NetworkProfile } from "./profiles.ts";
 
 /** All public addresses are of this range, which is reserved for benchmarks (RFC 2544). */
 export const PUBLIC_RANGE = "198.18.0.0/15";

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { oneOf, positiveInteger, someOf } from "../arguments.ts";
-import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./worlds.ts";
+import { type NetworkProfile, PROFILE_NAMES, PROFILES, type ProfileName } from "./profiles.ts";
 
 const SCENARIOS = ["page", "vod", "live", "channel"] as const;
 export type Scenario = (typeof SCENARIOS)[number];

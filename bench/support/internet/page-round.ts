@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { encodePng } from "#demo/assets/png.ts";
-import { sum } from "../figures.ts";
 import { readFile } from "../pair-stage.ts";
+import { sum } from "../results.ts";
 import { scriptTag } from "./site.ts";
 import { type InternetStage, type Measurements, PAGE_HEAD, SETTLE_MS } from "./stage.ts";
 import type { Tab } from "./visitor.ts";

@@ -1,7 +1,7 @@
 import { Network } from "./network.ts";
+import type { NetworkProfile } from "./profiles.ts";
 import { Site } from "./site.ts";
 import { Visitor } from "./visitor.ts";
-import type { NetworkProfile } from "./worlds.ts";
 
 /** What one round measured, by name. */
 export type Measurements = Readonly<Record<string, number>>;

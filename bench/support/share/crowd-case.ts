@@ -4,7 +4,7 @@ import { median } from "../../../test/support/median.ts";
 import type { SharePage, ShareStage } from "../../../test/support/pages/share-stage.ts";
 import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
-import { metric, rounded } from "../figures.ts";
+import { metric, rounded } from "../results.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { makeUp, shareMade, untilHashed, uploadedBytes } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";

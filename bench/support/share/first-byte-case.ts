@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
-import { metric } from "../figures.ts";
+import { metric } from "../results.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { bareFirstByteMs } from "./bare-first-byte.ts";
 import { openSide, type Side } from "./bench-page.ts";

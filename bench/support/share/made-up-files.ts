@@ -1,7 +1,7 @@
 import type { Page } from "puppeteer-core";
 import { waitFor } from "../../../test/support/wait-for.ts";
 import type { BenchPage } from "./bench-page.ts";
-import type { FileShape } from "./share-figures.ts";
+import type { FileShape } from "./share-results.ts";
 
 declare const window: Window & BenchPage;
 

@@ -1,13 +1,13 @@
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
 import { bareTransfer } from "../bare-channel.ts";
-import { printTable, rounded } from "../figures.ts";
+import { printTable, rounded } from "../results.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { openSide, type Side } from "./bench-page.ts";
 import { makeUp, shareMade, untilHashed } from "./made-up-files.ts";
 import { type Held, MemoryWatch, PARTS } from "./memory-watch.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { checkContent, endShare } from "./same-content.ts";
-import { aboveIdleMb, middleAboveIdleMb } from "./share-figures.ts";
+import { aboveIdleMb, middleAboveIdleMb } from "./share-results.ts";
 
 const WITHIN_SECONDS = 1800;
 

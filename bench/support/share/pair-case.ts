@@ -4,8 +4,8 @@ import { THIRD_PARTY } from "../../../test/support/third-party/packages.ts";
 import { serveWebTorrent } from "../../../test/support/third-party/webtorrent-page.ts";
 import { waitFor } from "../../../test/support/wait-for.ts";
 import { bareTransfer, WARM_UP_BYTES } from "../bare-channel.ts";
-import { metric } from "../figures.ts";
 import { SETTLE_MS } from "../pair-stage.ts";
+import { metric } from "../results.ts";
 import { type Cost, costSummary, countCost, describeCost } from "../transfer-cost.ts";
 import { inTurn } from "../turns.ts";
 import { arrived, openLink } from "./arrival.ts";
@@ -14,7 +14,7 @@ import { fileChannelTransfer } from "./file-channel.ts";
 import { makeUp, shareMade, untilHashed } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { checkContent, endShare } from "./same-content.ts";
-import { warmRate } from "./share-figures.ts";
+import { warmRate } from "./share-results.ts";
 import { openMagnet, seedMade, torrentMs, torrentPage } from "./torrent-crowd.ts";
 
 const WITHIN_SECONDS = 600;

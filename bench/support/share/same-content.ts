@@ -1,6 +1,6 @@
 import type { Page } from "puppeteer-core";
 import type { BenchPage } from "./bench-page.ts";
-import { type FileShape, type Sample, samplesOf, treeDifferences } from "./share-figures.ts";
+import { type FileShape, type Sample, samplesOf, treeDifferences } from "./share-results.ts";
 
 declare const window: Window & BenchPage;
 

@@ -1,13 +1,13 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Page } from "puppeteer-core";
 import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
-import { metric } from "../figures.ts";
+import { metric } from "../results.ts";
 import { arrived, openLink } from "./arrival.ts";
 import { type BenchPage, openSide, type Side } from "./bench-page.ts";
 import { makeUp, shareMade } from "./made-up-files.ts";
 import type { ShareBenchOptions } from "./options.ts";
 import { checkContent, endShare } from "./same-content.ts";
-import { type FileShape, tinyFiles } from "./share-figures.ts";
+import { type FileShape, tinyFiles } from "./share-results.ts";
 
 declare const window: Window & BenchPage;
 

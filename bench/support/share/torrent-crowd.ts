@@ -3,7 +3,7 @@ import type { ShareStage } from "../../../test/support/pages/share-stage.ts";
 import { watchedPage } from "../../../test/support/pages/watched-page.ts";
 import type { BenchPage } from "./bench-page.ts";
 import { makeUp } from "./made-up-files.ts";
-import type { FileShape } from "./share-figures.ts";
+import type { FileShape } from "./share-results.ts";
 
 /** The part of WebTorrent's API that is used here. */
 interface Torrent {

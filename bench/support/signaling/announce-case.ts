@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { medianAndRange, metric, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../results.ts";
 import type { LoopResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import { many, type Outcome, percent, type Row, ratios } from "./outcome.ts";

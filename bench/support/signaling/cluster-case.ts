@@ -1,6 +1,6 @@
 import { median } from "../../../test/support/median.ts";
 import { RedisServer } from "../../../test/support/redis-server.ts";
-import { medianAndRange, metric, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../results.ts";
 import { SERVER_CORE } from "./children.ts";
 import type { WatchResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";

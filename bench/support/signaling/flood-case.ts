@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { medianAndRange, metric, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../results.ts";
 import type { Crowd, FloodResult, Results } from "./load-commands.ts";
 import { type LoadProcess, startLoad } from "./load-process.ts";
 import { type Outcome, type Row, ratios } from "./outcome.ts";

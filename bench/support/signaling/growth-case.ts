@@ -1,4 +1,4 @@
-import { medianAndRange, metric } from "../figures.ts";
+import { medianAndRange, metric } from "../results.ts";
 import { startLoad } from "./load-process.ts";
 import { many, type Outcome, type Row, ratios } from "./outcome.ts";
 import { NO_LIMITS, startServer } from "./servers.ts";

@@ -1,4 +1,4 @@
-import { medianAndRange, metric } from "../figures.ts";
+import { medianAndRange, metric } from "../results.ts";
 import type { Protocol } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import type { Outcome, Row } from "./outcome.ts";

@@ -1,4 +1,4 @@
-import { metric } from "../figures.ts";
+import { metric } from "../results.ts";
 import type { Protocol } from "./load-commands.ts";
 import { type LoadProcess, startLoad } from "./load-process.ts";
 import { many, type Outcome, ratios } from "./outcome.ts";

@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { range } from "../figures.ts";
+import { range } from "../results.ts";
 
 /** A table row: its label and cells. */
 export type Row = readonly (string | number)[];

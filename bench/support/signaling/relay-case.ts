@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { metric } from "../figures.ts";
+import { metric } from "../results.ts";
 import { doubtsOf } from "./announce-case.ts";
 import type { LoopResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";

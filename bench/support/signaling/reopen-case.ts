@@ -1,5 +1,5 @@
 import { median } from "../../../test/support/median.ts";
-import { medianAndRange, metric, rounded } from "../figures.ts";
+import { medianAndRange, metric, rounded } from "../results.ts";
 import type { ReconnectResult } from "./load-commands.ts";
 import { startLoad } from "./load-process.ts";
 import type { Outcome, Row } from "./outcome.ts";

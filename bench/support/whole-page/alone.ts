@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { makeAssets } from "../../../test/support/pages/page-with-assets.ts";
 import { openSite, type Site, type Visitor } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { medianAndRange, metric, printTable } from "../figures.ts";
+import { medianAndRange, metric, printTable } from "../results.ts";
 import { HOME_LINK } from "../video-stage.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";

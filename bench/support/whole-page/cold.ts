@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import type { Site, Variant } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { medianAndRange, metric, printTable, rounded, sum } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded, sum } from "../results.ts";
 import type { ArrivalName, Kind, WholePageOptions } from "./options.ts";
 import { type Crowd, HAS_WORKER, newCrowd, visitAll, wrongAssets } from "./visits.ts";
 

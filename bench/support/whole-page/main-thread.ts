@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { median } from "../../../test/support/median.ts";
 import type { Site, Variant } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { medianAndRange, metric, printTable, rounded } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded } from "../results.ts";
 import { paintedFirst, TRACE_CATEGORIES, type Trace, workBeforePaint } from "./first-paint.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Site } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { medianAndRange, metric, printTable, rounded } from "../figures.ts";
+import { medianAndRange, metric, printTable, rounded } from "../results.ts";
 import type { WholePageOptions } from "./options.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 

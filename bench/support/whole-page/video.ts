@@ -6,10 +6,10 @@ import {
   type Site,
   type Visitor,
 } from "../../../test/support/pages/page-with-assets-stage.ts";
-import { medianAndRange, metric, printTable, sum } from "../figures.ts";
+import { medianAndRange, metric, printTable, sum } from "../results.ts";
 import { HOME_LINK } from "../video-stage.ts";
-import { progressiveVideo } from "./film.ts";
 import type { WholePageOptions } from "./options.ts";
+import { progressiveVideo } from "./progressive-video.ts";
 import { HAS_WORKER, land } from "./visits.ts";
 
 /** Seek targets, as fractions of the duration. */

@@ -7,7 +7,7 @@ import {
   tinyFiles,
   treeDifferences,
   warmRate,
-} from "../../bench/support/share/share-figures.ts";
+} from "../../bench/support/share/share-results.ts";
 
 test("a share's rate counts what came after it was warm, and is 0 when all came before", () => {
   assert.equal(warmRate({ warmAt: 500, warmBytes: 4, doneAt: 2500, totalBytes: 24 }), 10);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import type { VideoSite } from "../../bench/support/film-site.ts";
 import { firstSegments } from "../../bench/support/media-library.ts";
 import { copies, copiesOfChosen } from "../../bench/support/swarm-round.ts";
+import type { VideoSite } from "../../bench/support/video-site.ts";
 import { wrongBytes } from "../../bench/support/wrong-bytes.ts";
 import type { PlayerReport } from "../support/video/page/player-watch.ts";
 
