@@ -128,7 +128,7 @@ export class EngineWatch {
     const started = new Map<string, number>();
     for (const { asked } of this.#remotes.values()) {
       for (const { content, piece } of asked.values()) {
-        started.set(`${content}${piece}`, this.#host.content(content).geometry.place(piece).length);
+        started.set(`${content}${piece}`, this.#host.content(content).geometry.locate(piece).length);
         if (started.size > 1000) return;
       }
     }
@@ -155,7 +155,7 @@ export class EngineWatch {
     if (whole) return;
     this.#wanted(content, first, "the origin");
     const { geometry } = this.#host.content(content);
-    const { offset } = geometry.place(first + count - 1);
+    const { offset } = geometry.locate(first + count - 1);
     const isWanted = consumers.some(
       ({ want }) => want.content === content && want.resource === resource && offset < want.end,
     );
@@ -169,7 +169,7 @@ export class EngineWatch {
   #wanted(content: ContentId, piece: number, from: string): void {
     this.#must(!this.#host.stored(content).has(piece), `asks ${from} for piece ${piece}, which it has`);
     if (from === "a peer" && this.#prefetch.some((run) => inRun(run, piece))) return;
-    const { resource, offset } = this.#host.content(content).geometry.place(piece);
+    const { resource, offset } = this.#host.content(content).geometry.locate(piece);
     const reached = this.#host.consumers.some(
       ({ want, consumed, over }) =>
         !over &&

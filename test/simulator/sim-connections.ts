@@ -157,7 +157,7 @@ export class SimLinks {
   }
 
   /** Ends a connection from this side; the other side is notified. */
-  hangUp(peer: PeerId): void {
+  disconnect(peer: PeerId): void {
     this.#close(peer);
   }
 

@@ -82,5 +82,5 @@ export function isWhole(parts: readonly Token[], content: SimContent, piece: num
     if (part.offset !== at || !part.good) return false;
     at += part.byteLength;
   }
-  return at === content.geometry.place(piece).length;
+  return at === content.geometry.locate(piece).length;
 }

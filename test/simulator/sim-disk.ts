@@ -74,7 +74,7 @@ export class SimDisk {
   }
 
   verify({ content, piece, parts }: Of<"verify">): void {
-    const { length } = this.content(content).geometry.place(piece);
+    const { length } = this.content(content).geometry.locate(piece);
     this.#queue.after(0.2 + (length * second) / this.#options.hashBytesPerSecond, () => {
       const data: Token = { byteLength: length, content, piece, offset: 0, good: true };
       if (!isWhole(parts as Token[], this.content(content), piece))

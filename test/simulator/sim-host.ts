@@ -186,7 +186,7 @@ export class SimHost extends HostFigures {
       case "refuse":
         return this.links.refuse(effect.peer);
       case "disconnect":
-        return this.links.hangUp(effect.peer);
+        return this.links.disconnect(effect.peer);
       case "send":
         return this.links.send(effect.peer, effect.frame);
       case "verify":

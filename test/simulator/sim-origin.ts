@@ -135,7 +135,7 @@ export class SimOrigin {
     const windowBytes = flow.carrier ? Number.POSITIVE_INFINITY : this.options.flowWindowBytes;
     const fill = (): void => {
       while (piece < first + count && underWay < windowBytes && !flow.closed) {
-        const { length } = geometry.place(piece);
+        const { length } = geometry.locate(piece);
         const bytes = Math.min(SEGMENT_BYTES, length - offset);
         const ended = offset + bytes === length;
         const [done, last] = [ended ? piece : undefined, ended && piece === first + count - 1];
@@ -180,7 +180,7 @@ export class SimOrigin {
     { content, fetch, piece }: { content: SimContent; fetch: Fetch; piece: number },
   ): void {
     const good = !this.options.changed;
-    const byteLength = content.geometry.place(piece).length;
+    const byteLength = content.geometry.locate(piece).length;
     const data = { byteLength, content: content.content, piece, offset: 0, good };
     host.input({ type: "origin-piece", fetch: fetch.fetch, piece, data });
   }

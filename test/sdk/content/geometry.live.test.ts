@@ -36,8 +36,12 @@ test("a stream that is joined late begins at its first listed piece, and unused 
   assert.deepEqual([geometry.live, geometry.first, geometry.end, geometry.pieceCount], [true, 20, 31, 11]);
   assert.deepEqual(known(geometry), [20, 21, 30]);
   assert.deepEqual(geometry.piecesOf(1), { first: 30, count: 1 });
-  assert.deepEqual(geometry.place(21), { resource: 0, offset: MIN_PIECE_BYTES, length: MIN_PIECE_BYTES - 5 });
-  for (const piece of [19, 22, 29, 31]) assert.throws(() => geometry.place(piece), RangeError, `${piece}`);
+  assert.deepEqual(geometry.locate(21), {
+    resource: 0,
+    offset: MIN_PIECE_BYTES,
+    length: MIN_PIECE_BYTES - 5,
+  });
+  for (const piece of [19, 22, 29, 31]) assert.throws(() => geometry.locate(piece), RangeError, `${piece}`);
 });
 
 test("a stream without segments has no pieces until the first ones are published", () => {
@@ -69,7 +73,7 @@ test("a resource is forgotten once all its pieces lie before the given one", () 
   geometry.forget(3);
   assert.deepEqual([geometry.hasResource(0), geometry.hasResource(1), geometry.first], [false, true, 2]);
   assert.deepEqual([geometry.has(1), geometry.has(2)], [false, true]);
-  for (const forgotten of [() => geometry.resource(0), () => geometry.place(1), () => geometry.hash(0)])
+  for (const forgotten of [() => geometry.resource(0), () => geometry.locate(1), () => geometry.hash(0)])
     assert.throws(forgotten, RangeError);
   geometry.forget(1000);
   assert.deepEqual([geometry.indices, geometry.first, geometry.end], [{ first: 3, end: 3 }, 10, 10]);

@@ -38,7 +38,7 @@ test("the pieces cover every resource exactly once, whichever are empty", () => 
         assert.equal(run.first, next);
         let offset = 0;
         for (; next < run.first + run.count; next++) {
-          const place = geometry.place(next);
+          const place = geometry.locate(next);
           assert.deepEqual([place.resource, place.offset], [resource, offset]);
           assert.ok(place.length > 0 && place.length <= MIN_PIECE_BYTES);
           assert.equal(geometry.hash(next)[31], next);
@@ -65,7 +65,7 @@ test("the pieces of a range are those that share a byte with it", () => {
       const { first, count } = geometry.piecesIn(resource, start, end);
       const own = geometry.piecesOf(resource);
       const touching = Array.from({ length: own.count }, (_, i) => own.first + i).filter((piece) => {
-        const { offset, length } = geometry.place(piece);
+        const { offset, length } = geometry.locate(piece);
         return Math.max(start, offset) < Math.min(end, offset + length);
       });
       assert.deepEqual(
@@ -79,8 +79,8 @@ test("the pieces of a range are those that share a byte with it", () => {
 test("a piece or resource that does not exist is an error, not a neighbour", () => {
   const geometry = new Geometry(manifestOf([0, 5, 0]));
   assert.equal(geometry.resourceOf(0), 1);
-  assert.throws(() => geometry.place(1), RangeError);
-  assert.throws(() => geometry.place(-1), RangeError);
+  assert.throws(() => geometry.locate(1), RangeError);
+  assert.throws(() => geometry.locate(-1), RangeError);
   assert.throws(() => geometry.resource(3), RangeError);
   assert.throws(() => new Geometry(manifestOf([])).resourceOf(0), RangeError);
 });

@@ -10,15 +10,15 @@ const header = { handle: 0, request: 7 };
 const envelope = { ...header, to: A, path: [B], route: [C] };
 const HEADER = "00 0000 00000007";
 const ENVELOPE = `${HEADER} ${A} 01${B} 01${C}`;
-const holder = { place: A, via: B, peer: C, complete: true };
+const holder = { nodeId: A, via: B, peer: C, complete: true };
 const hit = { name: "é", url: "http://a", manifest: undefined, sizeBytes: 2 ** 32 + 5 };
 
 const VECTORS = [
-  [{ ...header, type: "neighbours", member: true, places: [A, B] }, `20 ${HEADER} 01 02${A}${B}`],
+  [{ ...header, type: "neighbours", member: true, nodeIds: [A, B] }, `20 ${HEADER} 01 02${A}${B}`],
   [{ ...header, type: "taken" }, `21 ${HEADER}`],
   [{ ...header, type: "alive" }, `22 ${HEADER}`],
   [{ ...envelope, type: "locate" }, `23 ${ENVELOPE}`],
-  [{ ...envelope, type: "located", hasRoom: true, places: [C] }, `24 ${ENVELOPE} 01 01${C}`],
+  [{ ...envelope, type: "located", hasRoom: true, nodeIds: [C] }, `24 ${ENVELOPE} 01 01${C}`],
   [{ ...envelope, type: "note", holder }, `25 ${ENVELOPE} ${A}${B}${C}01`],
   [{ ...envelope, type: "seek" }, `26 ${ENVELOPE}`],
   [
@@ -47,7 +47,7 @@ for (const [frame, hex] of VECTORS)
 
 test("what is over a limit, or no text, is malformed", () => {
   for (const bytes of [
-    write({ ...header, type: "neighbours", member: true, places: Array(17).fill(A) }),
+    write({ ...header, type: "neighbours", member: true, nodeIds: Array(17).fill(A) }),
     write({ ...envelope, type: "seek", path: Array(33).fill(A) }),
     write({ ...VECTORS[7][0], holders: Array(17).fill(holder) }),
     write({ ...VECTORS[8][0], signal: new Uint8Array(16_385) }),

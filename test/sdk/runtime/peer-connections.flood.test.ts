@@ -35,7 +35,7 @@ test("a peer that floods with pings and reads no answer is disconnected", () => 
     perform: (effect) => {
       if (effect.type === "accept") connections.accept(effect.peer);
       else if (effect.type === "send") connections.send(effect.peer, effect.frame);
-      else if (effect.type === "disconnect") connections.hangUp(effect.peer);
+      else if (effect.type === "disconnect") connections.disconnect(effect.peer);
       else if (effect.type === "event") events.push(effect.event);
     },
   });

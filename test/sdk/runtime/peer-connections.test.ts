@@ -139,7 +139,7 @@ test("a frame that cannot be read is malformed, with the decoder's code", () => 
 test("a peer for which much waits is congested until that has left, and one that is not connected is sent nothing", () => {
   const { connections, inputs, nth } = stage();
   connections.send(PEER, PING);
-  connections.hangUp(PEER);
+  connections.disconnect(PEER);
   assert.deepEqual(inputs, []);
   connections.dial(PEER, CONTENT);
   connections.send(PEER, PING);
@@ -163,7 +163,7 @@ function chunk(request: number): Frame {
 test("hanging up closes the connection and is no event", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);
-  connections.hangUp(PEER);
+  connections.disconnect(PEER);
   assert.ok(nth(0).closed);
   connections.send(PEER, PING);
   assert.deepEqual(nth(0).sent, []);

@@ -68,7 +68,7 @@ export class Crowd {
         if (frame.type !== "seek") return true;
         const nodeIds = Array.from({ length: MAX_HOLDERS }, () => world.newNodeId());
         const holders = nodeIds.map((nodeId) => ({
-          place: nodeId,
+          nodeId,
           via: nodeId,
           peer: nodeId,
           complete: true,

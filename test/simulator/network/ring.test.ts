@@ -22,7 +22,7 @@ function seek(world: SimNetwork, asker: SimPeer, keys: readonly NodeId[]): Holde
 }
 
 /** Undefined when nothing comes back. */
-function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "place" | "via">) {
+function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "nodeId" | "via">) {
   let reply: boolean | undefined;
   asker.offer(holder, (isAnswered) => {
     reply ??= isAnswered;
@@ -33,7 +33,7 @@ function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "place" |
 
 function assertMeets(world: SimNetwork, asker: SimPeer, holder: SimPeer): void {
   const [found] = seek(world, asker, holder.keys);
-  assert.equal(found?.place, holder.nodeId);
+  assert.equal(found?.nodeId, holder.nodeId);
   assert.equal(offer(world, asker, found), true);
 }
 
@@ -135,7 +135,7 @@ test("a frame goes round a neighbour that has just vanished", () => {
     (one) => one !== asker && !asker.node.connections.all.has(one.nodeId),
   ) as SimPeer;
   world.peers.get(asker.node.router.nearest(nodeId, [])?.nodeId as NodeId)?.vanish();
-  assert.equal(offer(world, asker, { place: nodeId, via: nodeId }), true);
+  assert.equal(offer(world, asker, { nodeId, via: nodeId }), true);
 });
 
 test("an offer to a holder that has left is refused, and its records run out", () => {
@@ -179,7 +179,7 @@ test("shortcuts take a frame across a ring of 200 in a few steps", () => {
         frame.to === page.nodeId &&
         steps.push(frame.path.length)
       );
-    world.pick(pages).offer({ place: page.nodeId, via: page.nodeId }, () => {});
+    world.pick(pages).offer({ nodeId: page.nodeId, via: page.nodeId }, () => {});
   }
   world.run(3 * second);
   assert.ok(steps.length >= 390 && Math.max(...steps) <= 8, `${steps.length}, at most ${Math.max(...steps)}`);
@@ -242,12 +242,12 @@ test("a peer gets only the frames that its hello announces, and unknown bits do 
 test("one neighbour cannot replace another's records of a key, and all records are bounded", () => {
   const world = newWorld();
   const [key, honest, liar] = world.newKeys() as [NodeId, NodeId, NodeId];
-  const holderAt = (nodeId: NodeId) => ({ place: nodeId, via: nodeId, peer: nodeId, complete: true });
+  const holderAt = (nodeId: NodeId) => ({ nodeId, via: nodeId, peer: nodeId, complete: true });
   const records = new Records();
   records.add(key, { holder: holderAt(honest), connection: honest }, 0);
   for (let count = 0; count < 100; count++)
     records.add(key, { holder: holderAt(world.newNodeId()), connection: liar }, 0);
-  assert.deepEqual([records.size, records.holders(key, 0)[0]?.place], [9, honest]);
+  assert.deepEqual([records.size, records.holders(key, 0)[0]?.nodeId], [9, honest]);
   for (let count = 0; count < 5000; count++)
     records.add(world.newNodeId(), { holder: holderAt(liar), connection: liar }, 0);
   assert.equal(records.size, MAX_RECORDS);

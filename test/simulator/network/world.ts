@@ -148,7 +148,7 @@ export class SimPeer implements NodeIo {
   }
 
   /** Has an offer carried to a holder, as the engine would. */
-  offer({ place: nodeId, via }: Pick<Holder, "place" | "via">, onReply: (isAnswered: boolean) => void): void {
+  offer({ nodeId, via }: Pick<Holder, "nodeId" | "via">, onReply: (isAnswered: boolean) => void): void {
     const dial = this.#world.newNodeId().slice(0, 16) as DialId;
     this.#offers.set(dial, onReply);
     const signal = new Uint8Array(SDP.length);

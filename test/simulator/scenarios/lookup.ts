@@ -24,7 +24,7 @@ function tryLookup(asker: SimPeer, holder: SimPeer): Trial {
   asker.node.lookup.seek(holder.keys, {
     onEnd: () => undefined,
     onFound(holders, steps) {
-      const named = holders.find(({ place }) => place === holder.nodeId);
+      const named = holders.find(({ nodeId }) => nodeId === holder.nodeId);
       if (!named || trial.found) return;
       trial.found = { steps, ms: asker.now() - trial.at };
       asker.offer(named, (isAnswered) => {

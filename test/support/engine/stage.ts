@@ -129,7 +129,7 @@ export class Stage {
   }
 
   verifies(piece: number, content = CONTENT): Effect[] {
-    const data = { byteLength: content.geometry.place(piece).length };
+    const data = { byteLength: content.geometry.locate(piece).length };
     return this.input({ type: "verified", content: content.content, piece, data });
   }
 }

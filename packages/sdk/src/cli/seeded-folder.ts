@@ -69,7 +69,7 @@ export class SeededFolder {
 
   /** Undefined when the piece is missing or differs from the manifest. */
   async read(piece: number): Promise<Uint8Array | undefined> {
-    const { resource, offset, length } = this.#geometry.place(piece);
+    const { resource, offset, length } = this.#geometry.locate(piece);
     const bytes = new Uint8Array(length);
     const isComplete = await this.#files
       .use(resource, (handle) => readFully(handle, bytes, offset))

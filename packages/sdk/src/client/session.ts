@@ -255,7 +255,7 @@ export class Session {
 
   /** Whether any peer is connected or being dialled; undefined while that is unknown. */
   get hasPeers(): boolean | undefined {
-    return this.#engine.company;
+    return this.#engine.hasPeers;
   }
 
   get sharing(): Sharing {

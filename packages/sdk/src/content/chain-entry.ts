@@ -10,7 +10,7 @@ import { isNonNegativeInteger, malformed } from "./manifest-fields.ts";
  *   resource   first piece (4) | size (6) | log2 of the piece length (1) | length (2) | path | length (1) | media type |
  *              root (32) | piece hashes
  */
-export interface Link {
+export interface ChainEntry {
   readonly number: number;
   /** Seconds since the chain began. */
   readonly time: number;
@@ -69,7 +69,7 @@ export function signedBytes(stream: string, unsigned: Uint8Array): Uint8Array {
 }
 
 /** All of a link but its signature. */
-export function writeUnsignedEntry({ number, time, before, resources }: Link): Uint8Array {
+export function writeUnsignedEntry({ number, time, before, resources }: ChainEntry): Uint8Array {
   const text = (width: number, value: string) => [uint(width, value.length), new TextEncoder().encode(value)];
   const listed = resources.flatMap((resource) => [
     uint(4, resource.firstPiece ?? 0),
@@ -88,7 +88,7 @@ export function writeUnsignedEntry({ number, time, before, resources }: Link): U
  * Reads a link without checking its signature.
  * @throws RivuletError `manifest-malformed`, also for a resource that no manifest may list.
  */
-export function readChainEntry(stream: string, bytes: Uint8Array): Link {
+export function readChainEntry(stream: string, bytes: Uint8Array): ChainEntry {
   const fields = new Fields(bytes.subarray(0, -SIGNATURE_BYTES));
   if (fields.uint(2) !== bytes.length || bytes.length > MAX_ENTRY_BYTES)
     throw malformed("a link's length is wrong");

@@ -55,7 +55,7 @@ export class Geometry {
   }
 
   /** Where a piece lies: its resource, its first byte there, and its length. Throws a RangeError for an unknown one. */
-  place(piece: number): { readonly resource: number; readonly offset: number; readonly length: number } {
+  locate(piece: number): { readonly resource: number; readonly offset: number; readonly length: number } {
     const resource = this.resourceOf(piece);
     const { pieceBytes, sizeBytes } = this.resource(resource);
     const offset = (piece - this.#firstOf(resource)) * pieceBytes;
@@ -64,7 +64,7 @@ export class Geometry {
 
   /** The length of a piece, bytes. */
   length(piece: number): number {
-    return this.place(piece).length;
+    return this.locate(piece).length;
   }
 
   resourceOf(piece: number): number {

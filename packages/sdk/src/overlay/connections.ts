@@ -142,8 +142,8 @@ export class OverlayConnections {
         const isFirst = !connection.isReady;
         connection.isReady = true;
         connection.isMember = frame.member;
-        connection.neighbours = frame.places;
-        connection.points = frame.places.map(pointOf);
+        connection.neighbours = frame.nodeIds;
+        connection.points = frame.nodeIds.map(pointOf);
         return this.#events.onNeighbours(connection, isFirst);
       }
       default:

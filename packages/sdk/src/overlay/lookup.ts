@@ -154,7 +154,7 @@ export class Lookup {
       const keys = isRenewal ? held.keys.slice(turn, turn + 1) : held.keys;
       held.via = via;
       held.noteAt = now + NOTE_EVERY_MS;
-      const holder = { ...held.self, place: io.nodeId, via };
+      const holder = { ...held.self, nodeId: io.nodeId, via };
       for (const { key, route } of this.#walks(keys)) router.send(key, { type: "note", holder }, { route });
     }
   }
@@ -180,10 +180,10 @@ export class Lookup {
     // Of our own guests we know whether they are still there.
     const noted = this.#records
       .holders(key, io.now())
-      .filter(({ place, via }) => via !== own || connections.all.has(place));
+      .filter(({ nodeId, via }) => via !== own || connections.all.has(nodeId));
     const held = [...this.#held.values()].filter(({ keys }) => keys.includes(key));
-    return [...held.map(({ self }) => ({ ...self, place: own, via: own })), ...shuffle(noted, io.random)]
-      .filter(({ place }) => place !== asker)
+    return [...held.map(({ self }) => ({ ...self, nodeId: own, via: own })), ...shuffle(noted, io.random)]
+      .filter(({ nodeId }) => nodeId !== asker)
       .slice(0, MAX_HOLDERS);
   }
 
@@ -194,6 +194,6 @@ export class Lookup {
   }
 }
 
-function nameOf({ place, via, peer }: Holder): string {
-  return place + via + peer;
+function nameOf({ nodeId, via, peer }: Holder): string {
+  return nodeId + via + peer;
 }

@@ -28,7 +28,7 @@ export class Records {
   /** Returns how many records the key has now. */
   add(key: NodeId, { holder, connection }: Omit<StoredRecord, "until">, now: number): number {
     const records = this.#take(key).filter(
-      (one) => one.until > now && (one.connection !== connection || one.holder.place !== holder.place),
+      (one) => one.until > now && (one.connection !== connection || one.holder.nodeId !== holder.nodeId),
     );
     const ofConnection = records.filter((one) => one.connection === connection);
     if (ofConnection.length >= MOST_PER_KEY_AND_LINK)
@@ -47,7 +47,7 @@ export class Records {
   /** The newest record of each holder. */
   holders(key: NodeId, now: number): Holder[] {
     const live = this.#byKey.get(key)?.filter(({ until }) => until > now) ?? [];
-    return [...new Map(live.map(({ holder }) => [holder.place + holder.peer, holder])).values()];
+    return [...new Map(live.map(({ holder }) => [holder.nodeId + holder.peer, holder])).values()];
   }
 
   #take(key: NodeId): StoredRecord[] {

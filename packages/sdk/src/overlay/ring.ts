@@ -98,7 +98,7 @@ export class Ring {
       handle: 0,
       request: 0,
       member: this.isMember,
-      places: nodeIds,
+      nodeIds,
     });
   }
 
@@ -115,14 +115,14 @@ export class Ring {
       this.#parts.router.respond(frame, {
         type: "located",
         hasRoom: this.#countShortcuts(false) < TAKEN_SHORTCUTS,
-        places: this.#neighbours(pointOf(frame.to), NEAR + 1),
+        nodeIds: this.#neighbours(pointOf(frame.to), NEAR + 1),
       });
   }
 
   onLocated(frame: Routed<"located">): void {
     const {
       request,
-      places: nodeIds,
+      nodeIds,
       path: [from],
     } = frame;
     if (!from || this.#state === "guest") return;

@@ -60,7 +60,7 @@ export interface Envelope extends FrameHeader {
 
 /** A peer that is in a content's swarm. */
 export interface Holder {
-  readonly place: PeerId;
+  readonly nodeId: PeerId;
   /** The member at which a guest is reached; a member's own place. */
   readonly via: PeerId;
   /** Its id in the swarm. */
@@ -85,7 +85,7 @@ export type Purpose = (typeof PURPOSES)[number];
 
 export type Message =
   | { readonly type: "locate" }
-  | { readonly type: "located"; readonly hasRoom: boolean; readonly places: readonly PeerId[] }
+  | { readonly type: "located"; readonly hasRoom: boolean; readonly nodeIds: readonly PeerId[] }
   | { readonly type: "note"; readonly holder: Holder }
   | { readonly type: "seek" }
   | {
@@ -105,7 +105,7 @@ interface NeighboursFrame extends FrameHeader {
   readonly type: "neighbours";
   /** The sender stands on the ring, and passes frames on. */
   readonly member: boolean;
-  readonly places: readonly PeerId[];
+  readonly nodeIds: readonly PeerId[];
 }
 
 export type NetworkFrame =
@@ -123,15 +123,15 @@ const createCodecs = (): FrameCodec<NetworkFrame>[] => [
   {
     type: "neighbours",
     code: 0x20,
-    write: (body, { member, places }) => writeList(body.uint(1, Number(member)), places, writePlace),
-    read: (body) => ({ member: body.uint(1) > 0, places: readList(body, MAX_NEIGHBOURS, readPlace) }),
+    write: (body, { member, nodeIds }) => writeList(body.uint(1, Number(member)), nodeIds, writeNodeId),
+    read: (body) => ({ member: body.uint(1) > 0, nodeIds: readList(body, MAX_NEIGHBOURS, readNodeId) }),
   } satisfies FrameCodec<NeighboursFrame>,
   headerOnly("taken", 0x21),
   headerOnly("alive", 0x22),
   routed("locate", 0x23),
   routed("located", 0x24, {
-    write: (body, { hasRoom, places }) => writeList(body.uint(1, Number(hasRoom)), places, writePlace),
-    read: (body) => ({ hasRoom: body.uint(1) > 0, places: readList(body, MAX_NEIGHBOURS, readPlace) }),
+    write: (body, { hasRoom, nodeIds }) => writeList(body.uint(1, Number(hasRoom)), nodeIds, writeNodeId),
+    read: (body) => ({ hasRoom: body.uint(1) > 0, nodeIds: readList(body, MAX_NEIGHBOURS, readNodeId) }),
   }),
   routed("note", 0x25, {
     write: (body, { holder }) => writeHolder(body, holder),
@@ -203,14 +203,14 @@ function routed<Type extends Message["type"]>(
     type,
     code,
     write(body, frame) {
-      writeList(body.id(frame.to), frame.path, writePlace);
-      writeList(body, frame.route, writePlace);
+      writeList(body.id(frame.to), frame.path, writeNodeId);
+      writeList(body, frame.route, writeNodeId);
       rest?.write(body, frame as Routed<Type>);
     },
     read: (body) => ({
-      to: readPlace(body),
-      path: readList(body, MAX_STEPS, readPlace),
-      route: readList(body, MAX_STEPS, readPlace),
+      to: readNodeId(body),
+      path: readList(body, MAX_STEPS, readNodeId),
+      route: readList(body, MAX_STEPS, readNodeId),
       ...rest?.read(body),
     }),
   };
@@ -234,20 +234,25 @@ function readList<Item>(body: FrameReader, most: number, read: (body: FrameReade
   return Array.from({ length: atMost(most, body.uint(1)) }, () => read(body));
 }
 
-function writePlace(body: FrameWriter, place: PeerId): void {
-  body.id(place);
+function writeNodeId(body: FrameWriter, nodeId: PeerId): void {
+  body.id(nodeId);
 }
 
-function readPlace(body: FrameReader): PeerId {
+function readNodeId(body: FrameReader): PeerId {
   return body.id(PEER_ID_BYTES, parsePeerId);
 }
 
-function writeHolder(body: FrameWriter, { place, via, peer, complete }: Holder): void {
-  body.id(place).id(via).id(peer).uint(1, Number(complete));
+function writeHolder(body: FrameWriter, { nodeId, via, peer, complete }: Holder): void {
+  body.id(nodeId).id(via).id(peer).uint(1, Number(complete));
 }
 
 function readHolder(body: FrameReader): Holder {
-  return { place: readPlace(body), via: readPlace(body), peer: readPlace(body), complete: body.uint(1) > 0 };
+  return {
+    nodeId: readNodeId(body),
+    via: readNodeId(body),
+    peer: readNodeId(body),
+    complete: body.uint(1) > 0,
+  };
 }
 
 function writeText(body: FrameWriter, text: string): void {

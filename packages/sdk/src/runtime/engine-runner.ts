@@ -180,7 +180,7 @@ export function performBesideEngine(
       case "refuse":
         return connections.refuse(effect.peer);
       case "disconnect":
-        return connections.hangUp(effect.peer);
+        return connections.disconnect(effect.peer);
       case "send":
         return connections.send(effect.peer, effect.frame);
       case "verify":

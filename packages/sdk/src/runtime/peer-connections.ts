@@ -48,7 +48,7 @@ export class PeerConnections {
     if (!offer) return;
     const { content, dial, signal } = offer;
     // Our own dial of the same peer, if there is one, gives way.
-    this.hangUp(peer);
+    this.disconnect(peer);
     this.#connect({ peer, content, dial, initiator: false }).signal(signal);
   }
 
@@ -77,7 +77,7 @@ export class PeerConnections {
   dialFailed(peer: PeerId, dial: DialId): void {
     const known = this.#peers.get(peer);
     if (known?.dial !== dial || known.isOpen) return;
-    this.hangUp(peer);
+    this.disconnect(peer);
     this.#parts.input({ type: "disconnected", peer });
   }
 
@@ -95,7 +95,7 @@ export class PeerConnections {
     return bytes;
   }
 
-  hangUp(peer: PeerId): void {
+  disconnect(peer: PeerId): void {
     const known = this.#peers.get(peer);
     this.#peers.delete(peer);
     known?.connection.close();
@@ -111,7 +111,7 @@ export class PeerConnections {
   leave(): void {
     for (const peer of [...this.#peers.keys()]) {
       this.send(peer, { type: "bye", handle: 0, request: 0, reason: "leaving" });
-      this.hangUp(peer);
+      this.disconnect(peer);
       this.#parts.input({ type: "disconnected", peer });
     }
   }

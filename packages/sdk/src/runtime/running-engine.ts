@@ -25,7 +25,7 @@ export interface RunningEngine {
   /** True while the page has more to do than its processor can. */
   readonly isBusy: boolean;
   /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
-  readonly company: boolean | undefined;
+  readonly hasPeers: boolean | undefined;
   has(piece: number): boolean;
   peers(): readonly PeerReport[];
   /** The pieces that connected peers have, of a run or of all. */
@@ -131,7 +131,7 @@ export class LocalEngine implements RunningEngine {
     return this.#runner.isBusy;
   }
 
-  get company(): boolean | undefined {
+  get hasPeers(): boolean | undefined {
     return this.#engine.hasPeers(this.#parts.content, this.#parts.platform.now());
   }
 

@@ -123,7 +123,7 @@ export class VerifiedPieces {
   }
 
   async #matches(piece: number, bytes: Uint8Array): Promise<boolean> {
-    if (bytes.byteLength !== this.#geometry.place(piece).length) return false;
+    if (bytes.byteLength !== this.#geometry.locate(piece).length) return false;
     const expected = this.#geometry.hash(piece);
     return equalBytes(await this.#hasher(bytes), expected);
   }

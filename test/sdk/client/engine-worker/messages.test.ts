@@ -35,5 +35,5 @@ test("the worker's geometry has the page's pieces and hashes", async () => {
   const [page, worker] = [new Geometry(manifest), new Geometry(manifestOf(crossing, true))];
   assert.deepEqual([worker.live, worker.first, worker.end], [true, 40, 45]);
   for (let piece = 40; piece < 45; piece++)
-    assert.deepEqual([worker.place(piece), worker.hash(piece)], [page.place(piece), page.hash(piece)]);
+    assert.deepEqual([worker.locate(piece), worker.hash(piece)], [page.locate(piece), page.hash(piece)]);
 });

@@ -154,7 +154,7 @@ class EngineHost implements Questions {
    * may pass because they wait for a page that is busy.
    */
   readonly #afterPage: AfterPage = (then) => {
-    if (this.#engine?.peers().length !== 0 || this.#engine.company === false) return then();
+    if (this.#engine?.peers().length !== 0 || this.#engine.hasPeers === false) return then();
     this.#pings.push(then);
     this.#send({ type: "ping" }, true);
   };
@@ -195,7 +195,7 @@ class EngineHost implements Questions {
 
   async #readForPage({ piece, start, end }: Delivery): Promise<readonly Uint8Array[] | undefined> {
     if (!this.#geometry.has(piece)) return undefined;
-    const { offset } = this.#geometry.place(piece);
+    const { offset } = this.#geometry.locate(piece);
     return this.#engine?.pieces.readForPage(piece, start - offset, end - offset);
   }
 
@@ -224,9 +224,9 @@ class EngineHost implements Questions {
     this.#timer = undefined;
     this.#isDue = false;
     this.#noteLostPieces();
-    const status = { peers: this.#engine?.peers() ?? [], company: this.#engine?.company };
+    const status = { peers: this.#engine?.peers() ?? [], hasPeers: this.#engine?.hasPeers };
     clearTimeout(this.#statusTimer);
-    const isAlone = status.company === false && status.peers.length === 0;
+    const isAlone = status.hasPeers === false && status.peers.length === 0;
     if (!isAlone) this.#statusTimer = setTimeout(() => this.#flush(), STATUS_MS);
     const text = JSON.stringify(status);
     if (this.#messages.length === 0 && text === this.#known.status) return;

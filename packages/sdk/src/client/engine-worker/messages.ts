@@ -52,7 +52,7 @@ export type FromWorker =
 /** The worker sends several messages at once: each time that it wakes the page costs more than a message does. */
 export interface Batch {
   /** What the page may be asked at any time, as of the end of this batch. */
-  readonly status: { readonly peers: readonly PeerReport[]; readonly company: boolean | undefined };
+  readonly status: { readonly peers: readonly PeerReport[]; readonly hasPeers: boolean | undefined };
   /** Bytes of chunks that came since the last batch. */
   readonly chunkBytes: number;
   readonly messages: readonly FromWorker[];

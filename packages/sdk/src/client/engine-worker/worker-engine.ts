@@ -73,7 +73,7 @@ export class WorkerEngine implements RunningEngine {
   #geometry!: Geometry;
   /** The worker has the resources before this index. */
   #resourcesEnd = 0;
-  #status: Batch["status"] = { peers: [], company: undefined };
+  #status: Batch["status"] = { peers: [], hasPeers: undefined };
   /** A page that has left its peers has none from that moment, whatever the worker has said last. */
   #isAllowed = true;
   #have = new Set<number>();
@@ -149,8 +149,8 @@ export class WorkerEngine implements RunningEngine {
     this.#send({ type: "input", input }, input.type === "origin-piece" ? bufferOf(input.data) : undefined);
   };
 
-  get company(): boolean | undefined {
-    return this.#isAllowed && this.#status.company;
+  get hasPeers(): boolean | undefined {
+    return this.#isAllowed && this.#status.hasPeers;
   }
 
   has(piece: number): boolean {

@@ -41,7 +41,7 @@ export class Adoption {
     for (const piece of this.#piecesIn(resource, offset, offset + bytes.byteLength)) {
       // A live stream may have dropped the piece meanwhile.
       if (!geometry.has(piece) || engine.has(piece)) continue;
-      const span = geometry.place(piece);
+      const span = geometry.locate(piece);
       const at = span.offset - offset;
       const part = {
         bytes: bytes.subarray(Math.max(0, at), at + span.length),
@@ -76,7 +76,7 @@ export class Adoption {
     return [...engine.unsaved.pieces]
       .filter(([piece]) => geometry.has(piece))
       .map(([piece, { bytes }]) => {
-        const { resource, offset } = geometry.place(piece);
+        const { resource, offset } = geometry.locate(piece);
         return { url: manifest.listedUrl(resource), offset, bytes };
       });
   }

@@ -108,8 +108,8 @@ export class OriginDownloads {
   /** Bytes [start, end) of the resource. */
   #rangeOf({ first, count }: FetchEffect): [number, number] {
     const { geometry } = this.#parts.manifest;
-    const last = geometry.place(first + count - 1);
-    return [geometry.place(first).offset, last.offset + last.length];
+    const last = geometry.locate(first + count - 1);
+    return [geometry.locate(first).offset, last.offset + last.length];
   }
 
   /** Whether the fetch covers the whole request. A segment's first piece may have arrived with the previous segment. */

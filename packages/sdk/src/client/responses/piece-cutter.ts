@@ -31,7 +31,7 @@ export class PieceCutter {
   push(bytes: Uint8Array): void {
     let at = 0;
     while (at < bytes.byteLength && !this.isDone) {
-      this.#filling ??= new Uint8Array(this.#geometry.place(this.#next).length);
+      this.#filling ??= new Uint8Array(this.#geometry.locate(this.#next).length);
       const part = bytes.subarray(at, at + this.#filling.byteLength - this.#filledBytes);
       this.#filling.set(part, this.#filledBytes);
       this.#filledBytes += part.byteLength;

@@ -225,7 +225,7 @@ export class WantStream {
     { piece, start, end, source, parts: readAhead }: ReadyRange,
   ): Promise<boolean> {
     const { manifest, resource, verified, input } = this.#parts;
-    const { offset } = manifest.geometry.place(piece);
+    const { offset } = manifest.geometry.locate(piece);
     const parts = readAhead ?? (await verified.readForPage(piece, start - offset, end - offset));
     if (this.#ended) return false;
     if (!parts) {

@@ -30,7 +30,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
     peer: state.self,
   });
   if (state.peers.size > state.options.maxConnections) {
-    hangUp(state, peer, "full", "over the connection cap");
+    disconnect(state, peer, "full", "over the connection cap");
     return;
   }
   report(state, { type: "peer-connected", peer: id });
@@ -90,7 +90,7 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
 }
 
 /** Ends a connection from our side. */
-export function hangUp(state: EngineState, peer: Peer, reason: ByeReason, why: string): void {
+export function disconnect(state: EngineState, peer: Peer, reason: ByeReason, why: string): void {
   send(state, peer.id, { type: "bye", handle: 0, request: 0, reason });
   state.effects.push({ type: "disconnect", peer: peer.id, reason });
   onDisconnected(state, peer.id, why);
@@ -100,7 +100,7 @@ export function hangUp(state: EngineState, peer: Peer, reason: ByeReason, why: s
 export function onViolation(state: EngineState, id: PeerId, error: unknown): void {
   const peer = state.peers.get(id);
   const { code, message } = error as Partial<RivuletError>;
-  if (peer) hangUp(state, peer, code === "protocol-version" ? "version" : "violation", `${message}`);
+  if (peer) disconnect(state, peer, code === "protocol-version" ? "version" : "violation", `${message}`);
 }
 
 /** Counts an offence that could be a mistake; a peer with too many of them is banned. */
@@ -114,7 +114,7 @@ export function ban(state: EngineState, id: PeerId, reason: string): void {
   state.membership.ban(id, state.now + state.options.banMs);
   report(state, { type: "peer-banned", peer: id, reason });
   const peer = state.peers.get(id);
-  if (peer) hangUp(state, peer, "banned", reason);
+  if (peer) disconnect(state, peer, "banned", reason);
 }
 
 /** Pings silent peers, hangs up on those that stay silent, and snubs those that owe us chunks and send none. */
@@ -124,7 +124,7 @@ export function checkConnections(state: EngineState): void {
   for (const peer of state.peers.values()) {
     const { lastFrameAt, pipeline } = peer;
     if (state.now >= lastFrameAt + 2 * pingAfterMs) {
-      hangUp(state, peer, "silent", SILENT);
+      disconnect(state, peer, "silent", SILENT);
       continue;
     }
     if (state.now >= lastFrameAt + pingAfterMs && !peer.pinged) ping(state, peer);

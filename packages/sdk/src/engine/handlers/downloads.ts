@@ -178,7 +178,7 @@ function addPiece(
   state.replanSoon = true;
   newPieces.push(piece);
   if (data) state.effects.push({ type: "store", content, piece, data });
-  const { resource, length } = transfer.geometry.place(piece);
+  const { resource, length } = transfer.geometry.locate(piece);
   report(state, { type: "piece", content, piece, resource, bytes: length, source });
   if (transfer.complete) state.announcer.hurry(content, state.now);
 }
@@ -194,7 +194,7 @@ export function onCorrupt(state: EngineState, content: ContentId, piece: number)
   report(state, { type: "corrupt-piece", content, piece, source: culprit });
   if (culprit.from === "peer") return ban(state, culprit.peer, "sent a wrong piece");
   if (culprit.from === "several") return;
-  const { resource } = transfer.geometry.place(piece);
+  const { resource } = transfer.geometry.locate(piece);
   const { path } = transfer.geometry.resource(resource);
   const error = staleManifest(path, "a piece has another hash");
   originFailed(state, transfer, resource, { kind: "changed", error });

@@ -7,7 +7,7 @@ import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
 import { type EngineState, report, send } from "../state.ts";
 import type { Route } from "../swarm/membership.ts";
-import { hangUp, strike } from "./connections.ts";
+import { disconnect, strike } from "./connections.ts";
 
 /*
  * How connections come about. Two peers exchange WebRTC signals (offer, answer, candidates) by way of the tracker or of
@@ -192,7 +192,7 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
   const peer = state.peers.get(id);
   // The peer has lost the connection that we still believe in, unless its offer has crossed ours.
   if (peer && !via && state.now >= peer.connectedAt + CROSSING_MS)
-    hangUp(state, peer, "silent", "it dials anew");
+    disconnect(state, peer, "silent", "it dials anew");
   const offer = { peer: id, content, via, ...(dial && state.routes.claims(id, dial)) };
   let taken = state.membership.offered(offer, state.now);
   if (taken === "full") {
@@ -207,7 +207,7 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
 function makeRoom(state: EngineState): void {
   const redundant = redundantPeer(state);
   if (redundant && state.gossip.mayDisplace(state.now))
-    hangUp(state, redundant, "full", "made room for a newcomer");
+    disconnect(state, redundant, "full", "made room for a newcomer");
 }
 
 /** A connection is redundant only if its peer has this many others. */

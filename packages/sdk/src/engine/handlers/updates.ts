@@ -89,7 +89,7 @@ function creditRelay(state: EngineState, peer: Peer, content: ContentId, piece: 
   const relay = state.relayed.announced(content, piece, peer.id);
   const giver = relay && state.peers.get(relay);
   const transfer = state.contents.get(content)?.transfer;
-  if (giver && transfer?.geometry.has(piece)) giver.forwardedBytes += transfer.geometry.place(piece).length;
+  if (giver && transfer?.geometry.has(piece)) giver.forwardedBytes += transfer.geometry.locate(piece).length;
 }
 
 export function sendInterest(state: EngineState, peer: Peer, content: ContentId): void {

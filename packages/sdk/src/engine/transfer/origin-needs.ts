@@ -95,7 +95,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   for (const [at, one] of due.entries()) {
     const { piece } = one;
     const [dueAt, prospect] = [times[at] as number, prospects[at] as ExpectedSource];
-    const { resource, length } = geometry.place(piece);
+    const { resource, length } = geometry.locate(piece);
     const { retryAt, stale } = origin.view(resource);
     const lead = originLeadMs(transfer, one.window);
     const fallbackAt = releaseTime(input, { one, dueAt, prospect }) - lead;

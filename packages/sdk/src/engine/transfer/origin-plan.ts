@@ -90,7 +90,7 @@ function uselessFetches(
     const end = first + count;
     let skippable = 0;
     let piece = next;
-    for (; piece < end && !useful(piece); piece++) skippable += geometry.place(piece).length;
+    for (; piece < end && !useful(piece); piece++) skippable += geometry.locate(piece).length;
     return piece >= end || (skippable >= SKIP_WORTH_BYTES && !origin.view(resource).wholeOnly);
   });
   return useless.map(({ fetch }) => fetch);
@@ -146,7 +146,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
   for (const { piece, dueAt, window } of due) {
     const need = needs.get(piece);
     if (need === undefined || need === "along" || taken.has(piece)) continue;
-    const { resource } = geometry.place(piece);
+    const { resource } = geometry.locate(piece);
     // What waits for its turn may still come from peers. Without any, it is requested at once, as the browser would.
     if (room <= 0 && !(wants.alone && need === "now")) continue;
     // Further fetches would only slow down what is due first.

@@ -68,7 +68,7 @@ export class Pieces {
   begin(piece: number, chunkBytes: number): Download {
     let download = this.#downloads.get(piece);
     if (!download) {
-      const { length } = this.#geometry.place(piece);
+      const { length } = this.#geometry.locate(piece);
       download = new Download(length, chunkBytes);
       this.#downloads.set(piece, download);
       this.begun.add(piece);
@@ -106,7 +106,7 @@ export class Pieces {
   /** All bytes of the piece have arrived and are being verified. `senders` is empty for the origin. */
   claim(piece: number, senders: Claim["senders"]): void {
     this.drop(piece);
-    const bytes = this.#geometry.place(piece).length;
+    const bytes = this.#geometry.locate(piece).length;
     this.#claims.set(piece, { senders, bytes });
     this.begun.add(piece);
     this.#unverifiedBytes += bytes;

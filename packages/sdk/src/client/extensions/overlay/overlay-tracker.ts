@@ -200,8 +200,8 @@ export class OverlayTracker implements Tracker {
   #learn(holders: readonly Holder[]): Candidate[] {
     const taken: Candidate[] = [];
     for (const holder of holders) {
-      const { peer, place: nodeId, complete } = holder;
-      if ((this.#holders.get(peer)?.place ?? nodeId) !== nodeId) continue;
+      const { peer, nodeId, complete } = holder;
+      if ((this.#holders.get(peer)?.nodeId ?? nodeId) !== nodeId) continue;
       this.#holders.set(peer, holder);
       dropOldest(this.#holders, MOST_KEPT);
       // The engine dials complete peers first, which any invented one would claim to be.
@@ -242,14 +242,14 @@ export class OverlayTracker implements Tracker {
       const { from, signal } = opened;
       // An offer never touches a connection that exists: its sender may pretend to be somebody else.
       if (isOffer(signal) && (from === this.#parts.peer || this.#parts.isConnected(from))) break;
-      this.#remember(dial, { peer: from, place: nodeId, via: nodeId }).answerBy = Number.POSITIVE_INFINITY;
+      this.#remember(dial, { peer: from, nodeId, via: nodeId }).answerBy = Number.POSITIVE_INFINITY;
       router.remember(frame);
       return this.#events.onIntroduction({ from, content, dial, signal });
     }
     router.refuse(frame);
   }
 
-  #remember(dial: DialId, { peer, place: nodeId, via }: Omit<Holder, "complete">): CarriedDial {
+  #remember(dial: DialId, { peer, nodeId, via }: Omit<Holder, "complete">): CarriedDial {
     const known = this.#dials.get(dial) ?? {
       peer,
       nodeId,
