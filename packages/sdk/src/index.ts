@@ -1,30 +1,28 @@
 /**
- * Rivulet: a site's files and videos come from other viewers' browsers first, verified, and from the site's own server
- * when peers are missing, slow or wrong. `new Rivulet({ signal, manifest })` starts it, and its `fetch` replaces the
- * page's.
+ * Rivulet is a peer-to-peer CDN: browsers fetch a site's assets and video from each other over WebRTC, verify them by
+ * hash, and fall back to the origin. `new Rivulet({ signal, manifest })` starts it; its `fetch` replaces the global one.
  *
- * The folders beside this file; each imports only those above it in this list:
+ * The folders beside this file; each imports only from the rows above its own:
  *
  * - `base/`: ids, errors, bytes, time, random numbers
  * - `protocol/`: the messages between peers, and between a peer and the signaling server
  * - `content/`: manifests, pieces and their hashes
  * - `engine/`: every decision, as a function from inputs to effects that knows no browser, no clock and no network
- * - `network/`: the ring of peers that stands in for the signaling server; as pure as the engine
+ * - `overlay/`: the DHT that finds peers without a signaling server; as pure as the engine
  * - `platform/`: WebRTC, the signaling server, the origin and the store, each behind a port of the engine
- * - `client/`: `Rivulet`, which runs the engine, in a worker or in the page, and performs its effects
- * - `players/` (hls.js, Shaka Player, dash.js), `site/` (the script tag), `share/` (sending files), `room/` (rooms and
- *   calls): they never import each other
- * - `cli/`: the `rivulet` command
+ * - `runtime/` performs the engine's effects on connections and pieces; `room/`: rooms and calls, which run no engine
+ * - `client/`: `Rivulet` and its `fetch`; `share/`: sending files
+ * - `players/`: hls.js, Shaka Player, dash.js; `site/`: the script tag; `cli/`: the `rivulet` command
  *
  * To see how they work together, follow one `fetch` of a listed file:
  *
- * 1. `client/rivulet.ts` reads the request, and `client/session.ts` answers it.
+ * 1. `client/rivulet.ts` reads the request, and `client/session.ts` serves it.
  * 2. `client/manifest/manifest-index.ts` finds the resource that the URL names.
- * 3. `client/responses/response.ts` reads the range, makes the answer's head, and asks the engine for the bytes.
+ * 3. `client/responses/response.ts` reads the range, builds the response headers, and requests the bytes from the engine.
  * 4. `runtime/engine-runner.ts` gives the engine this input, and performs the effects that it returns.
  * 5. `engine/engine.ts` decides which chunks to request from which peer, and which pieces from the origin.
- * 6. `runtime/peer-connections.ts` sends the requests and receives the chunks; `client/responses/origin-downloads.ts` asks the
- *    origin.
+ * 6. `runtime/peer-connections.ts` sends the requests and receives the chunks; `client/responses/origin-downloads.ts`
+ *    fetches from the origin.
  * 7. `runtime/verified-pieces.ts` checks each piece against its hash, gives it to the page, and stores it.
  *
  * @packageDocumentation

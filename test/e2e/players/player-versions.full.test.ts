@@ -55,7 +55,7 @@ describe("the players' versions that the package names", () => {
       assert.equal(stats.peerBytes + stats.originBytes, 0);
       const lines = console.filter((line) => line.startsWith("[rivulet]"));
       assert.equal(lines.length, 1, lines.join("\n"));
-      assert.match(lines[0] ?? "", /v?(1\.4\.14|4\.15\.9|4\.7\.4) loads by itself/);
+      assert.match(lines[0] ?? "", /v?(1\.4\.14|4\.15\.9|4\.7\.4) is not supported/);
     });
   }
 });

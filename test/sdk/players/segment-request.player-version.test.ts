@@ -28,6 +28,6 @@ test("an older or unknown major version is reported on the console", (t) => {
   assert.equal(mock.callCount(), 4);
   assert.match(
     String(mock.calls[2]?.arguments[0]),
-    /Shaka Player v4\.15\.9 loads by itself.*4\.16 to 4\.x or 5\.0 to 5\.x/,
+    /Shaka Player v4\.15\.9 is not supported.*4\.16 to 4\.x or 5\.0 to 5\.x/,
   );
 });

@@ -117,7 +117,7 @@ test("a page's own plugin for http stays, and the console reports once that Rivu
   await player.request([URI]).promise;
   assert.equal(calls, 4);
   assert.equal(said.mock.callCount(), 1);
-  assert.match(String(said.mock.calls[0]?.arguments[0]), /plugin of its own/);
+  assert.match(String(said.mock.calls[0]?.arguments[0]), /custom http plugin/);
 });
 
 test("Shaka repeats a failed segment through Rivulet, at the next location", async () => {

@@ -7,23 +7,23 @@ import { WorkerEngine } from "./engine-worker/worker-engine.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { SessionParts } from "./session.ts";
 
-/** How much an engine in the page holds in memory while the page is busy and waits for bytes, before it is written. */
-const MOST_HELD_BYTES = 64 * MIB;
+/** An engine in the page defers store writes, up to this size, while the page is busy and waits for bytes. */
+const MAX_HELD_BYTES = 64 * MIB;
 
-interface PlaceParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
+interface PlacementParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
   readonly transport: Transport;
   readonly hasher: Hasher;
 }
 
 /** Where an engine is going to run. Its store opens while the manifest loads. */
-interface EnginePlace {
+interface EnginePlacement {
   load(manifest: ManifestIndex): Promise<CreateEngine>;
   /** No engine is going to run. */
   close(): void;
 }
 
 /** Chooses once: a worker where one starts in time and has data channels, or else the page. */
-export function placeEngine(parts: PlaceParts): EnginePlace {
+export function placeEngine(parts: PlacementParts): EnginePlacement {
   const { options, environment, problem, transport } = parts;
   if (options.engineWorker === false || !(transport instanceof SimplePeerTransport)) return inPage(parts);
   const started = environment.worker?.(options.engineWorker);
@@ -32,7 +32,7 @@ export function placeEngine(parts: PlaceParts): EnginePlace {
   const worker = new WorkerEngine({ started, transport, store: { store, quotaBytes, memoryBytes }, problem });
   const waiting = {
     waitMs: workerTimeoutMs(options),
-    // A site that did not ask for a worker has nothing to mend.
+    // A site that did not ask for a worker has nothing to fix.
     onUnusable: options.engineWorker ? problem : () => undefined,
   };
   return {
@@ -41,13 +41,13 @@ export function placeEngine(parts: PlaceParts): EnginePlace {
   };
 }
 
-function inPage({ options, environment, problem, transport, hasher }: PlaceParts): EnginePlace {
+function inPage({ options, environment, problem, transport, hasher }: PlacementParts): EnginePlacement {
   const open = (store = options.store) => environment.store({ ...options, store }, problem);
   const opening = open();
   return {
     async load({ content, geometry }) {
       const store = await storeFor(geometry, opening, open);
-      const maxHeldBytes = options.store === "indexeddb" && !geometry.live ? MOST_HELD_BYTES : 0;
+      const maxHeldBytes = options.store === "indexeddb" && !geometry.live ? MAX_HELD_BYTES : 0;
       const pieces = await openPieces({ geometry, store, hasher, maxHeldBytes });
       const parts = { ...pieces, content, geometry, platform: environment, transport };
       return (settings, listener) => new LocalEngine(parts, settings, listener);

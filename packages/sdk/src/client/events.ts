@@ -5,7 +5,7 @@ import type { RivuletStats } from "./statistics.ts";
 
 /** The events of a `Rivulet`, by name. */
 export interface RivuletEvents {
-  /** Emitted when the figures changed, at most twice a second. */
+  /** Emitted when the stats changed, at most twice a second. */
   stats: RivuletStats;
   /** Emitted when a piece was verified, wherever it came from. */
   piece: {
@@ -17,15 +17,15 @@ export interface RivuletEvents {
   "peer-connected": { readonly peer: string };
   /** Emitted when a peer's connection ended, whoever ended it. */
   "peer-disconnected": { readonly peer: string; readonly reason: string };
-  /** Emitted when a peer sent wrong bytes or broke the protocol, and was disconnected for good. */
+  /** Emitted when a peer sent wrong bytes or broke the protocol, and was banned. */
   "peer-banned": { readonly peer: string; readonly reason: string };
   /** Emitted when the connection to the signaling server changed. */
   tracker: { readonly state: RivuletStats["tracker"] };
   /** Emitted when Rivulet runs with a manifest that did not load at first, or that replaces its live stream. */
   recovered: { readonly state: "running" };
   /**
-   * Emitted when something is wrong that the site's owner can mend: a bad option, no WebRTC, a stale manifest, no
-   * storage. The page still gets everything, from the origin if need be.
+   * Emitted for a non-fatal error that the site's owner can fix: a bad option, no WebRTC, a stale manifest, no storage.
+   * The page still gets every file, from the origin if necessary.
    */
   problem: RivuletError;
 }
@@ -35,9 +35,9 @@ export function pageEmitter(): Emitter<RivuletEvents> {
   return new Emitter((error) => console.error("[rivulet] A listener threw:", error));
 }
 
-const STATS_EVERY_MS = second / 2;
+const STATS_INTERVAL_MS = second / 2;
 
-/** Emits the figures when they changed and somebody listens. The function that it returns stops that. */
+/** Emits `stats` when they changed and there is a listener. Returns a function that stops it. */
 export function emitStats(emitter: Emitter<RivuletEvents>, current: () => RivuletStats): () => void {
   let emitted = "";
   const timer = setInterval(() => {
@@ -46,6 +46,6 @@ export function emitStats(emitter: Emitter<RivuletEvents>, current: () => Rivule
     const text = JSON.stringify(stats);
     if (text !== emitted) emitter.emit("stats", stats);
     emitted = text;
-  }, STATS_EVERY_MS);
+  }, STATS_INTERVAL_MS);
   return () => clearInterval(timer);
 }

@@ -3,7 +3,7 @@ import { resolveUrl } from "../platform/urls.ts";
 import type { Playback, RivuletRequestInit } from "./playback.ts";
 
 /**
- * Who asks. `page`: by `fetch`, which takes the origin's own response too: its headers, an error, or a file that is not the
+ * `page`: `fetch`, which also accepts the origin's own response: its headers, an error, or a file that is not the
  * listed one. `worker`: the Service Worker. Other callers of `fetchListed` name none, and get listed files only.
  */
 type Caller = "page" | "worker";
@@ -15,20 +15,20 @@ export interface CallerInit extends RivuletRequestInit {
 /** What the origin or a cache sees of a request, beside its URL and range. */
 const SETTINGS = ["cache", "credentials", "priority", "referrer", "referrerPolicy"] as const;
 
-/** A request that peers could answer as well as the origin. */
+/** A request that peers could serve as well as the origin. */
 export interface PlainGet {
   readonly url: string;
   /** Its Range header. */
   readonly range: string | null;
   readonly signal: AbortSignal | undefined;
-  /** Undefined for what is no media. */
+  /** Undefined unless the request is for media. */
   readonly playback: Playback | undefined;
   /** How the page would send it, without its Range header. */
   readonly init?: RequestInit & { readonly headers: Readonly<Record<string, string>> };
   readonly caller?: Caller | undefined;
 }
 
-/** Reads a `fetch` call; undefined for a request that only the origin can answer. */
+/** Reads a `fetch` call; undefined for a request that only the origin can serve. */
 export function plainGet(
   input: RequestInfo | URL,
   init: CallerInit | undefined,
@@ -48,7 +48,7 @@ export function plainGet(
   const sent = Object.fromEntries([...headers, ...new Headers(init?.playback?.report)]);
   headers.delete("accept");
   for (const [name] of new Headers(init?.playback?.report)) headers.delete(name);
-  // Any other header may change what the origin would answer.
+  // Any other header may change the origin's response.
   if ([...headers.keys()].length > 0) return undefined;
   const settings = SETTINGS.map((name) => [
     name,
@@ -69,14 +69,14 @@ export function isSegment({ playback }: PlainGet): boolean {
   return playback !== undefined && playback.bytes === undefined;
 }
 
-/** The length of an answer's body by its headers, bytes; 0 when they do not say. */
+/** The length of a response body by its headers, bytes; 0 when they do not say. */
 export function lengthOf(response: Response): number {
   const range = /(\d+)-(\d+)\//.exec(response.headers.get("Content-Range") ?? "");
   if (range) return Number(range[2]) - Number(range[1]) + 1;
   return Number(response.headers.get("Content-Length") ?? 0) || 0;
 }
 
-/** The parts of an answer's body as they arrive. Safari cannot iterate over the stream itself. */
+/** The parts of a response body as they arrive. Safari cannot iterate over the stream itself. */
 export async function* bodyOf(response: Response): AsyncGenerator<Uint8Array> {
   if (!response.body) return;
   const reader = response.body.getReader();

@@ -4,9 +4,9 @@ export interface Playback {
   readonly dueInMs: number;
   /** How many of the bytes playback needs then; all of them when left out. */
   readonly bytes?: number;
-  /** What the player's earlier requests showed of the connection. It counts until Rivulet has measured that itself. */
+  /** The player's own bandwidth estimate, used until Rivulet has one. */
   readonly line?: Line;
-  /** Request headers that change no answer, such as CMCD. Requests to the origin for this media have them too. */
+  /** Request headers that do not affect the response, such as CMCD. Origin requests for this media carry them too. */
   readonly report?: Readonly<Record<string, string>>;
 }
 
@@ -15,10 +15,10 @@ export interface RivuletRequestInit extends RequestInit {
   readonly playback?: Playback;
 }
 
-/** What this page's connection to the internet was seen to do lately. */
+/** A bandwidth estimate for this page's network link. */
 export interface Line {
-  /** Bytes per second from the origin, or from faster peers when the origin has sent nothing for three minutes. */
+  /** Throughput from the origin, or from faster peers when the origin has sent nothing for three minutes. */
   readonly bytesPerSecond: number;
-  /** From a request to the first byte of the origin's answer, ms. */
+  /** The origin's time to first byte (TTFB), ms. */
   readonly firstByteMs: number;
 }

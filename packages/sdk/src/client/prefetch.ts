@@ -3,9 +3,9 @@ import type { Geometry } from "../content/geometry.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 
 /** How far ahead of the player a track is fetched: one segment more for each that it requested in a row. */
-const MOST_SEGMENTS = 3;
-const MOST_BYTES = 16 * MIB;
-/** A track that was not among this many requests is no longer played, such as the rendition before a switch. */
+const MAX_SEGMENTS = 3;
+const MAX_BYTES = 16 * MIB;
+/** A track that was not among this many requests is no longer played, such as the rendition before an ABR switch. */
 const RECENT_REQUESTS = 4;
 
 /** Bytes [start, end) of a resource. */
@@ -70,13 +70,13 @@ export class SegmentPredictor {
   /** The pieces of the coming segments of all tracks, the soonest first. */
   get runs(): PieceRun[] {
     const tracks = [...this.#sequences.values()].filter(({ isTrack }) => isTrack);
-    const coming = tracks.map((track) => this.#after(track, Math.min(MOST_SEGMENTS, track.streak)));
+    const coming = tracks.map((track) => this.#after(track, Math.min(MAX_SEGMENTS, track.streak)));
     const runs: PieceRun[] = [];
     let bytes = 0;
-    for (let ahead = 0; ahead < MOST_SEGMENTS; ahead++)
+    for (let ahead = 0; ahead < MAX_SEGMENTS; ahead++)
       for (const { resource, start, end } of coming.flatMap((segments) => segments[ahead] ?? [])) {
         bytes += end - start;
-        if (bytes <= MOST_BYTES) runs.push(this.#geometry.piecesIn(resource, start, end));
+        if (bytes <= MAX_BYTES) runs.push(this.#geometry.piecesIn(resource, start, end));
       }
     return runs.filter(({ count }) => count > 0);
   }

@@ -5,7 +5,7 @@ const SHORT_LIVED = /(^|,)\s*(no-cache|no-store|max-age=[01])\s*(,|$)/i;
 
 /**
  * A `fetch` for a file that keeps changing. It asks caches to revalidate only until the server's own headers show that
- * the browser's copy expires in time, so that a CDN can answer all viewers with one copy.
+ * the browser's copy expires in time, so that a CDN can serve all viewers from its cache.
  */
 export function revalidating(fetch: ManifestFile["fetch"]): ManifestFile["fetch"] {
   let isShortLived = false;

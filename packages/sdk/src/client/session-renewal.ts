@@ -5,9 +5,9 @@ import { minute, second } from "../base/time.ts";
 
 /** All viewers notice a new stream within one segment, so even the first attempt is delayed, with jitter. */
 const BACKOFF = { firstMs: second, maxMs: 5 * minute };
-/** After a session that lasted this long, the delay is the first again. */
+/** After a session that lasted this long, the backoff is reset. */
 const STABLE_MS = minute;
-/** So many new streams in quick succession are no restarts. */
+/** This many new streams in quick succession point to several publishers, not to restarts. */
 const FLAPPING = 4;
 /** How long responses that are under way may continue. */
 const LINGER_MS = 30 * second;
@@ -27,7 +27,7 @@ interface RenewalParts<Session> {
   readonly random: Random;
 }
 
-/** Moves an open page to the stream that its manifest's URL gives now, as after a restart of the publisher. */
+/** Moves an open page to the stream that its manifest's URL serves now, as after a restart of the publisher. */
 export class SessionRenewal<Session extends Renewable> {
   readonly #parts: RenewalParts<Session>;
   readonly #lingering = new Map<Session, ReturnType<typeof setTimeout>>();
@@ -46,7 +46,7 @@ export class SessionRenewal<Session extends Renewable> {
     if (now() - this.#renewedAt > STABLE_MS) [this.#tries, this.#renewals] = [0, 0];
     if (++this.#renewals === FLAPPING) {
       const message =
-        "The live manifest keeps naming another stream. Have one process publish it, and route all its requests there.";
+        "The live manifest keeps switching between streams. Publish it from one process, and route all its requests there.";
       problem(new RivuletError("stale-manifest", message));
     }
     this.#schedule(outdated);

@@ -32,7 +32,7 @@ import { Responder } from "./responses/responder.ts";
 import { OpenStreams } from "./responses/response.ts";
 import { type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, Statistics } from "./statistics.ts";
-import { SilenceWatch, type Unreachable } from "./unreachable.ts";
+import { SignalingTimeoutWatch, type Unreachable } from "./unreachable.ts";
 
 /** What a session is made of, once its manifest is loaded; see `startSession`. */
 export interface SessionParts {
@@ -309,13 +309,13 @@ export class Session {
   #watch(): () => void {
     const { conditions, emitter, problem, signaling, trackerGraceMs, unreachable } = this.#parts;
     const { input, connections, unsaved } = this.#engine;
-    const silence = new SilenceWatch(unreachable);
+    const timeoutWatch = new SignalingTimeoutWatch(unreachable);
     signaling.listen(
       trackerInputs({
         input,
         connections,
         onState: (state) => {
-          silence.onState(state);
+          timeoutWatch.onState(state);
           emitter.emit("tracker", { state });
         },
         onRefused: problem,
@@ -329,7 +329,7 @@ export class Session {
     this.#limitSharing(conditions.sharingLimit);
     const unwatchConditions = conditions.onChange((sharingLimit) => this.#limitSharing(sharingLimit));
     return () => {
-      silence.close();
+      timeoutWatch.close();
       unwatchConditions();
       unwatchPage();
     };

@@ -2,11 +2,11 @@ import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
 import type { CheckedOptions } from "./options.ts";
 
-/** What a page does with other viewers as of now, and why not more. */
+/** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {
-  /** Whether it downloads from them. */
+  /** Whether it downloads from peers. */
   readonly downloads: boolean;
-  /** Whether it uploads to them. */
+  /** Whether it uploads to peers. */
   readonly uploads: boolean;
   /** The options that switch something off. Empty while nothing runs; `state` and `error` then say why. */
   readonly because: readonly SharingPolicy[];

@@ -1,6 +1,6 @@
 import { trustedUrl } from "../platform/trusted-url.ts";
 
-/** `rivulet-engine.js` runs an engine only in a worker of this name; browsers' tools for developers show it too. */
+/** `rivulet-engine.js` runs an engine only in a worker of this name; developer tools show it too. */
 export const WORKER_NAME = "rivulet-engine";
 
 /** A worker's first message. Its fields stay in all releases. */
@@ -18,7 +18,7 @@ export interface StartedWorker {
   readonly hello: Promise<WorkerHello | undefined>;
 }
 
-/** Starts `rivulet-engine.js` as a worker. Undefined where none is of use. */
+/** Starts `rivulet-engine.js` as a worker. Undefined where workers are not used. */
 export function startWorker(url: string): StartedWorker | undefined {
   // Safari has data channels in workers, but no test runs there.
   if (typeof Worker !== "function" || navigator.vendor?.startsWith("Apple")) return undefined;
@@ -27,7 +27,7 @@ export function startWorker(url: string): StartedWorker | undefined {
     const hello = new Promise<WorkerHello | undefined>((resolve) => {
       worker.onmessage = ({ data }) => resolve(data);
       worker.onerror = (event) => {
-        // The engine runs in the page then, which has no error.
+        // The engine falls back to the page, so the page must not see an uncaught error.
         event.preventDefault();
         resolve(undefined);
       };

@@ -22,7 +22,7 @@ export interface Retry {
 }
 
 /** Nothing waits for a retry, so a slow origin gets more time. */
-const RETRY_SILENCE_MS = 30 * second;
+const RETRY_IDLE_TIMEOUT_MS = 30 * second;
 
 /**
  * Loads the manifest while the signaling server is dialled and the store opens, then starts the engine.
@@ -46,7 +46,7 @@ export async function startSession(
   const startedAt = environment.now();
   const retried: Partial<ManifestFile> | undefined = retry && {
     fetch: (url, init) => file.fetch(url, { ...init, cache: retry.cache }),
-    silenceMs: RETRY_SILENCE_MS,
+    idleTimeoutMs: RETRY_IDLE_TIMEOUT_MS,
   };
   const loading = loadManifestIndex({ ...file, ...retried }, servedResources(options), options);
   const loadingMs = loading.then(
@@ -58,7 +58,7 @@ export async function startSession(
     await loading;
     retry.signal.throwIfAborted();
   }
-  const place = placeEngine({ options, environment, problem, transport, hasher });
+  const placement = placeEngine({ options, environment, problem, transport, hasher });
   let signaling: PausableTracker | undefined;
   try {
     const { peer, secret } = await createIdentity(hasher, environment.randomBytes);
@@ -70,7 +70,7 @@ export async function startSession(
         loaded = new (await extension("network")).PageNetwork({ ...parts, conditions, peer });
       return loaded;
     };
-    // A signaling server does alone while the network's script is late, or missing.
+    // The signaling server works without the overlay, whose script may be late or missing.
     const network = url ? loadNetwork().catch((error) => void problem(error)) : loadNetwork();
     await (url ? within(superPeerTimeoutMs(options), network) : network);
     signaling = openTracker(
@@ -85,7 +85,7 @@ export async function startSession(
     const origin = isIpfs(manifest.base) ? (await ipfs()).origin(manifest) : environment.origin();
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = Math.max(await loadingMs, networkMs(options.manifest));
-    const createEngine = await place.load(manifest);
+    const createEngine = await placement.load(manifest);
     const unreachable = options.store === "indexeddb" ? environment.unreached : undefined;
     const trackerGraceMs = unreachable?.has("tracker")
       ? 0
@@ -106,7 +106,7 @@ export async function startSession(
     });
   } catch (error) {
     signaling?.tracker.close();
-    place.close();
+    placement.close();
     throw error;
   }
 }

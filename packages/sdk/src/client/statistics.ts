@@ -35,7 +35,7 @@ export interface RivuletStats extends BytesBySource {
   /** Bytes from peers ÷ all bytes handed to the page, 0 to 1. */
   readonly offloadRatio: number;
   readonly uploadedBytes: number;
-  /** Bytes of pieces that were dropped because they were wrong. */
+  /** Bytes of pieces that were dropped because they failed verification. */
   readonly wastedBytes: number;
   readonly peers: readonly PeerStats[];
   /** Resources of which the page got any bytes. */
@@ -44,7 +44,7 @@ export interface RivuletStats extends BytesBySource {
 
 const NO_BYTES: BytesBySource = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
 
-/** The figures of a page whose engine has not started. */
+/** The stats of a page whose engine has not started. */
 export const NO_STATS: RivuletStats = {
   peer: "",
   tracker: "connecting",
@@ -67,12 +67,12 @@ const BYTES_FROM = { origin: "originBytes", peer: "peerBytes", store: "storeByte
 
 type Counts = { -readonly [Key in keyof BytesBySource]: number };
 
-/** Counts what the page got, for show: no decision depends on it. */
+/** Counts the bytes delivered to the page, for the stats. */
 export class Statistics {
   readonly #total: Counts & { uploadedBytes: number; wastedBytes: number };
   readonly #resources = new Map<number, Counts & { readonly peers: Map<string, number> }>();
 
-  /** `earlier`: those of the page's session before this one, whose totals continue. */
+  /** `earlier`: the stats of the page's previous session, whose totals continue. */
   constructor(earlier?: Statistics) {
     this.#total = earlier ? earlier.#total : { ...NO_BYTES, uploadedBytes: 0, wastedBytes: 0 };
   }

@@ -1,10 +1,10 @@
 import { second } from "../base/time.ts";
 import type { TrackerStatus } from "../platform/tracker/pausable.ts";
 
-/** Who may be out of reach: the signaling server, all peers, or everybody else, since the visitor is alone. */
+/** What was unreachable. `tracker`: the signaling server. `peers`: every dial failed. `others`: the swarm was empty. */
 export type Party = "tracker" | "peers" | "others";
 
-/** Remembers for whom earlier pages of this browser waited in vain, so that the next one does not. */
+/** Remembers what earlier pages of this browser failed to reach, so that the next page does not wait for it. */
 export interface Unreachable {
   has(party: Party): boolean;
   set(party: Party, isUnreachable: boolean): void;
@@ -14,7 +14,7 @@ export const PARTIES: readonly Party[] = ["tracker", "peers", "others"];
 
 const keyOf = (party: Party): string => `rivulet: ${party} out of reach`;
 
-/** Kept in `localStorage` for the whole site, until somebody is reached. Where that is forbidden, nothing is kept. */
+/** Kept in `localStorage` for the whole site, until a connection succeeds. Where that is forbidden, nothing is kept. */
 export const storedUnreachable: Unreachable = {
   has(party) {
     try {
@@ -35,14 +35,14 @@ export const storedUnreachable: Unreachable = {
   },
 };
 
-/** The server's welcome comes within this time, also on a busy machine. */
-const SILENT_MS = 1 * second;
+/** The server's `welcome` arrives within this time, even on a busy machine. */
+const TIMEOUT_MS = 1 * second;
 
 /**
- * Remembers whether the signaling server is silent. One that is down refuses the connection at once and costs nobody a
- * wait, but a firewall may also swallow the connection, or accept it and never answer.
+ * Records whether the signaling server times out. A server that is down refuses the connection immediately and causes no
+ * wait, but a firewall may drop the packets, or accept the connection and never respond.
  */
-export class SilenceWatch {
+export class SignalingTimeoutWatch {
   readonly #unreachable: Unreachable | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -53,7 +53,7 @@ export class SilenceWatch {
   onState(state: TrackerStatus): void {
     clearTimeout(this.#timer);
     if (state === "connecting")
-      this.#timer = setTimeout(() => this.#unreachable?.set("tracker", true), SILENT_MS);
+      this.#timer = setTimeout(() => this.#unreachable?.set("tracker", true), TIMEOUT_MS);
     else if (state === "up") this.#unreachable?.set("tracker", false);
   }
 

@@ -10,7 +10,7 @@ export interface DashPlayer {
   getBufferLength(type: string): number;
 }
 
-/** dash.js's loader for everything but chunked low latency. Its caller repeats what fails. */
+/** dash.js's loader for everything but chunked low latency. Its caller retries failures. */
 export interface DashXhrLoader {
   load(request: DashRequest, response: DashResponse): boolean;
   abort(request?: DashRequest): void;
@@ -28,7 +28,7 @@ export interface DashRequest {
   /** How long it may take, ms; 0 for no limit. */
   readonly timeout: number;
   readonly customData: {
-    /** Missing for what is no part of a stream, such as an event's callback. */
+    /** Missing for a request that is not part of a stream, such as an event's callback. */
     readonly request?: DashFragmentRequest;
     readonly onprogress?: ((progress: DashProgress) => void) | undefined;
     readonly onloadend?: (() => void) | undefined;
@@ -47,7 +47,7 @@ export interface DashProgress {
   readonly time: number;
 }
 
-/** The answer to one attempt (a CommonMediaResponse). */
+/** The response to one attempt (a CommonMediaResponse). */
 export interface DashResponse {
   url: string;
   status: number;

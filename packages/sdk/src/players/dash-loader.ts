@@ -7,7 +7,7 @@ interface DashLoadOptions {
   readonly source: SegmentSource;
   readonly init: RivuletRequestInit;
   readonly request: DashRequest;
-  /** Receives the answer. */
+  /** Receives the response. */
   readonly response: DashResponse;
   /** Called once, when the load has ended in any way. */
   readonly onOver: (load: DashSegmentLoad) => void;
@@ -53,7 +53,7 @@ export class DashSegmentLoad {
   }
 
   async #run(): Promise<void> {
-    const { source, init, request, response: answer } = this.#options;
+    const { source, init, request, response: result } = this.#options;
     const response = await source.fetch(request.url, { ...init, signal: this.#cancel.signal });
     this.#totalBytes = lengthOf(response);
     const parts: Uint8Array[] = [];
@@ -66,11 +66,11 @@ export class DashSegmentLoad {
     this.#totalBytes = this.#loadedBytes;
     if (this.#reportedBytes < this.#loadedBytes) this.#reportProgress();
     if (this.#isOver) return;
-    answer.url = response.url || request.url;
-    answer.status = response.status;
-    answer.statusText = response.statusText;
-    answer.headers = Object.fromEntries(response.headers);
-    answer.data = ownCopy(parts);
+    result.url = response.url || request.url;
+    result.status = response.status;
+    result.statusText = response.statusText;
+    result.headers = Object.fromEntries(response.headers);
+    result.data = ownCopy(parts);
     this.#end(request.customData.onloadend);
   }
 
@@ -133,9 +133,9 @@ export class DashSegmentLoad {
    */
   #correctTimes(endedAt: number): void {
     const { source, response } = this.#options;
-    const { line } = source;
+    const bandwidth = source.line;
     const real = { start: this.#startedAt, first: this.#firstByteAt || endedAt, end: endedAt };
-    const { start, first, end } = loadTimes(real, this.#loadedBytes, line);
+    const { start, first, end } = loadTimes(real, this.#loadedBytes, bandwidth);
     const timing = {
       startTime: start,
       responseStart: first,
@@ -146,13 +146,13 @@ export class DashSegmentLoad {
     Object.assign(response.resourceTiming, timing);
     const fragment = this.request.customData.request;
     if (!fragment) return;
-    // Without these dash.js uses the real times, and takes a segment that came at once for a cached one.
-    fragment.resourceTimingValues = line && {
+    // Without these dash.js uses the real times, and takes a segment that arrived instantly for a cached one.
+    fragment.resourceTimingValues = bandwidth && {
       ...timing,
       transferSize: this.#loadedBytes,
       decodedBodySize: this.#loadedBytes,
     };
-    if (!line) return;
+    if (!bandwidth) return;
     const epoch = Date.now() - performance.now();
     fragment.startDate = new Date(epoch + start);
     fragment.firstByteDate = new Date(epoch + first);

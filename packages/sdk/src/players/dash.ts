@@ -13,8 +13,8 @@ const EXTENSIONS = new WeakMap<DashPlayer, DashExtension>();
 /**
  * Lets one player of dash.js 5 load its segments through Rivulet: `const detach = rivuletDash(player, rivulet)`, before
  * `player.initialize()`. dash.js still loads manifests, keys, clocks and everything else itself. A segment that no
- * manifest lists comes from the origin. The returned function detaches the player; dash.js then loads again what is
- * under way.
+ * manifest lists comes from the origin. The returned function detaches the player; dash.js then restarts the
+ * requests in flight.
  * @throws RivuletError `bad-option` when the player is attached already.
  */
 export function rivuletDash(player: DashPlayer, source: SegmentSource): () => void {
@@ -47,7 +47,7 @@ class DashExtension {
     if (this.#state.name === "attached")
       throw new RivuletError(
         "bad-option",
-        "This player is attached; call what the first call returned before.",
+        "This player is already attached. First call the detach function that rivuletDash() returned.",
       );
     const attached: State = { name: "attached", source };
     this.#state = attached;
@@ -125,7 +125,7 @@ function isSegment({ customData: { request }, method, responseType }: DashReques
   return method.toUpperCase() === "GET" && responseType === "arraybuffer";
 }
 
-/** When playback needs the first byte of a segment, ms from now. The head of a stream or an index is needed at once. */
+/** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */
 function dashDueInMs(player: DashPlayer, { customData }: DashRequest): number {
   const segment = customData.request;
   if (!segment || Number.isNaN(segment.startTime)) return 0;

@@ -18,7 +18,7 @@ interface HlsLoadOptions {
   readonly isProgressive: boolean;
 }
 
-/** One attempt to load a segment for hls.js through Rivulet. hls.js repeats what fails, by its `fragLoadPolicy`. */
+/** One attempt to load a segment for hls.js through Rivulet. hls.js retries failures, by its `fragLoadPolicy`. */
 export class HlsSegmentLoad {
   readonly stats: LoaderStats;
   context: FragmentLoaderContext | null;
@@ -76,7 +76,7 @@ export class HlsSegmentLoad {
     this.#response = response;
     if (!response.ok) {
       this.#end();
-      const text = response.statusText || `The origin answered ${response.status}.`;
+      const text = response.statusText || `The origin returned HTTP ${response.status}.`;
       callbacks.onError({ code: response.status, text }, context, response, this.stats);
       await response.body?.cancel();
       return;
@@ -117,7 +117,7 @@ export class HlsSegmentLoad {
   #receive(bytes: number): void {
     const now = performance.now();
     this.#loadedBytes += bytes;
-    // The body's first byte counts, not the head: only then is the segment on its way.
+    // The body's first byte counts, not the headers: only then is the segment on its way.
     if (this.#firstByteAt === 0) {
       this.#firstByteAt = now;
       clearTimeout(this.#timer);

@@ -28,6 +28,4 @@ const source: SegmentSource = {
 
 if (window.Hls) installRivuletHls(window.Hls, source);
 else
-  warnInConsole(
-    new RivuletError("bad-option", "There is no window.Hls: put rivulet-hls.js after the script of hls.js."),
-  );
+  warnInConsole(new RivuletError("bad-option", "window.Hls is undefined. Load rivulet-hls.js after hls.js."));

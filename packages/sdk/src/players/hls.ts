@@ -24,7 +24,7 @@ export interface RivuletHlsConfig {
  * Lets hls.js load its media segments through Rivulet: `new Hls({ ...rivuletHls(rivulet) })`. hls.js still loads
  * playlists and keys itself, and segments whose requests depend on the visitor. A segment that no manifest lists comes
  * from the origin. Given the promise of a Rivulet, the player starts without waiting for it. Given a function that
- * loads one, that is called when the player asks for a segment ahead of playback, so that the first frame does not wait.
+ * loads one, that is called when the player requests a segment ahead of playback, so that the first frame does not wait.
  */
 export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   const source = lazySource(given);
@@ -93,7 +93,7 @@ type LoadArguments = readonly [
 ];
 type XhrSetup = NonNullable<HlsConfig["xhrSetup"]>;
 
-/** Loads one segment through Rivulet where other viewers can replace the origin, and else with the player's loader. */
+/** Loads one segment through Rivulet where peers can replace the origin, and otherwise with the player's loader. */
 class HlsLoader implements FragmentLoader {
   readonly #config: HlsConfig;
   readonly #source: SegmentSource;
@@ -105,7 +105,7 @@ class HlsLoader implements FragmentLoader {
   /** Undefined before the load, and after its end was requested. */
   #arguments: LoadArguments | undefined;
 
-  /** Where `media` returns nothing, every segment is due at once. */
+  /** Where `media` returns nothing, every segment is due immediately. */
   constructor(config: HlsConfig, source: SegmentSource, media: () => PlayingMedia | null | undefined) {
     this.#config = config;
     this.#source = source;
@@ -159,7 +159,8 @@ class HlsLoader implements FragmentLoader {
       if (!this.#arguments) return never;
       const changes = await changesOf(xhr, run);
       if (!this.#arguments) return never;
-      if (!changes.isPlain) return leftToPlayer("needs the requests that it sets up");
+      if (!changes.isPlain)
+        return leftToPlayer("has an xhrSetup that adds listeners, sets a user or changes the method");
       return this.#loadShared(changes, xhr.withCredentials) ? never : undefined;
     };
     return function (this: unknown, xhr, ...rest) {
@@ -175,7 +176,7 @@ class HlsLoader implements FragmentLoader {
     if (context.part) return false;
     const { progressive, fetchSetup } = this.#config;
     if (!sendsXhr(this.#config) && (!progressive || fetchSetup)) {
-      leftToPlayer(fetchSetup ? "has a fetchSetup" : "has a loader of the page's own");
+      leftToPlayer(fetchSetup ? "has a fetchSetup" : "has a custom loader");
       return false;
     }
     const headers = changes?.headers ?? new Headers();
@@ -200,8 +201,8 @@ class HlsLoader implements FragmentLoader {
 }
 
 /**
- * True when hls.js's own loader sends an XMLHttpRequest. With `progressive` hls.js uses another loader, and one of the
- * page's own may do anything, even if it extends hls.js's.
+ * True when hls.js's own loader sends an XMLHttpRequest. With `progressive` hls.js uses another loader, and a custom
+ * loader may do anything, even if it extends hls.js's.
  */
 function sendsXhr({ loader }: HlsConfig): boolean {
   return Object.hasOwn(loader.prototype, "openAndSendXhr");

@@ -10,29 +10,29 @@ import type { SegmentSource } from "./segment-source.ts";
 /** What a Rivulet has beyond what players need. */
 type Starting = SegmentSource & Partial<Pick<Rivulet, "ready" | "adopt" | "used">>;
 
-/** So many segments are held for a Rivulet that does not run yet, and perhaps never will. */
-const MOST_HELD = 6;
-/** Hashing and storing a segment wait this long: the player needs the processor for its first frame. */
+/** At most this many segments are held for a Rivulet that does not run yet, and perhaps never will. */
+const MAX_HELD = 6;
+/** Hashing and storing a segment wait this long: the player needs the CPU for its first frame. */
 const HAND_OVER_AFTER_MS = second / 2;
 /** Smaller responses show round trips, not bandwidth. */
-const LEAST_SAMPLE_BYTES = 64 * KIB;
+const MIN_SAMPLE_BYTES = 64 * KIB;
 
-/** The start is waited for this share of a segment's usual wait: finding peers takes as long again. */
+/** A segment waits for startup for this share of its usual wait: finding peers takes as long again. */
 const START_SHARE = 1 / 2;
 /**
- * A slow start shows a busy processor, on which the origin and the player are late too. So for this long, while the
+ * A slow start shows a busy CPU, on which the origin and the player are late too. So for this long, while the
  * first connections are made, segments are due earlier by the time that the start took.
  */
 const SETTLING_MS = 10 * second;
-/** On a line that is too slow to get ahead of playback, a request this long after the first loads Rivulet. */
+/** When the bandwidth is too low to get ahead of playback, a request this long after the first loads Rivulet. */
 const LOAD_WITHIN_MS = 5 * second;
 
-/** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the line. */
+/** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the bandwidth. */
 export type LazySegmentSource = SegmentSource | Promise<SegmentSource> | (() => Promise<SegmentSource>);
 
 /**
- * Stands for a Rivulet whose script is still loading. A segment that playback waits for comes from the origin at once,
- * since an engine that is only starting has no peers. Others wait briefly. The engine gets what came without it.
+ * Stands for a Rivulet whose script is still loading. A segment that playback waits for comes from the origin immediately,
+ * since an engine that is only starting has no peers. Others wait briefly. The engine adopts those that bypassed it.
  */
 export function lazySource(given: LazySegmentSource): SegmentSource {
   if (!(given instanceof Promise) && typeof given !== "function") return given;
@@ -43,7 +43,7 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
   let neededAt: number | undefined;
   let startedAt: number | undefined;
   let held = 0;
-  /** What the segments that came without Rivulet showed of the connection. */
+  /** The bandwidth estimate from the segments that bypassed Rivulet. */
   let measured: { readonly line?: Line } = {};
   const arriving = typeof given === "function" ? needed.promise.then(given) : given;
   const loaded = arriving.then(
@@ -63,9 +63,9 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
     const [, start = 0] = /^bytes (\d+)-/.exec(response.headers.get("content-range") ?? "") ?? [];
     const offset = Number(start);
     const bytes = new Uint8Array(await response.arrayBuffer());
-    // The response time is included: on a busy page the head is seen late, and the body then seems to take no time.
+    // The response time is included: on a busy page the headers are seen late, and the body then seems to take no time.
     const bytesPerSecond = (bytes.byteLength * second) / Math.max(1, performance.now() - requestedAt);
-    if (bytes.byteLength >= LEAST_SAMPLE_BYTES) measured = { line: { bytesPerSecond, firstByteMs: 0 } };
+    if (bytes.byteLength >= MIN_SAMPLE_BYTES) measured = { line: { bytesPerSecond, firstByteMs: 0 } };
     await Promise.all([started, sleep(HAND_OVER_AFTER_MS)]);
     source?.used?.(url, offset, offset + bytes.byteLength, "origin");
     await source?.adopt?.(url, bytes, offset);
@@ -92,8 +92,8 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       }
       const requestedAt = performance.now();
       const response = await fetch(url, init);
-      // The player notices a body that breaks off.
-      if (response.ok && held++ < MOST_HELD)
+      // The player sees a truncated body in its own copy.
+      if (response.ok && held++ < MAX_HELD)
         handOver(url, response.clone(), requestedAt).catch(() => undefined);
       return response;
     },

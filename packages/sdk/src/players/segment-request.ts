@@ -12,11 +12,11 @@ interface SegmentRequest {
   readonly dueMs: number;
 }
 
-/** CMCD (CTA-5004) reports how playback is going, and does not change the answer. */
+/** CMCD (CTA-5004) reports how playback is going, and does not change the response. */
 const CMCD_HEADER = /^cmcd-/;
 
 /**
- * The rule of all players: other viewers can replace the origin only where its answer does not depend on the visitor.
+ * The rule of all players: peers can replace the origin only where its response does not depend on the visitor.
  * Returns undefined for a request with any header but Range, Accept and CMCD, or with cookies to another site. The
  * player then loads the segment itself.
  */
@@ -39,7 +39,7 @@ export function leftToPlayer(reason: string): undefined {
   if (reported.has(reason)) return;
   reported.add(reason);
   console.info(
-    `[rivulet] This page's player ${reason}, so it loads such segments by itself, not from other viewers.`,
+    `[rivulet] This page's player ${reason}, so those segments come from the origin, not from peers.`,
   );
 }
 
@@ -56,7 +56,7 @@ export function isSupported(player: keyof typeof SUPPORTED, version: string | un
   const since: Readonly<Record<string, number>> = SUPPORTED[player];
   if (minor === undefined || Number(minor) >= (since[major] ?? Number.POSITIVE_INFINITY)) return true;
   const wanted = Object.entries(since).map((from) => `${from.join(".")} to ${from[0]}.x`);
-  const message = `${player} ${version} loads by itself, without Rivulet, which needs ${wanted.join(" or ")}.`;
+  const message = `${player} ${version} is not supported, so segments come from the origin. Use ${wanted.join(" or ")}.`;
   warnInConsole(new RivuletError("bad-option", message));
   return false;
 }

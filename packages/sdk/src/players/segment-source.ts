@@ -4,7 +4,7 @@ import type { Line, RivuletRequestInit } from "../client/playback.ts";
 /** The part of a Rivulet that players need. */
 export interface SegmentSource {
   fetch(url: string, init?: RivuletRequestInit): Promise<Response>;
-  /** The measured speed of the page's connection; undefined before the first measurement. */
+  /** The bandwidth estimate; undefined before the first measurement. */
   readonly line: Line | undefined;
 }
 
@@ -28,7 +28,7 @@ const SKIPPED_GAP = 0.5;
  * When playback reaches a point of the timeline, ms from now. 0 when nothing is buffered at the playhead: after the
  * start or a seek playback waits for every segment.
  * @param buffered the ranges of the segment's own kind, audio or video, where the player knows them. The element
- * reports only what it has of both: nothing while the sound is missing, although the third segment of the picture is
+ * reports only what it has of both: nothing while audio is missing, although the third video segment is
  * not due yet.
  */
 export function dueInMs(
@@ -61,9 +61,9 @@ interface LoadTimes {
  * real times a stored segment would suggest an infinite bandwidth, and one that waited for peers a bad connection. The
  * real times are used until the connection was measured.
  */
-export function loadTimes(real: LoadTimes, bytes: number, line: Line | undefined): LoadTimes {
-  if (!line) return real;
+export function loadTimes(real: LoadTimes, bytes: number, bandwidth: Line | undefined): LoadTimes {
+  if (!bandwidth) return real;
   const { end } = real;
-  const first = end - (bytes * second) / line.bytesPerSecond;
-  return { start: first - line.firstByteMs, first, end };
+  const first = end - (bytes * second) / bandwidth.bytesPerSecond;
+  return { start: first - bandwidth.firstByteMs, first, end };
 }

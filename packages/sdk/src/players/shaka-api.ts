@@ -48,7 +48,7 @@ export interface ShakaLibrary {
   };
 }
 
-/** Makes one attempt to load a URI. The networking engine repeats those that fail with a recoverable error. */
+/** Makes one attempt to load a URI. The networking engine retries those that fail with a recoverable error. */
 export type ShakaPlugin = (
   uri: string,
   request: ShakaRequest,
@@ -78,7 +78,7 @@ export interface ShakaRequest {
 }
 
 export interface ShakaContext {
-  /** Missing for the head of a stream and for an index. */
+  /** Missing for an init segment and for an index. */
   readonly segment?: { getStartTime(): number; isPartial(): boolean } | null;
   readonly stream?: { readonly type: string };
 }

@@ -28,7 +28,7 @@ type State =
 /** Progress is reported in longer steps than this, ms, as by Shaka's own plugins. */
 const STEP_MS = 100;
 
-/** One attempt to load a segment for Shaka Player through Rivulet. Shaka repeats what fails. */
+/** One attempt to load a segment for Shaka Player through Rivulet. Shaka retries failures. */
 export class ShakaSegmentLoad implements ShakaOperation {
   readonly promise: Promise<ShakaResponse>;
   readonly #options: ShakaLoadOptions;
@@ -94,7 +94,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
     for await (const part of bodyOf(response)) {
       if (this.#isOver()) return undefined;
       parts.push(part);
-      // An error page is no media, and does not count for the bandwidth estimate.
+      // An error page is not media, and does not count for the bandwidth estimate.
       if (!succeeded) continue;
       this.#isStreamed = request.streamDataCallback !== null;
       await request.streamDataCallback?.(ownCopy([part]));

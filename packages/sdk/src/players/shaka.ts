@@ -20,13 +20,13 @@ export type { SegmentSource, ShakaLibrary, ShakaPlayer };
 const ATTACHED = new WeakSet<ShakaNetworkingEngine>();
 
 const OWN_PLUGIN =
-  "This page registered a plugin of its own for http at Shaka's NetworkingEngine, so segments do not come through " +
-  "Rivulet. Remove that plugin, or leave rivuletShaka out.";
+  "This page registered a custom http plugin with Shaka's NetworkingEngine, so segments bypass Rivulet. " +
+  "Remove that plugin, or do not call rivuletShaka().";
 
 /**
  * Lets one player load its segments through Rivulet: `const detach = rivuletShaka(player, rivulet)`. Shaka still loads
  * manifests, keys, licenses and everything else itself, and everything for other players. A segment that no manifest
- * lists comes from the origin. The returned function detaches the player; Shaka then loads again what is under way.
+ * lists comes from the origin. The returned function detaches the player; Shaka then restarts the requests in flight.
  * @param shaka the library, when it is not `window.shaka`: `import shaka from "shaka-player"`.
  * @throws RivuletError `bad-option` when there is no library, or the player was destroyed or is attached already.
  */
@@ -38,11 +38,11 @@ export function rivuletShaka(
   const { version } = player.constructor as { readonly version?: string };
   if (!isSupported("Shaka Player", version)) return () => undefined;
   const engine = player.getNetworkingEngine();
-  if (!engine) throw new RivuletError("bad-option", "This player was destroyed; attach to a living one.");
+  if (!engine) throw new RivuletError("bad-option", "This player has been destroyed. Create a new one.");
   if (ATTACHED.has(engine))
     throw new RivuletError(
       "bad-option",
-      "This player is attached; call what the first call returned before.",
+      "This player is already attached. First call the detach function that rivuletShaka() returned.",
     );
   const { SEGMENT } = shaka.net.NetworkingEngine.RequestType;
   const schemePlugin = ShakaSchemePlugin.of(shaka);
@@ -112,7 +112,7 @@ export function rivuletShaka(
 function libraryOfPage(): ShakaLibrary {
   const found: unknown = Reflect.get(globalThis, "shaka");
   if (isLibrary(found)) return found;
-  const message = "There is no window.shaka; pass the library as the third argument.";
+  const message = "window.shaka is undefined. Pass the library as the third argument of rivuletShaka().";
   throw new RivuletError("bad-option", message);
 }
 
@@ -175,7 +175,7 @@ class ShakaSchemePlugin {
   }
 }
 
-/** When playback needs the first byte of a segment, ms from now. The head of a stream or an index is needed at once. */
+/** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */
 function shakaDueInMs(player: ShakaPlayer, context: ShakaContext | undefined): number {
   const segment = context?.segment;
   const media = player.getMediaElement();

@@ -7,9 +7,9 @@ import type { OriginCapacity } from "./origin-capacity.ts";
 const FRESH_MS = 3 * minute;
 
 /**
- * Measures how fast bytes come while they come, and how soon the origin answers. Players choose a rendition by how long
- * segments took. They get the time that this connection takes for a segment's bytes, because by its real time a stored
- * segment would look like infinite bandwidth, and one that waited for peers like a bad connection.
+ * Measures throughput while data is flowing, and the origin's time to first byte. A player's ABR gets load times that are
+ * derived from this estimate: by its real load time a cached segment would look like infinite bandwidth, and one that
+ * waited for peers like a bad connection.
  */
 export class BandwidthEstimator {
   readonly #now: () => number;
@@ -24,7 +24,7 @@ export class BandwidthEstimator {
     this.#capacity = capacity;
   }
 
-  /** The origin answered a request that was made at `requestedAt`: a body follows until `originEnded`. */
+  /** The origin responded to a request that was made at `requestedAt`: a body follows until `originEnded`. */
   originResponded(requestedAt: number): void {
     const ms = this.#now() - requestedAt;
     this.#firstByteMs = this.#firstByteMs === undefined ? ms : (this.#firstByteMs + ms) / 2;
@@ -32,7 +32,7 @@ export class BandwidthEstimator {
     this.#capacity?.begin(this.#now(), ms);
   }
 
-  /** A body that was ended for a pause goes on. */
+  /** A body resumes after backpressure, for which `originEnded` was called. */
   originResumed(): void {
     this.#origin.begin(this.#now());
     this.#capacity?.begin(this.#now(), Number.POSITIVE_INFINITY);
@@ -54,8 +54,8 @@ export class BandwidthEstimator {
   }
 
   /**
-   * Undefined until anything was measured. The origin's rate counts while it is fresh, because the origin is what is
-   * left when peers go; after that, peers may show that the connection can do more.
+   * Undefined until anything was measured. The origin's rate counts while it is fresh, because the origin is the
+   * fallback when peers leave; after that, faster peers may raise the estimate.
    */
   get estimate(): Line | undefined {
     const { bytesPerSecond: origin, lastAt } = this.#origin;
@@ -66,13 +66,13 @@ export class BandwidthEstimator {
 }
 
 /** After a longer pause between two chunks of peers, nothing had been requested, ms. */
-const LONGEST_GAP_MS = 400;
-/** A sample that is smaller and shorter than these says nothing: most are requests that were cancelled at once. */
-const LEAST_SAMPLE_BYTES = 16 * KIB;
+const MAX_GAP_MS = 400;
+/** A sample that is smaller and shorter than these says nothing: most are requests that were cancelled immediately. */
+const MIN_SAMPLE_BYTES = 16 * KIB;
 const LONG_SAMPLE_MS = second;
-/** Bytes that come in less time than this come out of some buffer. */
-const LEAST_SAMPLE_MS = 50;
-/** Half of the estimate's weight lies on this last part of the time in which bytes came. */
+/** Bytes that arrive in less time than this were already buffered somewhere. */
+const MIN_SAMPLE_MS = 50;
+/** The half-life of the moving average (EWMA), counted only while data is flowing. */
 const HALF_LIFE_MS = 2 * second;
 
 /** The rate of the origin, or of all peers together, over the time in which they sent. */
@@ -93,7 +93,7 @@ class SendingRate {
 
   get bytesPerSecond(): number {
     if (this.#weightedMs > 0) return (this.#weightedBytes * second) / this.#weightedMs;
-    return this.#ms >= LEAST_SAMPLE_MS ? (this.#bytes * second) / this.#ms : 0;
+    return this.#ms >= MIN_SAMPLE_MS ? (this.#bytes * second) / this.#ms : 0;
   }
 
   /** A body begins: until its `end`, each pause counts. */
@@ -119,15 +119,15 @@ class SendingRate {
   /** Adds the time since the last bytes, and returns whether it counts. */
   #addTime(now: number): boolean {
     const gap = now - this.#lastAt;
-    const counts = this.#openBodies > 0 || gap <= LONGEST_GAP_MS;
+    const counts = this.#openBodies > 0 || gap <= MAX_GAP_MS;
     if (counts) this.#ms += gap;
     this.#lastAt = now;
     return counts;
   }
 
   #endSample(): void {
-    if (this.#bytes >= LEAST_SAMPLE_BYTES || this.#ms >= LONG_SAMPLE_MS) {
-      const ms = Math.max(LEAST_SAMPLE_MS, this.#ms);
+    if (this.#bytes >= MIN_SAMPLE_BYTES || this.#ms >= LONG_SAMPLE_MS) {
+      const ms = Math.max(MIN_SAMPLE_MS, this.#ms);
       const kept = 2 ** (-ms / HALF_LIFE_MS);
       this.#weightedBytes = this.#weightedBytes * kept + this.#bytes;
       this.#weightedMs = this.#weightedMs * kept + ms;

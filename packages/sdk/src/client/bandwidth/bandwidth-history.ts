@@ -1,7 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
 
-/** What the origin was seen to deliver before this session, bytes per second. */
+/** The origin's throughput as measured before this session, bytes per second. */
 export interface BandwidthHistory {
   /** By this page's own requests to the server of this URL; undefined when they were too small to tell. */
   ofPage(url: string): number | undefined;
@@ -13,9 +13,9 @@ export interface BandwidthHistory {
 
 const KEY = "rivulet: origin bandwidth";
 /** Visitors change networks. */
-const KEPT_MS = 10 * minute;
+const MAX_AGE_MS = 10 * minute;
 /** Smaller transfers show round trips, not bandwidth. */
-const LEAST_BYTES = 1 * MIB;
+const MIN_BYTES = 1 * MIB;
 
 /** Resource Timing, and `localStorage` where that is allowed. */
 export const browserBandwidthHistory: BandwidthHistory = {
@@ -30,7 +30,7 @@ export const browserBandwidthHistory: BandwidthHistory = {
     try {
       const [bytesPerSecond = 0, at = 0] = (localStorage.getItem(KEY) ?? "").split(" ").map(Number);
       const isUsable = bytesPerSecond > 0 && Number.isFinite(bytesPerSecond);
-      return isUsable && Math.abs(Date.now() - at) < KEPT_MS ? bytesPerSecond : undefined;
+      return isUsable && Math.abs(Date.now() - at) < MAX_AGE_MS ? bytesPerSecond : undefined;
     } catch {
       return undefined;
     }
@@ -62,5 +62,5 @@ function bandwidthOf(timings: readonly Timing[]): number | undefined {
     ms += Math.max(0, responseEnd - Math.max(until, responseStart));
     until = Math.max(until, responseEnd);
   }
-  return bytes >= LEAST_BYTES ? (bytes * second) / Math.max(1, ms) : undefined;
+  return bytes >= MIN_BYTES ? (bytes * second) / Math.max(1, ms) : undefined;
 }

@@ -5,10 +5,10 @@ import type { OriginSpeed } from "../../engine/io.ts";
 /** A sample ends after this time or these bytes. */
 const SAMPLE_MS = 200;
 const SAMPLE_BYTES = 2 * MIB;
-/** TCP starts slowly again after a pause of this length (RFC 5681, 4.1), for about this many round trips. */
+/** TCP returns to slow start after a pause of this length (RFC 5681, 4.1), for about this many round trips. */
 const IDLE_MS = 200;
 const SLOW_START_ROUND_TRIPS = 5;
-const LONGEST_SLOW_START_MS = 500;
+const MAX_SLOW_START_MS = 500;
 /** The weight of a new sample. */
 const WEIGHT = 1 / 4;
 /** The deviation that is assumed of the first sample, as a share of it. */
@@ -21,10 +21,10 @@ const TRUSTED_MS = 3 * second;
 const RISING = 1.25;
 /** Before the first sample requests are sized for 50 Mbit/s. */
 const ASSUMED_BYTES_PER_SECOND = 6_250_000;
-/** The origin counts as alone while peers bring less than this share beside it. */
+/** The origin counts as alone while peers deliver less than this share of its bytes. */
 const ALONE_SHARE = 1 / 10;
-/** Beside peers it counts as at most this many times as fast as it was alone. */
-const MOST_OVER_ALONE = 1.5;
+/** Alongside peers it counts as at most this many times as fast as it was alone. */
+const MAX_OVER_ALONE = 1.5;
 
 /**
  * Estimates what the origin would deliver if it had the downlink to itself, for the deadlines of files. It errs on the
@@ -66,7 +66,7 @@ export class OriginCapacity {
     if (this.#openBodies++ > 0) return;
     this.#isResuming = true;
     if (now - this.#lastAt <= IDLE_MS) return;
-    const ms = Math.min(LONGEST_SLOW_START_MS, SLOW_START_ROUND_TRIPS * this.#responseMs);
+    const ms = Math.min(MAX_SLOW_START_MS, SLOW_START_ROUND_TRIPS * this.#responseMs);
     this.#slowStart = { ms, bytes: SAMPLE_BYTES };
     this.#lastAt = now;
   }
@@ -106,9 +106,9 @@ export class OriginCapacity {
     const { ms, originBytes, peerBytes, sendingMs, sendingBytes } = this.#sample;
     this.#sample = emptySample();
     const origin = (sendingBytes * second) / Math.max(1, sendingMs);
-    // What peers brought may have been the origin's share of the downlink. It was not if the origin itself is slow.
+    // Peers may have taken downlink that the origin could have used, unless the origin itself is the bottleneck.
     const together = ((originBytes + peerBytes) * second) / Math.max(1, ms);
-    const sample = Math.max(origin, Math.min(together, MOST_OVER_ALONE * (this.#alone ?? together)));
+    const sample = Math.max(origin, Math.min(together, MAX_OVER_ALONE * (this.#alone ?? together)));
     const trustedMs = sample > RISING * (this.#mean ?? 0) ? 0 : TRUSTED_MS;
     if (this.#mean === undefined) [this.#mean, this.#deviation] = [sample, sample * FIRST_DEVIATION];
     else {

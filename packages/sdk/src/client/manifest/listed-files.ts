@@ -26,7 +26,7 @@ export interface ListedFiles {
   readonly entries: readonly ListedFileEntry[];
 }
 
-/** Nothing is listed of a live stream: its segments are gone soon, and its player asks for them by `fetch`. */
+/** Empty for a live stream: its segments expire soon, and its player requests them through `fetch`. */
 export function listedFiles(manifest: ManifestIndex | undefined): ListedFiles {
   if (!manifest || manifest.geometry.live) return { content: "", entries: [] };
   const entries = manifest.served().map(([url, index]): ListedFileEntry => {

@@ -3,12 +3,12 @@ import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 
 /** One miss may be a late segment. */
-const MOST_MISSES = 2;
+const MAX_MISSES = 2;
 const BACKOFF = { firstMs: 2 * second, maxMs: 30 * second };
-const MOST_KINDS = 64;
+const MAX_KINDS = 64;
 const KEPT_MISSES = 4;
 
-/** A player's request that the listing cannot answer. */
+/** A player's request for a segment that the manifest does not list. */
 export interface Unlisted {
   readonly url: string;
   readonly requestedAt: number;
@@ -42,7 +42,7 @@ export class LiveBackoff {
   decide(request: Unlisted): "wait" | "reload" | "skip" {
     const kind = kindOf(request);
     if (this.#kinds.get(kind)?.latest.some((miss) => miss.isListed())) this.#kinds.delete(kind);
-    if (!request.isPast && (this.#kinds.get(kind)?.count ?? 0) < MOST_MISSES) return "wait";
+    if (!request.isPast && (this.#kinds.get(kind)?.count ?? 0) < MAX_MISSES) return "wait";
     const misses = this.#add(request, request.requestedAt);
     if (request.requestedAt < misses.reloadAt) return "skip";
     misses.reloadAt = request.requestedAt + backoffDelayMs(misses.reloads++, BACKOFF, this.#random);
@@ -63,7 +63,7 @@ export class LiveBackoff {
     if (request.requestedAt >= misses.lastAt) misses.count++;
     misses.lastAt = now;
     misses.latest = [...misses.latest, request].slice(-KEPT_MISSES);
-    if (!this.#kinds.has(kind) && this.#kinds.size === MOST_KINDS) this.#kinds.clear();
+    if (!this.#kinds.has(kind) && this.#kinds.size === MAX_KINDS) this.#kinds.clear();
     this.#kinds.set(kind, misses);
     return misses;
   }

@@ -17,7 +17,7 @@ export interface LiveManifestParts {
   readonly now: () => number;
   readonly random: Random;
   readonly problem: (error: RivuletError) => void;
-  /** The manifest's URL gives another stream by now. Called once; nothing is found from then on. */
+  /** Called once, when the manifest's URL serves a different stream. Nothing is found from then on. */
   readonly onReplaced: () => void;
 }
 
@@ -63,18 +63,18 @@ export class LiveManifest {
   readonly #problem: (error: RivuletError) => void;
   readonly #onReplaced: () => void;
   readonly #backoff: LiveBackoff;
-  /** The latest that were answered, each as its resource and range. */
+  /** The most recent requests that were served, each as its resource and range. */
   readonly #requests = new Set<string>();
   #loading: Promise<void> | undefined;
-  /** When a manifest was last asked for, and when one last came. */
+  /** When a manifest was last requested, and when one last arrived. */
   #triedAt = Number.NEGATIVE_INFINITY;
   #loadedAt: number;
   #loads = 0;
-  /** Resources from this index on came by links since then. */
+  /** Resources from this index on have arrived through the chain since then. */
   #loadedEnd: number;
   #newest: LiveSnapshot;
   #lastRequest = { index: -1, at: Number.NEGATIVE_INFINITY };
-  /** The URL gives the manifest of another stream by now. */
+  /** The URL now serves the manifest of a different stream. */
   #isReplaced = false;
   #isUntrustedReported = false;
 
@@ -106,7 +106,7 @@ export class LiveManifest {
     // No later manifest changes that.
     if (this.#isReplaced || this.#manifest.isLeftToBrowser(url)) return undefined;
     const known = this.#find(url);
-    // A player that asks again has started over, as after an encoder restart.
+    // A player that repeats a request has started over, as after an encoder restart.
     const isTrusted =
       known !== undefined && this.isCurrent(known) && !this.#requests.has(`${known} ${range}`);
     const index = isTrusted ? known : await this.#search(request, known, until);
@@ -119,8 +119,8 @@ export class LiveManifest {
   }
 
   /**
-   * False when this segment's URL may name a later segment by now, because streams use their file names again: when the
-   * listing is old or has dropped it, and when a player that takes the names in turn is back at the first.
+   * False when this segment's URL may now name a later segment, because streams reuse file names. That is so when the
+   * listing is old or has dropped the segment, and when the player has wrapped around to the first name.
    */
   isCurrent(index: number): boolean {
     const now = this.#now();
@@ -129,9 +129,9 @@ export class LiveManifest {
     const isStarting = now - this.#lastRequest.at > STOPPED_MS;
     if (this.#isReplaced || ageMs >= (isStarting ? FRESH_AT_START_MS : SEGMENT_KEPT_MS)) return false;
     if (!geometry.live) return true;
-    // Links go on coming while the player pauses, so what they listed is judged by its distance from the newest.
-    const isFromLink = this.chain && index >= this.#loadedEnd;
-    const back = (isFromLink ? geometry.indices.end - 1 : this.#lastRequest.index) - index;
+    // Chain entries keep arriving while the player pauses, so their segments are judged by the distance from the live edge.
+    const isFromChain = this.chain && index >= this.#loadedEnd;
+    const back = (isFromChain ? geometry.indices.end - 1 : this.#lastRequest.index) - index;
     return back < (size - 1) / 2 && !this.#newest.hasDropped(geometry.resource(index));
   }
 
@@ -212,7 +212,7 @@ export class LiveManifest {
       this.#input({ type: "content-grew", content });
       this.chain?.loaded();
     } catch (error) {
-      // The origin brings what no manifest lists, and the next segment loads the manifest again.
+      // Unlisted segments fall back to the origin, and the next segment reloads the manifest.
       if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") return;
       if (this.#isUntrustedReported) return;
       this.#isUntrustedReported = true;

@@ -21,7 +21,7 @@ export class LiveSnapshot {
     return this.#pieces.has(firstPiece);
   }
 
-  /** True for a segment that was published before this manifest and is not in it: its name may be another's by now. */
+  /** True for a segment that was published before this manifest and is not in it: its name may have been reused. */
   hasDropped(resource: Resource): boolean {
     return (resource.firstPiece ?? 0) < this.#nextPiece && !this.lists(resource);
   }

@@ -4,7 +4,7 @@ import { LiveManifest, type LiveManifestParts } from "./live-manifest.ts";
 
 /** Live media may wait this share of the time until playback needs it for a manifest that lists it. */
 const LOOKUP_SHARE = 1 / 4;
-const LONGEST_LOOKUP_MS = 1.5 * second;
+const MAX_LOOKUP_MS = 1.5 * second;
 
 /** Finds the resource that a request is for. */
 export class Lookup {
@@ -31,11 +31,11 @@ export class Lookup {
       return index !== undefined && this.live?.isCurrent(index) === false ? undefined : index;
     }
     if (!this.live) return manifest.findMedia(url);
-    const lookupMs = Math.min(LONGEST_LOOKUP_MS, playback.dueInMs * LOOKUP_SHARE);
+    const lookupMs = Math.min(MAX_LOOKUP_MS, playback.dueInMs * LOOKUP_SHARE);
     return this.live.find({ url, range, signal }, now() + lookupMs);
   }
 
-  /** An unreadable origin may just have been out of reach: it is tried once more. This request does not wait for that. */
+  /** An unreadable origin may just have been unreachable: it is tried once more. This request does not wait for that. */
   #retryOrigin(url: string): void {
     const { manifest, file } = this.#parts;
     const { unreadableOrigins } = manifest;

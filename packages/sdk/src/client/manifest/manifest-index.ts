@@ -29,7 +29,7 @@ export class ManifestIndex {
   readonly base: string;
   /** Undefined where only its listed URL names a resource. */
   readonly rules: UrlRules | undefined;
-  /** Origins whose servers let this page read nothing: the browser fetches what they have. */
+  /** Origins whose responses this page cannot read, as without CORS headers. The browser fetches their files. */
   readonly unreadableOrigins = new Set<string>();
   /** Of the manifest that was loaded last. */
   live: LiveStream | undefined;
@@ -107,7 +107,7 @@ export class ManifestIndex {
     return this.base === `ipfs://${path}` ? this.base : new URL(path, this.base).href;
   }
 
-  /** True when the resource's piece hashes add up to its Merkle root; computed once. */
+  /** True when the resource's piece hashes match its Merkle root; computed once. */
   hasValidHashes(index: number): Promise<boolean> {
     let isValid = this.#validHashes.get(index);
     if (!isValid) {
@@ -163,7 +163,7 @@ export class ManifestIndex {
 
   #isServed(url: string, index: number | undefined): boolean {
     if (this.unreadableOrigins.size > 0 && this.unreadableOrigins.has(new URL(url).origin)) return false;
-    // `include` and `exclude` are about listed paths, whichever mirror is asked.
+    // `include` and `exclude` are about listed paths, whichever mirror the request names.
     if (index === undefined) return this.#serves(this.canonical(url));
     return this.#serves(this.rules ? this.listedUrl(index) : url, this.resource(index).sizeBytes);
   }
@@ -210,11 +210,11 @@ function baseOf(manifest: Manifest, manifestUrl: string): string {
   try {
     const { href, protocol } = new URL(base, manifestUrl);
     if (/^(https?|ipfs):/.test(href)) return href;
-    throw new TypeError(`No origin serves ${protocol} URLs.`);
+    throw new TypeError(`Unsupported URL scheme ${protocol}`);
   } catch (cause) {
     throw new RivuletError(
       "manifest-malformed",
-      `The manifest's base "${base}" is not an http: or https: URL. Give another with \`rivulet manifest --base\`.`,
+      `The manifest's base "${base}" is not an http: or https: URL. Set it with \`rivulet manifest --base\`.`,
       { cause },
     );
   }

@@ -13,8 +13,8 @@ export interface ManifestFile {
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
   /** The Ed25519 key (32 bytes as base64url) that must have signed the manifest; undefined: it need not be signed. */
   readonly key?: string | undefined;
-  /** The download fails when nothing comes for this long, ms; by default 5 s. */
-  readonly silenceMs?: number;
+  /** The download fails when no data arrives for this long, ms; by default 5 s. */
+  readonly idleTimeoutMs?: number;
 }
 
 interface LoadedManifest {
@@ -42,9 +42,9 @@ export async function loadManifest(file: ManifestFile): Promise<LoadedManifest> 
   return { manifest, content: parseContentId(toHex(await file.hasher(named))), url, publishedAt };
 }
 
-const MOST_SILENCE_MS = 5 * second;
+const IDLE_TIMEOUT_MS = 5 * second;
 
-async function download({ url, fetch, key, silenceMs = MOST_SILENCE_MS }: ManifestFile): Promise<{
+async function download({ url, fetch, key, idleTimeoutMs = IDLE_TIMEOUT_MS }: ManifestFile): Promise<{
   readonly bytes: Uint8Array;
   readonly url: string;
   readonly modified: string | null;
@@ -52,19 +52,19 @@ async function download({ url, fetch, key, silenceMs = MOST_SILENCE_MS }: Manife
   const unreachable = (why: string, cause?: unknown) =>
     new RivuletError(
       "manifest-unreachable",
-      `The manifest ${url} ${why}. Check the \`manifest\` option; \`rivulet manifest DIR\` writes one.`,
+      `The manifest ${url} ${why}. Check the \`manifest\` option; \`rivulet manifest DIR\` generates the file.`,
       { cause },
     );
   const abort = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
   const restartTimer = () => {
     clearTimeout(timer);
-    timer = setTimeout(() => abort.abort(), silenceMs);
+    timer = setTimeout(() => abort.abort(), idleTimeoutMs);
   };
   try {
     restartTimer();
     const response = await fetch(url, { signal: abort.signal });
-    if (!response.ok) throw unreachable(`answered ${response.status}`, response);
+    if (!response.ok) throw unreachable(`returned HTTP ${response.status}`, response);
     const tooLarge = new RivuletError(
       "manifest-too-large",
       `The manifest is over ${MAX_MANIFEST_BYTES} bytes; split the content.`,
@@ -90,7 +90,7 @@ async function download({ url, fetch, key, silenceMs = MOST_SILENCE_MS }: Manife
     };
   } catch (cause) {
     if (cause instanceof RivuletError) throw cause;
-    throw unreachable("cannot be reached, or fell silent", cause);
+    throw unreachable("is unreachable or timed out", cause);
   } finally {
     clearTimeout(timer);
     abort.abort();
@@ -116,7 +116,7 @@ async function checkSignature(
     const imported = await subtle.importKey("raw", decode(key), "Ed25519", false, ["verify"]);
     if (await subtle.verify("Ed25519", imported, decode(signature ?? ""), Uint8Array.from(signed))) return;
   } catch {
-    why = "cannot be checked: this browser lacks Ed25519";
+    why = "cannot be verified: this browser lacks Ed25519";
   }
   throw new RivuletError("manifest-untrusted", `The manifest ${why}.`);
 }

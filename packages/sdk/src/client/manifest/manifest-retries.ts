@@ -23,7 +23,7 @@ export class ManifestRetries {
   readonly #parts: RetriesParts;
   #failures = 0;
   #isNeeded = false;
-  /** Undefined while an attempt runs, and after a failure that lasts. */
+  /** Undefined while an attempt runs, and after a permanent failure. */
   #next: { readonly at: number; readonly cache: RequestCache } | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 

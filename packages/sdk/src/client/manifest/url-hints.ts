@@ -3,7 +3,7 @@ import { parameterNames, withoutParameters } from "../../content/url-query.ts";
 import type { ManifestIndex } from "./manifest-index.ts";
 
 /** Smaller files, such as icons, have common names and save little. */
-const SMALLEST_BYTES = 16 * KIB;
+const MIN_BYTES = 16 * KIB;
 
 const ATTRIBUTES = {
   ignoreQuery: "data-ignore-query",
@@ -14,7 +14,10 @@ const ATTRIBUTES = {
 /** A listed URL, and the option by which an unlisted one would name it. */
 type Candidate = readonly [listed: string, option: keyof typeof ATTRIBUTES, values: readonly string[]];
 
-/** Suggests an option on the console, once each, when an unlisted URL resembles a listed one. Only the owner knows if it is. */
+/**
+ * Suggests an option on the console, once each, when an unlisted URL resembles a listed one.
+ * Only the owner knows if both are the same file.
+ */
 export class UrlHints {
   readonly #manifest: ManifestIndex;
   readonly #manifestUrl: string;
@@ -33,7 +36,7 @@ export class UrlHints {
     for (const [listed, option, values] of this.#candidates(url)) {
       const index = manifest.find(listed);
       if (index === undefined) continue;
-      if (this.#suggested.has(option) || manifest.resource(index).sizeBytes <= SMALLEST_BYTES) return;
+      if (this.#suggested.has(option) || manifest.resource(index).sizeBytes <= MIN_BYTES) return;
       this.#suggested.add(option);
       // Without the query, which may be a credential.
       const shown = url.replace(/\?.*/s, "?…");

@@ -23,7 +23,7 @@ interface DialLogEvents {
   onFailed(dials: readonly FailedDial[]): void;
 }
 
-/** A later answer leaves ICE too little of the dial's time: the peer is slow, not out of reach. */
+/** A later answer leaves ICE too little of the dial's time: the peer is slow, not unreachable. */
 const LATEST_ANSWER_MS = 5 * second;
 /** Time for the tracker to say that a peer has left, and for the next dials to connect. */
 const CONFIRM_MS = 2 * second;
@@ -33,8 +33,8 @@ const LATE_MS = 3 * second;
 const MAX_DIALS = 64;
 
 /**
- * Follows the signals of each dial until it times out. A dial has failed for the network's sake only if both sides
- * wanted it, and both were there to the end.
+ * Follows the signals of each dial until it times out. A dial counts as a network failure only if both sides
+ * accepted it and stayed until the timeout.
  */
 export class DialLog {
   readonly #events: DialLogEvents;
