@@ -89,7 +89,7 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
 
   await t.test("gets nothing from a lying gateway, and everything once `rivulet seed` runs", async (t) => {
     const viewer = await open(liar);
-    await assert.rejects(film(viewer.page), /No gateway gives/);
+    await assert.rejects(film(viewer.page), /No gateway returned/);
     const manifest = join(plant(t), "rivulet.json");
     await runCli(["manifest", "--cid", imported.cid, "--gateway", good, "--out", manifest]);
     const seeder = startCli(t, [

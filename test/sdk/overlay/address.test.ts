@@ -5,7 +5,7 @@ import { formatAddress, nodeIdOf, parseAddress } from "#sdk/overlay/address.ts";
 const certificate = `${"fb".repeat(16)}${"01".repeat(16)}`;
 const HASH = Buffer.from(certificate, "hex").toString("base64url");
 
-test("an address is read, written as it was, and names a place", () => {
+test("an address is read, written as it was, and gives a node id", () => {
   for (const written of ["203.0.113.7", "[2001:db8::7]", "[::1]", "[2001:db8:1:2:3:4:5:6]"]) {
     const text = `${written}:4433/${HASH}`;
     const address = parseAddress(text);
@@ -31,7 +31,7 @@ test("the error for a wrong address names the wrong part", () => {
   ];
   const cases: [RegExp, unknown[]][] = [
     [
-      /must be a text such as/,
+      /must be a string such as/,
       [
         undefined,
         7,
@@ -43,7 +43,7 @@ test("the error for a wrong address names the wrong part", () => {
         `udp://1.2.3.4:1/${HASH}`,
       ],
     ],
-    [/IP address: browsers dial no host names/, hosts.map((host) => `${host}:1/${HASH}`)],
+    [/IP address: browsers cannot dial host names/, hosts.map((host) => `${host}:1/${HASH}`)],
     [/port from 1 to 65535/, [0, 65_536].map((port) => `1.2.3.4:${port}/${HASH}`)],
     [/43 characters/, ["", HASH.slice(1), `${HASH}=`, certificate].map((hash) => `1.2.3.4:1/${hash}`)],
   ];

@@ -16,7 +16,7 @@ const CUT_SHARE = 0.1;
 /** A super peer takes 20 dials a second, and a page dials two. */
 const PAGES_PER_SUPER_PEER = 500;
 
-/** A network whose pages come and go as on real sites. Each holds a content that nobody else has. */
+/** An overlay whose pages come and go as on real sites. Each holds a content that nobody else has. */
 export class Crowd {
   readonly world: SimNetwork;
   /** Those who count their bytes, also when they have left. */
@@ -45,7 +45,7 @@ export class Crowd {
     this.#arrive();
   }
 
-  /** Pages that are in the network, and honest. */
+  /** Pages that are in the overlay, and honest. */
   get present(): SimPeer[] {
     return this.world.pages.filter((page) => page.node.isConnected && !this.enemies.has(page));
   }

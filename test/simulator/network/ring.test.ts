@@ -75,7 +75,7 @@ test("a guest of one super peer is found and reached from another", () => {
   assertMeets(world, asker, holder);
 });
 
-test("a super peer that comes back without its links is in the ring again, and lets a newcomer in", () => {
+test("a super peer that comes back without its connections is in the ring again, and lets a newcomer in", () => {
   const world = newWorld();
   const holder = world.pick(world.gather(30));
   holder.hold(world.newKeys());
@@ -99,7 +99,7 @@ test("the one living super peer of five is found within seconds", () => {
   assert.ok(pages.every(({ node }) => node.isConnected));
 });
 
-test("a page that may no longer serve keeps two links, gets no frames of others, and still finds", () => {
+test("a page that may no longer serve keeps two connections, gets no frames of others, and still finds", () => {
   const world = newWorld();
   const pages = world.gather(30);
   for (const page of pages) page.hold(world.newKeys());
@@ -185,7 +185,7 @@ test("shortcuts take a frame across a ring of 200 in a few steps", () => {
   assert.ok(steps.length >= 390 && Math.max(...steps) <= 8, `${steps.length}, at most ${Math.max(...steps)}`);
 });
 
-test("a super peer keeps 400 links", () => {
+test("a super peer keeps 400 connections", () => {
   const world = newWorld();
   for (let count = 0; count < 420; count++) world.add();
   world.run(2 * second);
@@ -206,7 +206,7 @@ function pair() {
   return { world, superPeer, page, question, heard: heardBy(page) };
 }
 
-test("a flood from one link is answered only in part", () => {
+test("a flood from one connection is answered only in part", () => {
   const { world, superPeer, page, question, heard } = pair();
   world.run(2 * second);
   for (let count = 0; count < 1000; count++) page.send(superPeer.nodeId, question);
@@ -214,7 +214,7 @@ test("a flood from one link is answered only in part", () => {
   assert.equal(heard.filter(({ type }) => type === "sought").length, 400);
 });
 
-test("who leaves itself out of a frame's path loses its link", () => {
+test("a node that omits itself from a frame's path is disconnected", () => {
   const { world, superPeer, page, question, heard } = pair();
   world.run(2 * second);
   page.send(superPeer.nodeId, { ...question, path: [world.newNodeId()] });

@@ -24,7 +24,7 @@ test("a name has all the words, whatever their order, case and accents, and come
   for (const words of ["andes", " ", ".*"]) assert.deepEqual(namesOf(asker, words), []);
 });
 
-test("in a small network everybody is asked, guests and members alike", () => {
+test("in a small overlay everybody is asked, guests and members alike", () => {
   const { world, asker } = stage(...Array.from({ length: 15 }, (_, index) => [`alps-${index}`]));
   assert.equal(namesOf(asker, "alps")?.length, 15);
   world.run(60 * second);
@@ -43,7 +43,7 @@ test("a search ends when all have answered, and after three seconds when one has
   assert.equal(Math.floor(tookMs() / second), 3);
 });
 
-test("names that do not fit a frame are left out, and cost nobody a link", () => {
+test("names that do not fit a frame are left out, and cost nobody a connection", () => {
   const long = Array.from({ length: 40 }, (_, index) => `alps ${index}`.padEnd(1000, "x"));
   const { asker } = stage([`alps${"é".repeat(600)}`, ...long]);
   assert.deepEqual(namesOf(asker, "alps", 50), long.slice(0, 16));

@@ -38,7 +38,7 @@ interface PeerOptions {
   readonly files?: readonly string[];
 }
 
-/** The real `NetworkNode` on many peers, with delays and without limits of bandwidth. */
+/** The real `OverlayNode` on many peers, with delays and without limits of bandwidth. */
 export class SimNetwork {
   readonly queue = new EventQueue();
   readonly random: Random;

@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import type { PeerId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { Follower } from "#sdk/client/extensions/chain/follower.ts";
-import type { ChainEffect, ChainInput, SignedLink } from "#sdk/client/extensions/chain/io.ts";
+import type { ChainEffect, ChainInput, SignedEntry } from "#sdk/client/extensions/chain/io.ts";
 import { KEPT_ENTRIES } from "#sdk/content/chain-entry.ts";
 import { peerNo } from "../engine/stage.ts";
 
 /** A chain entry that counts as verified; one is published every 2 s. */
-export function linkNo(number: number, chain = "a"): SignedLink {
+export function entryNo(number: number, chain = "a"): SignedEntry {
   const [hash, before] = [`${chain}${number}`, `${chain}${number - 1}`];
   return { chain, number, hash, before, time: 2 * number, resources: [], bytes: Uint8Array.of(number) };
 }
 
 export function headNo(number: number, chain = "a") {
-  const { hash, time } = linkNo(number, chain);
+  const { hash, time } = entryNo(number, chain);
   return { chain, number, hash, time };
 }
 
@@ -36,7 +36,7 @@ export class ChainSwarm {
   /** The publisher's; numbering continues when it is changed. */
   chain = "a";
   #head = 0;
-  #sent = { links: 0, manifests: 0 };
+  #sent = { entries: 0, manifests: 0 };
   #joined = 0;
   #now = 0;
   /** By the ms in which they are due. */
@@ -73,8 +73,8 @@ export class ChainSwarm {
   }
 
   /** All players want a new segment within `spreadMs`; it is listed after `lateMs`. Returns what the origin sent. */
-  segment({ spreadMs = 0, lateMs = 0 } = {}): { links: number; manifests: number } {
-    this.#sent = { links: 0, manifests: 0 };
+  segment({ spreadMs = 0, lateMs = 0 } = {}): { entries: number; manifests: number } {
+    this.#sent = { entries: 0, manifests: 0 };
     const need = this.#head + 1;
     this.#after(lateMs, () => this.#head++);
     for (const [id, viewer] of this.viewers)
@@ -109,7 +109,9 @@ export class ChainSwarm {
       case "send": {
         const { peer, message: sent } = effect;
         const message =
-          sent.kind === "head" ? { ...sent, link: sent.link && linkNo(sent.link[0] ?? 0, sent.chain) } : sent;
+          sent.kind === "head"
+            ? { ...sent, entry: sent.entry && entryNo(sent.entry[0] ?? 0, sent.chain) }
+            : sent;
         return this.#after(viewer.lines.get(peer) ?? assert.fail(), () =>
           this.#step(peer, { type: "message", peer: id, message }),
         );
@@ -118,11 +120,11 @@ export class ChainSwarm {
         const { after } = effect;
         const length = this.#head - after.number;
         const isKept = after.chain === this.chain && length <= KEPT_ENTRIES;
-        const links = isKept
-          ? Array.from({ length }, (_, i) => linkNo(after.number + 1 + i, this.chain))
+        const entries = isKept
+          ? Array.from({ length }, (_, i) => entryNo(after.number + 1 + i, this.chain))
           : undefined;
-        this.#sent.links += links?.length ?? 0;
-        return this.#after(ORIGIN_MS, () => this.#step(id, { type: "fetched", after, links }));
+        this.#sent.entries += entries?.length ?? 0;
+        return this.#after(ORIGIN_MS, () => this.#step(id, { type: "fetched", after, entries }));
       }
       case "list":
         return void viewer.has++;

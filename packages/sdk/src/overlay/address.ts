@@ -20,10 +20,10 @@ export function parseAddress(text: unknown): SuperPeerAddress {
       `The super peer's address ${isText ? `"${text}" ` : ""}${what}. Copy what \`rivulet seed --listen\` prints.`,
     );
   const parts = isText && ADDRESS.exec(text);
-  if (!parts) throw wrong("must be a text such as 203.0.113.7:4433/HASH or [2001:db8::7]:4433/HASH");
+  if (!parts) throw wrong("must be a string such as 203.0.113.7:4433/HASH or [2001:db8::7]:4433/HASH");
   const [, bracketed, plain = "", digits, written = ""] = parts;
   const host = (bracketed ?? plain).toLowerCase();
-  if (!isHost(host)) throw wrong("must begin with a machine's IP address: browsers dial no host names");
+  if (!isHost(host)) throw wrong("must begin with an IP address: browsers cannot dial host names");
   const port = Number(digits);
   if (port < 1 || port > MAX_PORT) throw wrong(`needs a port from 1 to ${MAX_PORT}`);
   const hash = fromBase64Url(written);

@@ -4,13 +4,13 @@ import type { ByeReason } from "../protocol/frames/bye.ts";
 import type { NodeIo, OverlayConnections } from "./connections.ts";
 import type { NodeId } from "./ports.ts";
 
-/** Super peers that are dialled at once: one may be dead, and a page that reaches two joins their rings. */
+/** Super peers that are dialled concurrently: one may be dead, and a page that reaches two joins their rings. */
 const ENTRIES = 2;
-/** While none has answered, one more is dialled this often. */
+/** While none has responded, one more is dialled this often. */
 const NEXT_MS = second;
-const FIRST_PAUSE_MS = 2 * second;
-const LONGEST_PAUSE_MS = minute;
-/** A super peer that is full, or no longer needed, is left alone for about this time. */
+const MIN_BACKOFF_MS = 2 * second;
+const MAX_BACKOFF_MS = minute;
+/** A super peer that is full, or no longer needed, is not dialled for about this time. */
 const FULL_PAUSE_MS = 30 * second;
 const WATCH_EVERY_MS = 5 * second;
 
@@ -32,7 +32,7 @@ export class Bootstrap {
     this.#io = io;
     this.#connections = connections;
     for (const nodeId of shuffle([...nodeIds], io.random))
-      this.#superPeers.set(nodeId, { isDialled: false, notBefore: 0, pauseMs: FIRST_PAUSE_MS });
+      this.#superPeers.set(nodeId, { isDialled: false, notBefore: 0, pauseMs: MIN_BACKOFF_MS });
   }
 
   has(nodeId: NodeId): boolean {
@@ -43,15 +43,15 @@ export class Bootstrap {
     return this.#superPeers.get(nodeId)?.isDialled ?? false;
   }
 
-  /** Each super peer was dialled in vain, or is gone. */
+  /** The dial of each super peer has failed, or its connection has ended. */
   get hasFailed(): boolean {
     return [...this.#superPeers.values()].every(({ notBefore }) => notBefore > 0);
   }
 
-  /** A link is open, and its peer has shown that it speaks our protocol. */
+  /** A connection is open, and its peer has shown that it speaks our protocol. */
   connected(nodeId: NodeId): void {
     const one = this.#superPeers.get(nodeId);
-    if (one) Object.assign(one, { isDialled: false, pauseMs: FIRST_PAUSE_MS });
+    if (one) Object.assign(one, { isDialled: false, pauseMs: MIN_BACKOFF_MS });
   }
 
   ended(nodeId: NodeId, reason: ByeReason | undefined): void {
@@ -60,10 +60,10 @@ export class Bootstrap {
     const pauseMs = reason === "full" ? FULL_PAUSE_MS : one.pauseMs;
     one.isDialled = false;
     one.notBefore = this.#io.now() + pauseMs * (0.5 + this.#io.random.next());
-    one.pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * one.pauseMs);
+    one.pauseMs = Math.min(MAX_BACKOFF_MS, 2 * one.pauseMs);
   }
 
-  /** For a peer without any link by which it could ask. */
+  /** For a node without a connection to any member. */
   enter(now: number): void {
     if (now < this.#nextAt) return;
     for (const nodeId of this.#free(now).slice(0, this.#nextAt === 0 ? ENTRIES : 1)) {
@@ -74,7 +74,7 @@ export class Bootstrap {
 
   /**
    * For a member. A super peer that is missing from our ring may have another one, after a restart or an outage. The
-   * member nearest to its place dials it, and so joins the two.
+   * member nearest to its node id dials it, which merges the two.
    */
   watch(now: number, isNearest: (nodeId: NodeId) => boolean): void {
     if (now < this.#watchAt) return;

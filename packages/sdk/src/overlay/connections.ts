@@ -8,15 +8,15 @@ import type { NetworkFrame, Routed } from "../protocol/network-frame.ts";
 import { pointOf, type RingPosition } from "./node-ids.ts";
 import type { NodeId } from "./ports.ts";
 
-/** What a node does to the world. Results come later, as calls of the `NetworkNode`. */
+/** A node's I/O. Results come later, as calls of the `OverlayNode`. */
 export interface NodeIo {
   readonly nodeId: NodeId;
   readonly random: Random;
-  /** ms, never going back. */
+  /** Monotonic, in ms. */
   now(): number;
   /** Dials a super peer at its address. */
   enter(nodeId: NodeId): void;
-  /** Begins a connection by signals, in place of one that is under way. */
+  /** Starts a connection through a signaling exchange, replacing a pending one. */
   connect(nodeId: NodeId, initiator: boolean): void;
   signal(nodeId: NodeId, signal: object): void;
   send(nodeId: NodeId, frame: NetworkFrame): void;
@@ -25,15 +25,15 @@ export interface NodeIo {
 
 const ALIVE_EVERY_MS = 4 * second;
 const SILENT_MS = 10 * second;
-/** A frame that is not confirmed within this time takes another way: its receiver may have vanished. */
-const CONFIRM_MS = second;
-/** A link that leaves more frames unconfirmed takes none. */
-const MOST_UNCONFIRMED = 1024;
-/** What one link may bring: units a second, and at once. A frame is one unit, and so is each of its kilobytes. */
+/** A frame that is not acknowledged within this time takes another route: its receiver may have vanished. */
+const ACK_TIMEOUT_MS = second;
+/** A connection with more unacknowledged frames gets no new ones. */
+const MAX_UNACKED = 1024;
+/** The rate limit of one connection: units a second, and the burst. A frame is one unit, and so is each of its kilobytes. */
 const UNITS_PER_SECOND = 100;
 const BURST_UNITS = 400;
 
-/** An open connection to another peer of the network. */
+/** An open connection to another node of the overlay. */
 export class OverlayConnection implements RingPosition {
   readonly nodeId: NodeId;
   readonly point: number;
@@ -42,14 +42,14 @@ export class OverlayConnection implements RingPosition {
   /** It has said whether it is a member. */
   isReady = false;
   isMember = false;
-  /** It is late in confirming a frame. */
+  /** It is late in acknowledging a frame. */
   isLate = false;
-  /** The members that it is linked with, and where they stand. */
+  /** The members that it is connected to, and their positions on the ring. */
   neighbours: readonly NodeId[] = [];
   points: readonly number[] = [];
   heardAt: number;
   sentAt: number;
-  readonly unconfirmed: { readonly at: number; retry: (() => void) | undefined }[] = [];
+  readonly unacked: { readonly at: number; retry: (() => void) | undefined }[] = [];
   readonly allowance: TokenBucket;
 
   constructor(nodeId: NodeId, now: number) {
@@ -70,11 +70,11 @@ interface ConnectionHandlers {
   onHello(connection: OverlayConnection): void;
   onNeighbours(connection: OverlayConnection, isFirst: boolean): void;
   onRouted(frame: Routed): void;
-  /** `reason`: that of either side's goodbye, if there was one. */
+  /** `reason`: that of either side's `bye`, if there was one. */
   onEnd(nodeId: NodeId, reason: ByeReason | undefined): void;
 }
 
-/** The life of links: hello, confirmations, silence, limits and goodbye. */
+/** The lifecycle of connections: `hello`, acknowledgements, keep-alive, rate limits and `bye`. */
 export class OverlayConnections {
   /** The oldest first. */
   readonly all = new Map<NodeId, OverlayConnection>();
@@ -86,7 +86,7 @@ export class OverlayConnections {
     this.#events = events;
   }
 
-  /** Those that pass frames on. */
+  /** Those that route frames. */
   get members(): OverlayConnection[] {
     return [...this.all.values()].filter(({ isMember }) => isMember);
   }
@@ -104,17 +104,17 @@ export class OverlayConnections {
     });
   }
 
-  /** The one way out, so that nobody gets a frame that it has not announced. */
+  /** All frames are sent here, so that no node gets one for which it has announced no capability. */
   send(connection: OverlayConnection, frame: NetworkFrame): void {
     if (!connection.takes(frame.type)) return;
     connection.sentAt = this.#io.now();
     this.#io.send(connection.nodeId, frame);
   }
 
-  /** Sends a frame one step further. `retry` is called if it may not have arrived. */
+  /** Forwards a frame by one hop. `retry` is called if it may not have arrived. */
   pass(connection: OverlayConnection, frame: Routed, retry?: () => void): void {
-    if (!connection.takes(frame.type) || connection.unconfirmed.length >= MOST_UNCONFIRMED) return;
-    connection.unconfirmed.push({ at: this.#io.now(), retry });
+    if (!connection.takes(frame.type) || connection.unacked.length >= MAX_UNACKED) return;
+    connection.unacked.push({ at: this.#io.now(), retry });
     this.send(connection, { ...frame, path: [...frame.path, this.#io.nodeId] });
   }
 
@@ -135,7 +135,7 @@ export class OverlayConnections {
       case "alive":
         return;
       case "taken":
-        connection.unconfirmed.shift();
+        connection.unacked.shift();
         connection.isLate = false;
         return;
       case "neighbours": {
@@ -149,7 +149,7 @@ export class OverlayConnections {
       default:
         if (frame.path.at(-1) !== nodeId) return this.disconnect(nodeId, "violation");
         this.send(connection, { type: "taken", handle: 0, request: 0 });
-        // Too much is dropped and no offence: the neighbour may only pass on what others send.
+        // Excess is dropped, but is no violation: the neighbour may only be forwarding what others send.
         if (tryTake(connection.allowance, unitsOf(frame), now)) this.#events.onRouted(frame);
     }
   }
@@ -174,15 +174,15 @@ export class OverlayConnections {
       if (now >= connection.heardAt + SILENT_MS) this.disconnect(connection.nodeId, "silent");
       else if (now >= connection.sentAt + ALIVE_EVERY_MS)
         this.send(connection, { type: "alive", handle: 0, request: 0 });
-      if (connection.isLate || now < (connection.unconfirmed[0]?.at ?? now) + CONFIRM_MS) continue;
+      if (connection.isLate || now < (connection.unacked[0]?.at ?? now) + ACK_TIMEOUT_MS) continue;
       connection.isLate = true;
       retryAll(connection);
     }
   }
 }
 
-function retryAll({ unconfirmed }: OverlayConnection): void {
-  for (const sent of [...unconfirmed]) {
+function retryAll({ unacked }: OverlayConnection): void {
+  for (const sent of [...unacked]) {
     const { retry } = sent;
     sent.retry = undefined;
     retry?.();

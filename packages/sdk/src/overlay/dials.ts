@@ -17,11 +17,11 @@ export interface Dial {
 }
 
 const DIAL_MS = 6 * second;
-/** A connection costs a page some milliseconds of work, and strangers can cause them: so many at once, then one in … */
+/** Each connection costs a page some milliseconds of CPU, and untrusted peers can cause them, so dials are rate-limited. */
 const BURST_DIALS = 16;
 const DIAL_EVERY_MS = second;
 
-/** Links that are being made, by signals that the network carries. */
+/** Pending connections, whose signaling the overlay relays. */
 export class Dials {
   readonly all = new Map<NodeId, Dial>();
   readonly #io: NodeIo;
@@ -54,7 +54,7 @@ export class Dials {
     if (known) this.#router.carry({ ...known, to, signal: toBytes(signal) });
   }
 
-  receive(frame: Routed<"carry">, isWelcome: (nodeId: NodeId) => boolean): void {
+  receive(frame: Routed<"carry">, accepts: (nodeId: NodeId) => boolean): void {
     const {
       dial,
       purpose,
@@ -67,9 +67,9 @@ export class Dials {
     }
     const known = this.all.get(from);
     if (known?.dial !== dial) {
-      // When two dial each other, the offer of the lower place stands.
+      // On glare, the offer of the lower node id wins.
       if (!isOffer(signal) || (known && (!known.ours || this.#io.nodeId < from))) return;
-      if (!(known || isWelcome(from)) || !tryTake(this.#theirs, 1, this.#io.now()))
+      if (!(known || accepts(from)) || !tryTake(this.#theirs, 1, this.#io.now()))
         return this.#router.refuse(frame);
       this.#begin(from, { dial, purpose, route: [], ours: false });
     }

@@ -8,20 +8,20 @@ import type { NodeId } from "./ports.ts";
 import { Records } from "./records.ts";
 import type { Router } from "./router.ts";
 
-/** Keys of one content. Enemies can gather around one cheaply, and members leave with their records. */
+/** Keys of one content. A Sybil attack on a single key is cheap, and members leave with their records. */
 export const KEYS = 3;
 /** Each time for the next key, so that one of them is always fresh. */
 const NOTE_EVERY_MS = 10 * second;
 /** A seek ends where it finds more holders than one neighbour can have noted, so a popular key's owner is spared. */
 const ENOUGH_HOLDERS = 12;
-/** The share of a popular key's notes that goes on at each step, for the same reason. */
+/** The share of a popular key's notes that is forwarded at each hop, for the same reason. */
 const CROWDED_SHARE = 1 / 8;
-/** The `request` of a note that is not passed on. */
+/** The `request` of a note that is not forwarded. */
 const COPY = 1;
 const SEEK_MS = 5 * second;
 
 export interface SeekEvents {
-  /** Holders that no earlier answer named, and how many steps away they were known. */
+  /** Holders that no earlier response named, and how many hops away they were known. */
   onFound(holders: readonly Holder[], steps: number): void;
   /** All walks have ended, or took too long. */
   onEnd(): void;
@@ -31,7 +31,7 @@ interface Seek {
   readonly events: SeekEvents;
   /** By their requests: how many more holders each may bring, so that no liar outnumbers the other walks. */
   readonly walks: Map<number, number>;
-  /** The walks whose last answer has not come. It may overtake earlier ones. */
+  /** The walks whose last response has not come. It may overtake earlier ones. */
   readonly open: Set<number>;
   readonly found: Set<string>;
   readonly until: number;
@@ -54,8 +54,8 @@ interface LookupParts {
 }
 
 /**
- * Finds who holds a content. Holders send notes towards its keys, and each member on the way keeps a record; a seek
- * goes the same way, and is answered wherever it meets one.
+ * Finds who holds a content. Holders send notes towards its keys, and each member on the path stores a record. A seek
+ * takes the same path, and gets a response from each member that has records.
  */
 export class Lookup {
   readonly #parts: LookupParts;
@@ -101,7 +101,7 @@ export class Lookup {
     return request !== COPY && (count <= ENOUGH_HOLDERS || io.random.next() < CROWDED_SHARE);
   }
 
-  /** We are the nearest to the key. Those beside us get copies, for when we have left. */
+  /** We are the nearest to the key. Our ring neighbours get replicas, for when we have left. */
   onNoteEnd(frame: Routed<"note">): void {
     const { connections } = this.#parts;
     if (frame.path.length >= MAX_STEPS) return;
@@ -109,7 +109,7 @@ export class Lookup {
       if (!frame.path.includes(connection.nodeId)) connections.pass(connection, { ...frame, request: COPY });
   }
 
-  /** Answers with what is known here. False when the seek goes no further. */
+  /** Responds with the local records. False when the seek goes no further. */
   onSeek(frame: Routed<"seek">): boolean {
     const holders = this.#holders(frame.to, frame.path[0]);
     const last = holders.length >= ENOUGH_HOLDERS;
@@ -174,7 +174,7 @@ export class Lookup {
     });
   }
 
-  #holders(key: NodeId, asker: NodeId | undefined): Holder[] {
+  #holders(key: NodeId, requester: NodeId | undefined): Holder[] {
     const { io, connections } = this.#parts;
     const own = io.nodeId;
     // Of our own guests we know whether they are still there.
@@ -183,7 +183,7 @@ export class Lookup {
       .filter(({ nodeId, via }) => via !== own || connections.all.has(nodeId));
     const held = [...this.#held.values()].filter(({ keys }) => keys.includes(key));
     return [...held.map(({ self }) => ({ ...self, nodeId: own, via: own })), ...shuffle(noted, io.random)]
-      .filter(({ nodeId }) => nodeId !== asker)
+      .filter(({ nodeId }) => nodeId !== requester)
       .slice(0, MAX_HOLDERS);
   }
 

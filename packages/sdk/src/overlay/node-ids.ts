@@ -1,10 +1,10 @@
 import type { NodeId } from "./ports.ts";
 
-/** Distances go by a place's first 48 bits, which a number holds exactly. */
+/** Distances use a node id's first 48 bits, which a number holds exactly. */
 const DIGITS = 12;
 const CIRCLE = 16 ** DIGITS;
 
-/** Where a place or a key lies on the ring, in [0, 1). */
+/** Where a node id or a key lies on the ring, in [0, 1). */
 export function pointOf(nodeId: NodeId): number {
   return Number.parseInt(nodeId.slice(0, DIGITS), 16) / CIRCLE;
 }

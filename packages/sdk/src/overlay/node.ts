@@ -15,21 +15,21 @@ export const TICK_MS = second / 2;
 const SETTLE_MS = 10 * second;
 
 export interface NodeParts {
-  /** The places of those that a page enters by. None: this is a super peer. */
+  /** The node ids of the super peers that a page bootstraps from. Empty on a super peer. */
   readonly superPeers: readonly NodeId[];
   /** False while this peer must not work for others. */
   readonly mayServe: () => boolean;
   readonly findFiles: FindFiles;
-  /** A member was linked, by which more may be found. `isSuperPeer`: it may know another part of the network. */
+  /** A member has connected, so lookups may find more. `isSuperPeer`: it may know another partition of the overlay. */
   readonly onConnected: (isSuperPeer: boolean) => void;
   /** A signal for the engine; an empty one when its dial was refused or reached nobody. */
   readonly onCarried: (frame: Routed<"carry">) => void;
 }
 
 /**
- * One peer of the network that does a signaling server's work without one: it finds the holders of a content, carries
- * introductions to them, and searches by words. Like the engine it has no clock, timer or connection of its own, so
- * that thousands run in the simulator. Whoever runs it calls `tick` every `TICK_MS`, and tells it what its `Wire` did.
+ * One node of the overlay, a DHT that replaces the signaling server: it looks up the holders of a content, relays
+ * signaling to them, and searches by keyword. Like the engine it has no clock, timer or connection of its own, so that
+ * thousands run in the simulator. Its runner calls `tick` every `TICK_MS`, and reports the results of its `NodeIo`.
  */
 export class OverlayNode {
   readonly connections: OverlayConnections;
@@ -45,7 +45,7 @@ export class OverlayNode {
 
   constructor(io: NodeIo, parts: NodeParts) {
     const connections = new OverlayConnections(io, {
-      onHello: (connection) => ring.tell(connection),
+      onHello: (connection) => ring.sendNeighbours(connection),
       onNeighbours: (connection, isFirst) => {
         if (!isFirst || !connection.isMember) return;
         bootstrap.connected(connection.nodeId);
@@ -81,7 +81,7 @@ export class OverlayNode {
     this.#settledAt = io.now() + SETTLE_MS;
   }
 
-  /** Whether there is anybody to ask. */
+  /** Whether it has a connection to a member. */
   get isConnected(): boolean {
     for (const { isMember } of this.connections.all.values()) if (isMember) return true;
     return false;
@@ -104,13 +104,13 @@ export class OverlayNode {
     this.search.tick(now);
   }
 
-  /** Says goodbye, so that nobody waits for this peer, and ends its searches with what they have. */
+  /** Sends `bye`, so that nobody waits for this peer, and ends its searches with what they have. */
   leave(): void {
     for (const nodeId of [...this.connections.all.keys()]) this.connections.disconnect(nodeId, "leaving");
     this.search.tick(Number.POSITIVE_INFINITY);
   }
 
-  /** A frame has come one step. */
+  /** A frame has arrived from the previous hop. */
   #onStep(frame: Routed): void {
     if (frame.to === this.#io.nodeId) return this.#onEnd(frame);
     if (!this.ring.isMember || frame.type === "query") return;
@@ -146,6 +146,6 @@ export class OverlayNode {
   #onCarry(frame: Routed<"carry">): void {
     if (frame.to !== this.#io.nodeId) this.router.refuse(frame);
     else if (frame.purpose === "swarm") this.#parts.onCarried(frame);
-    else this.dials.receive(frame, (nodeId) => this.ring.isWelcome(nodeId, frame.purpose));
+    else this.dials.receive(frame, (nodeId) => this.ring.accepts(nodeId, frame.purpose));
   }
 }

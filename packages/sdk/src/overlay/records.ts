@@ -3,11 +3,11 @@ import type { Holder } from "../protocol/network-frame.ts";
 import type { NodeId } from "./ports.ts";
 
 /** Visits are short. A record outlives one renewal that is lost. */
-const LIFE_MS = 70 * second;
+const TTL_MS = 70 * second;
 export const MAX_RECORDS = 4096;
-const MOST_PER_KEY = 32;
+const MAX_PER_KEY = 32;
 /** So that one neighbour cannot replace what the others brought. */
-const MOST_PER_KEY_AND_LINK = 8;
+const MAX_PER_KEY_AND_CONNECTION = 8;
 
 interface StoredRecord {
   readonly holder: Holder;
@@ -31,10 +31,10 @@ export class Records {
       (one) => one.until > now && (one.connection !== connection || one.holder.nodeId !== holder.nodeId),
     );
     const ofConnection = records.filter((one) => one.connection === connection);
-    if (ofConnection.length >= MOST_PER_KEY_AND_LINK)
+    if (ofConnection.length >= MAX_PER_KEY_AND_CONNECTION)
       records.splice(records.indexOf(ofConnection[0] as StoredRecord), 1);
-    else if (records.length >= MOST_PER_KEY) records.shift();
-    records.push({ holder, connection, until: now + LIFE_MS });
+    else if (records.length >= MAX_PER_KEY) records.shift();
+    records.push({ holder, connection, until: now + TTL_MS });
     this.#byKey.set(key, records);
     this.#size += records.length;
     for (const [oldest, ofOldest] of this.#byKey) {

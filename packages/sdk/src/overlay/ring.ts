@@ -8,23 +8,23 @@ import { around, clockwise, distance, nodeIdAt, pointOf, positionOf, type RingPo
 import type { NodeId } from "./ports.ts";
 import { type Router, returnRoute } from "./router.ts";
 
-/** Links to the next members on either side. */
+/** Connections to successors, and to predecessors. */
 const NEAR = 2;
-/** Shortcuts that a member makes, and those that it takes from others. */
+/** Long-distance connections that a member opens, and those that it accepts. */
 const OWN_SHORTCUTS = 2;
-const TAKEN_SHORTCUTS = 4;
-const PAGE_LINKS = 12;
-const SUPER_PEER_LINKS = 400;
-/** A place whose link ended or failed is left alone for this time. */
+const ACCEPTED_SHORTCUTS = 4;
+const PAGE_CONNECTIONS = 12;
+const SUPER_PEER_CONNECTIONS = 400;
+/** A node whose connection ended or failed is not dialled for this time. */
 const AVOID_MS = 30 * second;
-/** Asking others for one's own place finds neighbours that no link tells of, and so joins rings that have parted. */
+/** Locating one's own node id finds neighbours that no connection reports, which merges partitioned rings. */
 const LOCATE_EVERY_MS = 30 * second;
-/** Changes within this time are answered, and told, together. */
+/** Changes within this time are handled and reported together. */
 const PLAN_EVERY_MS = 2 * second;
 const SOON_MS = 2 * second;
-/** The pause after dials that all failed grows to this: behind some routers no other page is reached. */
-const LONGEST_REST_MS = 300 * second;
-const FAILURES_BEFORE_REST = 6;
+/** The backoff after failed dials grows to this: behind some NATs no other page is reachable. */
+const MAX_BACKOFF_MS = 300 * second;
+const FAILURES_BEFORE_BACKOFF = 6;
 
 interface RingParts {
   readonly io: NodeIo;
@@ -40,8 +40,8 @@ interface Known extends RingPosition {
 }
 
 /**
- * Decides which links to have: the next members on the ring, and shortcuts drawn so that each doubling of the distance
- * is equally likely (Symphony: Manku, Bawa and Raghavan, 2003). A guest has only its way in.
+ * Decides which connections to keep: successors and predecessors on the ring, and shortcuts with log-uniform distances
+ * (Symphony: Manku, Bawa and Raghavan, 2003). A guest keeps only its bootstrap connections.
  */
 export class Ring {
   readonly #parts: RingParts;
@@ -50,13 +50,13 @@ export class Ring {
   /** True for those that we made. */
   readonly #shortcuts = new Map<NodeId, boolean>();
   #state: "guest" | "locating" | "joining" | "member";
-  /** Who stood around our place when we last asked. */
+  /** The nodes around our node id, as of the last `locate`. */
   #located: readonly Known[] = [];
   #locating = { request: 0, nextAt: 0 };
   #drawing = { request: 0, nextAt: 0, pauseMs: SOON_MS };
   #failures = 0;
-  #restUntil = 0;
-  #told = "";
+  #backoffUntil = 0;
+  #reported = "";
   #planAt = 0;
 
   constructor(parts: RingParts) {
@@ -75,15 +75,15 @@ export class Ring {
     dials.all.delete(nodeId);
     if (dial) this.#failures = 0;
     if (dial?.purpose === "far") this.#shortcuts.set(nodeId, dial.ours);
-    if (connections.all.size >= (isSuperPeer ? SUPER_PEER_LINKS : PAGE_LINKS)) this.#makeRoom();
+    if (connections.all.size >= (isSuperPeer ? SUPER_PEER_CONNECTIONS : PAGE_CONNECTIONS)) this.#makeRoom();
   }
 
   ended(nodeId: NodeId): void {
     const { io, dials } = this.#parts;
     const now = io.now();
-    if (dials.all.get(nodeId)?.ours && ++this.#failures >= FAILURES_BEFORE_REST)
-      this.#restUntil =
-        now + Math.min(LONGEST_REST_MS, second * 2 ** (this.#failures - FAILURES_BEFORE_REST));
+    if (dials.all.get(nodeId)?.ours && ++this.#failures >= FAILURES_BEFORE_BACKOFF)
+      this.#backoffUntil =
+        now + Math.min(MAX_BACKOFF_MS, second * 2 ** (this.#failures - FAILURES_BEFORE_BACKOFF));
     else if (!dials.all.has(nodeId) && !this.#shortcuts.has(nodeId))
       this.#locating.nextAt = Math.min(this.#locating.nextAt, now + SOON_MS);
     dials.all.delete(nodeId);
@@ -91,8 +91,8 @@ export class Ring {
     this.#avoided.add(nodeId, now + AVOID_MS);
   }
 
-  /** Says whether we are a member, and whom we are linked with. */
-  tell(connection: OverlayConnection, nodeIds = this.#neighbours(this.#point)): void {
+  /** Reports whether we are a member, and which members we are connected to. */
+  sendNeighbours(connection: OverlayConnection, nodeIds = this.#neighbours(this.#point)): void {
     this.#parts.connections.send(connection, {
       type: "neighbours",
       handle: 0,
@@ -102,9 +102,9 @@ export class Ring {
     });
   }
 
-  isWelcome(nodeId: NodeId, purpose: Purpose): boolean {
+  accepts(nodeId: NodeId, purpose: Purpose): boolean {
     if (this.#state === "guest" || this.#isEngaged(nodeId)) return false;
-    if (purpose === "far") return this.#countShortcuts(false) < TAKEN_SHORTCUTS;
+    if (purpose === "far") return this.#countShortcuts(false) < ACCEPTED_SHORTCUTS;
     // One more than we would dial, since the other may not reach one who stands between us.
     const position = positionOf(nodeId);
     return around(this.#point, [position, ...this.#parts.connections.members], NEAR + 1).includes(position);
@@ -114,7 +114,7 @@ export class Ring {
     if (frame.path.length > 0)
       this.#parts.router.respond(frame, {
         type: "located",
-        hasRoom: this.#countShortcuts(false) < TAKEN_SHORTCUTS,
+        hasRoom: this.#countShortcuts(false) < ACCEPTED_SHORTCUTS,
         nodeIds: this.#neighbours(pointOf(frame.to), NEAR + 1),
       });
   }
@@ -151,21 +151,21 @@ export class Ring {
     else if (members.length > 0) {
       if (this.#state === "guest") this.#state = "locating";
       this.#locate(now, members);
-      if (this.#state !== "locating" && now >= this.#restUntil) {
+      if (this.#state !== "locating" && now >= this.#backoffUntil) {
         this.#connectNear(members);
         if (this.isMember) this.#drawShortcut(now, members);
       }
     }
     const nodeIds = this.#neighbours(this.#point);
-    const told = `${this.isMember}${nodeIds}`;
-    if (told !== this.#told)
+    const reported = `${this.isMember}${nodeIds}`;
+    if (reported !== this.#reported)
       for (const connection of connections.all.values())
-        if (connection.isMember || !isSuperPeer) this.tell(connection, nodeIds);
-    this.#told = told;
+        if (connection.isMember || !isSuperPeer) this.sendNeighbours(connection, nodeIds);
+    this.#reported = reported;
     if (this.isMember) this.#planAt = now + PLAN_EVERY_MS;
   }
 
-  /** Becomes a guest of the two oldest links. */
+  /** Becomes a guest of the two oldest connections. */
   #withdraw(members: readonly OverlayConnection[]): void {
     if (this.#state === "guest") return;
     const { connections, dials } = this.#parts;
@@ -208,7 +208,7 @@ export class Ring {
       if (connections.all.has(nodeId)) this.#state = "member";
       else if (!this.#isEngaged(nodeId)) dials.dial(nodeId, "near", route);
     }
-    // A member hears of its surroundings from its links, which know who has left since.
+    // A member learns of nearby nodes from its connections, which know who has left since.
     if (this.isMember) this.#located = [];
   }
 
@@ -216,17 +216,17 @@ export class Ring {
     const { io, router } = this.#parts;
     const { nextAt, pauseMs } = this.#drawing;
     if (now < nextAt || this.#countShortcuts(true) >= OWN_SHORTCUTS) return;
-    // How far the near links reach tells how many members there are.
+    // The distance to the ring neighbours gives an estimate of the number of members.
     const reaches = around(this.#point, members, NEAR).map(({ point }) => distance(point, this.#point));
     const least = 2 * (reaches.sort((a, b) => a - b)[reaches.length >> 1] ?? 0);
     const length = (least ** io.random.next() / 2) * (io.random.below(2) ? 1 : -1);
     const request = router.newRequest();
-    // In a small ring most draws meet somebody who is linked already.
+    // In a small ring most draws hit a node that is already connected.
     this.#drawing = { request, nextAt: now + pauseMs, pauseMs: Math.min(LOCATE_EVERY_MS, 1.5 * pauseMs) };
     router.send(nodeIdAt(this.#point + length), { type: "locate" }, { request });
   }
 
-  /** Ends the oldest link of those that are missed least. */
+  /** Closes the oldest of the least valuable connections. */
   #makeRoom(): void {
     const { connections } = this.#parts;
     const near = around(this.#point, connections.members, NEAR);
@@ -271,7 +271,7 @@ export class Ring {
   }
 }
 
-/** Whether a point lies within the reach of the near links, as `around` gives them. */
+/** Whether a point lies within the span of the ring neighbours, as `around` gives them. */
 function between(near: readonly RingPosition[]): (point: number) => boolean {
   const [ahead, behind] = [near[NEAR - 1], near[NEAR]];
   if (!ahead || !behind || near.length < 2 * NEAR) return () => true;

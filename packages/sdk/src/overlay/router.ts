@@ -20,18 +20,18 @@ export interface Carried {
   readonly route?: readonly NodeId[];
 }
 
-const MOST_DIALS = 256;
+const MAX_DIALS = 256;
 
 /**
- * Picks the next step of a frame: along its route while that holds, or else to the neighbour that is nearest to its goal
- * or is linked with the nearest. Nobody keeps anything about the frames of others: each has its way back in it.
+ * Picks a frame's next hop: along its source route while that is valid, otherwise greedily to the neighbour that is nearest
+ * to the target or connected to the nearest node. Forwarding is stateless, because each frame carries its return path.
  */
 export class Router {
   readonly #io: NodeIo;
   readonly #connections: OverlayConnections;
   readonly #point: number;
   readonly #onEnd: (frame: Routed) => void;
-  /** By which places the other end of each dial has reached us. */
+  /** The return route to the other end of each dial. */
   readonly #routes = new Map<DialId, readonly NodeId[]>();
 
   /** `onEnd`: a frame goes no further, since it is for us or nobody is nearer. */
@@ -42,7 +42,7 @@ export class Router {
     this.#onEnd = onEnd;
   }
 
-  /** A number for a question, which only those on its way know. */
+  /** A random request id, which only the nodes on the request's path learn. */
   newRequest(): number {
     return 1 + this.#io.random.below(2 ** 30);
   }
@@ -51,10 +51,10 @@ export class Router {
     this.forward({ handle: 0, request, to, path: [], route, ...message });
   }
 
-  respond(question: Routed, message: Message): void {
-    this.send(question.path[0] ?? this.#io.nodeId, message, {
-      request: question.request,
-      route: returnRoute(question),
+  respond(frame: Routed, message: Message): void {
+    this.send(frame.path[0] ?? this.#io.nodeId, message, {
+      request: frame.request,
+      route: returnRoute(frame),
     });
   }
 
@@ -62,44 +62,44 @@ export class Router {
     this.send(to, { type: "carry", dial, purpose, signal }, { route: this.#routes.get(dial) ?? route });
   }
 
-  /** Tells the author that its dial is in vain, unless it says just that itself. */
+  /** Tells the author that its dial has failed, unless the frame is itself a refusal. */
   refuse(frame: Routed<"carry">): void {
     const { dial, purpose, signal } = frame;
     if (signal.byteLength > 0)
       this.respond(frame, { type: "carry", dial, purpose, signal: new Uint8Array() });
   }
 
-  /** Our signals of this dial take the way by which this one came. */
+  /** Our signals of this dial take this frame's path in reverse. */
   remember(frame: Routed<"carry">): void {
     this.#routes.set(frame.dial, returnRoute(frame));
-    dropOldest(this.#routes, MOST_DIALS);
+    dropOldest(this.#routes, MAX_DIALS);
   }
 
-  /** `tried`: links on which the frame may have been lost. */
+  /** `tried`: connections on which the frame may have been lost. */
   forward(frame: Routed, tried: readonly NodeId[] = []): void {
     const isForUs = frame.to === this.#io.nodeId && frame.type !== "locate";
     const step = isForUs || frame.path.length >= MAX_STEPS ? undefined : this.#step(frame, tried);
     if (step) {
       const { connection, route } = step;
       const retry = () => this.forward(frame, [...tried, connection.nodeId]);
-      // A page that is only busy confirms late: no other way leads to it, and it is not given up for that.
+      // A page that is only busy acknowledges late. No other route leads to it, so the last hop is not retried.
       const isLast = connection.nodeId === frame.to || tried.length >= 2;
       this.#connections.pass(connection, { ...frame, route }, isLast ? undefined : retry);
     } else if (!tried.some((nodeId) => this.#connections.all.has(nodeId)) || frame.type === "locate")
       this.#onEnd(frame);
   }
 
-  isNearest(goal: NodeId): boolean {
-    return !this.nearest(goal, [], distance(this.#point, pointOf(goal)));
+  isNearest(target: NodeId): boolean {
+    return !this.nearest(target, [], distance(this.#point, pointOf(target)));
   }
 
   /** The member by which a frame gets nearest to its goal, if that is nearer than `limit`. */
   nearest(
-    goal: NodeId,
+    target: NodeId,
     except: readonly NodeId[],
     limit = Number.POSITIVE_INFINITY,
   ): OverlayConnection | undefined {
-    const point = pointOf(goal);
+    const point = pointOf(target);
     const { all } = this.#connections;
     let chosen: OverlayConnection | undefined;
     let least = limit;
@@ -112,7 +112,7 @@ export class Router {
         const nodeId = connection.neighbours[at] as NodeId;
         if (nodeId !== this.#io.nodeId && !all.has(nodeId) && !except.includes(nodeId)) reach = apart;
       }
-      // Farther than any distance: a late link serves only an author who has no other.
+      // Farther than any distance: a late connection serves only an author who has no other.
       if (connection.isLate) reach += 1;
       if (reach >= least || except.includes(connection.nodeId)) continue;
       chosen = connection;
@@ -135,10 +135,10 @@ export class Router {
       )
         return { connection, route: route.slice(at + 1) };
     }
-    // An author may be a guest, whose own place counts for nothing.
-    const towards = (goal: NodeId) =>
-      this.nearest(goal, except, path.length > 0 ? distance(this.#point, pointOf(goal)) : undefined);
-    // A guest is found only at the last place of its route.
+    // An author may be a guest, whose own node id counts for nothing.
+    const towards = (target: NodeId) =>
+      this.nearest(target, except, path.length > 0 ? distance(this.#point, pointOf(target)) : undefined);
+    // A guest is found only at the last node of its route.
     const last = route.at(-1);
     const byRoute = last && towards(last);
     if (byRoute) return { connection: byRoute, route };
@@ -147,7 +147,7 @@ export class Router {
   }
 }
 
-/** The places between us and a frame's author. */
+/** The nodes between us and a frame's author. */
 export function returnRoute({ path }: Envelope): NodeId[] {
   return path.slice(1).reverse();
 }

@@ -13,14 +13,14 @@ import {
 import type { NodeIo, OverlayConnections } from "./connections.ts";
 import type { Router } from "./router.ts";
 
-/** How many steps one query takes in all its branches, and so how many peers it asks at most. */
+/** How many hops one query takes in all its branches, and so how many peers it reaches at most. */
 export const SEARCH_BUDGET = 128;
 export const SEARCH_MS = 3 * second;
-const MOST_REMEMBERED = 256;
-/** A query costs a pass over all names, and up to 16 KiB: so many are answered at once, then one in this time. */
-const BURST_ANSWERS = 20;
-const ANSWER_EVERY_MS = second / 3;
-/** More branches than this share the answer limit, since a super peer's many guests tend to have the same files. */
+const MAX_REMEMBERED = 256;
+/** A query costs a pass over all names, and up to 16 KiB: responses are limited to this burst, then one per interval. */
+const RESPONSE_BURST = 20;
+const RESPONSE_INTERVAL_MS = second / 3;
+/** More branches than this share the limit on hits, since a super peer's many guests tend to have the same files. */
 const FULL_BRANCHES = 12;
 
 /** The first `most` of a peer's files whose names have all the words. */
@@ -45,18 +45,18 @@ interface Query {
 }
 
 /**
- * Asks the peers around for names. Unlike Gnutella's flood, a query has a budget that each peer shares out among its
- * neighbours, so it costs the same in a network of any size. A branch ends once it has found enough.
+ * Keyword search of file names. Unlike Gnutella's flood, a query has a budget that each peer shares out among its
+ * neighbours, so it costs the same in an overlay of any size. A branch ends once it has found enough.
  */
 export class Search {
   readonly #parts: SearchParts;
   readonly #queries = new Map<number, Query>();
-  readonly #answered = new Set<string>();
-  readonly #answers: TokenBucket;
+  readonly #seen = new Set<string>();
+  readonly #responses: TokenBucket;
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
-    this.#answers = limiter(BURST_ANSWERS, ANSWER_EVERY_MS, parts.io.now());
+    this.#responses = limiter(RESPONSE_BURST, RESPONSE_INTERVAL_MS, parts.io.now());
   }
 
   query(words: string, most: number, onEnd: Query["onEnd"]): void {
@@ -71,14 +71,14 @@ export class Search {
   onQuery(frame: Routed<"query">): void {
     const { io, router, ring, findFiles } = this.#parts;
     const name = `${frame.path[0]}${frame.request}`;
-    const mayAnswer = !this.#answered.has(name) && tryTake(this.#answers, 1, io.now());
-    const hits = mayAnswer ? fitting(findFiles(frame.words, frame.most)) : [];
-    this.#answered.add(name);
-    dropOldest(this.#answered, MOST_REMEMBERED);
+    const mayRespond = !this.#seen.has(name) && tryTake(this.#responses, 1, io.now());
+    const hits = mayRespond ? fitting(findFiles(frame.words, frame.most)) : [];
+    this.#seen.add(name);
+    dropOldest(this.#seen, MAX_REMEMBERED);
     const most = frame.most - hits.length;
     const budget = Math.min(frame.budget, SEARCH_BUDGET) - 1;
-    const goesOn = ring.isMember && most > 0 && budget > 0 && frame.path.length < MAX_STEPS;
-    const passed = goesOn ? this.#spread({ ...frame, most, budget }) : 0;
+    const mayForward = ring.isMember && most > 0 && budget > 0 && frame.path.length < MAX_STEPS;
+    const passed = mayForward ? this.#spread({ ...frame, most, budget }) : 0;
     router.respond(frame, { type: "hits", spent: frame.budget - passed, hits });
   }
 

@@ -2,7 +2,7 @@ import * as chain from "./chain/index.ts";
 import * as ipfs from "./ipfs/index.ts";
 import * as network from "./overlay/index.ts";
 
-/** What few pages use. With a script tag each is a file of its own, `rivulet-NAME.js`, loaded when it is asked for. */
+/** Optional features. With a script tag each is a separate file, `rivulet-NAME.js`, loaded on demand. */
 export interface Extensions {
   readonly chain: typeof chain;
   readonly ipfs: typeof ipfs;

@@ -7,9 +7,9 @@ const IMPORTS: { readonly [Name in keyof Extensions]: () => Promise<Extensions[N
   network: () => import("./overlay/index.ts"),
 };
 
-/** Stands for `extensions.ts` in `@rivulet/sdk/lazy`, for bundlers that split their output. */
+/** Replaces `index.ts` in `@rivulet/sdk/lazy`, for bundlers that split their output. */
 export const loadExtension: LoadExtension = (name) =>
   IMPORTS[name]().catch((cause: unknown) => {
-    const message = `Rivulet's part "${name}" cannot be loaded: publish all files that your bundler wrote.`;
+    const message = `Rivulet's "${name}" chunk failed to load: deploy all files that your bundler wrote.`;
     throw new RivuletError("unsupported-browser", message, { cause });
   });

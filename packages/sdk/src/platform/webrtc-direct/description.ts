@@ -22,7 +22,7 @@ const PASSWORD = /^[A-Za-z0-9+/]{22,256}$/;
 const SETUP = /^(actpass|active|passive)$/;
 
 /**
- * @param place whose certificate it has to name, and no other
+ * @param nodeId whose certificate it has to name, and no other
  * @throws RivuletError `peer-untrusted`, `message-malformed`.
  */
 export function readDescription(sdp: string, nodeId?: NodeId): Description {

@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ChainSwarm } from "#test/support/client/chain-swarm.ts";
 
-const ONCE = { links: 1, manifests: 0 };
+const ONCE = { entries: 1, manifests: 0 };
 
 for (const size of [1, 3, 30, 1000])
-  test(`each link leaves the origin once for ${size} viewer(s), together, spread, or before it is there`, () => {
+  test(`each entry leaves the origin once for ${size} viewer(s), together, spread, or before it is there`, () => {
     const swarm = new ChainSwarm(size);
     for (const when of [{}, {}, { spreadMs: 2000 }, { lateMs: 300 }, {}])
       assert.deepEqual(swarm.segment(when), ONCE, JSON.stringify(when));
   });
 
-test("while 2 of 100 viewers are replaced with each segment, links of 1.2 kB stay within 2 kB a segment", (t) => {
+test("while 2 of 100 viewers are replaced with each segment, entries of 1.2 kB stay within 2 kB a segment", (t) => {
   const swarm = new ChainSwarm(100);
-  let links = 0;
+  let entries = 0;
   for (let segment = 0; segment < 50; segment++) {
     for (let i = 0; i < 2; i++) {
       swarm.leave([...swarm.viewers.keys()][swarm.random.below(100)] ?? assert.fail());
@@ -22,21 +22,21 @@ test("while 2 of 100 viewers are replaced with each segment, links of 1.2 kB sta
     swarm.pass(500);
     const sent = swarm.segment();
     assert.equal(sent.manifests, 0);
-    links += sent.links;
+    entries += sent.entries;
   }
-  t.diagnostic(`${links / 50} links a segment`);
-  assert.ok((links / 50) * 1200 <= 2000, `${links} links`);
+  t.diagnostic(`${entries / 50} entries a segment`);
+  assert.ok((entries / 50) * 1200 <= 2000, `${entries} entries`);
 });
 
 test("a restarted publisher costs each viewer one manifest", () => {
   const swarm = new ChainSwarm(30);
   swarm.segment();
   swarm.chain = "b";
-  assert.deepEqual(swarm.segment(), { links: 0, manifests: 30 });
+  assert.deepEqual(swarm.segment(), { entries: 0, manifests: 30 });
   assert.deepEqual(swarm.segment(), ONCE);
 });
 
-test("nobody is cut or left waiting, whoever comes with an old manifest, leaves or restarts", () => {
+test("nobody is disconnected or left waiting, whoever comes with an old manifest, leaves or restarts", () => {
   for (let seed = 1; seed <= 10; seed++) {
     const swarm = new ChainSwarm(12, seed);
     const { random } = swarm;

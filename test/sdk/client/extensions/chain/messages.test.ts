@@ -19,7 +19,7 @@ for (const message of MESSAGES)
     assert.deepEqual(writeMessage(message), body);
     assert.deepEqual(readMessage(body), message);
     for (let end = 0; end < body.length; end++) assert.equal(readMessage(body.subarray(0, end)), undefined);
-    const longer = message === head ? { ...head, link: Uint8Array.of(9) } : undefined;
+    const longer = message === head ? { ...head, entry: Uint8Array.of(9) } : undefined;
     assert.deepEqual(readMessage(Uint8Array.of(...body, 9)), longer);
     assert.equal(readMessage(Uint8Array.of(5, ...body.subarray(1))), undefined);
   });

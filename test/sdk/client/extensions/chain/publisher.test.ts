@@ -19,7 +19,7 @@ const sample = async (): Promise<Resource> => ({
   firstPiece: 32,
 });
 
-test("a link is written and read as its vector; with any other byte, or of another stream, it is wrong", async () => {
+test("an entry is written and read as its vector; with any other byte, or of another stream, it is wrong", async () => {
   const fields = { number: 1, time: 4, resources: [await sample()] };
   assert.deepEqual(writeUnsignedEntry({ ...fields, before: new Uint8Array(32) }), LINK.subarray(0, -64));
   const publisher = (await Publisher.of(source, { stream, chain })) ?? assert.fail();
@@ -36,7 +36,7 @@ test("a link is written and read as its vector; with any other byte, or of anoth
   assert.equal(await (await Publisher.of(source, { stream: "A".repeat(22), chain }))?.check(LINK), "wrong");
 });
 
-test("a signed link may not list what a manifest may not", async () => {
+test("a signed entry may not list what a manifest may not", async () => {
   for (const wrong of [
     { path: "../1.ts" },
     { pieceBytes: 4 },
@@ -58,7 +58,7 @@ test("a field that cannot be read, or that points elsewhere, names no chain", as
     assert.equal(await Publisher.of(source, { stream, chain: field }), undefined);
 });
 
-test("links are asked for with the manifest's query, and any other answer is a failure", async () => {
+test("entries are requested with the manifest's query, and any other response is a failure", async () => {
   const endless = new ReadableStream({ pull: (body) => body.enqueue(new Uint8Array(65_536)) });
   for (const [response, count] of [
     [new Response(LINK), 1],

@@ -12,7 +12,7 @@ import { bytesIn, openSite, type Visitor } from "#test/support/client/site.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
 const SOON = { playback: { dueInMs: 60_000 } };
-/** Of a chain frame with a head, up to its link. */
+/** Of a chain frame with a head, up to its entry. */
 const HEAD_BYTES = 26;
 const hasLink = (frame: Uint8Array) => frame[0] === 0x19 && frame.length > HEAD_BYTES;
 
@@ -41,13 +41,13 @@ async function watching(t: TestContext, count: number, environment: Partial<Envi
   return { ...site, ...stream, viewers, play, ends, problems };
 }
 
-test("four viewers who want a segment of 2 MB at the same moment cost the origin one link", async (t) => {
+test("four viewers who want a segment of 2 MB at the same moment cost the origin one entry", async (t) => {
   const { play, links, manifests, ends, problems } = await watching(t, 4);
   for (const name of ["1.ts", "2.ts", "3.ts"]) await play(name, 2_000_000);
   assert.deepEqual([links(), manifests(), ends(), problems()], [[1165, 1165, 1165], 0, [], []]);
 });
 
-test("one request brings the links of several renditions; after too many, or a restart, the manifest does", async (t) => {
+test("one request brings the entries of several renditions; after too many, or a restart, the manifest does", async (t) => {
   const { play, publish, restart, links, manifests, ends } = await watching(t, 2);
   for (let n = 0; n < 5; n++) await publish(`other-${n}.ts`, 9);
   await play("1.ts");
@@ -66,7 +66,7 @@ test("viewers without peers request a tail by the same URLs, which caches can an
     if (!String(url).includes("/links/")) return fetch(url, init);
     const { search } = new URL(String(url));
     requests.push(`${search} ${init?.cache}`);
-    // A cache has kept the first two from before the link was there.
+    // A cache has kept the first two from before the entry was there.
     return search === "?fresh=2" ? fetch(url, init) : new Response("");
   };
   const { play } = await watching(t, 1, { fetch: cached });
@@ -76,7 +76,7 @@ test("viewers without peers request a tail by the same URLs, which caches can an
   assert.deepEqual(requests, [...each, ...each]);
 });
 
-test("names that are used again give their newest bytes, after the first round by links alone", async (t) => {
+test("names that are used again give their newest bytes, after the first round by entries alone", async (t) => {
   const { play, origin, manifests } = await watching(t, 2);
   for (const n of [1, 2, 3, 0]) await play(`${n}.ts`);
   origin.log.reset();
@@ -85,8 +85,9 @@ test("names that are used again give their newest bytes, after the first round b
 });
 
 for (const [why, change] of Object.entries<(frame: Uint8Array) => Uint8Array>({
-  "a wrong link": (frame) => concatBytes([frame.subarray(0, -96), new Uint8Array(32), frame.subarray(-64)]),
-  // The first link's number is 1.
+  "an invalid chain entry": (frame) =>
+    concatBytes([frame.subarray(0, -96), new Uint8Array(32), frame.subarray(-64)]),
+  // The first entry's number is 1.
   "a gap in the chain": (frame) => (frame[20] === 1 ? frame.subarray(0, HEAD_BYTES) : frame),
   "a malformed chain frame": (frame) => frame.subarray(0, 12),
 }))
@@ -104,7 +105,7 @@ for (const [why, change] of Object.entries<(frame: Uint8Array) => Uint8Array>({
     assert.deepEqual(problems(), []);
   });
 
-test("a link that does not follow the manifest's head is reported to the page, which plays on", async (t) => {
+test("an entry that does not follow the manifest's head is reported to the page, which plays on", async (t) => {
   let isFirst = true;
   const otherStory: Environment["fetch"] = async (url, init) => {
     const response = await fetch(url, init);
@@ -121,7 +122,7 @@ const missing = new RivuletError("unsupported-browser", "rivulet-chain.js is mis
 const LACKS: Record<string, Partial<Environment>> = {
   "its script is missing": { extension: () => Promise.reject(missing) },
   "its script never comes": { extension: () => new Promise(() => undefined) },
-  "its links lack CORS": {
+  "its entries lack CORS": {
     fetch: (url, init) =>
       String(url).includes("/links/") ? Promise.reject(new TypeError()) : fetch(url, init),
   },
@@ -136,7 +137,7 @@ for (const [why, environment] of Object.entries(LACKS))
     assert.deepEqual([manifests(), problems()], [1, why.endsWith("missing") ? [missing.code] : []]);
   });
 
-test("a peer of which more than 4 MiB wait to be checked is cut", async () => {
+test("a peer of which more than 4 MiB wait to be checked is disconnected", async () => {
   const inputs: Input[] = [];
   const parts = {
     peer: peerId("a"),
@@ -156,7 +157,7 @@ test("a peer of which more than 4 MiB wait to be checked is cut", async () => {
   );
 });
 
-test("a viewer that paused while links went on coming gets no old segment for a name that is used again", async (t) => {
+test("a viewer that paused while entries kept arriving gets no old segment for a name that is used again", async (t) => {
   const { play, viewers } = await watching(t, 2);
   const [playing, paused] = [viewers.slice(0, 1), viewers.slice(1)];
   for (const n of [1, 2, 3, 0]) await play(`${n}.ts`);
@@ -165,7 +166,7 @@ test("a viewer that paused while links went on coming gets no old segment for a 
   await play("1.ts", undefined, paused);
 });
 
-test("no signature is checked for a link that a peer repeats, or that is of another chain", async (t) => {
+test("no signature is checked for an entry that a peer repeats, or that is of another chain", async (t) => {
   const { play, ends } = await watching(t, 2);
   const verify = t.mock.method(crypto.subtle, "verify");
   const { onEvent } = ChainRunner.prototype;

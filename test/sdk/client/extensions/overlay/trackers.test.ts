@@ -8,7 +8,7 @@ import { MemoryNetwork } from "#test/support/client/memory-network.ts";
 import { MemorySuperPeer } from "#test/support/client/memory-super-peer.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
-trackerContract("the network", async () => {
+trackerContract("the overlay", async () => {
   const world = new MemorySuperPeer();
   return {
     join: async () => world.join(),
@@ -33,7 +33,7 @@ function stage(t: TestContext) {
   const join = async (parts?: Parameters<MemorySuperPeer["join"]>[0], free = 1) => {
     const page = world.join(parts);
     page.tracker.announce(content, { want: 20, complete: false, free });
-    await page.tracker.network.settled;
+    await page.tracker.overlay.settled;
     return { ...page, named: (await page.log.until("peers")).peers };
   };
   return { world, join, frames, carried: () => frames.filter(([type]) => type === 0x28).length };
@@ -98,13 +98,13 @@ test("a page that takes no connections is named to nobody", async (t) => {
   assert.deepEqual((await join()).named, []);
 });
 
-test("the server introduces while it is up, and the network when it is gone, without a pause", async (t) => {
+test("the server relays signaling while it is up, and the overlay when it is gone, without a pause", async (t) => {
   const { join, carried } = stage(t);
   const signaling = new MemoryNetwork();
   const far = await join({ signaling });
   await waitFor(async () => (await join()).named.includes(far.peer));
   const near = await join({ signaling });
-  await waitFor(() => near.tracker.network.knows(far.peer));
+  await waitFor(() => near.tracker.overlay.knows(far.peer));
   near.tracker.introduce({ to: far.peer, content, dial, signal });
   await far.log.until("introduction");
   assert.equal(carried(), 0);
@@ -119,7 +119,7 @@ test("a page without the server meets one that has it, and the answer takes the 
   const { join } = stage(t);
   const near = await join();
   const far = await join({ signaling: new MemoryNetwork() });
-  await waitFor(() => far.tracker.network.knows(near.peer));
+  await waitFor(() => far.tracker.overlay.knows(near.peer));
   far.tracker.introduce({ to: near.peer, content, dial, signal });
   await near.log.until("introduction");
   near.tracker.introduce({ to: far.peer, content, dial, signal: { type: "answer" } });
@@ -133,7 +133,7 @@ test("a browser that makes no certificate says so, and the server does alone", a
   assert.deepEqual(log.received, [{ on: "refused", code: "unsupported-browser" }, { on: "up" }]);
 });
 
-test("beside a server the network names two peers, none as complete, and all when the server is gone", async (t) => {
+test("beside a server the overlay names two peers, none as complete, and all when the server is gone", async (t) => {
   const { world } = stage(t);
   for (let count = 0; count < 5; count++) {
     const { tracker, log } = world.join();
@@ -161,7 +161,7 @@ test("an offer that is not answered ends its dial, and its holder is forgotten",
   await far.log.until("introduction");
   skippedMs = 5000;
   await near.log.until("unknown-peer");
-  assert.ok(!near.tracker.network.knows(far.peer));
+  assert.ok(!near.tracker.overlay.knows(far.peer));
 });
 
 test("beside a silent server files wait for the super peer, and no longer than for its answer", async (t) => {

@@ -1,19 +1,19 @@
 import type { PeerId } from "../../../base/ids.ts";
 import { History } from "./history.ts";
-import type { ChainEffect, ChainInput, Head, SignedLink } from "./io.ts";
+import type { ChainEffect, ChainInput, Head, SignedEntry } from "./io.ts";
 import type { Message, Position, Route } from "./messages.ts";
 import { GIVE_UP_MS, type Need, Needs } from "./needs.ts";
 import { isAt, type Neighbour, through, upstream } from "./neighbours.ts";
 
-/** Between an answer without a link and the next question, however many neighbours ask. */
+/** Between an empty response and the next request, however many neighbours ask. */
 export const PAUSE_MS = 150;
-/** For neighbours alone it doubles after this many such answers: they must not make us poll the origin. */
+/** For neighbours alone it doubles after this many such responses: they must not make us poll the origin. */
 const QUICK_SEARCHES = 3;
-const MOST_PAUSE_MS = 2000;
-/** Better routes that are passed on for one link. Honest swarms need about the logarithm of their size. */
-const MOST_REROUTES = 16;
+const MAX_PAUSE_MS = 2000;
+/** Better routes that are forwarded for one entry. Honest swarms need about the logarithm of their size. */
+const MAX_REROUTES = 16;
 
-/** The search for the link after our head. */
+/** The search for the entry after our head. */
 type Search =
   | { readonly type: "idle"; readonly since: number }
   | { readonly type: "asking"; readonly whom: Neighbour; readonly since: number }
@@ -24,8 +24,8 @@ const IDLE: Search = { type: "idle", since: Number.NEGATIVE_INFINITY };
 /**
  * Decides all about a live stream's chain, and does nothing itself, like the engine.
  *
- * Whoever got a link from the origin sends it on with its own rank. The next link is asked for along the way that the
- * highest rank came, so one peer asks the origin for the whole swarm. Each link lays these routes anew.
+ * A peer that got an entry from the origin forwards it with its own rank. The next entry is requested along the route to
+ * the highest rank, so one peer fetches from the origin for the whole swarm. Each entry rebuilds these routes.
  */
 export class Follower {
   readonly #self: PeerId;
@@ -39,7 +39,7 @@ export class Follower {
   #route: Route;
   /** Since our head last moved. */
   #reroutes = 0;
-  #vainSearches = 0;
+  #failedSearches = 0;
   #hasFetched = false;
   #search = IDLE;
   #uploads = true;
@@ -93,7 +93,7 @@ export class Follower {
       case "message":
         return this.#onMessage(input.peer, input.message);
       case "fetched":
-        return this.#onFetched(input.after, input.links);
+        return this.#onFetched(input.after, input.entries);
       default:
         return input satisfies never;
     }
@@ -102,7 +102,7 @@ export class Follower {
   #plan(): void {
     const now = this.#now;
     this.#giveUp(({ giveUpAt }) => now >= giveUpAt || this.#standing !== "followed");
-    if (!this.#serves) this.#answer("cannot");
+    if (!this.#serves) this.#respond("cannot");
     if (this.#search.type === "asking") {
       const { whom } = this.#search;
       if (this.#neighbours.get(whom.peer) !== whom || !isAt(whom.at, this.#at)) this.#search = IDLE;
@@ -122,11 +122,12 @@ export class Follower {
   /** When the search takes its next step. */
   get #searchAt(): number {
     const search = this.#search;
-    if (search.type === "asking") return search.since + Math.min(GIVE_UP_MS, this.#needs.least("patienceMs"));
+    if (search.type === "asking")
+      return search.since + Math.min(GIVE_UP_MS, this.#needs.least("neighbourTimeoutMs"));
     const isWanted = this.#needs.size > 0 || [...this.#neighbours.values()].some(({ isAsking }) => isAsking);
     if (search.type !== "idle" || !isWanted) return Number.POSITIVE_INFINITY;
-    const doublings = this.#needs.size > 0 ? 0 : Math.max(0, this.#vainSearches - QUICK_SEARCHES);
-    return search.since + Math.min(MOST_PAUSE_MS, PAUSE_MS * 2 ** doublings);
+    const doublings = this.#needs.size > 0 ? 0 : Math.max(0, this.#failedSearches - QUICK_SEARCHES);
+    return search.since + Math.min(MAX_PAUSE_MS, PAUSE_MS * 2 ** doublings);
   }
 
   #doWithout(neighbour: Neighbour): void {
@@ -140,12 +141,12 @@ export class Follower {
     this.#effects.push({ type: "fetch", after: this.#at });
   }
 
-  #onFetched(after: Position, links: readonly SignedLink[] | undefined): void {
+  #onFetched(after: Position, entries: readonly SignedEntry[] | undefined): void {
     const search = this.#search;
     const isAwaited = search.type === "fetching" && isAt(after, this.#at);
-    for (const link of links ?? []) this.#take(link, this.#ownRoute);
+    for (const entry of entries ?? []) this.#take(entry, this.#ownRoute);
     if (!isAwaited) return;
-    if (isAt(after, this.#at)) return this.#endSearch(links?.length === 0 ? "not-yet" : "cannot");
+    if (isAt(after, this.#at)) return this.#endSearch(entries?.length === 0 ? "not-yet" : "cannot");
     if (!search.insteadOf) return;
     search.insteadOf.misses++;
     search.insteadOf.missedAt = this.#now;
@@ -153,15 +154,15 @@ export class Follower {
 
   #endSearch(result: "not-yet" | "cannot"): void {
     this.#search = { type: "idle", since: this.#now };
-    this.#vainSearches++;
-    this.#answer(result);
+    this.#failedSearches++;
+    this.#respond(result);
     // Only a manifest can say that a name still means what it meant.
     this.#giveUp(({ isDoubt }) => isDoubt || result === "cannot");
   }
 
   #onListed(need: number): void {
     const isFirst = this.#route.hops === 0;
-    const afterMs = isFirst ? 0 : this.#needs.holdMs(need, this.#rank + need, this.#now);
+    const afterMs = isFirst ? 0 : this.#needs.jitterMs(need, this.#rank + need, this.#now);
     this.#needs.listed(need);
     this.#effects.push({ type: "release", need, afterMs });
   }
@@ -182,13 +183,13 @@ export class Follower {
     this.#moved(this.#ownRoute);
   }
 
-  #onMessage(peer: PeerId, message: Message<SignedLink | "wrong">): void {
+  #onMessage(peer: PeerId, message: Message<SignedEntry | "wrong">): void {
     if (message.kind === "head") return this.#onHead(peer, message);
     const neighbour = this.#neighbours.get(peer);
     // It crossed our newer head, which says all.
     if (!neighbour || !isAt(message, this.#at)) return;
     // "Not yet" may be a lie, so the origin is asked once while the player can still wait.
-    const isBelieved = this.#hasFetched || this.#now < this.#needs.least("impatientAt");
+    const isBelieved = this.#hasFetched || this.#now < this.#needs.least("neighbourDeadline");
     if (message.kind === "ask") neighbour.isAsking = true;
     else if (this.#search.type !== "asking" || this.#search.whom !== neighbour) return;
     else if (message.kind === "not-yet" && isBelieved) this.#endSearch("not-yet");
@@ -197,7 +198,7 @@ export class Follower {
 
   #onHead(
     peer: PeerId,
-    { chain, number, route, link }: Message<SignedLink | "wrong"> & { kind: "head" },
+    { chain, number, route, entry }: Message<SignedEntry | "wrong"> & { kind: "head" },
   ): void {
     const known = this.#neighbours.get(peer);
     const told = { at: { chain, number }, route };
@@ -211,35 +212,36 @@ export class Follower {
       missedAt: 0,
     };
     this.#neighbours.set(peer, neighbour);
-    // The links that we lack may be older than its head.
+    // The entries that we lack may be older than its head.
     if (chain !== neighbour.at.chain || number >= neighbour.at.number) Object.assign(neighbour, told);
-    // A link of another chain cannot be judged: one of us has not seen yet that the publisher was restarted.
-    if (link && chain === this.#at.chain) {
-      if (link === "wrong" || link.number !== number) return this.#cut(peer, "a wrong link");
+    // An entry of another chain cannot be judged: one of us has not seen yet that the publisher was restarted.
+    if (entry && chain === this.#at.chain) {
+      if (entry === "wrong" || entry.number !== number)
+        return this.#disconnect(peer, "an invalid chain entry");
       if (number > Math.max(this.#at.number, neighbour.received) + 1)
-        return this.#cut(peer, "a gap in the chain");
+        return this.#disconnect(peer, "a gap in the chain");
       if (number > this.#at.number) neighbour.misses = 0;
-      this.#take(link, through(route));
+      this.#take(entry, through(route));
     }
-    if (link) neighbour.received = number;
-    if (isAt(told.at, this.#at) && route.rank > this.#route.rank && this.#reroutes++ < MOST_REROUTES) {
+    if (entry) neighbour.received = number;
+    if (isAt(told.at, this.#at) && route.rank > this.#route.rank && this.#reroutes++ < MAX_REROUTES) {
       this.#route = through(route);
       this.#tellAll();
     }
     // Our first head may have come before its script.
-    else if (known) this.#sendLinks(neighbour);
+    else if (known) this.#sendEntries(neighbour);
     else this.#tell(neighbour);
   }
 
-  #take(link: SignedLink, route: Route): void {
-    if (this.#standing !== "followed" || link.chain !== this.#at.chain) return;
-    if (this.#isFork(link) || link.number !== this.#at.number + 1) return;
-    this.#history.advance(link, this.#now);
-    this.#effects.push({ type: "list", resources: link.resources });
+  #take(entry: SignedEntry, route: Route): void {
+    if (this.#standing !== "followed" || entry.chain !== this.#at.chain) return;
+    if (this.#isFork(entry) || entry.number !== this.#at.number + 1) return;
+    this.#history.advance(entry, this.#now);
+    this.#effects.push({ type: "list", resources: entry.resources });
     this.#moved(route);
   }
 
-  /** Whoever brings the other story is honest: only the publisher can sign one. */
+  /** The sender of a conflicting entry is honest: only the publisher can sign one. */
   #isFork(head: Head): boolean {
     if (!this.#history.contradicts(head)) return false;
     this.#standing = "forked";
@@ -252,7 +254,7 @@ export class Follower {
   #moved(route: Route): void {
     this.#route = route;
     this.#reroutes = 0;
-    this.#vainSearches = 0;
+    this.#failedSearches = 0;
     this.#hasFetched = false;
     this.#search = IDLE;
     for (const neighbour of this.#neighbours.values()) {
@@ -270,27 +272,27 @@ export class Follower {
   #tell(neighbour: Neighbour): void {
     const { number } = this.#at;
     const { sent } = neighbour;
-    this.#sendLinks(neighbour);
+    this.#sendEntries(neighbour);
     if (sent === number || neighbour.sent !== number) this.#sendHead(neighbour.peer, number);
   }
 
-  /** Each link once, and only where it follows what the neighbour has. */
-  #sendLinks(neighbour: Neighbour): void {
+  /** Each entry once, and only where it follows what the neighbour has. */
+  #sendEntries(neighbour: Neighbour): void {
     while (this.#serves && neighbour.at.chain === this.#at.chain) {
       const number = Math.max(neighbour.at.number, neighbour.sent) + 1;
-      const link = this.#history.bytesOf(number);
-      if (!link) return;
+      const entry = this.#history.bytesOf(number);
+      if (!entry) return;
       neighbour.sent = number;
-      this.#sendHead(neighbour.peer, number, link);
+      this.#sendHead(neighbour.peer, number, entry);
     }
   }
 
-  #sendHead(peer: PeerId, number: number, link?: Uint8Array): void {
+  #sendHead(peer: PeerId, number: number, entry?: Uint8Array): void {
     const route = this.#serves ? this.#route : { rank: 0, hops: 0 };
-    this.#effects.push({ type: "send", peer, message: { kind: "head", ...this.#at, number, route, link } });
+    this.#effects.push({ type: "send", peer, message: { kind: "head", ...this.#at, number, route, entry } });
   }
 
-  #answer(kind: "not-yet" | "cannot"): void {
+  #respond(kind: "not-yet" | "cannot"): void {
     for (const one of this.#neighbours.values()) {
       if (one.isAsking) this.#effects.push({ type: "send", peer: one.peer, message: { kind, ...this.#at } });
       one.isAsking = false;
@@ -301,9 +303,9 @@ export class Follower {
     for (const need of this.#needs.giveUp(isChosen)) this.#effects.push({ type: "give-up", need });
   }
 
-  #cut(peer: PeerId, why: string): void {
+  #disconnect(peer: PeerId, why: string): void {
     this.#neighbours.delete(peer);
-    this.#effects.push({ type: "cut", peer, why });
+    this.#effects.push({ type: "disconnect", peer, why });
   }
 
   get #at(): Position {

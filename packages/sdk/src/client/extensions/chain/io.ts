@@ -2,15 +2,15 @@ import type { PeerId } from "../../../base/ids.ts";
 import type { Resource } from "../../../content/manifest.ts";
 import type { Message, Position } from "./messages.ts";
 
-/** A link as a manifest names it. */
+/** An entry as a manifest names it. */
 export interface Head extends Position {
   readonly hash: string;
   /** Seconds since the chain began. */
   readonly time: number;
 }
 
-/** A link whose signature is right. */
-export interface SignedLink extends Head {
+/** An entry with a valid signature. */
+export interface SignedEntry extends Head {
   readonly before: string;
   readonly resources: readonly Resource[];
   readonly bytes: Uint8Array;
@@ -30,19 +30,23 @@ export type ChainInput =
   | { readonly type: "listed"; readonly need: number }
   | { readonly type: "uploads"; readonly isAllowed: boolean }
   | { readonly type: "met" | "left"; readonly peer: PeerId }
-  | { readonly type: "message"; readonly peer: PeerId; readonly message: Message<SignedLink | "wrong"> }
-  /** The result of `fetch`; without links when it failed. */
-  | { readonly type: "fetched"; readonly after: Position; readonly links: readonly SignedLink[] | undefined };
+  | { readonly type: "message"; readonly peer: PeerId; readonly message: Message<SignedEntry | "wrong"> }
+  /** The result of `fetch`; without entries when it failed. */
+  | {
+      readonly type: "fetched";
+      readonly after: Position;
+      readonly entries: readonly SignedEntry[] | undefined;
+    };
 
 export type ChainEffect =
   | { readonly type: "send"; readonly peer: PeerId; readonly message: Message }
-  | { readonly type: "cut"; readonly peer: PeerId; readonly why: string }
-  /** Ask the origin for the links after this one. */
+  | { readonly type: "disconnect"; readonly peer: PeerId; readonly why: string }
+  /** Request the entries after this one from the origin. */
   | { readonly type: "fetch"; readonly after: Position }
   | { readonly type: "list"; readonly resources: readonly Resource[] }
-  /** The need is met; its request goes on after this time. */
+  /** The need is met; its request continues after this time. */
   | { readonly type: "release"; readonly need: number; readonly afterMs: number }
-  /** The manifest has to answer this need. */
+  /** This need falls back to the manifest. */
   | { readonly type: "give-up"; readonly need: number }
-  /** The publisher signed two stories, which differ at this number or before. */
+  /** The publisher signed two histories, which differ at this number or before. */
   | { readonly type: "fork"; readonly number: number };

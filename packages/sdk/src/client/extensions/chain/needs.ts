@@ -4,20 +4,20 @@ import { minute, second } from "../../../base/time.ts";
 /** After this time the manifest is loaded, whatever neighbours and caches say. */
 export const GIVE_UP_MS = second;
 /** Neighbours get half of the time that the player can wait, up to this. */
-export const MOST_PATIENCE_MS = 0.6 * second;
-const LEAST_REST_MS = 10 * second;
-const MOST_REST_MS = 5 * minute;
-/** A failure is made up for by four segments that links listed. */
+export const MAX_NEIGHBOUR_TIMEOUT_MS = 0.6 * second;
+const MIN_BACKOFF_MS = 10 * second;
+const MAX_BACKOFF_MS = 5 * minute;
+/** A failure is made up for by four segments that entries listed. */
 const FORGIVEN = 1 / 4;
-const MOST_FAILURES = 8;
-const MOST_NEEDS = 64;
-const MOST_HOLD_MS = 200;
+const MAX_FAILURES = 8;
+const MAX_NEEDS = 64;
+const MAX_JITTER_MS = 200;
 
 export interface Need {
   readonly until: number;
   readonly giveUpAt: number;
-  readonly patienceMs: number;
-  readonly impatientAt: number;
+  readonly neighbourTimeoutMs: number;
+  readonly neighbourDeadline: number;
   readonly isDoubt: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface Need {
 export class Needs {
   readonly #needs = new Map<number, Need>();
   #failures = 0;
-  #restUntil = 0;
+  #backoffUntil = 0;
   #hasGivenUp = false;
 
   get size(): number {
@@ -33,7 +33,7 @@ export class Needs {
   }
 
   /** Of all needs; `Infinity` without any. */
-  least(field: "giveUpAt" | "patienceMs" | "impatientAt"): number {
+  least(field: "giveUpAt" | "neighbourTimeoutMs" | "neighbourDeadline"): number {
     return Math.min(...Array.from(this.#needs.values(), (need) => need[field]));
   }
 
@@ -43,26 +43,27 @@ export class Needs {
     { until, isDoubt }: { readonly until: number; readonly isDoubt: boolean },
     now: number,
   ): boolean {
-    if (now < this.#restUntil || this.size === MOST_NEEDS) return false;
-    // A player that cannot wait has gone to the origin already; the link is for its next segment.
-    const patienceMs = until > now ? Math.min(MOST_PATIENCE_MS, (until - now) / 2) : MOST_PATIENCE_MS;
+    if (now < this.#backoffUntil || this.size === MAX_NEEDS) return false;
+    // A player that cannot wait has gone to the origin already; the entry is for its next segment.
+    const neighbourTimeoutMs =
+      until > now ? Math.min(MAX_NEIGHBOUR_TIMEOUT_MS, (until - now) / 2) : MAX_NEIGHBOUR_TIMEOUT_MS;
     this.#needs.set(id, {
       until,
       giveUpAt: now + GIVE_UP_MS,
-      patienceMs,
-      impatientAt: now + patienceMs,
+      neighbourTimeoutMs,
+      neighbourDeadline: now + neighbourTimeoutMs,
       isDoubt,
     });
     return true;
   }
 
   /**
-   * A link reaches all who wait at once, and each would fetch the segment before hearing that another does. So they go
-   * on at different times, drawn from `seed`, within a quarter of what they can still wait.
+   * Jitter. An entry reaches all waiting viewers together, and each would fetch the segment before learning that another
+   * is fetching it. So each continues after a delay drawn from `seed`, at most a quarter of its remaining wait.
    */
-  holdMs(id: number, seed: number, now: number): number {
+  jitterMs(id: number, seed: number, now: number): number {
     const leftMs = Math.max(0, (this.#needs.get(id)?.until ?? now) - now);
-    return (Math.min(MOST_HOLD_MS, leftMs / 4) * scramble(seed)) / 2 ** 32;
+    return (Math.min(MAX_JITTER_MS, leftMs / 4) * scramble(seed)) / 2 ** 32;
   }
 
   listed(id: number): void {
@@ -77,13 +78,13 @@ export class Needs {
     return ids;
   }
 
-  /** When manifests keep having what links did not bring, nobody waits for links, for longer each time. */
+  /** When manifests are repeatedly ahead of the chain, stops waiting for entries, with exponential backoff. */
   manifestCame(isAhead: boolean, now: number): void {
     if (this.#hasGivenUp && isAhead) {
       // Once is what a sleep costs.
       if (this.#failures > 0)
-        this.#restUntil = now + Math.min(MOST_REST_MS, LEAST_REST_MS * 2 ** (this.#failures - 1));
-      this.#failures = Math.min(MOST_FAILURES, this.#failures + 1);
+        this.#backoffUntil = now + Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (this.#failures - 1));
+      this.#failures = Math.min(MAX_FAILURES, this.#failures + 1);
     }
     this.#hasGivenUp = false;
   }

@@ -7,18 +7,18 @@ export interface Neighbour {
   readonly peer: PeerId;
   at: Position;
   route: Route;
-  /** The number of the last link that we sent it, and that it sent us. */
+  /** The number of the last entry that we sent it, and that it sent us. */
   sent: number;
   received: number;
-  /** It waits for our answer. */
+  /** It waits for our response. */
   isAsking: boolean;
-  /** How often in a row it was asked for a link that we then had to get from the origin, and when last. */
+  /** How often in a row it was asked for an entry that we then had to get from the origin, and when last. */
   misses: number;
   missedAt: number;
 }
 
 /** One miss may be a busy moment. */
-const MOST_MISSES = 2;
+const MAX_MISSES = 2;
 const SHUNNED_MS = minute;
 
 export function isAt(one: Position, other: Position): boolean {
@@ -27,7 +27,7 @@ export function isAt(one: Position, other: Position): boolean {
 
 /**
  * The neighbour that is nearest to the peer of highest rank; undefined when none is nearer than we are. All peers go by
- * one order, so questions do not run in circles.
+ * one order, so requests cannot loop.
  */
 export function upstream(
   neighbours: Iterable<Neighbour>,
@@ -36,7 +36,7 @@ export function upstream(
 ): Neighbour | undefined {
   let best: Neighbour | undefined;
   for (const one of neighbours) {
-    const isShunned = one.misses >= MOST_MISSES && now < one.missedAt + SHUNNED_MS;
+    const isShunned = one.misses >= MAX_MISSES && now < one.missedAt + SHUNNED_MS;
     if (isShunned || one.route.rank === 0 || !isAt(one.at, self.at)) continue;
     const { route, peer } = best ?? self;
     if ((one.route.rank - route.rank || route.hops - one.route.hops || Number(one.peer < peer)) > 0)

@@ -16,7 +16,7 @@ import {
 import type { LiveStream } from "../../../content/live-stream.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import { bodyOf } from "../../http.ts";
-import type { Head, SignedLink } from "./io.ts";
+import type { Head, SignedEntry } from "./io.ts";
 
 /** The manifest's. */
 export interface Source {
@@ -27,7 +27,7 @@ export interface Source {
 
 const FETCH_MS = 5 * second;
 
-/** The chain that a manifest names: fetches its links, and checks those from anywhere. */
+/** The chain that a manifest names: fetches its entries, and verifies entries from any source. */
 export class Publisher {
   readonly head: Head;
   readonly #source: Source;
@@ -54,7 +54,7 @@ export class Publisher {
     this.#key = key;
   }
 
-  async check(bytes: Uint8Array): Promise<SignedLink | "wrong"> {
+  async check(bytes: Uint8Array): Promise<SignedEntry | "wrong"> {
     try {
       const signed = new Uint8Array(signedBytes(this.#stream, bytes.subarray(0, -SIGNATURE_BYTES)));
       const [isSigned, hash] = await Promise.all([
@@ -62,12 +62,12 @@ export class Publisher {
         this.#source.hasher(signed),
       ]);
       if (!isSigned) return "wrong";
-      const link = readChainEntry(this.#stream, bytes);
+      const entry = readChainEntry(this.#stream, bytes);
       return {
-        ...link,
+        ...entry,
         chain: this.head.chain,
         hash: toBase64Url(hash),
-        before: toBase64Url(link.before),
+        before: toBase64Url(entry.before),
         bytes,
       };
     } catch {
@@ -76,11 +76,11 @@ export class Publisher {
   }
 
   /**
-   * The links after this one; undefined when the origin gives anything else.
+   * The entries after this one; undefined when the origin gives anything else.
    * @param attempt how often this tail was found empty. Caches may keep that response, so each attempt has a URL of its
    * own, which is the same for all viewers
    */
-  async fetch(after: number, attempt = 0): Promise<SignedLink[] | undefined> {
+  async fetch(after: number, attempt = 0): Promise<SignedEntry[] | undefined> {
     const { url, fetch } = this.#source;
     const name = tailName(this.head.chain, after);
     // Not `AbortSignal.timeout`, which Safari has from version 16.
@@ -91,14 +91,14 @@ export class Publisher {
       const { search } = new URL(url);
       const query = attempt > 0 ? `?fresh=${attempt}${search.replace("?", "&")}` : search;
       // Load balancers find the process that follows a stream by the whole URL. `Accept` needs no preflight, and
-      // `no-store` keeps links and manifest apart in the browser's cache.
+      // `no-store` keeps entries and manifest apart in the browser's cache.
       const response = await (this.#folder
         ? fetch(new URL(this.#folder + name + query, url).href, { signal })
         : fetch(url, { signal, cache: "no-store", headers: { accept: `${LINKS_TYPE}; after=${name}` } }));
       const tail = await tailOf(response);
       if (!tail) return undefined;
-      const links = await Promise.all(splitChainEntries(tail).map((link) => this.check(link)));
-      return links.every((link) => link !== "wrong") ? links : undefined;
+      const entries = await Promise.all(splitChainEntries(tail).map((entry) => this.check(entry)));
+      return entries.every((entry) => entry !== "wrong") ? entries : undefined;
     } catch {
       return undefined;
     } finally {
@@ -107,7 +107,7 @@ export class Publisher {
   }
 }
 
-/** Undefined for a refusal, and for more than links can be. */
+/** Undefined for an error status, and for a body larger than any tail. */
 async function tailOf(response: Response): Promise<Uint8Array | undefined> {
   if (!response.ok) {
     await response.body?.cancel();

@@ -10,7 +10,7 @@ import type { Manifest } from "../../../content/manifest.ts";
 import type { EngineEvent, Input } from "../../../engine/io.ts";
 import { deferred, sleep } from "../../../platform/timers.ts";
 import { Follower } from "./follower.ts";
-import type { ChainEffect, ChainInput, SignedLink } from "./io.ts";
+import type { ChainEffect, ChainInput, SignedEntry } from "./io.ts";
 import { type Position, readMessage, writeMessage } from "./messages.ts";
 import { Publisher, type Source } from "./publisher.ts";
 
@@ -47,12 +47,12 @@ export interface Sought {
 
 interface Connection {
   waitingBytes: number;
-  /** Its last link that was checked. */
+  /** Its last entry that was verified. */
   checked?: Position;
 }
 
-/** Of one peer's frames that wait to be checked, each counted 1 KiB larger. A page that wakes gets far less at once. */
-const MOST_WAITING_BYTES = 4 * MIB;
+/** Of one peer's frames that wait to be checked, each counted 1 KiB larger. A page that wakes gets a far smaller burst. */
+const MAX_WAITING_BYTES = 4 * MIB;
 /** With an older listing, a name may have been used more than once since. */
 const FRESH_MS = 8 * second;
 
@@ -64,7 +64,7 @@ export class ChainRunner {
   readonly #connections = new Map<PeerId, Connection>();
   readonly #needs = new Map<number, { readonly sought: Sought; readonly resolve: () => void }>();
   /** Undefined for a request with which the chain is done. */
-  readonly #answers = new WeakMap<Sought, Promise<void> | undefined>();
+  readonly #results = new WeakMap<Sought, Promise<void> | undefined>();
   readonly #inputs: ChainInput[] = [];
   #publisher: Publisher | undefined;
   #follower: Follower | undefined;
@@ -83,14 +83,14 @@ export class ChainRunner {
     this.loaded();
   }
 
-  /** When links last showed that the listing is up to date. */
+  /** When entries last showed that the listing is up to date. */
   get freshAt(): number {
     return this.#follower?.freshAt ?? 0;
   }
 
-  /** Settles when a link lists the segment, or none is waited for any more. Undefined: load the manifest. */
+  /** Settles when an entry lists the segment, or none is waited for any more. Undefined: load the manifest. */
   find(sought: Sought): Promise<void> | undefined {
-    if (!this.#follower || this.#answers.has(sought)) return this.#answers.get(sought);
+    if (!this.#follower || this.#results.has(sought)) return this.#results.get(sought);
     const { manifest, environment } = this.#parts;
     const { first, end } = manifest.geometry.indices;
     const isDoubt = sought.known !== undefined;
@@ -99,9 +99,9 @@ export class ChainRunner {
     const { promise, resolve } = deferred();
     const need = ++this.#lastNeed;
     this.#needs.set(need, { sought, resolve });
-    this.#answers.set(sought, promise);
+    this.#results.set(sought, promise);
     this.#step({ type: "needed", need, until: sought.until, isDoubt });
-    return this.#answers.get(sought);
+    return this.#results.get(sought);
   }
 
   /** A manifest was loaded. */
@@ -141,39 +141,39 @@ export class ChainRunner {
 
   #receive(peer: PeerId, data: Uint8Array): void {
     const message = readMessage(data);
-    if (!message) return this.#perform({ type: "cut", peer, why: "a malformed chain frame" });
+    if (!message) return this.#perform({ type: "disconnect", peer, why: "a malformed chain frame" });
     const connection = this.#connections.get(peer) ?? { waitingBytes: 0 };
     this.#connections.set(peer, connection);
     connection.waitingBytes += data.length + KIB;
-    if (connection.waitingBytes > MOST_WAITING_BYTES)
-      return this.#perform({ type: "cut", peer, why: "too many chain frames" });
+    if (connection.waitingBytes > MAX_WAITING_BYTES)
+      return this.#perform({ type: "disconnect", peer, why: "too many chain frames" });
     const isOpen = () => this.#connections.get(peer) === connection;
     this.#checks = this.#checks.then(async () => {
       if (!isOpen()) return;
-      const link =
-        message.kind === "head" && message.link
-          ? await this.#check(connection, message, message.link)
+      const entry =
+        message.kind === "head" && message.entry
+          ? await this.#check(connection, message, message.entry)
           : undefined;
       connection.waitingBytes -= data.length + KIB;
       if (isOpen())
         this.#step({
           type: "message",
           peer,
-          message: message.kind === "head" ? { ...message, link } : message,
+          message: message.kind === "head" ? { ...message, entry } : message,
         });
     });
   }
 
-  /** All peers share one queue, so none may fill it with checks that can neither bring a link nor end its connection. */
+  /** All peers share one queue, so none may fill it with checks that can neither bring an entry nor end its connection. */
   async #check(
     connection: Connection,
     { chain, number }: Position,
-    link: Uint8Array,
-  ): Promise<SignedLink | "wrong" | undefined> {
+    entry: Uint8Array,
+  ): Promise<SignedEntry | "wrong" | undefined> {
     if (chain !== this.#publisher?.head.chain) return "wrong";
     if (chain === connection.checked?.chain && number <= connection.checked.number) return undefined;
     connection.checked = { chain, number };
-    return this.#publisher.check(link);
+    return this.#publisher.check(entry);
   }
 
   /** An input that an effect causes waits until all effects of the present one are performed. */
@@ -207,7 +207,7 @@ export class ChainRunner {
         const frame = { type: "chain", handle: 0, request: 0, data: writeMessage(effect.message) } as const;
         return this.#input({ type: "send", peer: effect.peer, frame });
       }
-      case "cut":
+      case "disconnect":
         return this.#input({ type: "malformed", peer: effect.peer, error: violation(effect.why) });
       case "fetch": {
         const { after } = effect;
@@ -215,7 +215,7 @@ export class ChainRunner {
         this.#fetched = { tail, attempt: tail === this.#fetched.tail ? this.#fetched.attempt + 1 : 0 };
         return void this.#publisher
           ?.fetch(after.number, this.#fetched.attempt)
-          .then((links) => this.#step({ type: "fetched", after, links }));
+          .then((entries) => this.#step({ type: "fetched", after, entries }));
       }
       case "list":
         manifest.grow({ base: undefined, live: manifest.live, resources: effect.resources });
@@ -227,7 +227,7 @@ export class ChainRunner {
         void this.#needs.get(effect.need)?.sought.load();
         return this.#settle(effect.need);
       case "fork": {
-        const message = `The publisher of ${file.url} signed two different listings up to link ${effect.number}. Restart it, which makes a new key; until then this page uses the manifest alone.`;
+        const message = `The publisher of ${file.url} signed two different listings up to chain entry ${effect.number}. Restart it to generate a new key; until then this page falls back to the manifest.`;
         return problem(new RivuletError("manifest-untrusted", message));
       }
       default:
@@ -239,7 +239,7 @@ export class ChainRunner {
     const need = this.#needs.get(id);
     if (!need) return;
     this.#needs.delete(id);
-    this.#answers.set(need.sought, undefined);
+    this.#results.set(need.sought, undefined);
     void sleep(afterMs).then(need.resolve);
   }
 

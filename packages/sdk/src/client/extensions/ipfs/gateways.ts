@@ -8,7 +8,7 @@ import { parseUrl } from "../../../platform/urls.ts";
 import { bodyOf } from "../../http.ts";
 import { type Cid, formatCid, hashOf, isRaw } from "./blocks.ts";
 
-const MOST_GATEWAYS = 8;
+const MAX_GATEWAYS = 8;
 
 /**
  * The gateways' URLs, without `/ipfs/` at their end. `name`: that of the option.
@@ -17,9 +17,9 @@ const MOST_GATEWAYS = 8;
 export function checkGateways(given: unknown, name: string, pageUrl = ""): string[] {
   const bad = new RivuletError(
     "bad-option",
-    `IPFS needs ${name}: 1 to ${MOST_GATEWAYS} URLs such as https://gateway.example, without query or password. There is no default.`,
+    `IPFS needs ${name}: 1 to ${MAX_GATEWAYS} URLs such as https://gateway.example, without query or password. There is no default.`,
   );
-  if (!Array.isArray(given) || given.length === 0 || given.length > MOST_GATEWAYS) throw bad;
+  if (!Array.isArray(given) || given.length === 0 || given.length > MAX_GATEWAYS) throw bad;
   return given.map((text: unknown) => {
     // A bare host name would be taken for a folder beside the page.
     const url = typeof text === "string" && /^(https?:)?\//i.test(text) && parseUrl(text, pageUrl);
@@ -36,7 +36,7 @@ export interface GatewayParts {
   readonly problem: (error: RivuletError) => void;
 }
 
-/** In each round all gateways are asked in turn. The second waits longer: a gateway may have to find the block first. */
+/** In each round all gateways are asked in turn. The second round waits longer: a gateway may have to find the block first. */
 const ROUNDS = [
   { pauseMs: 0, silenceMs: 5 * second },
   { pauseMs: second / 2, silenceMs: 20 * second },
@@ -44,7 +44,7 @@ const ROUNDS = [
 /** Less than this counts as silence, or a byte now and then would hold a request for ever. */
 const PROGRESS_BYTES = 16 * KIB;
 /** Browsers queue further requests to a host, which would look like silence. */
-const REQUESTS_AT_ONCE = 6;
+const MAX_CONCURRENT_REQUESTS = 6;
 
 interface Failure {
   readonly code: "origin-failed" | "integrity-mismatch";
@@ -70,35 +70,35 @@ export class Gateways {
 
   /** @throws RivuletError `origin-failed`, which says what each gateway did, or `aborted`. */
   async block(cid: Cid, signal?: AbortSignal): Promise<Uint8Array> {
-    if (this.#requests++ >= REQUESTS_AT_ONCE) await new Promise<void>((go) => this.#waiting.push(go));
+    if (this.#requests++ >= MAX_CONCURRENT_REQUESTS) await new Promise<void>((go) => this.#waiting.push(go));
     try {
-      return await this.#askInTurn(cid, signal);
+      return await this.#requestInTurn(cid, signal);
     } finally {
       this.#requests--;
       this.#waiting.shift()?.();
     }
   }
 
-  async #askInTurn(cid: Cid, signal: AbortSignal | undefined): Promise<Uint8Array> {
+  async #requestInTurn(cid: Cid, signal: AbortSignal | undefined): Promise<Uint8Array> {
     const failures = new Map<string, Failure>();
     for (const { pauseMs, silenceMs } of ROUNDS) {
       await sleep(pauseMs);
       for (const gateway of [...this.#order]) {
         // The piece store keeps leaves. The browser's cache keeps nodes, and may have kept a wrong one.
         const cache = isRaw(cid) ? "no-store" : failures.has(gateway) ? "reload" : "default";
-        const answer = !signal?.aborted && (await this.#ask(gateway, cid, { cache, silenceMs, signal }));
-        if (!answer || signal?.aborted) throw new RivuletError("aborted", "The fetch was aborted.");
-        if (answer instanceof Uint8Array) {
+        const result = !signal?.aborted && (await this.#request(gateway, cid, { cache, silenceMs, signal }));
+        if (!result || signal?.aborted) throw new RivuletError("aborted", "The fetch was aborted.");
+        if (result instanceof Uint8Array) {
           this.#report(failures, gateway);
-          return answer;
+          return result;
         }
-        failures.set(gateway, answer);
+        failures.set(gateway, result);
         this.#order.delete(gateway);
         this.#order.add(gateway);
       }
     }
     const all = [...failures].map(([gateway, { what }]) => `${gateway} ${what}`).sort();
-    throw new RivuletError("origin-failed", `No gateway gives ${formatCid(cid)}: ${all.join("; ")}.`);
+    throw new RivuletError("origin-failed", `No gateway returned ${formatCid(cid)}: ${all.join("; ")}.`);
   }
 
   #report(failures: ReadonlyMap<string, Failure>, good: string): void {
@@ -111,7 +111,7 @@ export class Gateways {
     }
   }
 
-  async #ask(
+  async #request(
     gateway: string,
     cid: Cid,
     { cache, silenceMs, signal }: { cache: RequestCache; silenceMs: number; signal: AbortSignal | undefined },
@@ -127,7 +127,7 @@ export class Gateways {
         cache,
         signal: request.signal,
       });
-      if (!response.ok) return { code: "origin-failed", what: `answered ${response.status}` };
+      if (!response.ok) return { code: "origin-failed", what: `returned HTTP ${response.status}` };
       const parts: Uint8Array[] = [];
       let length = 0;
       let lengthAtTimer = 0;

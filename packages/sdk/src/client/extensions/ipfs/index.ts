@@ -20,8 +20,8 @@ export { VERSION as version } from "../../../base/version.ts";
  */
 
 const CACHED_NODES_BYTES = 4 * MIB;
-/** Each piece is a request of its own, so the next ones are asked for early. */
-const PIECES_AT_ONCE = 3;
+/** Each piece is a request of its own, so the next ones are prefetched. */
+const CONCURRENT_PIECES = 3;
 
 /** The part of a manifest in use that an origin needs. */
 interface Listed {
@@ -53,7 +53,7 @@ export class Ipfs {
     this.#problem = problem;
   }
 
-  /** Stands for the `fetch` of the manifest `ipfs://CID`. It takes no signal: each block has its own time limit. */
+  /** Replaces the `fetch` of the manifest `ipfs://CID`. It takes no signal: each block has its own time limit. */
   readonly manifest = async (url: string): Promise<Response> => {
     try {
       this.#manifestText ??= formatManifest(await manifestOf(checkCid(url), this.#source()));
@@ -69,9 +69,9 @@ export class Ipfs {
       fetch: async ({ url, start, end, signal, onAnswer, onBytes }) => {
         const index = manifest.find(url);
         if (index === undefined)
-          throw new RivuletError("origin-failed", `${url} is left out.`, { cause: 404 });
+          throw new RivuletError("origin-failed", `${url} is not in the manifest.`, { cause: 404 });
         const resource = manifest.resource(index);
-        // Now, because a block is whole when it comes: measured from then on, the line would seem infinitely fast.
+        // Now, because a block is whole when it comes: measured from then on, the bandwidth would seem infinite.
         onAnswer({ kind: end === undefined ? "whole" : "range" });
         for await (const bytes of this.#read(resource, { start, end: end ?? resource.sizeBytes }, signal))
           await onBytes(bytes);
@@ -80,7 +80,7 @@ export class Ipfs {
   }
 
   /**
-   * Stands for the page's own `fetch` of an `ipfs:` URL, where the engine does not answer.
+   * Replaces the page's own `fetch` of an `ipfs:` URL, where the engine does not handle it.
    * @throws the signal's reason, or a RivuletError.
    */
   async fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
@@ -133,16 +133,16 @@ export class Ipfs {
     signal?: AbortSignal,
   ): AsyncGenerator<Uint8Array> {
     const { pieceBytes } = resource;
-    const asked: Promise<Uint8Array>[] = [];
+    const pending: Promise<Uint8Array>[] = [];
     let next = Math.floor(start / pieceBytes);
     for (let offset = next * pieceBytes; offset < end; offset += pieceBytes) {
-      while (asked.length < PIECES_AT_ONCE && next * pieceBytes < end) {
+      while (pending.length < CONCURRENT_PIECES && next * pieceBytes < end) {
         const piece = this.#piece(resource, next++, signal);
         // Nobody waits for it when an earlier one fails.
         piece.catch(() => undefined);
-        asked.push(piece);
+        pending.push(piece);
       }
-      yield ((await asked.shift()) as Uint8Array).subarray(Math.max(0, start - offset), end - offset);
+      yield ((await pending.shift()) as Uint8Array).subarray(Math.max(0, start - offset), end - offset);
     }
   }
 

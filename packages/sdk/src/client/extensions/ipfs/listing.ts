@@ -68,7 +68,7 @@ export async function findFile(root: Cid, path: string, source: BlockSource): Pr
   return (await new Walk(root, source, path).resources()).find((resource) => resource.path === path);
 }
 
-/** A block, and its place among the files. */
+/** A block, and its position among the files. */
 interface Visit {
   readonly cid: Cid;
   readonly path: string;
@@ -85,7 +85,7 @@ const LIMITS = {
   names: MAX_RESOURCES,
   "bytes of nodes and paths": MAX_MANIFEST_BYTES / 2,
 };
-const NODES_AT_ONCE = 6;
+const CONCURRENT_NODES = 6;
 
 /** Reads the nodes below a CID level by level. Leaves are not fetched: their CIDs are the pieces' hashes. */
 class Walk {
@@ -108,7 +108,7 @@ class Walk {
   async resources(): Promise<Resource[]> {
     while (this.#next.length > 0) {
       this.#spend("levels");
-      await forEachConcurrently(this.#next.splice(0), NODES_AT_ONCE, (visit) => this.#visit(visit));
+      await forEachConcurrently(this.#next.splice(0), CONCURRENT_NODES, (visit) => this.#visit(visit));
     }
     const resources: Resource[] = [];
     for (const path of [...this.#leaves.keys()].sort()) resources.push(await this.#resource(path));
@@ -156,7 +156,7 @@ class Walk {
       if (this.#onlyPath !== undefined && !`${this.#onlyPath}/`.startsWith(`${path}/`)) continue;
       // A seeder opens these paths on its disk.
       if (/^\.{0,2}$|[/\\\0]/.test(name) || seen.has(name) || path.length > MAX_PATH_LENGTH)
-        throw this.#refuse(path, "has a name that is unsafe, too long or there twice: rename it");
+        throw this.#refuse(path, "has a name that is unsafe, too long or duplicated: rename it");
       seen.add(name);
       this.#spend("names");
       this.#spend("bytes of nodes and paths", path.length);
@@ -164,9 +164,9 @@ class Walk {
     }
   }
 
-  #follow(cid: Cid | undefined, place: Omit<Visit, "cid">): void {
-    if (!cid) throw this.#refuse(place.path, "has a CID that is not of version 1 with SHA-256");
-    this.#next.push({ cid, ...place });
+  #follow(cid: Cid | undefined, position: Omit<Visit, "cid">): void {
+    if (!cid) throw this.#refuse(position.path, "has a CID that is not of version 1 with SHA-256");
+    this.#next.push({ cid, ...position });
   }
 
   async #node({ cid, path }: Visit): Promise<DagNode> {
@@ -191,7 +191,7 @@ class Walk {
     let sizeBytes = 0;
     for (const leaf of leaves) {
       if (sizeBytes % pieceBytes > 0 || leaf.sizeBytes > pieceBytes)
-        throw this.#refuse(path, "is not cut into chunks of one size, a power of two from 64 KiB to 4 MiB");
+        throw this.#refuse(path, "is not split into chunks of one size, a power of two from 64 KiB to 4 MiB");
       sizeBytes += leaf.sizeBytes;
     }
     const hashes = concatBytes(leaves.map(({ cid }) => hashOf(cid)));

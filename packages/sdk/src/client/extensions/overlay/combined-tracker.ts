@@ -15,13 +15,13 @@ interface CombinedTrackerParts extends OverlayTrackerParts {
   readonly isRelayed?: boolean;
 }
 
-type Way = "server" | "network";
+type Channel = "server" | "overlay";
 type State = "connecting" | "up" | "down";
 
 /** The last one of a content. */
 interface Announce {
   readonly announcement: Announcement;
-  /** How many more of the network's candidates the engine may get. */
+  /** How many more of the overlay's candidates the engine may get. */
   room: number;
   /** When the server wants the next one, by `now`. */
   dueAt?: number;
@@ -29,18 +29,18 @@ interface Announce {
 
 /** Anybody can invent holders. Beside a server they get no more than this many of the engine's six dials. */
 const BESIDE_SERVER = 2;
-const MOST_KEPT = 512;
+const MAX_KEPT = 512;
 
-/** The signaling server and the network as one tracker, which is up while either is. The server goes first. */
+/** The signaling server and the overlay as one tracker, which is up while either is. The server is preferred. */
 export class CombinedTracker implements Tracker {
-  readonly network: OverlayTracker;
+  readonly overlay: OverlayTracker;
   readonly #server: Tracker | undefined;
   readonly #events: TrackerEvents;
-  readonly #states: Record<Way, State>;
-  /** All signals of a dial take the way of its offer. */
-  readonly #ways = new Map<DialId, Way>();
-  /** Peers that the server has named, and by which way each has last sent a signal. */
-  readonly #knownBy = new Map<PeerId, Way>();
+  readonly #states: Record<Channel, State>;
+  /** All signals of a dial use the same channel as its offer. */
+  readonly #channels = new Map<DialId, Channel>();
+  /** Peers that the server has named, and the channel of each peer's last signal. */
+  readonly #knownBy = new Map<PeerId, Channel>();
   readonly #announces = new Map<ContentId, Announce>();
   readonly #serverHeard = deferred();
   readonly #now: () => number;
@@ -48,39 +48,39 @@ export class CombinedTracker implements Tracker {
   constructor(parts: CombinedTrackerParts, events: TrackerEvents) {
     this.#events = events;
     this.#now = parts.now;
-    this.#states = { server: parts.server ? "connecting" : "down", network: "connecting" };
+    this.#states = { server: parts.server ? "connecting" : "down", overlay: "connecting" };
     this.#server = parts.server?.(this.#listen("server"));
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
     const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
-    this.network = new OverlayTracker({ ...parts, endpoint }, this.#listen("network"));
+    this.overlay = new OverlayTracker({ ...parts, endpoint }, this.#listen("overlay"));
     // Files wait for a super peer as if it had been reached: its dial gives no sign before it is done.
     queueMicrotask(() => events.onReached());
   }
 
-  /** Whether the network brought this peer's last offer. */
+  /** Whether the overlay relayed this peer's last offer. */
   isCarried(peer: PeerId): boolean {
-    return this.#knownBy.get(peer) === "network";
+    return this.#knownBy.get(peer) === "overlay";
   }
 
   announce(content: ContentId, announcement: Announcement): void {
     this.#announces.set(content, { announcement, room: BESIDE_SERVER });
     this.#server?.announce(content, announcement);
-    this.network.announce(content, announcement);
+    this.overlay.announce(content, announcement);
   }
 
   leave(content: ContentId): void {
     this.#announces.delete(content);
     this.#server?.leave(content);
-    this.network.leave(content);
+    this.overlay.leave(content);
   }
 
-  introduce(introduction: Parameters<Tracker["introduce"]>[0]): void {
-    const { to, dial } = introduction;
+  introduce(message: Parameters<Tracker["introduce"]>[0]): void {
+    const { to, dial } = message;
     const byServer =
-      this.#states.server === "up" && (this.#knownBy.get(to) === "server" || !this.network.knows(to));
-    const way = this.#ways.get(dial) ?? (byServer ? "server" : "network");
-    keep(this.#ways, dial, way);
-    (way === "server" ? this.#server : this.network)?.introduce(introduction);
+      this.#states.server === "up" && (this.#knownBy.get(to) === "server" || !this.overlay.knows(to));
+    const channel = this.#channels.get(dial) ?? (byServer ? "server" : "overlay");
+    keep(this.#channels, dial, channel);
+    (channel === "server" ? this.#server : this.overlay)?.introduce(message);
   }
 
   check(): void {
@@ -93,15 +93,15 @@ export class CombinedTracker implements Tracker {
 
   close(): void {
     this.#server?.close();
-    this.network.close();
+    this.overlay.close();
   }
 
   get #state(): State {
-    const { server, network } = this.#states;
-    return server === "up" || network === "down" ? server : network;
+    const { server, overlay } = this.#states;
+    return server === "up" || overlay === "down" ? server : overlay;
   }
 
-  /** The network only adds to a server that may answer: it does not set the pace of announces. */
+  /** While the server may still respond, the overlay only adds candidates and does not set the announce interval. */
   #onFound(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void {
     const announce = this.#announces.get(content);
     if (!announce || this.#states.server === "down")
@@ -113,11 +113,11 @@ export class CombinedTracker implements Tracker {
       this.#events.onPeers(content, added, announce.dueAt ? announce.dueAt - this.#now() : intervalMs);
   }
 
-  #listen(way: Way): TrackerEvents {
+  #listen(channel: Channel): TrackerEvents {
     const events = this.#events;
     const become = (state: State) => {
       const before = this.#state;
-      this.#states[way] = state;
+      this.#states[channel] = state;
       if (this.#state !== before) events[this.#state === "up" ? "onUp" : "onDown"]();
     };
     return {
@@ -126,24 +126,24 @@ export class CombinedTracker implements Tracker {
       onDown: () => {
         this.#serverHeard.resolve();
         become("down");
-        if (way === "server" && this.#states.network === "up")
+        if (channel === "server" && this.#states.overlay === "up")
           for (const [content, { announcement }] of this.#announces)
-            this.network.announce(content, announcement);
+            this.overlay.announce(content, announcement);
       },
       onPeers: (content, candidates, intervalMs) => {
-        if (way === "network") return this.#onFound(content, candidates, intervalMs);
+        if (channel === "overlay") return this.#onFound(content, candidates, intervalMs);
         this.#serverHeard.resolve();
-        for (const { peer } of candidates) keep(this.#knownBy, peer, way);
+        for (const { peer } of candidates) keep(this.#knownBy, peer, channel);
         const announce = this.#announces.get(content);
         if (announce) announce.dueAt = this.#now() + intervalMs;
         events.onPeers(content, candidates, intervalMs);
       },
-      onIntroduction: (introduction) => {
-        const { from, dial } = introduction;
-        if ((this.#ways.get(dial) ?? way) !== way) return;
-        keep(this.#ways, dial, way);
-        keep(this.#knownBy, from, way);
-        events.onIntroduction(introduction);
+      onIntroduction: (message) => {
+        const { from, dial } = message;
+        if ((this.#channels.get(dial) ?? channel) !== channel) return;
+        keep(this.#channels, dial, channel);
+        keep(this.#knownBy, from, channel);
+        events.onIntroduction(message);
       },
       onUnknownPeer: (peer, dial) => {
         this.#knownBy.delete(peer);
@@ -153,7 +153,7 @@ export class CombinedTracker implements Tracker {
   }
 }
 
-function keep<Key>(ways: Map<Key, Way>, key: Key, way: Way): void {
-  ways.set(key, way);
-  dropOldest(ways, MOST_KEPT);
+function keep<Key>(channels: Map<Key, Channel>, key: Key, channel: Channel): void {
+  channels.set(key, channel);
+  dropOldest(channels, MAX_KEPT);
 }

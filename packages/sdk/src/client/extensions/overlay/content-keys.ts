@@ -18,8 +18,8 @@ interface SentSignal {
 }
 
 /**
- * What stands for a content in the network. Its id never travels there, since who knows it can download the content;
- * and only who knows it can read or make an introduction to its swarm.
+ * A content's keys in the overlay. The content id is never sent there, because it is enough to download the content.
+ * Only peers that know it can read or write the swarm's signaling.
  */
 export interface ContentKeys {
   readonly keys: readonly NodeId[];

@@ -9,7 +9,7 @@ export interface NamedFile extends SearchHit {
   readonly isThere?: () => boolean;
 }
 
-/** Finds files by words. They are listed once, when somebody first asks. */
+/** Finds files by words. They are listed once, at the first query. */
 export function fileFinder(list: () => Iterable<NamedFile>): FindFiles {
   let files: (readonly [folded: string, file: NamedFile])[] | undefined;
   return (words, most) => {

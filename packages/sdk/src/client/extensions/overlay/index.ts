@@ -42,7 +42,7 @@ interface PageNetworkParts {
   readonly problem: (error: RivuletError) => void;
 }
 
-/** A page's part in the network. */
+/** A page's overlay node, and its search. */
 export class PageNetwork {
   readonly #parts: PageNetworkParts;
   readonly #addresses: readonly SuperPeerAddress[];
@@ -53,14 +53,14 @@ export class PageNetwork {
   #trackers: CombinedTracker | undefined;
   #findOwn: FindFiles | undefined;
 
-  /** @throws RivuletError `bad-option` when no address is right. */
+  /** @throws RivuletError `bad-option` when no address is valid. */
   constructor(parts: PageNetworkParts) {
     this.#parts = parts;
     this.#addresses = addressesOf(parts);
     this.#isRelayed = parts.conditions.relayOnly || parts.options.iceTransportPolicy === "relay";
   }
 
-  /** The network is entered while the manifest loads; this follows when the engine runs. */
+  /** The page joins the overlay while the manifest loads. This is called later, when the engine runs. */
   attach(swarm: Swarm, engine: RunningEngine, signaling: PausableTracker): void {
     this.#swarm = swarm;
     this.#engine = engine;
@@ -73,7 +73,7 @@ export class PageNetwork {
   tracker(events: TrackerEvents, server: OpenTracker): Tracker {
     const { options, environment, peer } = this.#parts;
     const { now, random } = environment;
-    // One certificate for the visit, so that others find the page where it was before a pause.
+    // One certificate for the visit, so that the page keeps its node id after a pause.
     this.#dialler ??= openDialler({
       iceServers: () => this.#iceServers(),
       iceTransportPolicy: this.#isRelayed ? "relay" : "all",
@@ -81,7 +81,7 @@ export class PageNetwork {
     let inTimeBy = now() + superPeerTimeoutMs(options);
     const onUp = () => {
       events.onUp();
-      // A super peer that is too far to be waited for counts as out of reach, so that the next page does not wait.
+      // A super peer that is too far to be waited for counts as unreachable, so that the next page does not wait.
       if (!options.signal && now() > inTimeBy && options.store === "indexeddb")
         environment.unreached?.set("tracker", true);
       inTimeBy = Number.POSITIVE_INFINITY;
@@ -97,7 +97,7 @@ export class PageNetwork {
         peer,
         mayServe: () => !this.#isRelayed && this.#swarm?.sharing.uploads === true,
         isConnected: (other) => this.#engine?.peers().some((one) => one.peer === other) ?? false,
-        findFiles: (words, most) => this.#answer(words, most),
+        findFiles: (words, most) => this.#findFiles(words, most),
       },
       { ...events, onUp },
     );
@@ -105,14 +105,14 @@ export class PageNetwork {
   }
 
   async ask(words: string, most: number): Promise<SearchHit[]> {
-    const network = this.#trackers?.network;
-    if (network) await within(SEARCH_MS, network.settled);
+    const overlay = this.#trackers?.overlay;
+    if (overlay) await within(SEARCH_MS, overlay.settled);
     return new Promise((resolve) =>
-      network?.node ? network.node.search.query(words, most, resolve) : resolve([]),
+      overlay?.node ? overlay.node.search.query(words, most, resolve) : resolve([]),
     );
   }
 
-  #answer(words: string, most: number): SearchHit[] {
+  #findFiles(words: string, most: number): SearchHit[] {
     const swarm = this.#swarm;
     const { searchable, manifest } = this.#parts.options;
     if (!searchable || !swarm?.sharing.uploads) return [];
@@ -122,7 +122,7 @@ export class PageNetwork {
     return this.#findOwn(words, most);
   }
 
-  /** A dozen links must not use up the TURN allocations that the swarm needs; the ring does without some of them. */
+  /** A dozen overlay connections must not use up the TURN allocations that the swarm needs; the ring does without some of them. */
   #iceServers(): RTCIceServer[] {
     const { options, environment } = this.#parts;
     const all = environment.iceServers?.(options.iceServers)() ?? [...options.iceServers];
@@ -158,7 +158,7 @@ interface Searcher {
 const DEFAULT_LIMIT = 20;
 
 /**
- * What the swarm's connected peers have, which their bitfields tell, and what the network finds.
+ * What the swarm's connected peers have, which their bitfields tell, and what the overlay finds.
  * @throws RivuletError `bad-option`.
  */
 export async function search(
@@ -170,7 +170,7 @@ export async function search(
   if (typeof words !== "string" || textBytes(words) > MAX_TEXT_BYTES || wordsOf(words).length > MAX_WORDS)
     throw new RivuletError(
       "bad-option",
-      `\`search\` takes a short text of at most ${MAX_WORDS} words, such as "alps".`,
+      `\`search\` takes a short string of at most ${MAX_WORDS} words, such as "alps".`,
     );
   if (
     typeof (options ?? {}) !== "object" ||
@@ -181,7 +181,7 @@ export async function search(
   )
     throw new RivuletError(
       "bad-option",
-      `The one option of \`search\` is \`limit\`, from 1 to ${MAX_HITS}: { limit: 10 }.`,
+      `The only option of \`search\` is \`limit\`, from 1 to ${MAX_HITS}: { limit: 10 }.`,
     );
   if (wordsOf(words).length === 0) return [];
   const far = (await (await network)?.ask(words, limit)) ?? [];

@@ -26,7 +26,7 @@ type Outgoing = Parameters<Tracker["introduce"]>[0];
 interface Announced {
   derived?: ContentKeys;
   announcement: Announcement;
-  /** When the engine is to ask again. It grows from the first to the last value below. */
+  /** When the engine announces again. It grows from the first to the last value below. */
   intervalMs: number;
 }
 
@@ -43,24 +43,24 @@ const ANSWER_MS = 5 * second;
 const FIRST_INTERVAL_MS = 5 * second;
 const LAST_INTERVAL_MS = minute;
 /** Holders and dials that are remembered, and signals that wait. */
-const MOST_KEPT = 512;
+const MAX_KEPT = 512;
 
-/** The network as the engine's tracker: an announce is a note and a seek, and introductions are carried. */
+/** The overlay as the engine's tracker: an announce is a `note` and a `seek`, and signaling travels in `carry` frames. */
 export class OverlayTracker implements Tracker {
   readonly #parts: OverlayTrackerParts;
   readonly #events: TrackerEvents;
   readonly #announced = new Map<ContentId, Announced>();
   readonly #holders = new Map<PeerId, Holder>();
   readonly #dials = new Map<DialId, CarriedDial>();
-  /** Signals for peers whose places are being looked up. */
-  readonly #unplaced: Outgoing[] = [];
+  /** Signals for peers whose node ids are being looked up. */
+  readonly #unresolved: Outgoing[] = [];
   readonly #unwatch = watchPageEnd({ onEnd: () => this.node?.leave() });
   readonly #settled = deferred();
-  /** Settles when the network is entered, or that has failed. */
+  /** Settles when the overlay is joined, or that has failed. */
   readonly settled = this.#settled.promise;
   #runner: OverlayRunner | undefined;
   #state: "connecting" | "up" | "down" | "closed" = "connecting";
-  /** Web Crypto answers in any order, and an offer must not be overtaken by its candidates. */
+  /** Web Crypto completes in any order, and an offer must not be overtaken by its candidates. */
   #turn: Promise<void>;
   #waiting = 0;
 
@@ -113,17 +113,17 @@ export class OverlayTracker implements Tracker {
     if (this.#state !== "up") return;
     if (toBytes(signal).byteLength > MAX_BODY_BYTES - SEAL_BYTES)
       return this.#events.onRefused(
-        new RivuletError("message-too-large", "A signal is too long for the network."),
+        new RivuletError("message-too-large", "A signaling message is too large for the overlay."),
       );
     const keys = this.#announced.get(content)?.derived?.keys;
-    if (!keys || this.#dials.has(dial) || this.knows(to) || this.#unplaced.length >= MOST_KEPT)
+    if (!keys || this.#dials.has(dial) || this.knows(to) || this.#unresolved.length >= MAX_KEPT)
       return this.#carry(outgoing);
     // The signaling server named this peer before it went away.
-    if (this.#unplaced.push(outgoing) > 1) return;
+    if (this.#unresolved.push(outgoing) > 1) return;
     this.node?.lookup.seek(keys, {
       onFound: (holders) => this.#learn(holders),
       onEnd: () => {
-        for (const one of this.#unplaced.splice(0)) this.#carry(one);
+        for (const one of this.#unresolved.splice(0)) this.#carry(one);
       },
     });
   }
@@ -145,7 +145,7 @@ export class OverlayTracker implements Tracker {
       onConnected: (isSuperPeer) => this.#update(isSuperPeer),
       onUnreachable: (error) => this.#events.onRefused(error),
       onCarried: (frame) => {
-        if (this.#waiting < MOST_KEPT) this.#inTurn((node) => this.#receive(node, frame));
+        if (this.#waiting < MAX_KEPT) this.#inTurn((node) => this.#receive(node, frame));
       },
     });
     this.#update(false);
@@ -186,30 +186,30 @@ export class OverlayTracker implements Tracker {
     const { intervalMs, announcement, derived } = known;
     if (this.#state !== "up" || !derived) return;
     known.intervalMs = Math.min(LAST_INTERVAL_MS, 2 * intervalMs);
-    let isAnswered = false;
-    const answer = (holders: readonly Holder[] = []) => {
+    let isReported = false;
+    const report = (holders: readonly Holder[] = []) => {
       if (this.#state !== "up" || !this.#announced.has(content)) return;
-      isAnswered = true;
+      isReported = true;
       this.#events.onPeers(content, this.#learn(holders), intervalMs);
     };
-    if (announcement.want === 0) answer();
-    else this.node?.lookup.seek(derived.keys, { onFound: answer, onEnd: () => isAnswered || answer() });
+    if (announcement.want === 0) report();
+    else this.node?.lookup.seek(derived.keys, { onFound: report, onEnd: () => isReported || report() });
   }
 
-  /** Anybody can claim a peer's id, so a claim stands until nobody is found at its place. */
+  /** Anybody can claim a peer's id, so a claim stands until nobody is found at its node id. */
   #learn(holders: readonly Holder[]): Candidate[] {
     const taken: Candidate[] = [];
     for (const holder of holders) {
       const { peer, nodeId, complete } = holder;
       if ((this.#holders.get(peer)?.nodeId ?? nodeId) !== nodeId) continue;
       this.#holders.set(peer, holder);
-      dropOldest(this.#holders, MOST_KEPT);
+      dropOldest(this.#holders, MAX_KEPT);
       // The engine dials complete peers first, which any invented one would claim to be.
       taken.push({ peer, complete: complete && this.node?.bootstrap.has(nodeId) === true });
     }
-    for (const one of this.#unplaced.splice(0)) {
+    for (const one of this.#unresolved.splice(0)) {
       if (this.knows(one.to)) this.#carry(one);
-      else this.#unplaced.push(one);
+      else this.#unresolved.push(one);
     }
     return taken;
   }
@@ -257,7 +257,7 @@ export class OverlayTracker implements Tracker {
       answerBy: this.#parts.now() + ANSWER_MS,
     };
     this.#dials.set(dial, known);
-    dropOldest(this.#dials, MOST_KEPT);
+    dropOldest(this.#dials, MAX_KEPT);
     return known;
   }
 

@@ -13,16 +13,16 @@ export interface RunnerParts extends Omit<NodeParts, "superPeers"> {
   readonly addresses: readonly SuperPeerAddress[];
   readonly now: () => number;
   readonly random: Random;
-  /** Links may have come or gone. */
+  /** Connections may have opened or closed. */
   readonly onChange: () => void;
-  /** A super peer was dialled in vain; once for each. */
+  /** The dial of a super peer failed. Called once for each. */
   readonly onUnreachable: (error: RivuletError) => void;
 }
 
-/** A link with more than this waiting takes nothing. */
-const MOST_BUFFERED_BYTES = MIB;
+/** A connection that buffers more than this is closed. */
+const MAX_BUFFERED_BYTES = MIB;
 
-/** Runs a node of the network on real connections and a real timer. */
+/** Runs an overlay node on real connections and a real timer. */
 export class OverlayRunner {
   readonly node: OverlayNode;
   readonly #parts: RunnerParts;
@@ -53,7 +53,7 @@ export class OverlayRunner {
 
   #tick(): void {
     for (const [nodeId, { bufferedBytes }] of this.#connections)
-      if (bufferedBytes > MOST_BUFFERED_BYTES) this.node.connections.end(nodeId);
+      if (bufferedBytes > MAX_BUFFERED_BYTES) this.node.connections.end(nodeId);
     this.node.tick();
     this.#parts.onChange();
   }
@@ -98,7 +98,7 @@ export class OverlayRunner {
     },
   };
 
-  /** Who dials anew has lost the link that we still believe in. */
+  /** A node that dials again has lost the connection that still seems open here. */
   #accept(connection: Connection): void {
     const { peer } = connection;
     if (this.#isClosed) return connection.close();

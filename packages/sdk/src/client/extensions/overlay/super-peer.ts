@@ -9,13 +9,13 @@ interface SuperPeerParts extends Pick<OverlayTrackerParts, "peer" | "isConnected
   readonly platform: Pick<OverlayTrackerParts, "now" | "random">;
   /** Undefined: there is no signaling server. */
   readonly server?: OpenTracker | undefined;
-  /** For the peers that the signaling server or a neighbour introduces. */
+  /** For peers whose signaling goes through the server or a neighbour. */
   readonly transport: Transport;
   /** What searches may find. */
   readonly files: readonly NamedFile[];
 }
 
-/** The tracker and the transport of an engine by which pages enter the network. */
+/** The tracker and the transport of a super peer, from which pages bootstrap into the overlay. */
 export function openSuperPeer(parts: SuperPeerParts): {
   readonly tracker: OpenTracker;
   readonly transport: Transport;
