@@ -60,7 +60,7 @@ describe("errors of calls", () => {
     const ann = await stage.room(t)();
     await ann.run("call = joinCall(room); stream = new MediaStream(); sent = call.send(stream); 0");
     for (const [line, expected] of [
-      ["capture({})", /^bad-option: Say what/],
+      ["capture({})", /^bad-option: Specify what/],
       ["capture({ video: true })", /^bad-option: .*microphone, camera, screen/],
       ["capture({ camera: 'back' })", /^bad-option: `camera`/],
       ["capture({ camera: true, screen: true })", /^bad-option: .*one by one/],

@@ -100,7 +100,7 @@ describe("a call", () => {
   });
 
   fullTest(
-    "goes on after one side left it and came back, lost sight of the other, or could not signal",
+    "continues after one side left it and came back, lost sight of the other, or could not signal",
     async (t) => {
       const enter = stage.room(t);
       const [ann, ben] = [await enter(), await enter()];

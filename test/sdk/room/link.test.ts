@@ -37,7 +37,7 @@ test("a link that is cut off or has one wrong character is refused, and so is a 
       assert.throws(() => readRoomLink(`${page}#${text}`), { code: "bad-link", message: /copy all of it/ });
   assert.throws(() => readRoomLink(`${page}#${"E".repeat(44)}`), {
     code: "bad-link",
-    message: /shared files/,
+    message: /share URL/,
   });
 });
 

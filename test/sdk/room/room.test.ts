@@ -84,7 +84,7 @@ test("what cannot be sent gets one error, and the room goes on", async () => {
   const circle: object[] = [];
   circle.push(circle);
   for (const value of [circle, 1n, new Blob(["a"]), { bytes: new Uint8Array(1) }, new Map()])
-    await assert.rejects(one.say(value), { code: "bad-option", message: /no JSON/ });
+    await assert.rejects(one.say(value), { code: "bad-option", message: /cannot be serialized as JSON/ });
   await assert.rejects(one.say(new Uint8Array(16 * MIB + 1)), {
     code: "message-too-large",
     message: /share\(\)/,

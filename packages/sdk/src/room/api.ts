@@ -1,12 +1,12 @@
 import type { RivuletError } from "../base/errors.ts";
 
-/** Names a member for one visit: 32 hex digits that follow from its keys, so that nobody else can use them. */
+/** Identifies a member for one visit: 32 hex digits derived from its keys, so it cannot be spoofed. */
 export type MemberId = string;
 
-/** What a member says about itself: a JSON object of at most 4,096 bytes. */
+/** A member's presence state: a JSON object of at most 4,096 bytes. */
 export type MemberState = Readonly<Record<string, unknown>>;
 
-/** A room that everybody can enter who guesses its name, and so can the signaling server. */
+/** A room that anyone who guesses its name can join, including the signaling server. */
 export interface PublicRoom {
   readonly name: string;
 }
@@ -18,9 +18,9 @@ export interface RoomOptions<State extends object = MemberState> {
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /** STUN and TURN servers, in addition to those that the signaling server names. */
   readonly iceServers?: readonly RTCIceServer[] | undefined;
-  /** `relay`: connects through TURN servers only, so that members do not learn this user's address. */
+  /** `relay`: connects through TURN servers only, so that members do not learn this user's IP address. */
   readonly iceTransportPolicy?: "all" | "relay" | undefined;
-  /** The first state of this member. Default `{}`. */
+  /** The initial state of this member. Default `{}`. */
   readonly state?: State | undefined;
   /** Newcomers are refused once there are this many members, 2 to 256. Default 256. */
   readonly maxMembers?: number | undefined;
@@ -28,51 +28,51 @@ export interface RoomOptions<State extends object = MemberState> {
   readonly key?: CryptoKeyPair | undefined;
 }
 
-/** Somebody in the room. The object stays the same, and its fields are kept up to date. */
+/** A participant in the room. The object stays the same, and its fields are kept up to date. */
 export interface Member<State extends object = MemberState> {
   readonly id: MemberId;
   /** 32 hex digits of its public key's SHA-256; the same in all visits with one `key`. */
   readonly key: string;
   /** Always an object; its fields are whatever that member sent. */
   readonly state: State;
-  /** False while its messages go through other members. */
+  /** False while its messages are relayed by other members. */
   readonly direct: boolean;
   /** When it joined, by this device's `Date.now()`. */
   readonly since: number;
 }
 
 export interface RoomEvents<State extends object = MemberState> {
-  /** Comes before the member's messages. A listener that is added later also hears of those who are here. */
+  /** Comes before the member's messages. A listener that is added later is also called for the current members. */
   readonly join: Member<State>;
   /** It may `join` again with the same id. */
   readonly leave: Member<State>;
   /** Another member's `state` or `direct` has changed. */
   readonly state: Member<State>;
   readonly status: RoomStatus;
-  /** What `library.find` gives may have changed. */
+  /** The result of `library.find` may have changed. */
   readonly library: undefined;
-  /** Something that the user should know about. Without a listener it goes to the console. */
+  /** A non-fatal error. Without a listener it goes to the console. */
   readonly problem: { readonly error: RivuletError };
 }
 
-/** `no-server`: members go on talking, and newcomers have to wait. `left` is the last event of a room. */
+/** `no-server`: members stay connected, but nobody can join. `left` is the last event of a room. */
 export type RoomStatus = "joining" | "joined" | "no-server" | "left";
 
 export interface Room<State extends object = MemberState> {
-  /** What to give to those who are invited. Of a public room, the address of this page. */
+  /** The invite URL. For a public room, the URL of this page. */
   readonly link: string;
   /**
-   * Resolves when this member has met the others, or is alone. It waits while the signaling server cannot be reached.
+   * Resolves when this member is connected to the others, or is alone. It waits while the signaling server cannot be reached.
    * Rejects with `room-full`, `signaling-refused`, or `destroyed` after `leave`.
    */
   readonly ready: Promise<void>;
   readonly status: RoomStatus;
   /** This member. Its `id` and `key` are empty at first, and are set before `ready` and any `join`. */
   readonly self: Member<State>;
-  /** The others. */
+  /** The other members. */
   readonly members: ReadonlyMap<MemberId, Member<State>>;
   readonly library: Library;
-  /** For connections of your own between members: with the ICE servers that the signaling server named last. */
+  /** For your own `RTCPeerConnection`s between members. Includes the signaling server's latest ICE servers. */
   readonly rtcConfiguration: RTCConfiguration;
   /** Adds a listener; the function it returns removes it. */
   on<Name extends keyof RoomEvents>(
@@ -80,29 +80,32 @@ export interface Room<State extends object = MemberState> {
     listener: (event: RoomEvents<State>[Name]) => void,
   ): () => void;
   /**
-   * Changes these fields of the state; `undefined` removes one. Others get at most 20 states a second, and the last.
+   * Changes these fields of the state; `undefined` removes one. Throttled to 20 updates a second; the latest always arrives.
    * @throws RivuletError `message-too-large`, `bad-option`.
    */
   setState(fields: Partial<State>): void;
-  /** A name has 1 to 64 bytes; those that begin with `rivulet:` are taken. The type of the values is not checked. */
+  /** A name has 1 to 64 bytes; those that begin with `rivulet:` are reserved. The type of the values is not checked. */
   topic<Value = unknown>(name: string): Topic<Value>;
-  /** Answers the requests of this name, in place of an earlier handler. The function it returns ends that. */
+  /** Sets the RPC handler for this name, replacing an earlier one. The function it returns removes it. */
   answer<Value = unknown>(
     name: string,
     handler: (value: Value, about: { readonly from: MemberId }) => unknown,
   ): () => void;
-  /** Rejects as `Topic.send` does, with `request-timeout`, and with `request-failed` when there is no handler or it threw. */
+  /**
+   * Calls a member's RPC handler. Rejects as `Topic.send` does, with `request-timeout`, and with `request-failed` when
+   * there is no handler or it threw.
+   */
   ask<Answer = unknown>(to: MemberId, name: string, value?: unknown, options?: AskOptions): Promise<Answer>;
-  /** Gives messages that are on their way up to two seconds, says goodbye, and closes all connections. */
+  /** Flushes pending messages for up to two seconds, notifies the others, and closes all connections. */
   leave(): Promise<void>;
 }
 
-/** One member's messages to all arrive once and in order within a topic, and so do its messages to one. */
+/** Within a topic, a member's broadcasts arrive once and in order, and so do its direct messages. */
 export interface Topic<Value = unknown> {
   /**
-   * Sends JSON or bytes, at most 16 MiB; bytes arrive as a `Uint8Array`. To all, it resolves when the message is on its
-   * way to each neighbour; to one, when it has arrived. Rejects with `message-too-large`, `bad-option`, `member-left`,
-   * `send-queue-full`, `aborted`, `destroyed`. After `member-left` it may have arrived all the same.
+   * Sends JSON or bytes, at most 16 MiB; bytes arrive as a `Uint8Array`. A broadcast resolves when it is sent to each
+   * neighbour, a direct message when it has arrived. Rejects with `message-too-large`, `bad-option`, `member-left`,
+   * `send-queue-full`, `aborted`, `destroyed`. After `member-left` it may still have arrived.
    */
   send(value: Value, options?: MessageOptions): Promise<void>;
   /** `private`: it was sent to this member alone. */
@@ -118,10 +121,10 @@ export interface Topic<Value = unknown> {
 }
 
 export interface MessageOptions {
-  /** One member, and nobody else can read it. Left out or `undefined`: all others. */
+  /** The only member that can read it. By default the message is broadcast. */
   readonly to?: MemberId | undefined;
   readonly onProgress?: ((progress: MessageProgress) => void) | undefined;
-  /** Nobody gets a message that is aborted before its last part is on its way. */
+  /** Nobody gets a message that is aborted before its last part is sent. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -139,7 +142,7 @@ export interface AskOptions {
 /** The shares that members have published. Every member holds the whole list. */
 export interface Library {
   /**
-   * Lists what `share()` gave, until it stops or the returned function is called.
+   * Lists a share from `share()`, until it stops or the returned function is called.
    * @throws RivuletError `library-full` beyond 64 shares of this member, `bad-option`.
    */
   publish(
@@ -149,8 +152,8 @@ export interface Library {
   /** The entries with all these words in title or paths, whatever their case and accents; without words, all. */
   find(words?: string): LibraryEntry[];
   /**
-   * Opens an entry with `receive` of `@rivulet/sdk/share` and the room's servers. Once all is here, this member is one
-   * of its holders.
+   * Opens an entry with `receive` of `@rivulet/sdk/share` and the room's servers. Once the download is complete, this
+   * member seeds it.
    */
   fetch<Share extends LibraryShare & { readonly done: Promise<void> }>(
     entry: LibraryEntry,
@@ -172,13 +175,13 @@ export interface RoomServers {
 }
 
 export interface LibraryEntry {
-  /** The share's link without a page, as `receive` takes it. */
+  /** The share's token, as `receive` takes it. */
   readonly link: string;
   readonly title: string;
-  /** Of its first files, as many as fit into 4 KiB. */
+  /** The paths of its first files, as many as fit into 4 KiB. */
   readonly paths: readonly string[];
   readonly fileCount: number;
   readonly sizeBytes: number;
-  /** The members that have all of it, this one included. An entry whose holders have left stays for ten minutes. */
+  /** Its seeders, this member included. An entry whose seeders have left stays for ten minutes. */
   readonly holders: readonly MemberId[];
 }

@@ -1,8 +1,8 @@
 /**
- * Rooms: people who have one link talk to each other, and no server can listen.
+ * Rooms: end-to-end encrypted group messaging among everyone who has the invite URL.
  *
  * room.ts is what the page holds. A message goes through messages.ts and parts.ts into mesh/: broadcast.ts to all,
- * unicast.ts to one. There dialler.ts finds neighbours, and roster.ts knows the way to everybody else.
+ * unicast.ts to one. There dialler.ts finds neighbours, and roster.ts has the routes to all other members.
  * @module
  */
 import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
@@ -32,7 +32,7 @@ export { newMemberKey } from "./keys.ts";
 export { newRoomLink, type RoomLink, readRoomLink } from "./link.ts";
 
 /**
- * Joins the room of a link. It returns at once, and never throws for the network.
+ * Joins a room. It returns immediately, and never throws for network errors.
  * @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, `insecure-context`, `unsupported-browser`.
  */
 export function joinRoom<State extends object = MemberState>(

@@ -20,7 +20,7 @@ import type { MemberId } from "./api.ts";
 export interface RoomKeys {
   /** The id under which members announce themselves: all that the signaling server learns about the room. */
   readonly content: ContentId;
-  /** Shows that this member has the link. */
+  /** Shows that this member has the invite. */
   readonly prove: Sign;
   readonly self: MemberKeys;
   readonly sign: Sign;
@@ -41,7 +41,7 @@ export interface MemberKeys {
   unseal(bytes: Uint8Array): Promise<Uint8Array>;
 }
 
-/** A key for `joinRoom`, by which others recognise a member. It can be kept in IndexedDB, and cannot be read out. */
+/** A key for `joinRoom`, by which others recognise a member. It can be kept in IndexedDB, and is non-extractable. */
 export function newMemberKey(): Promise<CryptoKeyPair> {
   return newSigningKey();
 }

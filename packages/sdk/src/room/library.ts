@@ -34,16 +34,16 @@ export class RoomLibrary implements Library {
   readonly publish: Library["publish"] = (share, { title } = {}) => {
     const link = SHARE_TOKEN.exec(share?.link)?.[1] ?? "";
     checkRules({ share, title }, [
-      ["share", () => link !== "" && Array.isArray(share.files), "what `await share(…)` gave"],
-      ["title", (given) => given === undefined || typeof given === "string", "a text"],
+      ["share", () => link !== "" && Array.isArray(share.files), "the result of `await share(…)`"],
+      ["title", (given) => given === undefined || typeof given === "string", "a string"],
     ]);
     return this.#hold(share, link, title);
   };
 
   readonly fetch: Library["fetch"] = async (entry, receive) => {
     checkRules({ entry, receive }, [
-      ["entry", isListing, "one of those that `find` gave"],
-      ["receive", (given) => typeof given === "function", "that of @rivulet/sdk/share"],
+      ["entry", isListing, "an entry from `find`"],
+      ["receive", (given) => typeof given === "function", "the `receive` function of @rivulet/sdk/share"],
     ]);
     const share = await receive(entry.link, this.#parts.servers);
     // The caller has `done` too. With a full shelf the share is still sent to others, only not listed.
@@ -106,7 +106,7 @@ export class RoomLibrary implements Library {
     if (slot > LAST_SLOT)
       throw new RivuletError(
         "library-full",
-        `A member publishes ${LAST_SLOT} shares at most. Stop one, or put several files into one.`,
+        `A member can publish at most ${LAST_SLOT} shares. Stop one, or put several files into one share.`,
       );
     const listing = describe(share, link, title);
     const withdraw = () => {

@@ -3,7 +3,7 @@ import { RivuletError } from "../base/errors.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 
 /*
- * The token behind a link's `#`, which browsers send to no server: 18 bytes in base64url.
+ * The token in an invite URL's fragment, which browsers send to no server: 18 bytes in base64url.
  *
  *   0x20 | secret (16) | check (1): all bytes add up to a multiple of 256
  *
@@ -12,16 +12,16 @@ import { pageUrl, parseUrl } from "../platform/urls.ts";
 const VERSION = 0x20;
 const TOKEN_BYTES = 18;
 
-/** A link that somebody opened or pasted. */
+/** A parsed invite URL. */
 export interface RoomLink {
-  /** The 24 characters behind the `#`. */
+  /** The 24 characters after the `#`. */
   readonly token: string;
   /** The URL in front of the `#`; undefined when only the token was given. */
   readonly page: string | undefined;
 }
 
 /**
- * A link to a new room, on this page by default. Where there is no page, only the token.
+ * Creates the invite URL of a new room, on this page by default. Without a page, returns only the token.
  * @throws RivuletError `bad-option`.
  */
 export function newRoomLink(page: string | undefined = globalThis.location?.href): string {
@@ -43,7 +43,7 @@ const BREAKS = /=?[\r\n]+[\s>]*|[\u00ad\u200b-\u200f\u2060]/g;
 const TOKENS = /(?:#|^\W*)(I[\w-]{23})/g;
 
 /**
- * Finds the link in a text from a mail or a chat.
+ * Parses an invite URL, also within text pasted from an email or a chat.
  * @throws RivuletError `bad-link`.
  */
 export function readRoomLink(text: string): RoomLink {
@@ -56,8 +56,8 @@ export function readRoomLink(text: string): RoomLink {
   throw new RivuletError(
     "bad-link",
     /(^|#)E[\w-]{43}/.test(joined)
-      ? "The link leads to shared files, not to a room: open it on its own page."
-      : "The room's link is incomplete or mistyped: copy all of it, with the 24 characters behind its #.",
+      ? "This is a share URL, not a room's invite URL: open it on its own page."
+      : "The invite URL is incomplete or mistyped: copy all of it, including the 24 characters after its #.",
   );
 }
 

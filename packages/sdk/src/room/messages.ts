@@ -14,7 +14,7 @@ import { Inbox, MAX_MESSAGE_BYTES, type Message, Outbox, type PartSink } from ".
 /** The `kind` of a part. */
 const TOPIC = 0;
 const REQUEST = 1;
-const ANSWER = 2;
+const RESPONSE = 2;
 const FAILURE = 3;
 
 const ASK_TIMEOUT_MS = 30 * second;
@@ -25,18 +25,18 @@ type Handler = (value: never, about: { readonly from: MemberId }) => unknown;
 interface Task {
   readonly to: MemberId | undefined;
   readonly controller: AbortController;
-  onAnswer?: (value: unknown) => void;
+  onResponse?: (value: unknown) => void;
 }
 
 const NAME: OptionRule<"name"> = [
   "name",
   (given) => typeof given === "string" && given !== "" && utf8(given).length <= 64,
-  "a text of 1 to 64 bytes",
+  "a string of 1 to 64 bytes",
 ];
 const TO: OptionRule<"to"> = ["to", (given) => typeof given === "string", "the `id` of a member"];
 const TIMEOUT: OptionRule<"timeoutMs"> = [
   "timeoutMs",
-  // Timers fire at once beyond that.
+  // Timers fire immediately beyond that.
   (given) => typeof given === "number" && given > 0 && given < 2 ** 31,
   "a number from 1 to 2147483647",
 ];
@@ -97,16 +97,16 @@ export class Messages {
     return this.#run({ ...options, to }, (task, request) => {
       const { controller } = task;
       const { signal } = controller;
-      const late = `"${name}" was not answered within ${timeoutMs} ms. Ask again, or raise \`timeoutMs\`.`;
+      const late = `"${name}" got no response within ${timeoutMs} ms. Retry, or raise \`timeoutMs\`.`;
       const stopTimer = this.#startTimer(
         () => controller.abort(new RivuletError("request-timeout", late)),
         timeoutMs,
       );
-      const answer = new Promise((resolve, reject) => {
-        task.onAnswer = resolve;
+      const response = new Promise((resolve, reject) => {
+        task.onResponse = resolve;
         this.#outbox.send({ kind: REQUEST, request, name, ...encoded }, { to, signal }).catch(reject);
       });
-      return abortable(answer, signal).finally(stopTimer);
+      return abortable(response, signal).finally(stopTimer);
     });
   }
 
@@ -132,10 +132,10 @@ export class Messages {
     const value = part.isJson ? readJson(body) : body;
     if (value === undefined && total > 0) return;
     if (kind === TOPIC) return this.#listeners.emit(`message ${name}`, [value, about]);
-    if (kind === REQUEST) return void this.#track(this.#answer(part, from, value));
+    if (kind === REQUEST) return void this.#track(this.#respond(part, from, value));
     const task = this.#tasks.get(request);
-    if (task?.to !== from || !task.onAnswer) return;
-    if (kind === ANSWER) task.onAnswer(value);
+    if (task?.to !== from || !task.onResponse) return;
+    if (kind === RESPONSE) task.onResponse(value);
     else
       task.controller.abort(
         new RivuletError(
@@ -145,7 +145,7 @@ export class Messages {
       );
   }
 
-  /** Members greet a newcomer at once, while its page adds listeners only after `await room.ready`. */
+  /** Members send to a newcomer immediately, while its page adds listeners only after `await room.ready`. */
   release(): void {
     const held = [...(this.#held?.values() ?? [])].flat();
     this.#held = undefined;
@@ -154,11 +154,11 @@ export class Messages {
 
   left(id: MemberId): void {
     // Other tasks learn it from their parts, which may all have arrived.
-    for (const { to, onAnswer, controller } of this.#tasks.values())
-      if (to === id && onAnswer) controller.abort(memberLeft());
+    for (const { to, onResponse, controller } of this.#tasks.values())
+      if (to === id && onResponse) controller.abort(memberLeft());
   }
 
-  /** Settles with the messages and answers that are being sent now. */
+  /** Settles with the messages and responses that are being sent now. */
   async sent(): Promise<void> {
     await Promise.allSettled(this.#sending);
   }
@@ -170,15 +170,15 @@ export class Messages {
     this.inbox.expire(Number.POSITIVE_INFINITY);
   }
 
-  async #answer({ name, request }: Frame<"part">, from: MemberId, value: unknown): Promise<void> {
+  async #respond({ name, request }: Frame<"part">, from: MemberId, value: unknown): Promise<void> {
     const reply = (kind: number, result: unknown) =>
       this.#send({ kind, request, name, ...encode(result) }, { to: from });
     try {
       const handler = this.#handlers.get(name);
       if (!handler) throw new Error("It has no handler of that name; `room.answer` adds one.");
-      await reply(ANSWER, await handler(value as never, { from }));
+      await reply(RESPONSE, await handler(value as never, { from }));
     } catch (error) {
-      // Fails in turn when the asker has left.
+      // Fails in turn when the caller has left.
       await reply(FAILURE, String(error instanceof Error ? error.message : error).slice(0, 1000)).catch(
         () => undefined,
       );
@@ -217,7 +217,7 @@ export class Messages {
   }
 }
 
-/** Bytes are copied, so that the caller may go on using them. */
+/** Bytes are copied, so that the caller may keep using them. */
 function encode(value: unknown): Pick<Message, "isJson" | "body"> {
   const view = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
   const isBytes = ArrayBuffer.isView(view);
@@ -238,7 +238,7 @@ export function writeJson(value: unknown): Uint8Array {
   try {
     const text = JSON.stringify(value, (_, inner: unknown) => {
       if (ArrayBuffer.isView(inner) || [ArrayBuffer, Blob, Map, Set].some((type) => inner instanceof type))
-        throw new Error(`it holds a ${(inner as object).constructor.name}`);
+        throw new Error(`it contains a ${(inner as object).constructor.name}`);
       return inner;
     });
     return utf8(text ?? "");
@@ -246,7 +246,7 @@ export function writeJson(value: unknown): Uint8Array {
     const why = cause instanceof Error ? cause.message : cause;
     throw new RivuletError(
       "bad-option",
-      `That is no JSON: ${why}. Bytes go as a Uint8Array in a message of their own.`,
+      `The value cannot be serialized as JSON: ${why}. Send bytes as a Uint8Array in a separate message.`,
       { cause },
     );
   }

@@ -11,8 +11,8 @@ import { openRoom, type RoomPlatform } from "./room.ts";
 export * from "./index.ts";
 
 /**
- * Joins the room of a link, which keeps the process alive until `leave`. It returns at once, and never throws for the
- * network. Without the package node-datachannel, `ready` rejects with `unsupported-browser`.
+ * Joins a room, which keeps the process alive until `leave`. It returns immediately, and never throws for network
+ * errors. Without the package node-datachannel, `ready` rejects with `unsupported-browser`.
  * @throws RivuletError `bad-link`, `bad-option`, `message-too-large`.
  */
 export function joinRoom<State extends object = MemberState>(

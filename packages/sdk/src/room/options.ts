@@ -21,7 +21,7 @@ const MAX_MEMBERS = 256;
 
 /** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`. */
 export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions<object>): RoomSettings {
-  const place = placeOf(room);
+  const invite = inviteOf(room);
   checkRules({ options }, [["options", isRecord, "an object with at least `signal`"]]);
   checkNames(options, ["signal", "token", "iceServers", "iceTransportPolicy", "state", "maxMembers", "key"]);
   const {
@@ -38,15 +38,15 @@ export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions
     [
       "maxMembers",
       () => Number.isInteger(maxMembers) && maxMembers >= 2 && maxMembers <= MAX_MEMBERS,
-      `a whole number from 2 to ${MAX_MEMBERS}`,
+      `an integer from 2 to ${MAX_MEMBERS}`,
     ],
     [
       "key",
       () => key === undefined || [key?.privateKey, key?.publicKey].every(isSigningKey),
-      "what `await newMemberKey()` gave",
+      "the result of `await newMemberKey()`",
     ],
   ]);
-  return { ...place, servers, state: writeState({}, state), maxMembers, key };
+  return { ...invite, servers, state: writeState({}, state), maxMembers, key };
 }
 
 /** @throws RivuletError `bad-option`, `message-too-large`. */
@@ -60,10 +60,10 @@ export function writeState(before: object, state: object): Uint8Array {
   );
 }
 
-function placeOf(room: string | PublicRoom): Pick<RoomSettings, "link" | "secret"> {
+function inviteOf(room: string | PublicRoom): Pick<RoomSettings, "link" | "secret"> {
   const here = globalThis.location?.href ?? "";
   if (typeof room === "object" && room && "name" in room) {
-    checkRules(room, [["name", (given) => typeof given === "string" && given !== "", "a text"]]);
+    checkRules(room, [["name", (given) => typeof given === "string" && given !== "", "a non-empty string"]]);
     return { link: here, secret: `name ${String(room.name).normalize()}` };
   }
   const { token, page = here.split("#")[0] } = readRoomLink(room as string);

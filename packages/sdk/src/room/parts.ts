@@ -7,8 +7,8 @@ import { KEEP_MS } from "./mesh/feeds.ts";
 import { type Frame, NOTHING } from "./mesh/frames.ts";
 
 /*
- * Messages are cut into parts, and put together again. Those of one kind and name to one address form a lane, in which
- * they follow each other. Lanes run side by side, so a line of chat does not wait for a picture.
+ * Messages are fragmented into parts, and reassembled. Those of one kind and name to one address form a lane, in which
+ * they follow each other. Lanes run side by side, so a line of chat does not wait for an image.
  */
 
 export type Message = Pick<Frame<"part">, "kind" | "isJson" | "request" | "name" | "body">;
@@ -16,7 +16,7 @@ export type Message = Pick<Frame<"part">, "kind" | "isJson" | "request" | "name"
 export const MAX_MESSAGE_BYTES = 16 * MIB;
 /** With all the frames around it, a part fits into one message of a channel. */
 const PART_BYTES = 63 * KIB;
-/** Of one lane, on their way at a time. */
+/** In flight per lane. */
 const WINDOW_BYTES = 256 * KIB;
 /** Of all messages to one address that are not sent yet. */
 const MAX_QUEUED_BYTES = 64 * MIB;
@@ -26,7 +26,7 @@ const OVERHEAD_BYTES = 1 * KIB;
 interface Lane {
   /** Settles when the last message so far has handed over its last part. */
   turn: Promise<unknown>;
-  readonly onTheirWay: Set<Promise<void>>;
+  readonly inFlight: Set<Promise<void>>;
   bytes: number;
   messages: number;
 }
@@ -59,7 +59,7 @@ export class Outbox {
     const key = `${to} ${laneOf(message)}`;
     const lane: Lane = this.#lanes.get(key) ?? {
       turn: Promise.resolve(),
-      onTheirWay: new Set(),
+      inFlight: new Set(),
       bytes: 0,
       messages: 0,
     };
@@ -85,7 +85,7 @@ export class Outbox {
     const total = message.body.length;
     const parts: Promise<void>[] = [];
     for (let offset = 0; offset === 0 || offset < total; offset += PART_BYTES) {
-      for (const oldest of lane.onTheirWay) {
+      for (const oldest of lane.inFlight) {
         if (lane.bytes < WINDOW_BYTES) break;
         await oldest;
       }
@@ -101,10 +101,10 @@ export class Outbox {
         .send({ ...message, type: "part", total, offset, body }, to)
         .finally(() => {
           lane.bytes -= body.length + OVERHEAD_BYTES;
-          lane.onTheirWay.delete(sent);
+          lane.inFlight.delete(sent);
         });
       lane.bytes += body.length + OVERHEAD_BYTES;
-      lane.onTheirWay.add(sent);
+      lane.inFlight.add(sent);
       parts.push(sent);
       sent
         .then(
@@ -160,7 +160,7 @@ export class Inbox {
     return concatBytes(message.bodies);
   }
 
-  /** Not when a member leaves: one that comes back soon goes on with the next part. */
+  /** Not when a member leaves: one that comes back soon resumes with the next part. */
   expire(now: number): void {
     for (const [key, { at }] of this.#unfinished) if (now - at > KEEP_MS) this.#drop(key);
   }

@@ -30,12 +30,12 @@ import { checkRoomOptions, type RoomSettings, writeState } from "./options.ts";
 export interface RoomPlatform extends PeerPlatform {
   readonly startTimer?: StartTimer;
   readonly createKeys?: typeof createRoomKeys;
-  /** Until `close`: `onEnd` when the program may end at once, `onWake` when it may have slept. */
+  /** Until `close`: `onEnd` when the program may exit without notice, `onWake` when it may have slept. */
   watch?(events: { onEnd(): void; onWake(): void }): void;
   close?(): void | Promise<void>;
 }
 
-/** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, and what `openPlatform` throws at once. */
+/** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`, and what `openPlatform` throws synchronously. */
 export function openRoom<State extends object = MemberState>(
   link: string | PublicRoom,
   options: RoomOptions<State>,
@@ -93,7 +93,7 @@ class OpenRoom implements Room {
           if (to !== undefined) return this.#mesh?.unicast.send(to, writeFrame(part));
           // Before the others are met, it is not on its way to anybody.
           await Promise.all([this.#mesh?.broadcast.send(writeFrame(part)), this.ready]);
-          // On a slow line the end of a large message stays in buffers for longer than `leave` would wait.
+          // On a slow network the end of a large message stays in buffers for longer than `leave` would wait.
           if (part.offset > 0 && part.offset + part.body.length === part.total)
             await this.#mesh?.confirm({ direct: true });
         },
@@ -268,7 +268,7 @@ class OpenRoom implements Room {
     this.status = status;
     this.#events.emit("status", status);
     if (status !== "no-server" || !this.#joining) return;
-    const message = `The signaling server ${this.#settings.servers.signal} cannot be reached. Check its address, and that it allows this page; the room goes on trying.`;
+    const message = `The signaling server ${this.#settings.servers.signal} cannot be reached. Check its URL, and that it allows this page's origin. The room keeps retrying.`;
     this.#report(new RivuletError("connection-failed", message));
   }
 

@@ -58,7 +58,7 @@ test("a share's page is loaded through the proxy too, and no message shows the p
   await send("right").said(/signaling server ws:\/\/127\.0\.0\.1:9\/ cannot be reached/);
   const { status, stderr } = await send("wrong").ended;
   assert.equal(status, 1);
-  assert.match(stderr, /share\.json answered 407/);
+  assert.match(stderr, /share\.json returned HTTP 407/);
   assert.doesNotMatch(stderr, /wrong/);
   assert.ok(proxy.asked.every(({ to }) => to === new URL(origin.url).host));
 });

@@ -1,29 +1,29 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Pace } from "#sdk/room/call/backoff.ts";
+import { Backoff } from "#sdk/room/call/backoff.ts";
 
 function secondsWith(happens: (now: number) => boolean, seconds: number): number[] {
   return Array.from({ length: seconds }, (_, at) => at).filter((at) => happens(at * 1000));
 }
 
-describe("the pace of a call's connections", () => {
-  it("allows ten at once, and then one in 20 s", () => {
-    const pace = new Pace();
+describe("the backoff of a call's connections", () => {
+  it("allows a burst of ten, and then one in 20 s", () => {
+    const backoff = new Backoff();
     assert.deepEqual(
-      secondsWith((now) => pace.take(now), 61),
+      secondsWith((now) => backoff.take(now), 61),
       [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 20, 40, 60],
     );
   });
 
   it("pauses longer after each failure, up to two minutes, until one connects", () => {
-    const pace = new Pace();
+    const backoff = new Backoff();
     const fails = (now: number): boolean => {
-      if (!pace.isDue(now)) return false;
-      pace.failed(now);
+      if (!backoff.isDue(now)) return false;
+      backoff.failed(now);
       return true;
     };
     assert.deepEqual(secondsWith(fails, 400), [0, 1, 2, 5, 12, 27, 58, 121, 241, 361]);
-    pace.forgetFailures();
-    assert.ok(pace.isDue(400_000));
+    backoff.forgetFailures();
+    assert.ok(backoff.isDue(400_000));
   });
 });

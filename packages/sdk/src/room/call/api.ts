@@ -13,12 +13,12 @@ export interface Call {
   /** Adds a listener; the function it returns removes it. */
   on<Name extends keyof CallEvents>(name: Name, listener: (event: CallEvents[Name]) => void): () => void;
   /**
-   * Plays a stream in the element, in place of an earlier one, until it ends or the returned function is called. It
-   * calls `watch` as the element's size and visibility change. A `SentStream` plays without sound.
+   * Plays a stream in the element, replacing an earlier one, until it ends or the returned function is called. It
+   * calls `watch` as the element's size and visibility change. A `SentStream` plays without audio.
    */
   play(stream: ReceivedStream | SentStream, element: HTMLMediaElement): () => void;
   /**
-   * Says how many pixels high this page shows a stream, until that ends. At 0 only its sound is sent. Until the first
+   * Requests a stream's resolution as a height in pixels, until the stream ends. At 0 only audio is sent. Until the first
    * `watch` or `play` it comes in full size; when its last `play` is stopped, the height is 0.
    */
   watch(from: MemberId, label: string, shown: { readonly height: number }): void;
@@ -33,10 +33,10 @@ export interface StreamOptions {
   readonly to?: MemberId | undefined;
 }
 
-/** Neither `replace` nor `mute` needs a new negotiation. */
+/** Neither `replace` nor `mute` needs renegotiation. */
 export interface SentStream {
   readonly label: string;
-  /** The present tracks; not the object that was given to `send`. */
+  /** The current tracks; not the object that was given to `send`. */
   readonly stream: MediaStream;
   /** Sends another camera, screen or microphone, or the first of its kind. What is muted stays so. */
   replace(track: MediaStreamTrack): Promise<void>;
@@ -55,29 +55,29 @@ export interface ReceivedStream {
 }
 
 export interface CallEvents {
-  /** A listener that is added later also hears of the present streams. */
+  /** A listener that is added later is also called for the current streams. */
   readonly stream: ReceivedStream;
   /** It was stopped, or one of the two left the call. */
   readonly "stream-end": ReceivedStream;
   /** Its `muted` has changed. */
   readonly mute: ReceivedStream;
   /**
-   * The browser wants a click before `play` may make sound: call `resume` in one. Pictures move meanwhile. Without a
-   * listener the next click on the page does it.
+   * The browser's autoplay policy has blocked audio: call `resume` in a click handler. Video plays muted meanwhile.
+   * Without a listener, the next click on the page resumes it.
    */
   readonly "playback-blocked": { readonly resume: () => void };
   /**
-   * `connection-failed` or `protocol-violation` with the `member` concerned, or `call-crowded`. The call goes on.
+   * `connection-failed` or `protocol-violation` with the `member` concerned, or `call-crowded`. The call continues.
    * Without a listener it goes to the console.
    */
   readonly problem: { readonly error: RivuletError; readonly member?: MemberId };
 }
 
-/** What `capture` asks the user for. A stream has one picture, so `camera` and `screen` exclude each other. */
+/** What `capture` asks the user for. A stream has one video track, so `camera` and `screen` exclude each other. */
 export interface CaptureOptions {
   readonly microphone?: boolean | MediaTrackConstraints | undefined;
   /** `true` is the front camera, at 1280 × 720 if it can. */
   readonly camera?: boolean | MediaTrackConstraints | undefined;
-  /** Without the system's sound. Browsers allow it only in a click. */
+  /** Without system audio. Browsers require a user gesture. */
   readonly screen?: boolean | MediaTrackConstraints | undefined;
 }

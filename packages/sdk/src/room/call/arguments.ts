@@ -10,7 +10,7 @@ export function demand(holds: unknown, otherwise: string): asserts holds {
 export function demandOptions(given: unknown, names: readonly string[]): void {
   demand(
     typeof given === "object" && given !== null,
-    `Give the options as an object: { ${names.join(", ")} }.`,
+    `Pass the options as an object: { ${names.join(", ")} }.`,
   );
   checkNames(given, names);
 }

@@ -5,14 +5,14 @@ import { reportListenerError, warnInConsole } from "../../platform/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";
-import { Pace } from "./backoff.ts";
+import { Backoff } from "./backoff.ts";
 import { Pair } from "./pair.ts";
 import { Playback } from "./playback.ts";
 import {
   FULL_HEIGHT,
   isLabel,
-  LONGEST_LABEL,
-  MOST_STREAMS,
+  MAX_LABEL_LENGTH,
+  MAX_STREAMS,
   readSignal,
   type Signal,
   TOPIC,
@@ -49,7 +49,7 @@ function repeatBye(topic: Topic<Signal>, to: MemberId): void {
 
 /** Kept while a member is in the room, so that it gains nothing by leaving the call and joining it again. */
 interface Contact {
-  readonly pace: Pace;
+  readonly backoff: Backoff;
   hasViolated: boolean;
   hasMissedSignal: boolean;
 }
@@ -71,7 +71,7 @@ class RoomCall implements Call {
   constructor(room: Room<object>) {
     this.#room = room;
     this.#topic = room.topic(TOPIC);
-    // Also notices what has no event: a track that was stopped, or that changed its size.
+    // Also detects what has no event: a track that was stopped, or that changed its size.
     const timer = setInterval(() => this.#tick(), second);
     const undo = [
       () => clearInterval(timer),
@@ -96,16 +96,16 @@ class RoomCall implements Call {
     demandOptions(options, ["label", "to"]);
     const { label = "camera", to } = options;
     const sent = this.#outgoing();
-    demand(isLabel(label), `\`label\` must be a text of 1 to ${LONGEST_LABEL} characters.`);
+    demand(isLabel(label), `\`label\` must be a string of 1 to ${MAX_LABEL_LENGTH} characters.`);
     demand(
       to === undefined || (typeof to === "string" && /^[\da-f]{32}$/.test(to) && to !== this.#room.self.id),
-      "`to` must be the id of another member. Leave it out to send to all.",
+      "`to` must be the id of another member. Omit it to send to all members.",
     );
     demand(
       !sent.some((each) => each.label === label),
       `"${label}" is being sent. Stop it, or choose another \`label\`.`,
     );
-    demand(sent.length < MOST_STREAMS, `A member sends at most ${MOST_STREAMS} streams. Stop one first.`);
+    demand(sent.length < MAX_STREAMS, `A member sends at most ${MAX_STREAMS} streams. Stop one first.`);
     if (to && !this.#room.members.has(to))
       throw new RivuletError("member-left", "That member is not in the room. Choose one of `room.members`.");
     const free = this.#slots.findIndex(({ hasEnded }) => hasEnded);
@@ -173,7 +173,7 @@ class RoomCall implements Call {
   leave(): void {
     if (this.#left.signal.aborted) return;
     this.#left.abort();
-    // To all who were greeted: the answers of some may still be on their way.
+    // To all who were sent `hello`: some responses may still be in flight.
     for (const id of this.#contacts.keys()) this.#signal(id, { type: "bye" });
     isInCall.set(this.#room, false);
     for (const stream of this.#slots) stream.stop();
@@ -184,7 +184,7 @@ class RoomCall implements Call {
   #meet(id: MemberId): Contact {
     const known = this.#contacts.get(id);
     if (known) return known;
-    const contact = { pace: new Pace(), hasViolated: false, hasMissedSignal: false };
+    const contact = { backoff: new Backoff(), hasViolated: false, hasMissedSignal: false };
     this.#contacts.set(id, contact);
     this.#signal(id, { type: "hello" });
     return contact;
@@ -212,10 +212,10 @@ class RoomCall implements Call {
     void this.#changed();
   }
 
-  #pair(member: MemberId, { pace }: Contact): Pair {
+  #pair(member: MemberId, { backoff }: Contact): Pair {
     const pair = new Pair(member, {
       isPolite: this.#room.self.id < member,
-      pace,
+      backoff,
       configuration: () => this.#room.rtcConfiguration,
       signal: (signal) => this.#signal(member, signal),
       outgoing: () => this.#outgoing().filter(({ to }) => to === undefined || to === member),
@@ -260,8 +260,8 @@ class RoomCall implements Call {
   async #update(): Promise<void> {
     this.#nextUpdate = undefined;
     const pairs = [...this.#pairs.values()];
-    const pictures = pairs.reduce((sum, pair) => sum + pair.pictures, 0);
-    const updates = pairs.map((pair) => pair.update(pictures));
+    const videos = pairs.reduce((sum, pair) => sum + pair.videos, 0);
+    const updates = pairs.map((pair) => pair.update(videos));
     for (const [element, playback] of this.#playbacks) {
       if (playback.source.hasEnded) this.#stopPlayback(element);
       else playback.update();
@@ -275,7 +275,7 @@ class RoomCall implements Call {
     const withVideo = withMedia.filter(({ entries }) => entries.some(({ video }) => video));
     if (withMedia.length <= COMFORTABLE.withMedia && withVideo.length <= COMFORTABLE.withVideo) return;
     this.#hasWarnedOfCrowd = true;
-    const message = `A call with ${withMedia.length} others may stutter, as each gets a copy of its own. Turn cameras off, or show fewer and smaller pictures.`;
+    const message = `A call with ${withMedia.length} others may stutter, because each stream is encoded and uploaded once per member. Turn cameras off, or show fewer and smaller videos.`;
     this.#report({ error: new RivuletError("call-crowded", message) });
   }
 

@@ -21,7 +21,7 @@ export async function capture(
   }
   const { microphone, camera, screen } = options;
   const wanted = DEVICES.filter((name) => options[name]).join(" or ");
-  demand(wanted, "Say what to capture, such as { microphone: true, camera: true }.");
+  demand(wanted, "Specify what to capture, such as { microphone: true, camera: true }.");
   demand(!(camera && screen), "Capture `camera` and `screen` one by one, and send each with its own label.");
   if (globalThis.isSecureContext === false) {
     throw new RivuletError(
@@ -56,7 +56,7 @@ async function captureScreen(
     .catch((cause: unknown) => {
       throw deviceError(cause, "screen");
     });
-  // On a slow line text stays sharp, and the frame rate drops.
+  // At low bandwidth text stays sharp, and the frame rate drops.
   for (const track of stream.getTracks()) track.contentHint = "detail";
   try {
     if (microphone) for (const track of (await capture({ microphone })).getTracks()) stream.addTrack(track);

@@ -6,9 +6,9 @@ import { KINDS, type Negotiation } from "./signals.ts";
 
 const RESTART_AFTER_MS = 3 * second;
 const GIVE_UP_AFTER_MS = 15 * second;
-const MOST_WAITING_STEPS = 256;
+const MAX_WAITING_STEPS = 256;
 /** After each description. The browser sends packets to every address that it is given. */
-const MOST_CANDIDATES = 100;
+const MAX_CANDIDATES = 100;
 
 export interface ConnectionOwner {
   /** The polite side gives way when offers cross. */
@@ -35,7 +35,7 @@ export class Connection {
   readonly id: number;
   readonly #owner: ConnectionOwner;
   readonly #rtc: RTCPeerConnection;
-  /** Browsers keep sound and picture in step if they name one stream. */
+  /** Browsers keep audio and video in sync if they name one stream. */
   readonly #slotStreams: MediaStream[] = [];
   readonly #encodings = new Map<RTCRtpSender, string>();
   /** The first one is running. */
@@ -43,7 +43,7 @@ export class Connection {
   #nextFeed: Promise<void> | undefined;
   /**
    * The polite side applies its offer only when the answer comes, and so gives way without a rollback. After rollbacks
-   * Chromium still decodes pictures, but no longer passes them to the track.
+   * Chromium still decodes frames, but no longer passes them to the track.
    */
   #unappliedOffer: RTCSessionDescriptionInit | undefined;
   #candidates = 0;
@@ -77,7 +77,7 @@ export class Connection {
   }
 
   receive(signal: Negotiation): void {
-    if (this.#steps.length < MOST_WAITING_STEPS) void this.#enqueue(() => this.#apply(signal));
+    if (this.#steps.length < MAX_WAITING_STEPS) void this.#enqueue(() => this.#apply(signal));
     else this.#owner.failed(violation("too many signals in the call"));
   }
 
@@ -102,10 +102,10 @@ export class Connection {
     }
     this.#trouble ??= { since: now, hasRestarted: false };
     const troubleMs = now - this.#trouble.since;
-    const isCut = connectionState === "disconnected" || connectionState === "failed";
+    const isDisconnected = connectionState === "disconnected" || connectionState === "failed";
     // Browsers may close the connections of a page that sleeps or is offline.
     if (troubleMs >= GIVE_UP_AFTER_MS || signalingState === "closed") this.#owner.failed();
-    else if (troubleMs >= RESTART_AFTER_MS && isCut && !this.#trouble.hasRestarted) {
+    else if (troubleMs >= RESTART_AFTER_MS && isDisconnected && !this.#trouble.hasRestarted) {
       this.#trouble.hasRestarted = true;
       this.restart();
     }
@@ -158,7 +158,7 @@ export class Connection {
   async #apply(signal: Negotiation): Promise<void> {
     const rtc = this.#rtc;
     if (signal.type === "candidate") {
-      if (++this.#candidates > MOST_CANDIDATES) return;
+      if (++this.#candidates > MAX_CANDIDATES) return;
       // All sections are bundled on the first. A browser may refuse one kind of address, and use the others.
       return rtc.addIceCandidate({ candidate: signal.candidate, sdpMLineIndex: 0 }).catch(() => {});
     }

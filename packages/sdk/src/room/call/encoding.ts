@@ -1,9 +1,9 @@
-/** All in bits a second. They are ceilings: below them the browser's congestion control follows the line. */
+/** All in bits a second. They are ceilings: below them the browser's congestion control follows the bandwidth. */
 const FOR_720P = 1_500_000;
-const FOR_ALL_PICTURES = 4_500_000;
-const LEAST = 60_000;
+const FOR_ALL_VIDEOS = 4_500_000;
+const MIN_BITRATE = 60_000;
 /** Encoders stop at a few pixels. */
-const LEAST_HEIGHT = 90;
+const MIN_HEIGHT = 90;
 
 export interface Encoding {
   readonly active: boolean;
@@ -11,18 +11,18 @@ export interface Encoding {
   readonly maxBitrate?: number;
 }
 
-/** How to encode for a viewer who shows so many lines, while this member sends so many pictures in all. */
+/** The encoding for a viewer's requested height, while this member sends `videos` videos in all. */
 export function videoEncoding(
   source: { readonly width?: number; readonly height?: number },
   shownHeight: number,
-  pictures: number,
+  videos: number,
 ): Encoding {
   if (shownHeight === 0) return { active: false };
   // Not every track knows its size.
   const [width, height] = [source.width || 1280, source.height || 720];
-  const scale = Math.max(1, height / Math.max(LEAST_HEIGHT, shownHeight));
-  // Small pictures need more bits a pixel.
+  const scale = Math.max(1, height / Math.max(MIN_HEIGHT, shownHeight));
+  // Low resolutions need more bits a pixel.
   const needed = FOR_720P * ((width * height) / scale ** 2 / (1280 * 720)) ** 0.75;
-  const maxBitrate = Math.round(Math.max(LEAST, Math.min(needed, FOR_ALL_PICTURES / pictures)));
+  const maxBitrate = Math.round(Math.max(MIN_BITRATE, Math.min(needed, FOR_ALL_VIDEOS / videos)));
   return { active: true, scaleResolutionDownBy: scale, maxBitrate };
 }

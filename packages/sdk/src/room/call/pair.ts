@@ -1,7 +1,7 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import type { MemberId } from "../api.ts";
 import type { MediaKind } from "./api.ts";
-import type { Pace } from "./backoff.ts";
+import type { Backoff } from "./backoff.ts";
 import { Connection, type Source } from "./connection.ts";
 import { videoEncoding } from "./encoding.ts";
 import { KINDS, newId, type Signal, type StreamEntry, type Streams } from "./signals.ts";
@@ -10,7 +10,7 @@ import { Incoming, type Outgoing } from "./streams.ts";
 export interface PairOwner {
   /** The other side opens the connections. */
   readonly isPolite: boolean;
-  readonly pace: Pace;
+  readonly backoff: Backoff;
   configuration(): RTCConfiguration;
   signal(signal: Signal): void;
   /** The streams that this member is to get. */
@@ -31,7 +31,7 @@ export class Pair {
   /** The last `streams` in each direction. */
   #heard: Streams | undefined;
   #told = "";
-  #allPictures = 0;
+  #allVideos = 0;
   /** Of the present connection. */
   #hasConnected = false;
   #hasReported = false;
@@ -47,8 +47,8 @@ export class Pair {
     return [...this.#owner.outgoing(), ...this.incoming.values()].map(({ entry }) => entry);
   }
 
-  /** How many pictures are encoded for this member. */
-  get pictures(): number {
+  /** How many videos are encoded for this member. */
+  get videos(): number {
     return this.#owner.outgoing().filter((stream) => this.#shownHeight(stream) > 0).length;
   }
 
@@ -65,22 +65,22 @@ export class Pair {
     }
   }
 
-  /** Brings the member and the connection up to date. `allPictures` counts those for all members. */
-  async update(allPictures: number): Promise<void> {
-    const { isPolite, pace } = this.#owner;
+  /** Brings the member and the connection up to date. `allVideos` counts those for all members. */
+  async update(allVideos: number): Promise<void> {
+    const { isPolite, backoff } = this.#owner;
     const now = performance.now();
-    this.#allPictures = allPictures;
+    this.#allVideos = allVideos;
     this.#connection?.check(now);
     // A listener of a problem may have left the call.
     if (this.#isClosed) return;
     this.#tell();
     const slots = Math.max(0, ...this.entries.map(({ slot }) => slot + 1));
     if (!isPolite && slots > 0 && this.#heard) {
-      if (!this.#connection && pace.isDue(now)) this.#connect(newId());
+      if (!this.#connection && backoff.isDue(now)) this.#connect(newId());
       this.#connection?.growTo(slots);
     }
     if (this.#connection?.isConnected) {
-      pace.forgetFailures();
+      backoff.forgetFailures();
       this.#hasConnected = true;
       this.#hasReported = false;
     }
@@ -102,7 +102,7 @@ export class Pair {
   startOver(): void {
     this.#disconnect();
     this.#told = "";
-    this.#owner.pace.forgetFailures();
+    this.#owner.backoff.forgetFailures();
   }
 
   close(): void {
@@ -149,7 +149,7 @@ export class Pair {
     this.#owner.emit("stream-end", stream);
   }
 
-  /** No picture is sent before the member has said how large it wants it. */
+  /** No video is sent before the member has requested a resolution. */
   #shownHeight(stream: Outgoing): number {
     if (!stream.track("video")) return 0;
     return this.#heard?.shown.find(({ id }) => id === stream.id)?.height ?? 0;
@@ -160,13 +160,13 @@ export class Pair {
     const track = stream?.track(kind);
     if (!stream || !track) return { track: null, encoding: { active: false } };
     if (kind === "audio") return { track, encoding: { active: true } };
-    const encoding = videoEncoding(track.getSettings(), this.#shownHeight(stream), this.#allPictures);
+    const encoding = videoEncoding(track.getSettings(), this.#shownHeight(stream), this.#allVideos);
     return { track: encoding.active ? track : null, encoding };
   }
 
   #connect(id: number): boolean {
     this.#disconnect();
-    if (!this.#owner.pace.take(performance.now())) return false;
+    if (!this.#owner.backoff.take(performance.now())) return false;
     try {
       this.#connection = new Connection(id, {
         ...this.#owner,
@@ -191,19 +191,19 @@ export class Pair {
 
   #fail(cause?: unknown): void {
     // A change of network can end a good connection. That is a problem only if the next one fails too.
-    const wasCut = this.#hasConnected && !cause;
+    const wasDisconnected = this.#hasConnected && !cause;
     this.#disconnect();
-    this.#owner.pace.failed(performance.now());
-    if (wasCut || this.#hasReported || this.entries.length === 0) return;
+    this.#owner.backoff.failed(performance.now());
+    if (wasDisconnected || this.#hasReported || this.entries.length === 0) return;
     this.#hasReported = true;
     const advice = cause
-      ? `If this stays, reload the page. The browser said: ${cause}`
-      : "If the networks allow no direct connection, a TURN server in `iceServers` helps.";
+      ? `If this persists, reload the page. The browser reported: ${cause}`
+      : "If a NAT or firewall prevents a direct connection, add a TURN server to `iceServers`.";
     this.#owner.report(
       asRivuletError(
         cause,
         "connection-failed",
-        `Sound and picture cannot reach a member; the call keeps trying. ${advice}`,
+        `The media connection to a member failed; the call keeps retrying. ${advice}`,
       ),
     );
   }

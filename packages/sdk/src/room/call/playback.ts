@@ -14,9 +14,9 @@ export interface PlaybackOwner {
 /** One stream in one element. */
 export class Playback {
   readonly source: Incoming | Outgoing;
-  /** How many lines of the picture the element needs; 0 while nobody can see it. */
+  /** The video height that the element needs, in pixels; 0 while nobody can see it. */
   height = 0;
-  /** The element was muted here, because the browser refused to play sound. */
+  /** The element was muted here, because the browser refused to autoplay audio. */
   #isBlocked = false;
   readonly #element: HTMLMediaElement;
   readonly #owner: PlaybackOwner;
@@ -75,9 +75,9 @@ export class Playback {
   #plays(track: MediaStreamTrack): boolean {
     if (this.source instanceof Outgoing) return track === this.source.track("video");
     if (track.kind === "audio") return true;
-    // An element makes no sound while it waits for its first picture, and at height 0 none comes.
-    const hasPicture = this.#tracks.includes(track) && this.#element.readyState > 0;
-    return hasPicture || (this.height > 0 && this.source.height > 0);
+    // An element plays no audio while it waits for its first frame, and at height 0 none comes.
+    const hasFrame = this.#tracks.includes(track) && this.#element.readyState > 0;
+    return hasFrame || (this.height > 0 && this.source.height > 0);
   }
 
   #start(): void {
@@ -106,8 +106,8 @@ export class Playback {
     if (ownerDocument.pictureInPictureElement === element) return FULL_HEIGHT;
     if (!this.#isInView || ownerDocument.hidden) return 0;
     const isCropped = videoWidth > 0 && getComputedStyle(element).objectFit === "cover";
-    const lines = Math.max(clientHeight, isCropped ? (clientWidth * videoHeight) / videoWidth : 0);
+    const height = Math.max(clientHeight, isCropped ? (clientWidth * videoHeight) / videoWidth : 0);
     // A few pixels more are not worth the next step.
-    return 0.95 * lines * devicePixelRatio;
+    return 0.95 * height * devicePixelRatio;
   }
 }

@@ -3,12 +3,12 @@ import { violation } from "../../base/errors.ts";
 
 export const TOPIC = "rivulet:call";
 export const KINDS = ["audio", "video"] as const;
-export const MOST_STREAMS = 4;
-export const LONGEST_LABEL = 64;
-/** Asks for a picture as it is: none has more lines. */
+export const MAX_STREAMS = 4;
+export const MAX_LABEL_LENGTH = 64;
+/** Requests the source resolution: no video is higher. */
 export const FULL_HEIGHT = 16_384;
-const LONGEST_SDP = 100_000;
-const LONGEST_CANDIDATE = 1024;
+const MAX_SDP_LENGTH = 100_000;
+const MAX_CANDIDATE_LENGTH = 1024;
 
 export type Signal =
   /** The sender is in the call, has no connection to the receiver, and asks for its `streams`. */
@@ -49,7 +49,7 @@ export function newId(): number {
 }
 
 export function isLabel(label: unknown): label is string {
-  return isText(label, LONGEST_LABEL) && label !== "";
+  return isString(label, MAX_LABEL_LENGTH) && label !== "";
 }
 
 /**
@@ -67,13 +67,13 @@ export function readSignal(value: unknown): Signal | undefined {
     case "open":
     case "offer":
     case "answer":
-      check(isWhole(connection) && isText(sdp, LONGEST_SDP) && hasOnlySlots(sdp));
+      check(isUint(connection) && isString(sdp, MAX_SDP_LENGTH) && hasOnlySlots(sdp));
       return { type, connection, sdp };
     case "candidate":
-      check(isWhole(connection) && isText(candidate, LONGEST_CANDIDATE));
+      check(isUint(connection) && isString(candidate, MAX_CANDIDATE_LENGTH));
       return { type, connection, candidate };
     case "close":
-      check(isWhole(connection));
+      check(isUint(connection));
       return { type, connection };
     default:
       check(typeof type === "string");
@@ -83,7 +83,7 @@ export function readSignal(value: unknown): Signal | undefined {
 
 function readStreams(sentList: unknown, shownList: unknown): Streams {
   const sent = readList(sentList).map(({ id, label, slot, audio, video }) => {
-    check(isWhole(id) && isLabel(label) && isWhole(slot) && slot < MOST_STREAMS);
+    check(isUint(id) && isLabel(label) && isUint(slot) && slot < MAX_STREAMS);
     check(typeof audio === "boolean" && typeof video === "boolean");
     return { id, label, slot, audio, video };
   });
@@ -91,14 +91,14 @@ function readStreams(sentList: unknown, shownList: unknown): Streams {
     check(new Set(sent.map((entry) => entry[field])).size === sent.length);
   }
   const shown = readList(shownList).map(({ id, height }) => {
-    check(isWhole(id) && isWhole(height) && height <= FULL_HEIGHT);
+    check(isUint(id) && isUint(height) && height <= FULL_HEIGHT);
     return { id, height };
   });
   return { type: "streams", sent, shown };
 }
 
 function readList(list: unknown): Fields[] {
-  check(Array.isArray(list) && list.length <= MOST_STREAMS);
+  check(Array.isArray(list) && list.length <= MAX_STREAMS);
   return list.map(Object);
 }
 
@@ -107,19 +107,19 @@ function hasOnlySlots(sdp: string): boolean {
   const sections = sdp.match(/^m=\S*/gm) ?? [];
   const slots = sections.length / 2;
   return (
-    isWhole(slots) &&
+    isUint(slots) &&
     slots > 0 &&
-    slots <= MOST_STREAMS &&
+    slots <= MAX_STREAMS &&
     sections.every((section, at) => section === `m=${KINDS[at % 2]}`)
   );
 }
 
-function isWhole(value: unknown): value is number {
+function isUint(value: unknown): value is number {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }
 
-function isText(value: unknown, longest: number): value is string {
-  return typeof value === "string" && value.length <= longest;
+function isString(value: unknown, maxLength: number): value is string {
+  return typeof value === "string" && value.length <= maxLength;
 }
 
 function check(holds: boolean): asserts holds {

@@ -93,7 +93,7 @@ export class Incoming implements ReceivedStream {
     return differs;
   }
 
-  /** A muted picture is left out, or it would freeze. Muted sound stays, so that players need not start anew. */
+  /** Muted video is removed, or it would freeze. Muted audio stays, so that players need not restart. */
   carry(kind: MediaKind, track: MediaStreamTrack | undefined): void {
     const isWanted = this.entry[kind] || (kind === "audio" && trackOf(this.stream, kind));
     setTrack(this.stream, kind, isWanted ? track : undefined);
@@ -101,7 +101,7 @@ export class Incoming implements ReceivedStream {
 
   end(): void {
     this.hasEnded = true;
-    // Its tracks go on to carry the next stream of the slot.
+    // Its tracks are reused for the next stream of the slot.
     for (const kind of KINDS) setTrack(this.stream, kind, undefined);
   }
 }

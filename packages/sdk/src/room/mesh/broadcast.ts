@@ -42,16 +42,16 @@ interface Source {
 }
 
 const FEW_STALLS = 2;
-/** Long enough for a slow line to bring an entry, and for a neighbour with more to connect. */
+/** Long enough for a slow network to deliver an entry, and for a neighbour with more to connect. */
 const MANY_STALLS = 12;
 /** Longer than it takes to notice a dead connection, and to find other paths. */
 const REPAIR_MS = 15 * second;
 /** A sender waits no longer for a neighbour that takes nothing. */
-const PATIENCE_MS = 10 * second;
+const STALL_TIMEOUT_MS = 10 * second;
 
 /**
- * Messages to all. A member follows each author's feed at one neighbour, the next on the way to that author: that makes
- * a tree for each author, in which everybody gets one copy. When the way changes, it goes on from the same number.
+ * Broadcast. A member subscribes to each author's feed at the next hop towards that author. That builds one spanning tree
+ * per author, in which everybody gets one copy. When the route changes, the feed resumes from the same number.
  */
 export class Broadcast {
   readonly feeds = new Feeds();
@@ -169,7 +169,7 @@ export class Broadcast {
       else cursor.next++;
       if (frame.type === "entry" && feed === this.own) neighbour.movedAt = this.#parts.now();
       channel.send(frame);
-      // To the end of the line, where this loop meets it again.
+      // To the end of the queue, where this loop meets it again.
       cursors.delete(author);
       cursors.set(author, cursor);
     }
@@ -230,7 +230,7 @@ export class Broadcast {
     // An author that has the entry is only slow; one that has dropped it knows that it is gone.
     if (isComplete === isDirect && source.stalls < MANY_STALLS) return;
     if (!best) return lacksEntry ? this.#reportGap(author, source, next) : undefined;
-    // It is not asked again before it has said anew what it has: it may be dead too.
+    // It is not asked again before it has reported again what it has: it may be dead too.
     this.#neighbours.get(best.channel)?.has.delete(author.id);
     this.#follow(author, best.channel, 1);
   }
@@ -244,7 +244,7 @@ export class Broadcast {
     const { roster, now } = this.#parts;
     const source = this.#sources.get(author) as Source;
     const { next: from, version } = this.feeds.byAuthor.get(author.id) as Feed;
-    // An author goes on sending to its neighbours, since it takes its pace from them.
+    // An author keeps sending to its neighbours, since it takes its pace from them.
     if (source.channel !== roster.neighbours.get(author))
       source.channel?.send({ type: "unfollow", author: author.id });
     channel?.send({ type: "follow", author: author.id, from, version, repair });
@@ -270,7 +270,10 @@ export class Broadcast {
     for (const [number, { at, resolve }] of this.#unsent) {
       if (number >= this.own.next) return;
       for (const { cursors, movedAt } of this.#neighbours.values())
-        if (number >= (cursors.get(keys.self.id)?.next ?? 0) && now() - Math.max(at, movedAt) < PATIENCE_MS)
+        if (
+          number >= (cursors.get(keys.self.id)?.next ?? 0) &&
+          now() - Math.max(at, movedAt) < STALL_TIMEOUT_MS
+        )
           return;
       this.#unsent.delete(number);
       resolve();

@@ -25,16 +25,16 @@ export interface Network extends Pick<PeerPlatform, "now" | "random" | "randomBy
 
 interface DiallerParts extends Network {
   readonly roster: Roster;
-  /** Carries an introduction through the room, without the server. */
-  relay(to: Visitor, introduction: Introduction): void;
-  /** Both ends have the link. The attempt lasts until `settled`. */
+  /** Relays a signaling message through the room, without the server. */
+  relay(to: Visitor, message: SignalingMessage): void;
+  /** Both ends have proved that they have the invite. The attempt lasts until `settled`. */
   onOpen(connection: SecureConnection): Channel;
   /** `server` or `isDialling` may have changed. */
   onChange(): void;
   onProblem(error: RivuletError): void;
 }
 
-export interface Introduction {
+export interface SignalingMessage {
   readonly dial: DialId;
   readonly signal: { readonly type?: unknown };
 }
@@ -64,7 +64,7 @@ const ANNOUNCE_MS = 30 * second;
 /** The longest pauses between two dials of one peer: when others pass its messages on, and when nobody does. */
 const RELAYED_PAUSE_MS = 10 * minute;
 const APART_PAUSE_MS = 2 * minute;
-/** A neighbour that has missed a ping may be gone, so the server is the safer way for an introduction. */
+/** A neighbour that has missed a ping may be gone, so the server is the safer way for signaling. */
 const QUIET_MS = 3 * second;
 
 /** Finds neighbours, through the signaling server and through the room, and replaces those that are lost. */
@@ -109,7 +109,7 @@ export class Dialler {
         this.#dialMore();
         parts.onChange();
       },
-      onIntroduction: (introduction) => this.introduced(introduction.from, introduction),
+      onIntroduction: (message) => this.receive(message.from, message),
       onUnknownPeer: (peer, dial) => {
         this.#listed.delete(peer);
         if (this.#attempts.get(peer)?.dial === dial) this.#fail(peer);
@@ -126,7 +126,7 @@ export class Dialler {
     );
   }
 
-  introduced(peer: PeerId, { dial, signal }: Introduction, inRoom?: Visitor): void {
+  receive(peer: PeerId, { dial, signal }: SignalingMessage, inRoom?: Visitor): void {
     const { roster, now } = this.#parts;
     const attempt = this.#attempts.get(peer);
     if (attempt?.dial === dial) {
@@ -135,7 +135,7 @@ export class Dialler {
       return attempt.connection.signal(signal);
     }
     if (signal.type !== "offer" || this.#isClosed) return;
-    // Of two offers that cross, that of the lower id counts. It goes again the way that has just worked.
+    // On glare, the offer of the lower id wins. It is resent on the path that has just worked.
     if (attempt?.initiator && this.#parts.peer < peer) {
       attempt.inRoom = inRoom;
       for (const signal of attempt.signals) this.#signal(peer, attempt, signal);
@@ -154,7 +154,7 @@ export class Dialler {
     return this.#attempts.get(peer)?.connection === connection && this.#attempts.delete(peer);
   }
 
-  /** The server lists a peer for a moment after its goodbye. */
+  /** The server lists a peer for a moment after its `bye`. */
   unlist(peer: PeerId): void {
     this.#listed.delete(peer);
   }

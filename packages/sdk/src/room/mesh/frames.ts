@@ -159,7 +159,7 @@ export function signedBytes(frame: SignedFrame): Uint8Array {
   return writeFrame({ ...frame, signature: NOTHING, start: 0, ageMs: 0 } as Frame);
 }
 
-/** Undefined for what is no JSON. */
+/** Undefined for invalid JSON. */
 export function readJson(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));

@@ -7,7 +7,7 @@ import { utf8 } from "../../platform/secure/keys.ts";
 import { isRecord } from "../../protocol/signaling/fields.ts";
 import { Broadcast } from "./broadcast.ts";
 import { Channel } from "./channel.ts";
-import { Dialler, type Introduction, type Network } from "./dialler.ts";
+import { Dialler, type Network, type SignalingMessage } from "./dialler.ts";
 import { type Frame, NOTHING, readInnerFrame, readJson, writeFrame } from "./frames.ts";
 import { Records } from "./records.ts";
 import { Roster, type Visitor } from "./roster.ts";
@@ -37,12 +37,12 @@ const RETURN_MS = 2.5 * second;
 /** Changes of this time are passed on together. */
 const GOSSIP_MS = 150;
 
-/** What a member sends at most. One that goes on at twice as much is banned. */
+/** What a member sends at most. One that sustains twice this rate is banned. */
 export const PARTS_PER_SECOND = 1000;
-/** More than the feeds keep, all of which may come at once after a pause. */
+/** More than the feeds keep, all of which may arrive in a burst after a pause. */
 const FLOOD_BURST = 30_000;
 
-/** One member among the others: greets neighbours, hands their frames to its parts, and decides who is present. */
+/** One member among the others: exchanges `hello` with neighbours, hands their frames to its parts, and decides who is present. */
 export class Mesh {
   readonly roster = new Roster((visitor) => this.broadcast.forget(visitor));
   readonly broadcast: Broadcast;
@@ -73,7 +73,7 @@ export class Mesh {
         parts.onProblem(
           new RivuletError(
             "messages-lost",
-            `Messages of ${id} are missing: the connection was gone or slow for too long. Ask for them again.`,
+            `Messages from ${id} were lost: the connection was down or slow for too long. Request them again.`,
           ),
         ),
     });
@@ -84,8 +84,8 @@ export class Mesh {
       ...parts,
       roster,
       onOpen: (connection) => this.#open(connection),
-      relay: (to, introduction) => {
-        const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(introduction)) });
+      relay: (to, message) => {
+        const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(message)) });
         // The dial has its own time limit.
         this.unicast.send(to.id, frame).catch(() => undefined);
       },
@@ -104,7 +104,7 @@ export class Mesh {
     await Promise.allSettled(asked.map(({ id }) => this.unicast.send(id, NOTHING)));
   }
 
-  /** Ends all connections with a goodbye. Unless it is closed, the member comes back with the next tick. */
+  /** Ends all connections with `bye`. Unless it is closed, the member comes back with the next tick. */
   sayBye(): void {
     const author = this.#parts.keys.self.id;
     for (const channel of this.roster.neighbours.values()) {
@@ -131,7 +131,7 @@ export class Mesh {
       {
         onFrame: async (frame) => {
           if (neighbour) return this.#receive(neighbour, channel, frame);
-          const [visitor] = await Promise.all([this.#identify(connection, frame), greeted]);
+          const [visitor] = await Promise.all([this.#identify(connection, frame), helloSent]);
           if (!visitor || !this.#admits(visitor, channel) || !this.dialler.settled(connection))
             return channel.close();
           neighbour = visitor;
@@ -150,7 +150,7 @@ export class Mesh {
       now,
     );
     const { publicKeys } = keys.self;
-    const greeted = Promise.all([
+    const helloSent = Promise.all([
       keys.sign(helloBytes(publicKeys, connection.fingerprints)),
       this.#records.signed,
     ]).then(([signature]) =>
@@ -230,8 +230,8 @@ export class Mesh {
   #deliver(author: Visitor, body: Uint8Array, isPrivate: boolean): void {
     const frame = this.#allows(author) ? readInnerFrame(body) : undefined;
     if (frame?.type === "part") this.#parts.onPart(author, frame, isPrivate);
-    const introduction = frame?.type === "introduction" && isPrivate && readJson(frame.body);
-    if (isIntroduction(introduction)) this.dialler.introduced(author.peer, introduction, author);
+    const message = frame?.type === "introduction" && isPrivate && readJson(frame.body);
+    if (isSignalingMessage(message)) this.dialler.receive(author.peer, message, author);
   }
 
   /** Counts something that a visitor has said. False for one that floods the room, which is banned. */
@@ -320,7 +320,7 @@ function helloBytes(keys: Uint8Array, fingerprints: readonly Uint8Array[]): Uint
   return concatBytes([writeFrame({ type: "hello", signature: NOTHING, ageMs: 0, keys }), ...fingerprints]);
 }
 
-function isIntroduction(value: unknown): value is Introduction {
+function isSignalingMessage(value: unknown): value is SignalingMessage {
   return (
     isRecord(value) && typeof value.dial === "string" && value.dial.length <= 16 && isRecord(value.signal)
   );

@@ -24,7 +24,7 @@ export interface Visitor {
 /** Visitors that have left are remembered up to this number, so that what they sent cannot be played again. */
 export const MAX_VISITORS = 1024;
 
-/** Who is in the room, and the way to each. Every member signs a record of its neighbours, and all hold all records. */
+/** Who is in the room, and the route to each. Every member signs a record of its neighbours, and all hold all records. */
 export class Roster {
   /** None of these collections includes this member. */
   readonly visitors = new Map<MemberId, Visitor>();

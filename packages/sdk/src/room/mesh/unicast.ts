@@ -15,27 +15,27 @@ interface UnicastParts {
 /** The packets between this member and one other. */
 interface Pair {
   /** By number, the oldest first. */
-  readonly unconfirmed: Map<
+  readonly unacked: Map<
     number,
     { readonly body: Uint8Array; resolve(): void; reject(error: RivuletError): void }
   >;
   /** The last number that was sent, and the last that was received in order. */
   sent: number;
   received: number;
-  /** The way that the unconfirmed packets took, and since when nothing was confirmed. */
+  /** The route of the unacknowledged packets, and since when no `ack` has come. */
   route?: Channel | undefined;
   waitingSince: number;
 }
 
-/** Ends a packet that goes round while members disagree about the way. */
+/** Ends a routing loop while members disagree about the topology. */
 const MAX_HOPS = 32;
-/** Packets are sent again after this time, and the time that a slow line takes for them. */
+/** Packets are retransmitted after this time, plus their transfer time at a low bandwidth. */
 const RESEND_MS = 1.5 * second;
 const SLOW_BYTES_PER_MS = 25;
 /** Packets that are kept because their sender has seen this member before this member has seen it. */
 const MAX_EARLY = 64;
 
-/** Messages to one member: encrypted for it alone, passed on along the shortest path, and repeated until confirmed. */
+/** Messages to one member: encrypted for it alone, forwarded along the shortest path, and retransmitted until acknowledged. */
 export class Unicast {
   /** Settles when all that was sent is encrypted and in its channel. */
   sealed = Promise.resolve();
@@ -56,11 +56,10 @@ export class Unicast {
     const to = roster.visitors.get(id);
     if (!to || !roster.present.has(to)) return Promise.reject(memberLeft());
     const pair = this.#pairWith(to);
-    if (pair.unconfirmed.size === 0)
-      Object.assign(pair, { route: roster.routes.get(to), waitingSince: now() });
+    if (pair.unacked.size === 0) Object.assign(pair, { route: roster.routes.get(to), waitingSince: now() });
     this.#packets++;
     return new Promise((resolve, reject) => {
-      pair.unconfirmed.set(++pair.sent, { body, resolve, reject });
+      pair.unacked.set(++pair.sent, { body, resolve, reject });
       this.#transmit(to, pair.sent, body);
     });
   }
@@ -93,31 +92,31 @@ export class Unicast {
   }
 
   left(visitor: Visitor): void {
-    const { unconfirmed } = this.#pairWith(visitor);
-    for (const { reject } of unconfirmed.values()) reject(memberLeft());
-    unconfirmed.clear();
+    const { unacked } = this.#pairWith(visitor);
+    for (const { reject } of unacked.values()) reject(memberLeft());
+    unacked.clear();
   }
 
-  /** Sends again what is overdue, or took a way that has changed. */
+  /** Retransmits what is overdue, or whose route has changed. */
   resend(): void {
     const { roster, now } = this.#parts;
     for (const to of roster.present) {
       const pair = this.#pairs.get(to);
       const route = roster.routes.get(to);
-      if (!pair?.unconfirmed.size || !route) continue;
+      if (!pair?.unacked.size || !route) continue;
       let dueAt = pair.waitingSince + RESEND_MS;
-      for (const { body } of pair.unconfirmed.values()) dueAt += body.length / SLOW_BYTES_PER_MS;
+      for (const { body } of pair.unacked.values()) dueAt += body.length / SLOW_BYTES_PER_MS;
       if (route === pair.route && (now() < dueAt || route.isCongested)) continue;
       Object.assign(pair, { route, waitingSince: now() });
-      for (const [number, { body }] of pair.unconfirmed) this.#transmit(to, number, body);
+      for (const [number, { body }] of pair.unacked) this.#transmit(to, number, body);
     }
   }
 
   #take(from: Visitor, { first, number, ack, body }: Frame<"packet">): void {
     const pair = this.#pairWith(from);
-    for (const [sent, { resolve }] of pair.unconfirmed) {
+    for (const [sent, { resolve }] of pair.unacked) {
       if (sent > ack) break;
-      pair.unconfirmed.delete(sent);
+      pair.unacked.delete(sent);
       pair.waitingSince = this.#parts.now();
       resolve();
     }
@@ -130,11 +129,11 @@ export class Unicast {
     if (isNext) this.#parts.onPacket(from, body);
   }
 
-  /** Number 0 only confirms. */
+  /** Number 0 is a bare `ack`. */
   #transmit(to: Visitor, number: number, body: Uint8Array): void {
     const { self, roster } = this.#parts;
-    const { unconfirmed, received } = this.#pairWith(to);
-    const [first = 0] = unconfirmed.keys();
+    const { unacked, received } = this.#pairWith(to);
+    const [first = 0] = unacked.keys();
     const sealing = to.keys.seal(writeFrame({ type: "packet", first, number, ack: received, body }));
     this.sealed = Promise.all([sealing, this.sealed]).then(
       ([body]) => roster.routes.get(to)?.send({ type: "sealed", from: self, to: to.id, hops: 0, body }),
@@ -145,7 +144,7 @@ export class Unicast {
 
   #pairWith(visitor: Visitor): Pair {
     const pair = this.#pairs.get(visitor) ?? {
-      unconfirmed: new Map(),
+      unacked: new Map(),
       sent: this.#packets,
       received: 0,
       waitingSince: 0,
@@ -156,5 +155,5 @@ export class Unicast {
 }
 
 export function memberLeft(): RivuletError {
-  return new RivuletError("member-left", "That member is not in the room. Take an id from `room.members`.");
+  return new RivuletError("member-left", "That member is not in the room. Use an id from `room.members`.");
 }
