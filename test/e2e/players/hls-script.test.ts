@@ -120,7 +120,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       const viewer = await stage.open("/early.html");
       assert.deepEqual(await film(viewer), { ended: true, errors: [] });
       assert.equal(ours(viewer).length, 1, ours(viewer).join("\n"));
-      assert.match(ours(viewer)[0] ?? "", /bad-option.*window\.Hls.*after the script of hls\.js/);
+      assert.match(ours(viewer)[0] ?? "", /bad-option.*window\.Hls.*after hls\.js/);
       const { originBytes, peerBytes } = await stats(viewer);
       assert.equal(originBytes + peerBytes, 0);
     });

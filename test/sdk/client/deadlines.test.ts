@@ -8,7 +8,7 @@ import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 /** dash.js gives up a request after this time, and Shaka one that makes no progress for that, ms. */
 const [REQUEST_TIMEOUT_MS, STALL_TIMEOUT_MS] = [20_000, 5000];
 
-const lines = fc.record({
+const bandwidths = fc.record({
   bytesPerSecond: fc.integer({ min: 10_000, max: 100_000_000 }),
   firstByteMs: fc.integer({ min: 0, max: 8000 }),
 });
@@ -17,8 +17,8 @@ const dues = fc.integer({ min: 0, max: 120_000 });
 const fileDeadline = (options: ConstructorParameters<typeof FileDeadlines>[0], now: number) =>
   new FileDeadlines(options, 0).next(now);
 const FAST = { bytesPerSecond: 1e9, firstByteMs: 0 };
-const waitMs = (dueInMs: number, line = FAST, lengthBytes = 1000) =>
-  Math.max(0, segmentDeadline({}, line, { dueInMs, lengthBytes }).firstByteMs);
+const waitMs = (dueInMs: number, bandwidth = FAST, lengthBytes = 1000) =>
+  Math.max(0, segmentDeadline({}, bandwidth, { dueInMs, lengthBytes }).firstByteMs);
 
 test("by default a file follows the origin's bandwidth, within its budget, and waits for no handshake", () => {
   const { firstByteMs, discoveryTimeoutMs, minBytesPerSecond, slowdown = 0 } = fileDeadline(DEFAULTS, 5000);
@@ -55,10 +55,10 @@ test("`patienceMs` is the wait for the first byte, and `minBytesPerSecond` a fix
   assert.equal(fileDeadline({ ...DEFAULTS, patienceMs: 0 }, 5000).firstByteMs, 0);
 });
 
-test("a segment that playback is stalled for waits for nobody", () => {
+test("a segment for which playback has stalled does not wait for peers", () => {
   fc.assert(
-    fc.property(lines, lengths, (line, lengthBytes) => {
-      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({}, line, { dueInMs: 0, lengthBytes });
+    fc.property(bandwidths, lengths, (bandwidth, lengthBytes) => {
+      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({}, bandwidth, { dueInMs: 0, lengthBytes });
       assert.deepEqual([firstByteMs <= 0, discoveryTimeoutMs], [true, 0]);
     }),
   );
@@ -66,9 +66,9 @@ test("a segment that playback is stalled for waits for nobody", () => {
 
 test("the later a segment is due, the longer it may wait, within the players' timeouts", () => {
   fc.assert(
-    fc.property(lines, lengths, dues, dues, (line, lengthBytes, some, more) => {
-      assert.ok(waitMs(some + more, line, lengthBytes) >= waitMs(some, line, lengthBytes));
-      const { firstByteMs, stallMs = Number.NaN } = segmentDeadline({}, line, {
+    fc.property(bandwidths, lengths, dues, dues, (bandwidth, lengthBytes, some, more) => {
+      assert.ok(waitMs(some + more, bandwidth, lengthBytes) >= waitMs(some, bandwidth, lengthBytes));
+      const { firstByteMs, stallMs = Number.NaN } = segmentDeadline({}, bandwidth, {
         dueInMs: some,
         lengthBytes,
       });
@@ -80,11 +80,12 @@ test("the later a segment is due, the longer it may wait, within the players' ti
 
 test("after a wait the origin can deliver a whole segment with a third of the buffer left, and half of a short one", () => {
   fc.assert(
-    fc.property(lines, lengths, dues, (line, lengthBytes, due) => {
-      const firstByteMs = waitMs(due, line, lengthBytes);
+    fc.property(bandwidths, lengths, dues, (bandwidth, lengthBytes, due) => {
+      const firstByteMs = waitMs(due, bandwidth, lengthBytes);
       if (firstByteMs === 0) return;
-      // The engine asks the origin up to a second before it is to send.
-      const originMs = Math.max(0, line.firstByteMs - 1000) + (lengthBytes * 1000) / line.bytesPerSecond;
+      // The engine sends the origin request up to a second early.
+      const originMs =
+        Math.max(0, bandwidth.firstByteMs - 1000) + (lengthBytes * 1000) / bandwidth.bytesPerSecond;
       assert.ok(
         due - firstByteMs - originMs >= Math.max(500, due / (due < 5000 ? 2 : 3)) - 1e-6,
         `${firstByteMs} + ${originMs}`,
@@ -93,15 +94,15 @@ test("after a wait the origin can deliver a whole segment with a third of the bu
   );
 });
 
-test("a segment that the origin could hardly deliver in time waits for nobody", () => {
+test("a segment that the origin could hardly deliver in time does not wait for peers", () => {
   assert.equal(waitMs(11_000, { bytesPerSecond: 100_000, firstByteMs: 0 }, 1_000_000), 0);
   assert.equal(waitMs(5000, { bytesPerSecond: 1e9, firstByteMs: 6000 }), 0);
 });
 
 test("a segment waits for new peers no longer than for connected ones, nor than `patienceMs`", () => {
   fc.assert(
-    fc.property(lines, lengths, dues, fc.nat(5000), (line, lengthBytes, dueInMs, patienceMs) => {
-      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({ patienceMs }, line, {
+    fc.property(bandwidths, lengths, dues, fc.nat(5000), (bandwidth, lengthBytes, dueInMs, patienceMs) => {
+      const { firstByteMs, discoveryTimeoutMs } = segmentDeadline({ patienceMs }, bandwidth, {
         dueInMs,
         lengthBytes,
       });
@@ -112,11 +113,11 @@ test("a segment waits for new peers no longer than for connected ones, nor than 
 
 test("of a stream that is played while it loads, only the needed bytes count, and they come in order", () => {
   fc.assert(
-    fc.property(lines, lengths, dues, (line, bytes, dueInMs) => {
-      const stream = segmentDeadline({}, line, { dueInMs, bytes, lengthBytes: 2 * bytes });
+    fc.property(bandwidths, lengths, dues, (bandwidth, bytes, dueInMs) => {
+      const stream = segmentDeadline({}, bandwidth, { dueInMs, bytes, lengthBytes: 2 * bytes });
       assert.deepEqual(
         [Math.max(0, stream.firstByteMs), stream.reorderMs],
-        [waitMs(dueInMs, line, bytes), 0],
+        [waitMs(dueInMs, bandwidth, bytes), 0],
       );
     }),
   );

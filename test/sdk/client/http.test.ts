@@ -14,7 +14,7 @@ test("a URL may be text, a URL or a Request, relative to the page", () => {
   assert.throws(() => get("http://["), TypeError);
 });
 
-test("what is only the origin's to answer is no plain GET", () => {
+test("a request that only the origin can serve is not a plain GET", () => {
   const inits: RequestInit[] = [
     { method: "HEAD" },
     { method: "POST", body: "x" },
@@ -41,7 +41,7 @@ const PLAIN = {
   init: { headers: {} },
 };
 
-test("the origin is asked with the page's credentials, cache mode and referrer", () => {
+test("the origin request has the page's credentials, cache mode and referrer", () => {
   const init = { credentials: "include", cache: "force-cache", referrerPolicy: "no-referrer" } as const;
   assert.deepEqual(get("a.bin", init)?.init, { ...init, headers: {} });
   assert.equal(get(new Request(URL_A, init))?.init?.credentials, "include");
@@ -79,7 +79,7 @@ test("a Request's own signal is honoured", () => {
   assert.ok(found?.signal?.aborted);
 });
 
-test("headers that a player only reports with change no answer", () => {
+test("a player's reporting headers do not affect the response", () => {
   const headers = { "CMCD-Session": "1", Range: "bytes=0-9" };
   assert.equal(get("a.ts", { headers }), undefined);
   const playback = { dueInMs: 0, report: { "cmcd-session": "1" } };

@@ -123,7 +123,7 @@ test("an unknown name is refused with the nearest known one, or with all of them
   );
 });
 
-test("what is no object of options is refused", () => {
+test("options that are not an object are refused", () => {
   for (const given of [undefined, null, "wss://x", 5]) {
     assert.match(
       messageOf(() => checkOptions(given as never, PAGE)),

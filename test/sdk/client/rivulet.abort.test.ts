@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { PIECE_BYTES, settled } from "../../support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 
-test("a signal that has aborted rejects with its reason, and asks nobody", async (t) => {
+test("a signal that has aborted rejects with its reason, and sends no request", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   await rivulet.ready;
@@ -14,7 +14,7 @@ test("a signal that has aborted rejects with its reason, and asks nobody", async
   assert.equal(origin.log.requests("/film.bin").length, 0);
 });
 
-test("an abort while it starts, or right after it was asked, rejects with the reason", async (t) => {
+test("an abort while it starts, or right after the call, rejects with the reason", async (t) => {
   const { origin, visit } = await openSite(t);
   const reason = new Error("enough");
   origin.faults.set("/film.bin", { silent: true });

@@ -33,7 +33,7 @@ async function nameOf(piece: number): Promise<string> {
   return toHex(await sha256(VIDEO.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES)));
 }
 
-test("a new deployment re-uses every piece that did not change, under whatever name and place", async (t) => {
+test("a new deployment re-uses every piece that did not change, under whatever name and offset", async (t) => {
   const { origin, visited } = await site(t);
   await visited();
   const next = VIDEO.slice();
@@ -78,7 +78,7 @@ test("where storage is forbidden the page gets its bytes all the same, and one p
   assert.equal(origin.log.bytes("/film.bin"), VIDEO.length, "The second time it is read from memory.");
 });
 
-test("a disk that never answers a write keeps no byte from the page", async (t) => {
+test("a disk that never completes a write keeps no byte from the page", async (t) => {
   const { visited } = await site(t, storeWith({ put: () => new Promise<void>(() => undefined) }));
   assert.deepEqual((await visited()).bytes, VIDEO);
 });

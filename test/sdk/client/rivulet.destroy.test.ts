@@ -59,20 +59,20 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
   await closed.promise;
   assert.deepEqual(network.peers, []);
   assert.deepEqual(visitor.events, []);
-  const answered = deferred();
-  origin.faults.set("/rivulet.json", { until: answered.promise });
+  const released = deferred();
+  origin.faults.set("/rivulet.json", { until: released.promise });
   origin.log.reset();
   const failing = visit();
   origin.files.delete("/rivulet.json");
   await waitFor(() => origin.log.requests("/rivulet.json").length > 0);
   await failing.rivulet.destroy();
-  answered.resolve();
+  released.resolve();
   await assert.rejects(failing.rivulet.ready, RivuletError);
   assert.deepEqual(failing.events, []);
   assert.equal(failing.rivulet.state, "destroyed");
 });
 
-test("an instance that is destroyed at once, as in React's double mount, asks for nothing", async (t) => {
+test("an instance that is destroyed immediately, as in React's double mount, sends no request", async (t) => {
   const { origin, visit } = await openSite(t);
   let requests = 0;
   origin.server.on("request", () => requests++);

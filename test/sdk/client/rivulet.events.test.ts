@@ -54,7 +54,7 @@ test("a store's problem is an event, and nothing else breaks", async (t) => {
   assert.ok(wasTold);
 });
 
-test("figures are emitted when they changed, at most each half second, and only if somebody listens", async (t) => {
+test("stats are emitted when they changed, at most each half second, and only if there is a listener", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { visit } = await openSite(t);
   const visitor = visit({ options: { upload: false } });

@@ -79,7 +79,7 @@ test("ranges are served as the origin would, and only what they need is fetched"
   assert.deepEqual(plain, []);
 });
 
-test("what peers cannot answer is the page's own fetch", async (t) => {
+test("requests that peers cannot serve go to the page's own fetch", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, plain } = visit();
   await rivulet.ready;
@@ -119,7 +119,7 @@ test("a URL object and a Request with a range are served too", async (t) => {
   assert.deepEqual(plain, []);
 });
 
-test("one URL fetched five times at once leaves the origin once", async (t) => {
+test("five concurrent fetches of one URL download it from the origin once", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   const bodies = await Promise.all(
@@ -139,7 +139,7 @@ test("it says what the manifest lists, and how long that is", async (t) => {
   assert.equal(rivulet.sizeOf("film.bin"), VIDEO.length);
   assert.equal(rivulet.sizeOf(`${origin.url}/empty.txt#x`), 0);
   assert.ok(rivulet.lists("/empty.txt") && !rivulet.lists("/other.txt") && !rivulet.lists("/film.bin?x"));
-  assert.ok(!rivulet.lists("http://["), "What is no URL is not listed.");
+  assert.ok(!rivulet.lists("http://["), "An invalid URL is not listed.");
   assert.equal(rivulet.error, undefined);
 });
 
@@ -159,7 +159,7 @@ test("the ETag of a response that the origin had no part in names the bytes", as
   assert.notEqual(one, other);
 });
 
-test("a relative URL means what it meant when it was asked for, wherever the page goes", async (t) => {
+test("a relative URL is resolved at the time of the call, even if the page navigates", async (t) => {
   const [shoes, hats] = [bytesOf(20, 1), bytesOf(20, 2)];
   const { visit, origin } = await openSite(t, { "shoes/prices.csv": shoes, "hats/prices.csv": hats });
   const { rivulet, plain, moveTo } = visit();
@@ -169,10 +169,10 @@ test("a relative URL means what it meant when it was asked for, wherever the pag
   ] as const)
     origin.files.set(path + name, bytesOf(5, path.length));
   moveTo("/shoes/");
-  const asked = [rivulet.fetch("prices.csv"), rivulet.fetch("news.txt")];
+  const responses = [rivulet.fetch("prices.csv"), rivulet.fetch("news.txt")];
   moveTo("/hats/");
-  asked.push(rivulet.fetch("prices.csv"), rivulet.fetch("news.txt"));
-  const got = await Promise.all(asked.map(async (response) => bytesIn(await response)));
+  responses.push(rivulet.fetch("prices.csv"), rivulet.fetch("news.txt"));
+  const got = await Promise.all(responses.map(async (response) => bytesIn(await response)));
   assert.deepEqual(got, [shoes, bytesOf(5, 7), hats, bytesOf(5, 6)]);
   assert.deepEqual(plain, ["/shoes/news.txt", "/hats/news.txt"]);
   await rivulet.ready;

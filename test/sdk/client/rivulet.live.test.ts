@@ -31,7 +31,7 @@ async function streaming(t: TestContext) {
     files.set("/rivulet.json", new TextEncoder().encode(formatManifest(manifest)));
   };
   await publish(0, 1);
-  /** A visitor whose time passes slowly, so that nobody loses patience on a busy machine. */
+  /** A visitor whose time passes slowly, so that no deadline passes on a busy machine. */
   const visit = async ({ environment = {}, ...given }: Parameters<typeof site.visit>[0] = {}) => {
     const now = () => performance.now() / 4;
     const visitor = site.visit({ environment: { now, ...environment }, ...given });

@@ -64,7 +64,7 @@ test("small ranges go out as they are, and together become pieces that are seede
   await waitFor(() => rivulet.has("/film.bin"));
 });
 
-test("a small range is not rounded to pieces where a peer has them and the origin is asked first", async (t) => {
+test("a small range is not rounded to pieces where a peer has them and the origin is tried first", async (t) => {
   const { origin, visit } = await openSite(t);
   await bytesIn(await visit().rivulet.fetch("/film.bin"));
   const { rivulet, first } = visit();
@@ -105,9 +105,9 @@ test("a download that began from a peer is completed by it when the origin gets 
   assert.ok(isSame(await bytesIn(response), large));
 });
 
-test("a file that is stored compressed, and unpacked by the browser, is no stale manifest", async (t) => {
-  const packed = gzipSync(VIDEO);
-  const { origin, visit } = await openSite(t, { "game.data": packed });
+test("a file that is stored compressed, and decoded by the browser, does not make the manifest stale", async (t) => {
+  const gzipped = gzipSync(VIDEO);
+  const { origin, visit } = await openSite(t, { "game.data": gzipped });
   origin.faults.set("/game.data", { headers: { "Content-Encoding": "gzip" } });
   const { rivulet, of } = visit();
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/game.data")), VIDEO));
@@ -115,10 +115,10 @@ test("a file that is stored compressed, and unpacked by the browser, is no stale
 });
 
 test("a response that is far longer than the listed file arrives whole", async (t) => {
-  const unpacked = new Uint8Array(24 * MIB);
-  const { origin, visit } = await openSite(t, { "game.data": gzipSync(unpacked) });
+  const decoded = new Uint8Array(24 * MIB);
+  const { origin, visit } = await openSite(t, { "game.data": gzipSync(decoded) });
   origin.faults.set("/game.data", { headers: { "Content-Encoding": "gzip" } });
-  assert.ok(isSame(await bytesIn(await visit().rivulet.fetch("/game.data")), unpacked));
+  assert.ok(isSame(await bytesIn(await visit().rivulet.fetch("/game.data")), decoded));
 });
 
 test("requests that have begun with a changed file's first pieces all get the origin's version", async (t) => {

@@ -12,7 +12,7 @@ const NOW = { playback: { dueInMs: 0 } };
 const SOON = { playback: { dueInMs: 60_000 } };
 const PATIENT = { patienceMs: 60_000 };
 
-/** An origin that notes which URLs it was asked for, path and query. */
+/** An origin that records the requested URLs, path and query. */
 function noted(urls: string[]): Partial<Environment> {
   const noting = (url: string, init: RequestInit) => {
     const { pathname, search } = new URL(url);
@@ -44,7 +44,7 @@ async function waitingForManifest(t: TestContext, environment: Partial<Environme
   };
 }
 
-test("signed URLs of two viewers meet, and the origin is asked with each viewer's own", async (t) => {
+test("two viewers share a file under different signed URLs, and each requests its own URL from the origin", async (t) => {
   const { origin, visit } = await openSite(t);
   const urls: string[] = [];
   const alice = visit({ environment: noted(urls) });
@@ -84,15 +84,15 @@ test("where a query names another segment, media is found with its query only", 
 
 test("media that no http origin serves is the page's own fetch", async (t) => {
   const { origin, visit } = await openSite(t);
-  const asked: string[] = [];
+  const requested: string[] = [];
   const own: Environment["fetch"] = (input, init) => {
-    asked.push(String(input));
+    requested.push(String(input));
     return fetch(new URL(String(input), origin.url), init);
   };
   const { rivulet } = visit({ environment: { fetch: own } });
   await rivulet.ready;
   assert.equal(await (await rivulet.fetch("data:text/plain,hello", NOW)).text(), "hello");
-  assert.deepEqual(asked.slice(1), ["data:text/plain,hello"]);
+  assert.deepEqual(requested.slice(1), ["data:text/plain,hello"]);
 });
 
 test("media that is needed now does not wait for a manifest that is slow to come; a file does", async (t) => {
@@ -123,13 +123,13 @@ test("media that is needed later waits for the manifest, for a while", async (t)
 
 test("the time that media waited for the manifest is taken off its deadline", async (t) => {
   let now = 0;
-  const asked = t.mock.method(Session.prototype, "fetch", async () => undefined);
+  const requested = t.mock.method(Session.prototype, "fetch", async () => undefined);
   const { rivulet, release } = await waitingForManifest(t, { now: () => now });
   const fetching = rivulet.fetchListed("/film.bin", { playback: { dueInMs: 1_000_000 } });
   now = 700;
   release();
   await fetching;
-  assert.equal(asked.mock.calls[0]?.arguments[0]?.playback?.dueInMs, 999_300);
+  assert.equal(requested.mock.calls[0]?.arguments[0]?.playback?.dueInMs, 999_300);
 });
 
 test("media that nobody waits for any more ends while the manifest is still on its way", async (t) => {
@@ -146,7 +146,7 @@ test("media that nobody waits for any more ends while the manifest is still on i
   assert.deepEqual(ended, [reason]);
 });
 
-test("a line is known when something came over it, and before that it is not", async (t) => {
+test("there is a bandwidth estimate after the first download, and none before", async (t) => {
   const { origin, visit } = await openSite(t);
   origin.pace.bytesPerSecond = 5_000_000;
   const { rivulet } = visit();
@@ -162,7 +162,7 @@ test("a line is known when something came over it, and before that it is not", a
   assert.ok(!known());
 });
 
-test("when all came from the store so far, the line is taken for one of 5 Mbit/s", async (t) => {
+test("when all came from the store so far, the bandwidth estimate is 5 Mbit/s", async (t) => {
   const { visit } = await openSite(t);
   const kept = storeWith({ close: async () => undefined });
   const environment = { store: async () => kept };

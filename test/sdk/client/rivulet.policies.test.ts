@@ -12,7 +12,7 @@ import { storeWith } from "../../support/client/store-with.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
-async function film({ rivulet }: Visitor): Promise<void> {
+async function fetchVideo({ rivulet }: Visitor): Promise<void> {
   assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
 }
 
@@ -22,37 +22,37 @@ async function until(wished: () => boolean): Promise<void> {
   assert.ok(wished());
 }
 
-test("a page that is to know no peers asks no tracker, and its store and its origin serve it", async (t) => {
+test("a page that may have no peers contacts no tracker, and its store and its origin serve it", async (t) => {
   const { origin, network, visit } = await openSite(t);
-  await film(visit());
+  await fetchVideo(visit());
   const [known] = network.peers;
   const store = new MemoryStore({ quotaBytes: 64 * MIB });
   const environment = {
     conditions: () => new ChangingConditions("no-peers"),
-    tracker: () => assert.fail("A tracker was asked."),
+    tracker: () => assert.fail("A tracker was opened."),
     transport: () => ({ connect: () => assert.fail("A peer was dialled.") }),
     store: async () => storeWith({ close: async () => undefined }, store),
   };
   const alone = visit({ options: PATIENT, environment });
   origin.log.reset();
-  await film(alone);
+  await fetchVideo(alone);
   const { originBytes, peerBytes, uploadedBytes, tracker, peers } = alone.rivulet.stats;
   assert.deepEqual([originBytes, peerBytes, uploadedBytes], [VIDEO.length, 0, 0]);
   assert.deepEqual([tracker, peers, alone.plain], ["off", [], []]);
   assert.deepEqual([network.peers, alone.of("peer-connected")], [[known], []]);
   await alone.rivulet.destroy();
   const again = visit({ environment });
-  await film(again);
+  await fetchVideo(again);
   assert.deepEqual([again.rivulet.stats.storeBytes, network.peers], [VIDEO.length, [known]]);
 });
 
-test("a page that is to know no peers any more says goodbye, and comes back when it may", async (t) => {
+test("a page that may no longer have peers sends bye, and reconnects when it may", async (t) => {
   const { origin, network, visit } = await openSite(t);
   const conditions = new ChangingConditions("none");
   const visitor = visit({ environment: { conditions: () => conditions } });
-  await film(visitor);
+  await fetchVideo(visitor);
   const other = visit({ options: PATIENT });
-  await film(other);
+  await fetchVideo(other);
   assert.equal(visitor.rivulet.stats.peers.length, 1);
   const { peer } = visitor.rivulet.stats;
   conditions.become("no-peers");
@@ -66,7 +66,7 @@ test("a page that is to know no peers any more says goodbye, and comes back when
   conditions.become("none");
   assert.ok(network.peers.some((one) => one === peer));
   const third = visit({ options: PATIENT });
-  await film(third);
+  await fetchVideo(third);
   await until(() => third.of("peer-connected").some((one) => one.peer === peer));
   assert.equal(visitor.rivulet.stats.tracker, "up");
 });
@@ -84,14 +84,14 @@ test("conditions that change while the manifest loads are obeyed", async (t) => 
 
 test("what is excluded, not included or too small is as if it were not listed", async (t) => {
   const { visit } = await openSite(t);
-  const [small, film] = [FILES["data.json"].length, VIDEO.length];
+  const [small, video] = [FILES["data.json"].length, VIDEO.length];
   for (const [options, sizes] of [
-    [{}, [film, small]],
-    [{ exclude: ["*.json"] }, [film, undefined]],
-    [{ include: ["/film.*"] }, [film, undefined]],
+    [{}, [video, small]],
+    [{ exclude: ["*.json"] }, [video, undefined]],
+    [{ include: ["/film.*"] }, [video, undefined]],
     [{ include: ["/**"], exclude: ["/film.bin"] }, [undefined, small]],
-    [{ minBytes: small + 1 }, [film, undefined]],
-    [{ minBytes: small }, [film, small]],
+    [{ minBytes: small + 1 }, [video, undefined]],
+    [{ minBytes: small }, [video, small]],
   ] as const) {
     const { rivulet, plain } = visit({ options });
     await rivulet.ready;
@@ -114,7 +114,7 @@ test("what is excluded, not included or too small is as if it were not listed", 
 test("a page uploads what it may in one visit, and then no more", async (t) => {
   const { visit } = await openSite(t);
   const first = visit({ options: { maxUploadBytes: 3 * PIECE_BYTES } });
-  await film(first);
+  await fetchVideo(first);
   // It waits for what it is to get from the first for as long as that takes, and for what it is not to get a moment.
   const second = visit({ options: PATIENT });
   await until(() => second.of("peer-connected").length === 1);
@@ -130,23 +130,23 @@ test("a page uploads what it may in one visit, and then no more", async (t) => {
   assert.deepEqual([peerBytes, originBytes], [3 * PIECE_BYTES, VIDEO.length - 3 * PIECE_BYTES]);
   assert.equal(peers.length, 1, "The connection is there still.");
   const third = visit({ options: { patienceMs: 50, maxConnections: 1 } });
-  await film(third);
+  await fetchVideo(third);
   assert.equal(first.rivulet.stats.uploadedBytes, 3 * PIECE_BYTES);
 });
 
 test("peers of a visitor who may only be reached through TURN servers are connected to in that way only", async (t) => {
   const { network, visit } = await openSite(t);
   const made: string[] = [];
-  const world = (relayOnly: boolean) => ({
+  const withRelay = (relayOnly: boolean) => ({
     conditions: () => Object.assign(new ChangingConditions("none"), { relayOnly }),
     transport: ({ iceTransportPolicy }: CheckedOptions) => {
       made.push(iceTransportPolicy);
       return network.transport();
     },
   });
-  await visit({ environment: world(true) }).rivulet.ready;
-  await visit({ environment: world(false) }).rivulet.ready;
-  await visit({ environment: world(false), options: { iceTransportPolicy: "relay" } }).rivulet.ready;
+  await visit({ environment: withRelay(true) }).rivulet.ready;
+  await visit({ environment: withRelay(false) }).rivulet.ready;
+  await visit({ environment: withRelay(false), options: { iceTransportPolicy: "relay" } }).rivulet.ready;
   assert.deepEqual(made, ["relay", "all", "relay"]);
 });
 

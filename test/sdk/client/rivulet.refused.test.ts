@@ -7,15 +7,15 @@ import { bytesIn, FILES, openSite } from "../../support/client/site.ts";
 
 /** A site whose files lie on a server that lets the page's scripts read them, or not. */
 async function refused(t: TestContext) {
-  const world = { isReadable: false, asked: 0 };
+  const server = { isReadable: false, requests: 0 };
   const read: typeof fetch = async (input, init) => {
-    world.asked++;
-    if (world.isReadable) return fetch(input, init);
+    server.requests++;
+    if (server.isReadable) return fetch(input, init);
     throw new TypeError("Failed to fetch");
   };
   const page = "https://page.example";
   const origin = () => new FetchOrigin({ random: seededRandom(1), fetch: read, page });
-  // What the page itself asks for in these tests it may have, as an image's bytes.
+  // The page's own requests succeed in these tests, as those of an image would.
   const { visit } = await openSite(t);
   const looks: string[] = [];
   const visitor = visit({
@@ -27,21 +27,21 @@ async function refused(t: TestContext) {
           return fetch(input, init);
         }
         looks.push("HEAD");
-        if (world.isReadable) return fetch(input, init);
+        if (server.isReadable) return fetch(input, init);
         throw new TypeError("Failed to fetch");
       },
     },
   });
-  return { world, looks, ...visitor };
+  return { server, looks, ...visitor };
 }
 
-test("a server that lets the page read nothing is asked once, reported once, and left to the browser", async (t) => {
-  const { world, looks, rivulet, of } = await refused(t);
+test("an origin whose responses the page cannot read is tried once, reported once, and left to the browser", async (t) => {
+  const { server, looks, rivulet, of } = await refused(t);
   await assert.rejects(rivulet.fetch("/film.bin"), TypeError);
-  assert.equal(world.asked, 1);
+  assert.equal(server.requests, 1);
   assert.deepEqual([rivulet.lists("/film.bin"), rivulet.lists("/data.json")], [false, false]);
   for (const path of ["/data.json", "/film.bin"]) await bytesIn(await rivulet.fetch(path));
-  assert.equal(world.asked, 1);
+  assert.equal(server.requests, 1);
   // Whether it was not the network is looked into once.
   assert.deepEqual(looks, ["HEAD", "GET", "GET"]);
   assert.deepEqual(
@@ -50,13 +50,13 @@ test("a server that lets the page read nothing is asked once, reported once, and
   );
 });
 
-test("a server that was only out of reach is asked again", async (t) => {
-  const { world, rivulet } = await refused(t);
+test("a server that was only unreachable is tried again", async (t) => {
+  const { server, rivulet } = await refused(t);
   await assert.rejects(rivulet.fetch("/film.bin"), TypeError);
-  world.isReadable = true;
+  server.isReadable = true;
   await bytesIn(await rivulet.fetch("/film.bin"));
   while (!rivulet.lists("/data.json")) await settled();
-  const before = world.asked;
+  const before = server.requests;
   assert.deepEqual(await bytesIn(await rivulet.fetch("/data.json")), FILES["data.json"]);
-  assert.equal(world.asked, before + 1);
+  assert.equal(server.requests, before + 1);
 });

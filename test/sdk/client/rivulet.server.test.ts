@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Rivulet } from "#sdk/client/rivulet.ts";
 import { startTestOrigin } from "#test/support/test-origin.ts";
 
-test("on a server it asks for nothing and prints nothing, and its fetch is the usual one", async (t) => {
+test("on a server it requests and prints nothing, and its fetch forwards to the global one", async (t) => {
   const origin = await startTestOrigin({ files: new Map([["/a.txt", Buffer.from("text")]]) });
   t.after(() => origin.close());
   const printed = t.mock.method(console, "error");

@@ -45,7 +45,7 @@ test("three visitors who come together share what each of them gets", async (t) 
   for (const body of bodies) assert.deepEqual(body, VIDEO);
 });
 
-test("when the first visitor leaves amid the film, the second one gets the rest from the origin", async (t) => {
+test("when the first visitor leaves during the download, the second one gets the rest from the origin", async (t) => {
   const { visit } = await openSite(t);
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/film.bin"));
@@ -66,7 +66,7 @@ test("a wire that changes bytes gets its peer banned, and the page the right byt
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/film.bin"));
   network.tamper = (frame) => {
-    // Every chunk, the film's short last one too.
+    // Every chunk, the file's short last one too.
     if (frame[0] === CHUNK_CODE) frame[frame.length - 1] = (frame[frame.length - 1] ?? 0) ^ 1;
     return frame;
   };
@@ -80,7 +80,7 @@ test("a wire that changes bytes gets its peer banned, and the page the right byt
   assert.equal(peerBytes, 0);
 });
 
-test("what an earlier visit stored is read from there, and not asked of anybody", async (t) => {
+test("what an earlier visit stored is read from there, and not requested again", async (t) => {
   const { origin, visit } = await openSite(t);
   const store = storeWith({ close: async () => undefined });
   const keeping = { store: async () => store };
@@ -107,7 +107,7 @@ test("a page that may not upload does not", async (t) => {
   assert.equal(byOption.rivulet.stats.uploadedBytes + byConditions.rivulet.stats.uploadedBytes, 0);
 });
 
-test("without an answer from the tracker everything comes from the origin, verified", async (t) => {
+test("without a response from the tracker everything comes from the origin, verified", async (t) => {
   const { network, visit } = await openSite(t);
   network.trackerAnswers = false;
   const { rivulet, plain } = visit();
@@ -116,12 +116,12 @@ test("without an answer from the tracker everything comes from the origin, verif
   assert.deepEqual([rivulet.stats.tracker, rivulet.stats.originBytes], ["connecting", VIDEO.length]);
 });
 
-test("a tracker that is reached in time has as long to welcome as to answer an announce", async (t) => {
+test("a tracker that is reached in time has as long to welcome as to respond to an announce", async (t) => {
   const { origin, network, visit } = await openSite(t);
   const first = visit();
   await bytesIn(await first.rivulet.fetch("/film.bin"));
   origin.log.reset();
-  // The manifest takes 200 ms, so the grace ends about 500 ms after the start, or 950 ms when the link opens at 450.
+  // The manifest takes 200 ms, so the grace ends about 500 ms after the start, or 950 ms when the socket opens at 450.
   origin.pace.latencyMs = 200;
   network.reachedAfterMs = 450;
   network.welcomeAfterMs = 850;

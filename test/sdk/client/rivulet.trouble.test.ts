@@ -98,13 +98,13 @@ for (const [what, { code, options = {}, environment = {}, prepare }] of Object.e
   });
 }
 
-test("hashes that do not add up make a problem, and the resource comes from the origin", async (t) => {
+test("hashes that do not match their Merkle root are reported, and the resource comes from the origin", async (t) => {
   const site = await openSite(t);
   const manifest = new TextDecoder().decode(site.origin.files.get("/rivulet.json"));
   const json = JSON.parse(manifest) as { resources: { root: string }[] };
-  const [film, data] = json.resources;
-  assert.ok(film && data);
-  film.root = data.root;
+  const [video, data] = json.resources;
+  assert.ok(video && data);
+  video.root = data.root;
   const changed = JSON.stringify(json);
   parseManifest(changed);
   site.origin.files.set("/rivulet.json", text(changed));

@@ -4,7 +4,7 @@ import type { Transport } from "#sdk/engine/ports.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-test("a page whose dial is answered and never connects says why, also when an earlier page dialled in vain", async (t) => {
+test("a page whose dial is answered and never connects says why, also when an earlier page's dials failed", async (t) => {
   const site = await openSite(t);
   let answers = 0;
   const behindNat: Transport = {

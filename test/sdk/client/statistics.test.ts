@@ -68,7 +68,7 @@ test("uploads and waste add up", () => {
   assert.deepEqual([uploadedBytes, wastedBytes], [8, 9]);
 });
 
-test("a report is a picture: later counts do not change it", () => {
+test("a report is a snapshot: later counts do not change it", () => {
   const statistics = new Statistics();
   statistics.delivered({ resource: 0, bytes: 1, source: peer("a") });
   const report = statistics.report(NOW);

@@ -40,7 +40,7 @@ function walled({ connect }: Transport, onDial: () => void): Transport {
 
 const PATIENT = { patienceMs: 60_000 };
 
-test("a signaling server that never answers is waited for by one page, not by the next, until it answers", async (t) => {
+test("a signaling server that never responds delays one page, and no later one until it responds again", async (t) => {
   const { network, visit } = await openSite(t);
   const unreachable = new Kept();
   network.trackerAnswers = false;
@@ -50,7 +50,7 @@ test("a signaling server that never answers is waited for by one page, not by th
     return rivulet;
   };
   const first = await open();
-  assert.equal(first.company, undefined, "there may be somebody");
+  assert.equal(first.company, undefined, "there may be peers");
   await unreachable.until(["tracker"]);
   await first.destroy();
   assert.equal((await open()).company, false);
@@ -64,7 +64,7 @@ test("dials that lead nowhere are waited for by one page, not by the next, until
   const seeder = visit();
   await bytesIn(await seeder.rivulet.fetch("/film.bin"));
   const unreachable = new Kept();
-  const company: (boolean | undefined)[] = [];
+  const hasPeers: (boolean | undefined)[] = [];
   for (const _ of ["first", "next"]) {
     let dialled = (): void => undefined;
     const dialling = new Promise<void>((resolve) => {
@@ -73,14 +73,14 @@ test("dials that lead nowhere are waited for by one page, not by the next, until
     const transport = () => walled(network.transport(), dialled);
     const { rivulet } = visit({ options: PATIENT, environment: { unreached: unreachable, transport } });
     await dialling;
-    company.push(rivulet.company);
+    hasPeers.push(rivulet.company);
     assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
     assert.equal(rivulet.stats.peerBytes, 0);
     await unreachable.until(["peers"]);
     assert.equal(rivulet.company, false);
     await rivulet.destroy();
   }
-  assert.deepEqual(company, [true, false], "while they are being dialled");
+  assert.deepEqual(hasPeers, [true, false], "while they are being dialled");
   const { first } = visit({ options: PATIENT, environment: { unreached: unreachable } });
   await first("peer-connected");
   assert.deepEqual([...unreachable.parties], []);

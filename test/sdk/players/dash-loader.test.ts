@@ -137,7 +137,7 @@ test("before the connection was measured, the reported times are the real ones o
   });
 });
 
-test("an answer with an error status is passed to dash.js with its status and body", async (t) => {
+test("a response with an error status is passed to dash.js with its status and body", async (t) => {
   const { source, attempt } = load(t);
   await source.last.respond(PART, { status: 404, statusText: "Not Found" });
   assert.deepEqual([attempt.response.status, attempt.response.statusText], [404, "Not Found"]);
@@ -158,7 +158,7 @@ test("a request that fails, and a body that breaks off, end without a status, as
   }
 });
 
-test("aborting ends the request at once and reports only the abort", async (t) => {
+test("aborting ends the request immediately and reports only the abort", async (t) => {
   const { source, attempt, endings } = load(t);
   await source.last.answer();
   await source.last.send(PART);

@@ -55,7 +55,7 @@ test("an event's callback, a HEAD and a POST are left to dash.js", () => {
   assert.equal(source.requests.length, 0);
 });
 
-test("dash.js loads what only the origin can answer, judged by the request after the page's interceptors", () => {
+test("dash.js loads what only the origin can serve, judged by the request after the page's interceptors", () => {
   const { player, source, loader } = attached();
   const part = new Attempt("part", {}, fragmentOf({ isPartialSegmentRequest: true }));
   const personal = new Attempt("personal", { headers: { Authorization: "visitor-1" } });
@@ -69,7 +69,7 @@ test("dash.js loads what only the origin can answer, judged by the request after
   assert.deepEqual(source.last.init.playback?.report, { "cmcd-session": "1" });
 });
 
-test("another player on the same page loads by itself", () => {
+test("another player on the same page bypasses Rivulet", () => {
   const { source } = attached();
   const other = new FakeDashPlayer();
   const { request, response } = new Attempt(URL);
@@ -170,8 +170,8 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   };
   player.media = mediaAt(10);
   player.buffered = { video: 6 };
-  assert.equal(due({ startTime: 16 }), 6000, "the picture is there up to 16 s");
-  assert.equal(due({ startTime: 16, mediaType: "audio" }), 0, "the sound is not");
+  assert.equal(due({ startTime: 16 }), 6000, "video is buffered up to 16 s");
+  assert.equal(due({ startTime: 16, mediaType: "audio" }), 0, "audio is not");
   player.media = mediaAt(10, [9, 12]);
   assert.equal(due({ startTime: 12, mediaType: "text" }), 2000, "by what is buffered in the element");
   assert.equal(due({ startTime: 12, mediaType: null }), 2000);

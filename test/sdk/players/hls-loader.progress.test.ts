@@ -4,7 +4,7 @@ import Hls, { type FragmentLoaderContext, type HlsConfig } from "hls.js";
 import { HlsSegmentLoad } from "#sdk/players/hls-loader.ts";
 import { FakeSource, settled } from "../../support/players/segment-fakes.ts";
 
-const LINE = { bytesPerSecond: 100_000, firstByteMs: 50 };
+const BANDWIDTH = { bytesPerSecond: 100_000, firstByteMs: 50 };
 const loadPolicy = {
   maxTimeToFirstByteMs: 60_000,
   maxLoadTimeMs: 60_000,
@@ -68,7 +68,7 @@ test("after that progress is reported as if the load had begun then", async (t) 
   assert.deepEqual(seen(), { loaded: 2000, start: 6000, first: 6000, end: 0 });
 });
 
-test("the progress of a segment that is due now is reported at once", async (t) => {
+test("the progress of a segment that is due now is reported immediately", async (t) => {
   const { source, comesAt, seen } = loading(t, 0);
   await source.last.answer();
   await comesAt(1200, 700);
@@ -77,7 +77,7 @@ test("the progress of a segment that is due now is reported at once", async (t) 
 
 test("at the end the player sees the time that its connection would have taken", async (t) => {
   const { source, comesAt, endsAt, seen, ends } = loading(t);
-  source.line = LINE;
+  source.line = BANDWIDTH;
   await source.last.answer();
   await comesAt(4000, 10_000);
   await endsAt(4001);
@@ -93,7 +93,7 @@ test("before the connection was measured the player sees the real times", async 
   assert.deepEqual(seen(), { loaded: 1000, start: 1000, first: 8000, end: 8500 });
 });
 
-test("the times of an answer without a body are in order too", async (t) => {
+test("the times of a response without a body are in order too", async (t) => {
   const { source, endsAt, seen, ends } = loading(t);
   await source.last.answer();
   await endsAt(1300);

@@ -8,8 +8,8 @@ import { withGlobals } from "../../support/players/segment-fakes.ts";
 
 const PARTS = [Uint8Array.of(1, 2, 3), Uint8Array.of(4, 5), Uint8Array.of(6)];
 
-/** An answer whose body arrives in parts. The last part waits for `gate`. */
-function answer(gate: Promise<void> = Promise.resolve(), init: ResponseInit = {}): Response {
+/** A response whose body arrives in parts. The last part waits for `gate`. */
+function respond(gate: Promise<void> = Promise.resolve(), init: ResponseInit = {}): Response {
   const queue = [...PARTS];
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {
@@ -73,7 +73,7 @@ const bytesOf = (data: unknown): number[] => [...new Uint8Array(data as ArrayBuf
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 test("hls.js receives the whole segment, its status, its age and its times", async () => {
-  const { loader, ended } = load(async () => answer());
+  const { loader, ended } = load(async () => respond());
   const outcome = await ended;
   assert.equal(outcome.kind, "success");
   assert.equal(outcome.code, 200);
@@ -89,7 +89,7 @@ test("hls.js receives the whole segment, its status, its age and its times", asy
 });
 
 test("the buffer is hls.js's own: detaching it leaves the source's bytes alone", async () => {
-  const { ended } = load(async () => answer());
+  const { ended } = load(async () => respond());
   const { data } = await ended;
   structuredClone(data, { transfer: [data as ArrayBuffer] });
   assert.deepEqual([...(PARTS[0] as Uint8Array)], [1, 2, 3]);
@@ -99,7 +99,7 @@ test("a byte range is requested with an inclusive end, and a whole segment witho
   const requests: (string | null)[] = [];
   const fetch: SegmentSource["fetch"] = async (_url, init) => {
     requests.push(new Headers(init?.headers).get("Range"));
-    return answer();
+    return respond();
   };
   await load(fetch, { context: contextOf({ rangeStart: 100, rangeEnd: 200 }) }).ended;
   await load(fetch, { context: contextOf({ rangeStart: 0, rangeEnd: 0 }) }).ended;
@@ -107,7 +107,7 @@ test("a byte range is requested with an inclusive end, and a whole segment witho
 });
 
 test("progress comes in steps of at least the high-water mark, and the end repeats no bytes", async () => {
-  const { ended, steps } = load(async () => answer(), {
+  const { ended, steps } = load(async () => respond(), {
     config: configOf({ highWaterMark: 4 }),
     progress: true,
   });
@@ -116,8 +116,8 @@ test("progress comes in steps of at least the high-water mark, and the end repea
   assert.deepEqual(bytesOf(data), []);
 });
 
-test("a player without progressive loading gets everything at the end, also when it asks for progress", async () => {
-  const { ended } = load(async () => answer(), {
+test("a player without progressive loading gets everything at the end, also when it has an onProgress callback", async () => {
+  const { ended } = load(async () => respond(), {
     config: configOf({ highWaterMark: 4 }),
     progress: true,
     progressive: false,
@@ -126,7 +126,7 @@ test("a player without progressive loading gets everything at the end, also when
 });
 
 test("without a high-water mark progress is reported once, with a buffer of its own", async () => {
-  const { ended, steps } = load(async () => answer(), {
+  const { ended, steps } = load(async () => respond(), {
     config: configOf({ highWaterMark: Number.POSITIVE_INFINITY }),
     progress: true,
   });
@@ -135,8 +135,8 @@ test("without a high-water mark progress is reported once, with a buffer of its 
   assert.notEqual(steps[0], data);
 });
 
-test("an answer with an error status becomes an error of that code", async () => {
-  const outcome = await load(async () => answer(undefined, { status: 404 })).ended;
+test("a response with an error status becomes an error of that code", async () => {
+  const outcome = await load(async () => respond(undefined, { status: 404 })).ended;
   assert.deepEqual(outcome, { kind: "error", code: 404 });
 });
 
@@ -147,7 +147,7 @@ test("a failed origin is an error that hls.js will retry; an unknown failure is 
   assert.deepEqual(await unknown.ended, { kind: "error", code: 0 });
 });
 
-test("a first byte that does not come in time is a timeout, even when the head of the answer came", async () => {
+test("a first byte that does not come in time is a timeout, even when the headers arrived", async () => {
   let signal: AbortSignal | null | undefined;
   const { ended, loader } = load(
     async (_url, init) => {
@@ -162,7 +162,7 @@ test("a first byte that does not come in time is a timeout, even when the head o
 });
 
 test("a segment that starts but does not end in time is a timeout", async () => {
-  const { ended } = load(async () => answer(new Promise(() => {})), { config: configOf({}, 1000, 40) });
+  const { ended } = load(async () => respond(new Promise(() => {})), { config: configOf({}, 1000, 40) });
   assert.equal((await ended).kind, "timeout");
 });
 
@@ -171,7 +171,7 @@ test("aborting stops the fetch and calls only onAbort, once", async () => {
   const gate = new Promise<void>((resolve) => {
     open = resolve;
   });
-  const { loader, outcomes } = load(async () => answer(gate));
+  const { loader, outcomes } = load(async () => respond(gate));
   await pause(10);
   loader.abort();
   loader.abort();
@@ -183,14 +183,14 @@ test("aborting stops the fetch and calls only onAbort, once", async () => {
 
 test("destroying is safe before, during and after a load, and silent", async (t) => {
   withGlobals(t, { self: globalThis });
-  const unused = new (rivuletHls({ fetch: async () => answer(), line: undefined }).fLoader)(playersConfig());
+  const unused = new (rivuletHls({ fetch: async () => respond(), line: undefined }).fLoader)(playersConfig());
   unused.destroy();
-  const during = load(async () => answer());
+  const during = load(async () => respond());
   during.loader.destroy();
   await pause(20);
   assert.deepEqual(during.outcomes, []);
   assert.equal(during.loader.context, null);
-  const after = load(async () => answer());
+  const after = load(async () => respond());
   await after.ended;
   after.loader.destroy();
   after.loader.destroy();

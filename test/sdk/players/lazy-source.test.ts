@@ -6,10 +6,10 @@ import { deferred } from "../../support/client/sample.ts";
 import { watchTimers } from "../../support/players/segment-fakes.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const LINE = { bytesPerSecond: 1000, firstByteMs: 10 };
+const BANDWIDTH = { bytesPerSecond: 1000, firstByteMs: 10 };
 
-function sourceOf(answer: string): SegmentSource {
-  return { fetch: async () => new Response(answer), line: LINE };
+function sourceOf(body: string): SegmentSource {
+  return { fetch: async () => new Response(body), line: BANDWIDTH };
 }
 
 /** Replaces the page's own fetch for one test. */
@@ -44,7 +44,7 @@ test("a segment waits briefly for a source that is loading, and the next ones us
   setTimeout(() => arrive(sourceOf("peers")), 20);
   assert.equal(await (await first).text(), "peers");
   assert.equal(await (await late.fetch("/b")).text(), "peers");
-  assert.equal(late.line, LINE);
+  assert.equal(late.line, BANDWIDTH);
   assert.deepEqual(requests, []);
 });
 
@@ -57,7 +57,7 @@ test("a segment that cannot wait comes from the origin, as do all when the scrip
   assert.deepEqual(requests, ["/a", "/b"]);
 });
 
-test("a segment that waits for a source is aborted at once, and leaves no timer behind", async (t) => {
+test("a segment that waits for a source is aborted immediately, and leaves no timer behind", async (t) => {
   const requests = withPlainFetch(t);
   const timersOpen = watchTimers(t);
   const never = lazySource(new Promise(() => undefined));
@@ -80,7 +80,7 @@ function starting() {
 
 const AT_ONCE = { playback: { dueInMs: 0 } };
 
-test("what playback waits for is asked of the origin at once while the engine starts, which gets it later", async (t) => {
+test("what playback waits for is requested from the origin immediately while the engine starts, which gets it later", async (t) => {
   const headers = { "content-range": "bytes 70-74/100" };
   const plain = t.mock.method(
     globalThis,
@@ -123,7 +123,7 @@ test("a function is called once, by the first segment that playback does not wai
   assert.deepEqual([calls, requests], [1, ["/first"]]);
 });
 
-test("a function is called in the end on a line that never gets ahead of playback", async (t) => {
+test("a function is called eventually when the bandwidth is too low to get ahead of playback", async (t) => {
   withPlainFetch(t);
   let now = 0;
   t.mock.method(performance, "now", () => now);
@@ -148,7 +148,7 @@ test("a function that fails leaves the segments to the origin, and says why on t
   assert.match(String(warn.mock.calls[0]?.arguments), /no script/);
 });
 
-test("a segment that waited in vain for an engine to start does not wait for it again", async (t) => {
+test("a segment that timed out waiting for the engine's start does not wait for it again", async (t) => {
   withPlainFetch(t);
   const starting = lazySource(Promise.resolve({ ...sourceOf("peers"), ready: new Promise(() => undefined) }));
   assert.equal(await (await starting.fetch("/a", { playback: { dueInMs: 400 } })).text(), "plain");
@@ -160,7 +160,7 @@ test("for ten seconds after a slow start segments are due earlier by the time th
   t.mock.method(performance, "now", () => now);
   const { promise: ready, resolve: start } = deferred();
   const fetch: SegmentSource["fetch"] = async (_, init) => new Response(`${init?.playback?.dueInMs}`);
-  const late = lazySource(Promise.resolve({ fetch, line: LINE, ready }));
+  const late = lazySource(Promise.resolve({ fetch, line: BANDWIDTH, ready }));
   const dueAt = async (at: number) => {
     now = at;
     return (await late.fetch("/a", { playback: { dueInMs: 6000 } })).text();
@@ -185,13 +185,13 @@ test("the bandwidth of a segment that came before the engine ran is passed on wi
     now += 250;
     return new Response(new Uint8Array(500_000));
   });
-  const lines: unknown[] = [];
+  const estimates: unknown[] = [];
   const adopted = deferred<void>();
   const source = {
     line: undefined,
     adopt: async () => adopted.resolve(),
     fetch: async (_url: string, init?: { playback?: { line?: unknown } }) => {
-      lines.push(init?.playback?.line);
+      estimates.push(init?.playback?.line);
       return new Response("peers");
     },
   };
@@ -199,5 +199,5 @@ test("the bandwidth of a segment that came before the engine ran is passed on wi
   await late.fetch("/a", AT_ONCE);
   await adopted.promise;
   await late.fetch("/b", { playback: { dueInMs: 4000 } });
-  assert.deepEqual(lines, [{ bytesPerSecond: 2_000_000, firstByteMs: 0 }]);
+  assert.deepEqual(estimates, [{ bytesPerSecond: 2_000_000, firstByteMs: 0 }]);
 });

@@ -18,7 +18,7 @@ test("a player's CMCD headers are passed on separately", () => {
   assert.deepEqual(playback?.report, { "cmcd-session": 'sid="1"', "cmcd-status": "rtp=2" });
 });
 
-test("a request with any other header is left to the player, because the answer may depend on the visitor", () => {
+test("a request with any other header is left to the player, because the response may depend on the visitor", () => {
   for (const name of ["Authorization", "X-Session", "Cache-Control", "If-None-Match", "X-CMCD-Session"])
     assert.equal(shared({ [name]: "1" }), undefined, name);
 });

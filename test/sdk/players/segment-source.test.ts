@@ -13,7 +13,7 @@ test("what playback has reached or passed is due now", () => {
   for (const at of [0, 9, 10]) assert.equal(dueInMs(mediaAt(10, [0, 30]), at), 0);
 });
 
-test("every segment is due at once where nothing is buffered", () => {
+test("every segment is due immediately where nothing is buffered", () => {
   assert.equal(dueInMs(undefined, 30), 0);
   assert.equal(dueInMs(null, 30), 0);
   assert.equal(dueInMs(mediaAt(10), 30), 0, "nothing at all");
@@ -43,13 +43,13 @@ const real = fc
   .map(([start, first, rest]) => ({ start, first: start + first, end: start + first + rest }));
 
 test("a player sees a load take as long as the connection needs for it", () => {
-  const line = { bytesPerSecond: 250_000, firstByteMs: 80 };
+  const bandwidth = { bytesPerSecond: 250_000, firstByteMs: 80 };
   fc.assert(
     fc.property(real, fc.integer({ min: 1, max: 10_000_000 }), (times, bytes) => {
-      const { start, first, end } = loadTimes(times, bytes, line);
+      const { start, first, end } = loadTimes(times, bytes, bandwidth);
       assert.equal(end, times.end, "it ends when it did");
-      assert.ok(Math.abs((bytes * 1000) / (end - first) - line.bytesPerSecond) < 1);
-      assert.ok(Math.abs(first - start - line.firstByteMs) < 1e-6);
+      assert.ok(Math.abs((bytes * 1000) / (end - first) - bandwidth.bytesPerSecond) < 1);
+      assert.ok(Math.abs(first - start - bandwidth.firstByteMs) < 1e-6);
     }),
   );
 });

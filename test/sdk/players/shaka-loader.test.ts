@@ -101,7 +101,7 @@ test("once the connection was measured, its speed decides the reported times", a
   }
 });
 
-test("an answer with an error status is reported with its text and headers, and without progress", async (t) => {
+test("a response with an error status is reported with its text and headers, and without progress", async (t) => {
   const { player, source, clock } = attached(t);
   for (const status of [202, 404, 503]) {
     const { promise, progress } = player.request([URI]);
@@ -131,7 +131,7 @@ test("a request that fails, and a body that breaks off, are errors of the networ
   assert.equal((await fault(broken.promise)).code, CODES.HTTP_ERROR);
 });
 
-test("aborting ends the request at once, and nothing is reported afterwards", async (t) => {
+test("aborting ends the request immediately, and nothing is reported afterwards", async (t) => {
   const { player, source, clock } = attached(t);
   const { promise, operation, progress, headers } = player.request([URI]);
   await source.last.answer();

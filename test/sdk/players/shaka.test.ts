@@ -242,11 +242,11 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   };
   player.media = mediaAt(10);
   player.buffered = { video: [{ start: 8, end: 16 }], audio: [] };
-  assert.equal(due(segmentAt(16)), 6000, "the picture is there up to 16 s");
-  assert.equal(due(segmentAt(16, "audio")), 0, "the sound is not");
+  assert.equal(due(segmentAt(16)), 6000, "video is buffered up to 16 s");
+  assert.equal(due(segmentAt(16, "audio")), 0, "audio is not");
   assert.equal(due(segmentAt(16, "text")), 0, "nothing is buffered in the element");
   player.buffered = { video: [], audio: [{ start: 8, end: 16 }] };
-  assert.equal(due(segmentAt(16, "audio")), 6000, "the sound is there up to 16 s");
+  assert.equal(due(segmentAt(16, "audio")), 6000, "audio is buffered up to 16 s");
   player.media = mediaAt(10, [9, 12]);
   assert.equal(due(segmentAt(12, "text")), 2000);
   assert.equal(due(), 0, "the head of a stream");
@@ -254,7 +254,7 @@ test("a segment is due when playback reaches its start, as far as its own kind i
   assert.equal(due(segmentAt(16)), 0, "no element");
 });
 
-test("Shaka loads what only the origin can answer, judged by the request after all filters", async () => {
+test("Shaka loads what only the origin can serve, judged by the request after all filters", async () => {
   const { library, player, source } = attached();
   const late: ShakaRequestFilter = (_type, { headers }) => {
     headers.Authorization = "visitor-1";

@@ -55,7 +55,7 @@ test("peers that share the downlink do not make the origin look slower", () => {
   assertNear(flow(3000, 2000, 4000), 6000);
 });
 
-test("fast peers do not make an origin that was slow by itself look as fast as they are", () => {
+test("fast peers do not make an origin that was slow on its own look as fast as they are", () => {
   const { flow } = measured();
   flow(2000, 1000);
   assert.ok(flow(5000, 1000, 50_000) < 1600);

@@ -54,7 +54,7 @@ test("a page that reads gets all pieces in order, never more than 8 MiB ahead", 
   assert.equal(sent.at(-1)?.isUrgent, true);
 });
 
-test("a piece that the store has lost is told at once, without bytes", async () => {
+test("a piece that the store has lost is reported immediately, without bytes", async () => {
   const { sent } = await stored(1);
   assert.deepEqual([sent[1]?.parts, sent[1]?.isUrgent], [undefined, true]);
 });

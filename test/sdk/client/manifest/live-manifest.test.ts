@@ -28,7 +28,7 @@ async function looking(t: TestContext) {
   return { ...stage, live, look, list, play };
 }
 
-test("what is listed is found at once, and asks for nothing", async (t) => {
+test("a listed segment is found immediately, without a reload", async (t) => {
   const { look, asked } = await looking(t);
   const one = look(0, 1000);
   await settled();
@@ -47,7 +47,7 @@ test("a segment that is listed later is found as soon as it is, and the engine l
   assert.deepEqual(inputs, [{ type: "content-grew", content: manifest.content }]);
 });
 
-test("a search in vain ends in time", async (t) => {
+test("a failed search ends in time", async (t) => {
   const { look, pass } = await looking(t);
   const one = look(1, 1000);
   await pass(990);
@@ -56,7 +56,7 @@ test("a search in vain ends in time", async (t) => {
   assert.equal(one.found, undefined);
 });
 
-test("a search that cannot wait ends at once, and brings the manifest up to date for the next one", async (t) => {
+test("a search that cannot wait ends immediately, and brings the manifest up to date for the next one", async (t) => {
   const { look, pass, publish, asked } = await looking(t);
   await publish(3);
   const one = look(1, 0);
@@ -83,7 +83,7 @@ test("however many look, one manifest is fetched at a time, a few times a second
   assert.ok(asked.length <= before + 1, "nobody looks: nothing is fetched");
 });
 
-test("a manifest that is slow to come holds nobody longer than he can wait", async (t) => {
+test("a slow manifest delays no request beyond its deadline", async (t) => {
   const { look, pass, published } = await looking(t);
   Object.defineProperty(published, "text", { get: () => new ReadableStream({ start: () => undefined }) });
   const one = look(1, 500);
@@ -123,7 +123,7 @@ test("a manifest that cannot be loaded or read is no problem: the next one is us
 
 test("a later manifest that is not signed is reported once as a problem and not used, and the next one is tried", async (t) => {
   const stage = await following(t);
-  // Answers at once, as the stage's hasher does; the tests of signatures use the real WebCrypto.
+  // Resolves immediately, as the stage's hasher does; the tests of signatures use the real WebCrypto.
   const { subtle } = globalThis.crypto;
   t.mock.method(subtle, "importKey", async () => ({}));
   t.mock.method(subtle, "verify", async () => false);
@@ -140,7 +140,7 @@ test("a later manifest that is not signed is reported once as a problem and not 
   );
 });
 
-test("a search that is aborted ends, and the others go on", async (t) => {
+test("a search that is aborted ends, and the others continue", async (t) => {
   const { look, pass, publish } = await looking(t);
   const abort = new AbortController();
   const [gone, stays] = [look(1, 3000, abort.signal), look(1, 3000)];
@@ -212,7 +212,7 @@ test("playing on through known segments revalidates the manifest once in 8 s", a
   assert.equal(asked.length, 3);
 });
 
-test("after an encoder restart a player that asks again gets the new segment, and none that is not listed again", async (t) => {
+test("after an encoder restart a player that repeats a request gets the new segment, and none that is not listed again", async (t) => {
   const { list, look, pass } = await looking(t);
   await list(0, 9);
   look(1, 1000);

@@ -103,7 +103,7 @@ test("what a later manifest lists is found from then on, and what it lists no mo
   assert.ok(await listed.hasValidHashes(2));
 });
 
-test("what the content forgot is found no more, at once", async () => {
+test("a segment that the live content has dropped is no longer found", async () => {
   const listed = await liveIndex();
   assert.equal(listed.findMedia(`${FIRST}?token=1`), 0);
   assert.ok(await listed.hasValidHashes(0));

@@ -104,7 +104,7 @@ test("a manifest with a base that cannot be one is malformed", async () => {
   }
 });
 
-test("what is no manifest is malformed", async () => {
+test("a file that is not a manifest is malformed", async () => {
   for (const text of ["", "<!doctype html>", "[]", "{}", '{"rivulet":2,"resources":[]}', "\u{feff}null"])
     assert.equal((await failure(load(text))).code, "manifest-malformed", text);
 });
@@ -134,7 +134,7 @@ test("a manifest that cannot be loaded, or is too large, has an error code of it
   assert.ok(error.message.includes(url) && error.cause instanceof TypeError);
 });
 
-test("a resource is sound when its piece hashes add up to its root, which is computed once", async () => {
+test("a resource is valid when its piece hashes match its Merkle root, which is computed once", async () => {
   const manifest = await manifestOf({
     "a.bin": bytesOf(3 * PIECE_BYTES),
     "b.bin": EMPTY,

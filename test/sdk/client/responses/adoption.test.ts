@@ -40,14 +40,14 @@ test("of a part of a resource the whole pieces are adopted, and once", async (t)
   await rivulet.ready;
   const part = VIDEO.subarray(PIECE_BYTES - 5, 4 * PIECE_BYTES - 1);
   assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 2 * PIECE_BYTES);
-  assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 0, "They are had already.");
+  assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 0, "They are cached already.");
   assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(0, 9)), 0);
   const end = 8 * PIECE_BYTES;
   assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(end), end), 77, "The last piece is short.");
   assert.equal(of("piece").length, 3);
 });
 
-test("two calls that adopt the same at once adopt it once together", async (t) => {
+test("two concurrent calls with the same bytes adopt them once", async (t) => {
   const { visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;

@@ -89,7 +89,7 @@ function failureOf(inputs: readonly Input[]) {
   return { kind: last.failure.kind, code: last.failure.error.code };
 }
 
-test("a whole resource is asked for without a range, and comes piece by piece", () =>
+test("a whole resource is requested without a range, and comes piece by piece", () =>
   withStage(async ({ server, inputs, run }) => {
     await run({}, 6);
     assert.deepEqual(pieces(inputs), [0, 1, 2, 3, 4]);
@@ -100,7 +100,7 @@ test("a whole resource is asked for without a range, and comes piece by piece", 
     );
   }));
 
-test("a run of pieces is asked for as their range, the last one as long as it is", () =>
+test("a run of pieces is requested as their range, the last one as long as it is", () =>
   withStage(async ({ server, inputs, run }) => {
     await run({ first: 3, count: 2, whole: false }, 3);
     assert.deepEqual(pieces(inputs), [3, 4]);
@@ -108,7 +108,7 @@ test("a run of pieces is asked for as their range, the last one as long as it is
     assert.equal(server.log.requests()[0]?.range, `bytes=${3 * PIECE_BYTES}-${BYTES.length - 1}`);
   }));
 
-test("an origin that answers a range with the whole is cut from the first byte, and the engine learns of it first", () =>
+test("a full response to a range request is split from the first byte, and the engine learns of it first", () =>
   withStage(async ({ server, inputs, run }) => {
     server.faults.set(PATH, { ignoreRange: true });
     await run({ first: 3, count: 1, whole: false }, 7);
@@ -143,7 +143,7 @@ test("a resource that is shorter than the manifest says has changed", () =>
     assert.deepEqual(failureOf(inputs), { kind: "changed", code: "stale-manifest" });
   }));
 
-test("what is no RivuletError is translated", () =>
+test("any other error is wrapped in a RivuletError", () =>
   withStage(
     async ({ inputs, run }) => {
       await run({}, 1);
@@ -199,14 +199,14 @@ test("closing ends all fetches", () =>
     assert.deepEqual(inputs, []);
   }));
 
-test("each answer is measured from its request to its end, however it ends, and a request without one is not", async () => {
+test("each response is measured from its request to its end, however it ends, and a request without one is not", async () => {
   const manifest = await manifestIndexOf({ "a.bin": BYTES });
-  for (const ends of ["done", "broken", "cancelled", "unanswered"]) {
+  for (const ends of ["done", "broken", "cancelled", "no-response"]) {
     let now = 1000;
     const reported: string[] = [];
     class Noted extends BandwidthEstimator {
-      override originResponded(askedAt: number): void {
-        reported.push(`answered after ${now - askedAt}`);
+      override originResponded(requestedAt: number): void {
+        reported.push(`responded after ${now - requestedAt}`);
       }
       override originSent(bytes: number): void {
         reported.push(`${bytes} bytes`);
@@ -218,7 +218,7 @@ test("each answer is measured from its request to its end, however it ends, and 
     const origin: Origin = {
       fetch: async ({ onAnswer, onBytes, signal }) => {
         now += 80;
-        if (ends !== "unanswered") {
+        if (ends !== "no-response") {
           onAnswer({ kind: "whole" });
           void onBytes(BYTES.slice());
         }
@@ -241,7 +241,7 @@ test("each answer is measured from its request to its end, however it ends, and 
     await settled();
     downloads.cancel(1);
     await settled();
-    const whole = ["answered after 80", `${BYTES.length} bytes`, "ended"];
-    assert.deepEqual(reported, ends === "unanswered" ? [] : whole, ends);
+    const whole = ["responded after 80", `${BYTES.length} bytes`, "ended"];
+    assert.deepEqual(reported, ends === "no-response" ? [] : whole, ends);
   }
 });

@@ -20,11 +20,11 @@ function bodyOf(bytes: Uint8Array): ReadableStream<Uint8Array> {
 }
 
 test("the whole is a 200 with the head that a good origin gives", () => {
-  const answer = planResponse(resource, null);
-  assert.ok(answer);
-  assert.equal(answer.status, 200);
-  assert.deepEqual(answer.range, { start: 0, end: 1000 });
-  assert.deepEqual(Object.fromEntries(answer.headers), {
+  const plan = planResponse(resource, null);
+  assert.ok(plan);
+  assert.equal(plan.status, 200);
+  assert.deepEqual(plan.range, { start: 0, end: 1000 });
+  assert.deepEqual(Object.fromEntries(plan.headers), {
     "accept-ranges": "bytes",
     "content-length": "1000",
     "content-type": "image/png",
@@ -33,11 +33,11 @@ test("the whole is a 200 with the head that a good origin gives", () => {
 });
 
 test("a range is a 206 that says which", () => {
-  const answer = planResponse(resource, "bytes=-100");
-  assert.ok(answer);
-  assert.equal(answer.status, 206);
-  assert.deepEqual(answer.range, { start: 900, end: 1000 });
-  assert.deepEqual(Object.fromEntries(answer.headers), {
+  const plan = planResponse(resource, "bytes=-100");
+  assert.ok(plan);
+  assert.equal(plan.status, 206);
+  assert.deepEqual(plan.range, { start: 900, end: 1000 });
+  assert.deepEqual(Object.fromEntries(plan.headers), {
     "accept-ranges": "bytes",
     "content-length": "100",
     "content-range": "bytes 900-999/1000",
@@ -46,16 +46,16 @@ test("a range is a 206 that says which", () => {
   });
 });
 
-test("a range that may be ignored is the whole, and one that nothing satisfies is no answer", () => {
+test("an ignorable range gives the whole resource, and an unsatisfiable one gives no plan", () => {
   assert.equal(planResponse(resource, "bytes=0-1,5-6")?.status, 200);
   assert.equal(planResponse(resource, "bytes=1000-"), undefined);
   assert.equal(planResponse(empty, "bytes=0-"), undefined);
 });
 
 test("an empty resource of no known type is octets, none of them", () => {
-  const answer = planResponse(empty, null);
-  assert.equal(answer?.headers.get("content-length"), "0");
-  assert.equal(answer?.headers.get("content-type"), "application/octet-stream");
+  const plan = planResponse(empty, null);
+  assert.equal(plan?.headers.get("content-length"), "0");
+  assert.equal(plan?.headers.get("content-type"), "application/octet-stream");
 });
 
 test("a 416 says how long the resource is, and its URL", async () => {
@@ -70,9 +70,9 @@ test("a 416 says how long the resource is, and its URL", async () => {
 });
 
 test("a Response knows its URL without the fragment, and so do its clones", async () => {
-  const answer = planResponse(resource, null);
-  assert.ok(answer);
-  const response = respond(bodyOf(BYTES), answer, { url: `${URL_A}#top` });
+  const plan = planResponse(resource, null);
+  assert.ok(plan);
+  const response = respond(bodyOf(BYTES), plan, { url: `${URL_A}#top` });
   assert.ok(response instanceof Response);
   assert.deepEqual([response.status, response.statusText, response.ok], [200, "OK", true]);
   assert.ok(!response.redirected);
@@ -87,9 +87,9 @@ test("a Response knows its URL without the fragment, and so do its clones", asyn
 });
 
 test("a Response's blob has the resource's type", async () => {
-  const answer = planResponse(resource, "bytes=0-9");
-  assert.ok(answer);
-  const response = respond(bodyOf(BYTES.subarray(0, 10)), answer, { url: URL_A });
+  const plan = planResponse(resource, "bytes=0-9");
+  assert.ok(plan);
+  const response = respond(bodyOf(BYTES.subarray(0, 10)), plan, { url: URL_A });
   assert.deepEqual([response.status, response.statusText, response.ok], [206, "Partial Content", true]);
   const blob = await response.blob();
   assert.deepEqual([blob.size, blob.type], [10, "image/png"]);

@@ -77,7 +77,7 @@ test("after a cancelled body a failure changes nothing", async () => {
   assert.deepEqual(types(), ["wanted", "want-cancelled"]);
 });
 
-test("a signal's reason ends the stream, at once when it had aborted before", async () => {
+test("a signal's reason ends the stream, immediately when it had aborted before", async () => {
   const abort = new AbortController();
   const reason = new Error("the visitor left");
   const { stream, types } = stage({ signal: abort.signal });

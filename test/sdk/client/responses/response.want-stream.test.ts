@@ -25,7 +25,7 @@ test("what is delivered goes out in order, cut to the range, and is reported as 
   assert.equal(registered.size, 0);
 });
 
-test("the end comes with the last bytes, before anybody asks for more", async () => {
+test("the end comes with the last bytes, before the next read", async () => {
   const { stream, types, deliver } = stage({ end: 10 });
   const reader = stream.body.getReader();
   const reading = reader.read();
@@ -45,7 +45,7 @@ test("media that is being played is wanted as such", () => {
   }
 });
 
-test("nothing is read from the store before the page asks, and then one piece at a time", async () => {
+test("nothing is read from the store before the page reads, and then one piece at a time", async () => {
   const { stream, reads, deliver } = stage();
   for (const piece of [0, 1, 2, 3]) deliver(piece);
   await settled();
@@ -89,7 +89,7 @@ test("other tasks get their turn while a long file that lies ready is read", asy
   assert.ok(longest <= 2 * MIB, `${longest} bytes went out in one task`);
 });
 
-test("a piece that the store lost is asked for anew, from where the page is", async () => {
+test("a piece that the store lost is requested again, from where the page is", async () => {
   let lost = true;
   const one = stage({
     read: async (piece) => {
@@ -105,11 +105,11 @@ test("a piece that the store lost is asked for anew, from where the page is", as
   inputs.length = 0;
   const reading = reader.read();
   await settled();
-  const [reported, cancelled, asked] = inputs;
+  const [reported, cancelled, requested] = inputs;
   assert.deepEqual(reported, { type: "lost", content: CONTENT, piece: FIRST + 1 });
   assert.deepEqual(cancelled, { type: "want-cancelled", want: 1 });
-  assert.ok(asked?.type === "wanted");
-  const { want, start, end } = asked.want;
+  assert.ok(requested?.type === "wanted");
+  const { want, start, end } = requested.want;
   assert.deepEqual({ want, start, end }, { want: 2, start: PIECE_BYTES, end: BYTES.length });
   assert.deepEqual([...registered.keys()], [2]);
   lost = false;
@@ -129,7 +129,7 @@ test("a delivery that does not follow on is dropped", async () => {
   assert.deepEqual(await all(stream), BYTES.slice(0, 2 * PIECE_BYTES));
 });
 
-test("an empty range starts at once, asks nobody and ends", async () => {
+test("an empty range starts immediately, requests nothing and ends", async () => {
   const { stream, inputs } = stage({ start: 5, end: 5 });
   await stream.started;
   assert.equal((await all(stream)).length, 0);
