@@ -355,7 +355,7 @@ export class Session {
         return emitter.emit("piece", { path, bytes: event.bytes, source: event.source });
       }
       case "corrupt-piece":
-        return this.#statistics.wasted(this.manifest.geometry.place(event.piece).length);
+        return this.#statistics.wasted(this.manifest.geometry.locate(event.piece).length);
       case "uploaded":
         return this.#statistics.uploaded(event.bytes);
       case "stale-resource": {
