@@ -72,6 +72,7 @@ const BAD: Readonly<Record<keyof RivuletOptions, readonly unknown[]>> = {
   globalPrivacyControl: ["", "no-uploads", "peers", true, null],
   saveData: ["", "ignored", "relay", false, null],
   metered: ["", "no-uploads-hidden", "all", false, null],
+  debug: [true, 1, null, ["origin"]],
   battery: ["", "no-peers", "hidden", false, null],
 };
 

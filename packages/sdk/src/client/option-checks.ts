@@ -71,6 +71,7 @@ const clientRules = (): readonly Rule[] => [
   ["superPeers", Array.isArray, "an array of super peer addresses"],
   ["gateways", Array.isArray, "an array of IPFS gateway URLs"],
   flag("searchable"),
+  ["debug", (given) => typeof given === "string", 'namespaces such as "origin, response", or "*"'],
   flag("upload"),
   integer("quotaBytes", 0),
   integer("memoryBytes", MIN_MEMORY_BYTES),

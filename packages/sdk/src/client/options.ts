@@ -81,6 +81,8 @@ export interface RivuletOptions {
   readonly metered?: "no-uploads" | "no-peers" | "ignore";
   /** While the device runs on battery: no uploads when the page is hidden, none at all, or no restriction. */
   readonly battery?: "no-uploads-hidden" | "no-uploads" | "ignore";
+  /** The namespaces of the debug log on the console, separated by commas, or `*` for all. */
+  readonly debug?: string;
 }
 
 /** With super peers, `signal` may be left out. */
@@ -127,6 +129,7 @@ export const DEFAULTS: Required<Omit<RivuletOptions, "signal" | "manifest">> = {
   saveData: "no-uploads",
   metered: "no-uploads",
   battery: "no-uploads-hidden",
+  debug: "",
 };
 
 /** Options with their defaults, and with absolute URLs. `signal` is empty where there is no server. */

@@ -5,6 +5,7 @@ import { abortable, within } from "../platform/timers.ts";
 import { isIpfs, parseUrl, resolveUrl } from "../platform/urls.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { later, manifestTimeoutMs, setupWaitMs } from "./deadlines.ts";
+import { DebugLog, logPeers } from "./debug/debug-log.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
 import { loadExtension } from "./extensions/index.ts";
@@ -38,6 +39,7 @@ export class Rivulet {
   readonly #emitter = pageEmitter();
   readonly #environment: Environment;
   readonly #options: GivenOptions;
+  readonly #debug: DebugLog;
   readonly #retries: ManifestRetries;
   readonly #destroyed = new AbortController();
   #starting: Promise<void> | undefined;
@@ -52,6 +54,8 @@ export class Rivulet {
   constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
     this.#options = options;
+    this.#debug = new DebugLog(options?.debug, environment.now);
+    logPeers(this.#debug, this.#emitter);
     this.#retries = new ManifestRetries({
       now: environment.now,
       random: environment.random,
@@ -71,6 +75,11 @@ export class Rivulet {
     // The page's URL may change before the origin request is sent.
     const absolute = input instanceof Request ? input : resolveUrl(input, this.#environment.pageUrl).href;
     const request = plainGet(absolute, init, this.#environment.pageUrl);
+    if (!request)
+      this.#debug.toOrigin(
+        absolute instanceof Request ? absolute.url : absolute,
+        "it is not a plain GET, so peers cannot serve it",
+      );
     return (
       (await this.#fetchListed(request && { ...request, caller: "page" })) ??
       (isIpfs(absolute) && this.#options.gateways ? await this.#openIpfs() : this.#environment).fetch(
@@ -97,6 +106,8 @@ export class Rivulet {
     const starting = abortable(this.#waitForStart(), signal);
     // Media that is needed soon waits less.
     await (playback ? within(setupWaitMs(playback), starting) : starting);
+    if (!this.#session)
+      this.#debug.toOrigin(request.url, `Rivulet is not running (${this.error?.code ?? this.state})`);
     const response = await this.#session?.fetch({
       ...request,
       playback: playback && later(playback, now() - since),
@@ -263,6 +274,7 @@ export class Rivulet {
         options: this.#checked,
         environment,
         emitter: this.#emitter,
+        debug: this.#debug,
         problem: (error: RivuletError) => this.#problem(error),
         onReplaced: (session: Session) => this.#renewal?.renew(session),
       };
@@ -285,6 +297,8 @@ export class Rivulet {
       }
       this.#state = { state: "running", session };
       this.#hints = new UrlHints(session.manifest, this.#checked.manifest);
+      const { first, end } = session.manifest.geometry.indices;
+      this.#debug.write("manifest", `loaded, files: ${end - first}`);
       this.#stopStats = emitStats(this.#emitter, () => this.stats);
       if (retry) this.#emitter.emit("recovered", { state: "running" });
     } catch (cause) {

@@ -13,6 +13,8 @@ import type { CreateEngine, RunningEngine } from "../runtime/running-engine.ts";
 import { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import { connectTimeoutMs, later, superPeerTimeoutMs } from "./deadlines.ts";
+import type { DebugLog } from "./debug/debug-log.ts";
+import { TransferLog } from "./debug/transfer-log.ts";
 import type { Environment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { ChainRunner } from "./extensions/chain/index.ts";
@@ -39,6 +41,7 @@ export interface SessionParts {
   readonly options: CheckedOptions;
   readonly environment: Environment;
   readonly emitter: Emitter<RivuletEvents>;
+  readonly debug: DebugLog;
   /** Reports a non-fatal error on the console and as an event. */
   readonly problem: (error: RivuletError) => void;
   /** Called when the manifest's URL serves a different live stream. */
@@ -76,6 +79,7 @@ export class Session {
   readonly adoption: Adoption;
   readonly #parts: SessionParts;
   readonly #statistics: Statistics;
+  readonly #log: TransferLog;
   readonly #lookup: Lookup;
   readonly #streams: OpenStreams;
   readonly #predictor: SegmentPredictor;
@@ -98,6 +102,8 @@ export class Session {
     this.#statistics = new Statistics(parts.statistics);
     const maxUploadBytes = Math.max(0, options.maxUploadBytes - this.#statistics.uploadedBytes);
     this.manifest = manifest;
+    const log = new TransferLog(parts.debug, manifest);
+    this.#log = log;
 
     const engineOptions = {
       maxConnections,
@@ -139,6 +145,7 @@ export class Session {
       input,
       bandwidth: this.#estimator,
       now,
+      log,
     });
     this.#streams = new OpenStreams(engine.unsaved, () => engine.isBusy);
     const perform = performInPage({
@@ -152,6 +159,7 @@ export class Session {
       manifest,
       engine,
       statistics: this.#statistics,
+      log,
       find: (url) => this.#find(url),
     });
     this.#responder = new Responder({
@@ -162,6 +170,7 @@ export class Session {
       streams: this.#streams,
       adoption: this.adoption,
       statistics: this.#statistics,
+      log,
       bandwidth: (playback) => this.#estimator.estimate ?? playback.line ?? this.bandwidth,
       onSegment: (segment) => {
         this.#predictor.requested(segment);
@@ -201,6 +210,7 @@ export class Session {
     const index = await this.#lookup.find(request);
     // Playback continued while a live segment was looked up.
     const playback = request.playback && later(request.playback, now() - since);
+    if (index === undefined) this.#parts.debug.toOrigin(request.url, "the manifest does not list it");
     // The page may have called `destroy` meanwhile.
     return index === undefined || this.#isClosed
       ? undefined
@@ -297,6 +307,7 @@ export class Session {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#stopWatching();
+    this.#log.close();
     this.#requests.failAll(new RivuletError("destroyed", "Rivulet was destroyed."));
     const closing = this.#engine.close();
     this.#chain?.close();

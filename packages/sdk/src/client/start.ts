@@ -29,7 +29,10 @@ const RETRY_IDLE_TIMEOUT_MS = 30 * second;
  * @throws RivuletError when the manifest cannot be used or the browser lacks what is needed.
  */
 export async function startSession(
-  parts: Pick<SessionParts, "options" | "environment" | "emitter" | "problem" | "onReplaced" | "statistics">,
+  parts: Pick<
+    SessionParts,
+    "options" | "environment" | "emitter" | "debug" | "problem" | "onReplaced" | "statistics"
+  >,
   ipfs: () => Promise<Ipfs>,
   retry?: Retry,
 ): Promise<Session> {

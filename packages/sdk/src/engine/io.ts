@@ -106,6 +106,16 @@ export type Input =
   | { readonly type: "origin-whole" | "origin-done"; readonly fetch: OriginFetchId }
   | { readonly type: "origin-failed"; readonly fetch: OriginFetchId; readonly failure: OriginFailure };
 
+/** Why the origin is asked; see `originReason`. */
+export type OriginReason =
+  | "small"
+  | "no-peers"
+  | "not-on-peers"
+  | "not-connected-yet"
+  | "takeover"
+  | "unmeasured"
+  | "deadline";
+
 /** Everything that the engine asks for. Effects are performed in order. */
 export type Effect =
   // the tracker
@@ -156,6 +166,7 @@ export type Effect =
       readonly whole: boolean;
       /** Peers have these pieces too, so a request that fails need not be repeated. */
       readonly isOnPeers?: true;
+      readonly reason: OriginReason;
     }
   | { readonly type: "cancel-origin"; readonly fetch: OriginFetchId }
 

@@ -48,6 +48,7 @@ const OPTION_READERS = new Map<string, (text: string) => unknown>([
   ["gateways", addresses],
   ["searchable", (text) => text === "" || flag(text)],
   ["upload", flag],
+  ["debug", (text) => text || "*"],
   ["engineWorker", (text) => text !== "off" && text],
 ]);
 
@@ -60,6 +61,7 @@ const LATER_NAMES = [
   "mirrors",
   "ignoreQuery",
   "ignorePath",
+  "debug",
 ];
 
 /**

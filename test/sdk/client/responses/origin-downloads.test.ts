@@ -32,6 +32,7 @@ const MADE_UP: Fetch = {
   first: 0,
   count: 5,
   whole: true,
+  reason: "no-peers",
 };
 
 async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Origin): Promise<void> {
@@ -45,6 +46,7 @@ async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Orig
     wake();
   };
   const downloads = new OriginDownloads({
+    log: { originRequest: () => undefined },
     origin,
     manifest,
     requests: new PageRequests(),
@@ -229,6 +231,7 @@ test("each response is measured from its request to its end, however it ends, an
     };
     const bandwidth = new Noted(() => now);
     const downloads = new OriginDownloads({
+      log: { originRequest: () => undefined },
       origin,
       manifest,
       requests: new PageRequests(),

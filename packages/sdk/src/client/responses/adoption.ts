@@ -1,5 +1,6 @@
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { RunningEngine } from "../../runtime/running-engine.ts";
+import type { TransferLog } from "../debug/transfer-log.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Statistics } from "../statistics.ts";
 import { PartialPieces } from "./partial-pieces.ts";
@@ -8,6 +9,7 @@ interface AdoptionParts {
   readonly manifest: ManifestIndex;
   readonly engine: Pick<RunningEngine, "has" | "offered" | "adopt" | "pieces" | "unsaved">;
   readonly statistics: Statistics;
+  readonly log: TransferLog;
   /** The resource that the manifest lists under a URL. */
   readonly find: (url: string) => number | undefined;
 }
@@ -83,10 +85,12 @@ export class Adoption {
 
   /** Counts bytes [start, end) of a resource that reached a page from the store or the origin without this session. */
   used(url: string, start: number, end: number, from: "store" | "origin"): void {
-    const { engine, statistics, find } = this.#parts;
+    const { engine, statistics, log, find } = this.#parts;
     const resource = find(url);
     if (resource === undefined) return;
-    statistics.delivered({ resource, bytes: end - start, source: { from } });
+    const delivered = { resource, bytes: end - start, source: { from } };
+    statistics.delivered(delivered);
+    log.delivered(delivered, from === "origin");
     if (from === "store") engine.pieces.used(this.#piecesIn(resource, start, end));
   }
 

@@ -5,6 +5,7 @@ import type { Effect, Input, OriginFailure, OriginFetchId } from "../../engine/i
 import type { Origin, OriginRequest } from "../../platform/origin/port.ts";
 import { contentEncoding, isCompressed, lacksRanges } from "../../platform/origin/responses.ts";
 import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
+import type { TransferLog } from "../debug/transfer-log.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import { missingBytes } from "./missing-bytes.ts";
 import type { OriginResponse } from "./origin-response.ts";
@@ -22,6 +23,7 @@ interface OriginDownloadsParts {
   readonly input: (input: Input) => void;
   readonly bandwidth: BandwidthEstimator;
   readonly now: () => number;
+  readonly log: Pick<TransferLog, "originRequest">;
 }
 
 interface Download {
@@ -139,6 +141,8 @@ export class OriginDownloads {
         this.#input(whole, { type: "origin-whole", fetch: whole.effect.fetch });
         if (whole !== download) return this.#input(download, { type: "origin-done", fetch });
       }
+      const [start, end] = this.#rangeOf(effect);
+      this.#parts.log.originRequest(resource, effect.reason, download.isWhole ? undefined : { start, end });
       await this.#stream(download, target);
       this.#input(download, { type: "origin-done", fetch });
     } catch (error) {

@@ -3,6 +3,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import type { RunningEngine } from "../../runtime/running-engine.ts";
 import { FileDeadlines, fixedWaitMs, SegmentDeadlines } from "../deadlines.ts";
+import type { TransferLog, TransferReason } from "../debug/transfer-log.ts";
 import type { Environment } from "../environment.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
@@ -33,6 +34,7 @@ interface ResponderParts {
   readonly streams: OpenStreams;
   readonly adoption: Adoption;
   readonly statistics: Statistics;
+  readonly log: TransferLog;
   readonly problem: (error: RivuletError) => void;
   /** The bandwidth estimate for media that is requested now. */
   readonly bandwidth: (playback: Playback) => Line | undefined;
@@ -62,22 +64,29 @@ export class Responder {
   async respond(index: number, request: PlainGet): Promise<Response | undefined> {
     const { manifest, origin, problem } = this.#parts;
     const resource = manifest.resource(index);
-    if (this.#changed.has(resource)) return undefined;
+    if (this.#changed.has(resource)) return this.#fallBack(index, "changed");
     // A Service Worker of release 0.2.0 does not know the engine's own request, and passes it back.
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
     const plan = planResponse(resource, request.range);
     if (!plan) return unsatisfiable(resource, request.url);
     const rounding = this.#rounding(index, plan, request);
-    const ownRange = () =>
-      rounding > 1 && request.caller === "page" ? this.#fetchRange(request, plan) : undefined;
-    if (rounding > 1 && !(await this.#isOffered(index, plan.range))) return ownRange();
+    const fallBack = () => {
+      if (rounding <= 1) return this.#fallBack(index, this.#changed.has(resource) ? "changed" : "failed");
+      this.#parts.log.originRequest(index, "small-range", plan.range);
+      return request.caller === "page" ? this.#fetchRange(index, request, plan) : undefined;
+    };
+    if (rounding > 1 && !(await this.#isOffered(index, plan.range))) return fallBack();
     // The first bytes are on their way while the manifest's hashes are checked.
     const opened = this.#open({ resource: index, plan, request, avoidsRounding: rounding > MAX_ROUNDING });
-    if (await manifest.hasValidHashes(index)) return (await opened.response()) ?? ownRange();
+    if (await manifest.hasValidHashes(index)) return (await opened.response()) ?? fallBack();
     const message = `The piece hashes of "${resource.path}" do not match its Merkle root. Rebuild the manifest.`;
     problem(new RivuletError("manifest-malformed", message));
     await opened.cancel();
-    return undefined;
+    return this.#fallBack(index, "bad-hashes");
+  }
+
+  #fallBack(index: number, reason: TransferReason): undefined {
+    if (this.#parts.manifest.geometry.hasResource(index)) this.#parts.log.originRequest(index, reason);
   }
 
   /** The origin's file differs from the listed one. */
@@ -123,6 +132,7 @@ export class Responder {
           streams,
           onDelivered: (delivered) => {
             statistics.delivered(delivered);
+            this.#parts.log.delivered(delivered);
             onDelivered(delivered);
             if (isSegment(request) && opened.position === range.end) segment?.took(environment.now() - since);
           },
@@ -163,14 +173,20 @@ export class Responder {
   }
 
   /** The page's own request. The pieces that its response completes are verified and seeded. */
-  async #fetchRange(request: PlainGet, { range: { start, end } }: ResponsePlan): Promise<Response> {
-    const { adoption } = this.#parts;
+  async #fetchRange(
+    resource: number,
+    request: PlainGet,
+    { range: { start, end } }: ResponsePlan,
+  ): Promise<Response> {
+    const { adoption, statistics, log } = this.#parts;
     const { url } = request;
     const response = await this.#fetchOwn(request);
     const adopt = async (copy: Response) => {
       const bytes = new Uint8Array(await copy.arrayBuffer());
       if (bytes.byteLength !== end - start) return;
-      adoption.used(url, start, end, "origin");
+      const delivered = { resource, bytes: end - start, source: { from: "origin" } } as const;
+      statistics.delivered(delivered);
+      log.delivered(delivered);
       await adoption.adopt(url, bytes, start);
     };
     // The page sees a truncated body in its own copy.

@@ -53,7 +53,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   planWhenPaced(state, open);
   for (const run of plan.runs) {
     const fetch = newId(state);
-    const { resource, first, limit, whole, isOnPeers } = run;
+    const { resource, first, limit, whole, isOnPeers, reason } = run;
     transfer.origin.start({ ...run, fetch, at: state.now, next: first });
     state.effects.push({
       type: "fetch-origin",
@@ -64,6 +64,7 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
       count: limit - first,
       whole,
       ...(isOnPeers && { isOnPeers }),
+      reason,
     });
   }
   for (const { want, error } of plan.lost) state.effects.push({ type: "want-failed", want, error });

@@ -1,9 +1,10 @@
 import { KIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import type { OriginFetchId } from "../io.ts";
+import type { OriginFetchId, OriginReason } from "../io.ts";
 import type { DueWindow } from "./deadlines.ts";
 import type { OriginFetch } from "./origin-fetches.ts";
 import { MAX_LEAD_MS, type OriginNeeds, type OriginPlanInput, originNeeds } from "./origin-needs.ts";
+import { originReason } from "./origin-reason.ts";
 import { isKnownPeer, type TransferState } from "./piece-sources.ts";
 
 /** A range to request from the origin, in pieces. */
@@ -20,6 +21,7 @@ export interface OriginRun {
   readonly takenOver: boolean;
   /** Connected peers have all its pieces. */
   readonly isOnPeers: boolean;
+  readonly reason: OriginReason;
 }
 
 interface OriginPlan {
@@ -202,6 +204,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, shared }: Origin
       whole,
       takenOver: takenOver.has(piece),
       isOnPeers,
+      reason: originReason(input, { piece, window }),
     });
     room--;
   }

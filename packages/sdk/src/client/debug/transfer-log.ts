@@ -1,0 +1,87 @@
+import { formatBytes } from "../../base/bytes.ts";
+import { second } from "../../base/time.ts";
+import type { OriginReason, PieceSource } from "../../engine/io.ts";
+import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import type { ByteRange } from "../responses/response.ts";
+import type { Delivered } from "../statistics.ts";
+import type { DebugLog } from "./debug-log.ts";
+
+/** The engine's reasons, and those of requests that bypass it. */
+const REASONS = {
+  small: "the file is too small to be worth a peer request",
+  "no-peers": "no peer is connected",
+  "not-on-peers": "no connected peer has it",
+  "not-connected-yet": "no peer that has it connected before the deadline",
+  takeover: "the peer that was to fetch it from the origin is late",
+  unmeasured: "the origin's bandwidth is not measured yet",
+  deadline: "peers alone would miss the deadline",
+  "small-range": "the range is smaller than its pieces, and no peer delivers them in time",
+  changed: "the origin's file differs from the manifest",
+  "bad-hashes": "the manifest's hashes of this file are invalid",
+  failed: "no first byte arrived, so the page's own request is sent",
+  bypassed: "the browser loaded it, before Rivulet was running or while no peer had it",
+} as const satisfies Record<OriginReason, string> & Record<string, string>;
+
+export type TransferReason = keyof typeof REASONS;
+
+const SOURCES = { peer: "peers", origin: "the origin", store: "the store" } as const;
+
+/** A file's summary is written when it is complete, or has had no bytes for this long. */
+const IDLE_MS = 2 * second;
+
+interface Summary {
+  readonly bytes: Record<PieceSource["from"], number>;
+  timer?: ReturnType<typeof setTimeout>;
+  isBypassed?: boolean;
+}
+
+/** The debug log's lines about one manifest's files: why the origin was asked, and where each byte came from. */
+export class TransferLog {
+  readonly #log: DebugLog;
+  readonly #manifest: Pick<ManifestIndex, "resource">;
+  readonly #summaries = new Map<string, Summary>();
+
+  constructor(log: DebugLog, manifest: Pick<ManifestIndex, "resource">) {
+    this.#log = log;
+    this.#manifest = manifest;
+  }
+
+  /** Without `range`, the request is for the whole file. */
+  originRequest(resource: number, reason: TransferReason, range?: ByteRange): void {
+    if (!this.#log.has("origin")) return;
+    const { path, sizeBytes } = this.#manifest.resource(resource);
+    const isPart = range && range.end - range.start < sizeBytes;
+    this.#log.write(
+      "origin",
+      `${path}${isPart ? ` bytes ${range.start}-${range.end - 1}` : ""}: ${REASONS[reason]}`,
+    );
+  }
+
+  /** `isBypassed`: the bytes came from a request that the engine did not see, and they may be reported in parts. */
+  delivered({ resource, bytes, source }: Delivered, isBypassed = false): void {
+    if (!this.#log.has("response") && !this.#log.has("origin")) return;
+    const { path, sizeBytes } = this.#manifest.resource(resource);
+    const summary = this.#summaries.get(path) ?? { bytes: { peer: 0, origin: 0, store: 0 } };
+    this.#summaries.set(path, summary);
+    if (isBypassed && !summary.isBypassed) this.originRequest(resource, "bypassed");
+    summary.isBypassed ||= isBypassed;
+    summary.bytes[source.from] += bytes;
+    clearTimeout(summary.timer);
+    const { peer, origin, store } = summary.bytes;
+    if (peer + origin + store >= sizeBytes) this.#flush(path, summary);
+    else summary.timer = setTimeout(() => this.#flush(path, summary), IDLE_MS);
+  }
+
+  close(): void {
+    for (const [path, summary] of this.#summaries) this.#flush(path, summary);
+  }
+
+  #flush(path: string, { bytes, timer }: Summary): void {
+    clearTimeout(timer);
+    this.#summaries.delete(path);
+    const parts = (Object.keys(SOURCES) as PieceSource["from"][])
+      .filter((from) => bytes[from] > 0)
+      .map((from) => `${formatBytes(bytes[from])} from ${SOURCES[from]}`);
+    this.#log.write("response", `${path}: ${parts.join(", ")}`);
+  }
+}
