@@ -104,7 +104,7 @@ describe("shares of earlier visits", () => {
   it("are listed with the time of their last use", async () => {
     await withSink(async (sink, share) => {
       const worker = newWorker();
-      const find = async () => (await worker.ask("list", {})).find(({ id }) => id === share);
+      const find = async () => (await worker.call("list", {})).find(({ id }) => id === share);
       equal((await find())?.isOpen, true);
       await sink.close();
       const kept = await find();
@@ -126,11 +126,11 @@ describe("shares of earlier visits", () => {
     for (const piece of [0, 1]) await write(held, PIECES, piece);
     await held.finish();
     await new Promise((resolve) => setTimeout(resolve, 5));
-    equal((await worker.ask("forget", { maxAgeMs: 60_000 })).includes(old), false);
-    const gone = await worker.ask("forget", { maxAgeMs: 1 });
+    equal((await worker.call("forget", { maxAgeMs: 60_000 })).includes(old), false);
+    const gone = await worker.call("forget", { maxAgeMs: 1 });
     equal(gone.includes(old), true);
     equal(gone.includes(open), false);
-    const ids = (await worker.ask("list", {})).map(({ id }) => id);
+    const ids = (await worker.call("list", {})).map(({ id }) => id);
     equal(ids.includes(old), false);
     equal(ids.includes(open), true);
     same(await held.readManifest(), bytesFor(1, 100));

@@ -73,30 +73,30 @@ describe("ShareWorker", () => {
     };
     const { message } = await failure("worker-unavailable", hashing());
     equal(message.includes("/nowhere/rivulet-share-worker.js"), true);
-    // Later questions fail in the same way.
-    await failure("worker-unavailable", worker.ask("list", {}));
+    // Later calls fail in the same way.
+    await failure("worker-unavailable", worker.call("list", {}));
   });
 
   it("fails when the browser refuses a script of another origin", async () => {
     const worker = new ShareWorker("https://elsewhere.example/rivulet-share-worker.js");
-    await failure("worker-unavailable", worker.ask("list", {}));
+    await failure("worker-unavailable", worker.call("list", {}));
   });
 
   for (const url of ["/nowhere/rivulet-share-worker.js", "https://elsewhere.example/rivulet-share-worker.js"])
-    it(`runs the code that it was given instead of ${url}, and loses no question`, async () => {
+    it(`runs the code that it was given instead of ${url}, and loses no call`, async () => {
       const code = "onmessage = ({ data: { id, ask } }) => postMessage({ id, answer: ask })";
       const worker = new ShareWorker(url, code);
-      const answers = await Promise.all([worker.ask("list", {}), worker.ask("forget", { maxAgeMs: 1 })]);
+      const answers = await Promise.all([worker.call("list", {}), worker.call("forget", { maxAgeMs: 1 })]);
       equal(answers.join(), "list,forget");
       worker.close();
     });
 
-  it("rejects its pending questions when it is closed", async () => {
+  it("rejects its pending calls when it is closed", async () => {
     const worker = newWorker();
-    const asked = worker.ask("list", {});
+    const asked = worker.call("list", {});
     worker.close();
     await failure("aborted", asked);
-    await failure("aborted", worker.ask("list", {}));
+    await failure("aborted", worker.call("list", {}));
   });
 });
 

@@ -80,6 +80,26 @@ export function asRivuletError(cause: unknown, code: ErrorCode, message: string)
   return cause instanceof RivuletError ? cause : new RivuletError(code, message, { cause });
 }
 
+/**
+ * A `RivuletError` on its way to a worker or another tab: structured cloning would drop its class and its code. Scripts of
+ * other releases read these fields.
+ */
+export interface PlainError {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly cause?: unknown;
+}
+
+/** A cause that is an object becomes a string, because it may not be cloneable. */
+export function toPlain({ code, message, cause }: PlainError): PlainError {
+  if (cause === undefined) return { code, message };
+  return { code, message, cause: cause instanceof Object ? String(cause) : cause };
+}
+
+export function fromPlain({ code, message, cause }: PlainError): RivuletError {
+  return new RivuletError(code, message, cause === undefined ? undefined : { cause });
+}
+
 /** A peer did something that the protocol forbids; `what` names it in a few words. */
 export function violation(what: string): RivuletError {
   return new RivuletError("protocol-violation", `The peer broke the protocol: ${what}.`);

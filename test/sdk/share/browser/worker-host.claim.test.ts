@@ -1,10 +1,10 @@
 import { afterEach, describe, it } from "node:test";
+import { fromPlain } from "#sdk/base/errors.ts";
 import { MemoryShareSink } from "#sdk/share/browser/memory-sink.ts";
 import { claimFolder } from "#sdk/share/browser/opfs-folders.ts";
 import { openShareSink } from "#sdk/share/browser/received-share.ts";
 import type { ShareWorker } from "#sdk/share/browser/worker-client.ts";
 import { ShareWorkerHost } from "#sdk/share/browser/worker-host.ts";
-import { workerError } from "#sdk/share/browser/worker-messages.ts";
 import { equal, failure } from "../../../contracts/share-bytes.ts";
 
 type Step = "disk" | "folder" | "file" | "handle" | "write";
@@ -56,15 +56,15 @@ function browser(failing: Step, name: string, wrote = 8): { closed: number } {
 
 /** A worker on the same thread as its page. */
 function workerHere(): ShareWorker {
-  const ask = (ask: "claim", question: { readonly share: string }): Promise<unknown> =>
+  const call = (ask: "claim", question: { readonly share: string }): Promise<unknown> =>
     new Promise((resolve, reject) => {
       const host = new ShareWorkerHost((message) => {
         if ("answer" in message) resolve(message.answer);
-        else if ("code" in message) reject(workerError(message.code, message.message));
+        else if ("code" in message) reject(fromPlain(message));
       });
       void host.receive({ id: 1, ask, question });
     });
-  const worker: unknown = { ask };
+  const worker: unknown = { call };
   return worker as ShareWorker;
 }
 

@@ -19,7 +19,7 @@ function startHost(onSent?: (host: ShareWorkerHost) => void): {
 const files = [{ path: "a", file: new File([bytesFor(1, 9_000_000)], "a") }];
 
 describe("ShareWorkerHost", () => {
-  it("answers after all parts are sent", async () => {
+  it("responds after all parts are sent", async () => {
     const { host, sent } = startHost();
     await host.receive({ id: 1, ask: "hash", question: { files, pieceBytes: 65_536, withBytes: false } });
     equal(sent[0], "part");
@@ -27,20 +27,21 @@ describe("ShareWorkerHost", () => {
     equal(sent.filter((name) => name === "answer").length, 1);
   });
 
-  it("stops hashing when the question is cancelled", async () => {
+  it("stops hashing when the call is cancelled", async () => {
     const { host, sent } = startHost((self) => void self.receive({ id: 1, ask: "cancel" }));
     await host.receive({ id: 1, ask: "hash", question: { files, pieceBytes: 65_536, withBytes: false } });
     equal(sent.join(), "part,aborted");
   });
 
-  it("reports a question of another version", async () => {
-    const { host, sent } = startHost();
-    const newer: unknown = { id: 1, ask: "dance", question: {} };
-    await host.receive(newer as Parameters<ShareWorkerHost["receive"]>[0]);
-    equal(sent.join(), "worker-unavailable");
-  });
+  for (const name of ["dance", "toString"])
+    it(`reports the unknown call "${name}" as a version mismatch`, async () => {
+      const { host, sent } = startHost();
+      const newer: unknown = { id: 1, ask: name, question: {} };
+      await host.receive(newer as Parameters<ShareWorkerHost["receive"]>[0]);
+      equal(sent.join(), "worker-unavailable");
+    });
 
-  it("refuses questions about a share that is not open", async () => {
+  it("refuses calls about a share that is not open", async () => {
     const { host, sent } = startHost();
     await host.receive({ id: 1, ask: "read", question: { share: "x", piece: 0 } });
     await host.receive({ id: 2, ask: "close", question: { share: "x" } });

@@ -15,7 +15,7 @@ import {
 } from "../../../contracts/share-bytes.ts";
 import { directoryEntry, unzip, zipEnd } from "../../../contracts/zip-reader.ts";
 
-const worker: ChecksumWorker = { ask: (_, { blobs }) => blobCrcs(blobs) };
+const worker: ChecksumWorker = { call: (_, { blobs }) => blobCrcs(blobs) };
 
 async function zipped(given: readonly Given[]): Promise<Uint8Array> {
   const { files } = streamOf(given, 1000);

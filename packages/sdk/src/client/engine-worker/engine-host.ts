@@ -14,10 +14,10 @@ import { browserEnvironment, type StoreSettings } from "../environment.ts";
 import { WORKER_NAME, type WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
+  type EngineCalls,
   type FromWorker,
   manifestOf,
   packed,
-  type Questions,
   type ResourceColumns,
   type ToWorker,
   unpacked,
@@ -41,7 +41,7 @@ export function hostEngineInWorker(): void {
 }
 
 /** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
-class EngineHost implements Questions {
+class EngineHost implements EngineCalls {
   readonly #environment = browserEnvironment();
   readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
   readonly #readAhead = new ReadAhead({

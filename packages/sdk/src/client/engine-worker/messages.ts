@@ -1,5 +1,5 @@
 import { concatBytes } from "../../base/bytes.ts";
-import { type ErrorCode, RivuletError } from "../../base/errors.ts";
+import { fromPlain, type PlainError, type RivuletError, toPlain } from "../../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
@@ -16,9 +16,9 @@ import type { StoreSettings } from "../environment.ts";
  * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
  */
 
-/** What the page waits for an answer to. */
-export interface Questions {
-  /** Answered with the pieces that an earlier visit stored. */
+/** The worker's methods that the page calls. */
+export interface EngineCalls {
+  /** Returns the pieces that an earlier visit stored. */
   load(content: ContentId, resources: ResourceColumns, isLive: boolean): Promise<readonly number[]>;
   read(piece: number): Promise<Uint8Array | undefined>;
   adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
@@ -38,7 +38,7 @@ export type ToWorker =
   | { readonly type: "allow"; readonly isAllowed: boolean }
   | { readonly type: "used"; readonly pieces: readonly number[] }
   | { readonly type: "peers"; readonly message: FromPagePeers }
-  | { readonly type: "ask"; readonly id: number; readonly name: keyof Questions; readonly args: unknown[] };
+  | { readonly type: "ask"; readonly id: number; readonly name: keyof EngineCalls; readonly args: unknown[] };
 
 export type FromWorker =
   | { readonly type: "effect"; readonly effect: PageEffect }
@@ -94,23 +94,13 @@ export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest 
 /** Where messages have errors. A cloned error would lose its class and its code. */
 const ERROR_PATH = ["input", "effect", "event", "failure", "error"];
 
-interface PlainError {
-  readonly code: ErrorCode;
-  readonly message: string;
-  readonly cause: unknown;
-}
-
 /** The message with its error, if it has one, as plain data. */
 export function packed<Message extends object>(message: Message): Message {
-  return withError(message, ({ code, message, cause }) => ({
-    code,
-    message,
-    cause: cause instanceof Object ? String(cause) : cause,
-  }));
+  return withError(message, toPlain);
 }
 
 export function unpacked<Message extends object>(message: Message): Message {
-  return withError(message, ({ code, message, cause }) => new RivuletError(code, message, { cause }));
+  return withError(message, fromPlain);
 }
 
 function withError<Value extends object>(value: Value, convert: (error: PlainError) => object): Value {

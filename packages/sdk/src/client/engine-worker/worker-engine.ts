@@ -6,6 +6,7 @@ import type { Geometry } from "../../content/geometry.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { Input, WantId } from "../../engine/io.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
+import { PendingCalls } from "../../platform/pending-calls.ts";
 import { within } from "../../platform/timers.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
@@ -18,9 +19,9 @@ import type { StartedWorker, WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
   columnsOf,
+  type EngineCalls,
   type FromWorker,
   packed,
-  type Questions,
   type ResourceColumns,
   type ToWorker,
   unpacked,
@@ -57,7 +58,7 @@ export class WorkerEngine implements RunningEngine {
     leave: () => this.#send({ type: "leave" }),
   };
   readonly pieces: RunningEngine["pieces"] = {
-    read: (piece) => this.#ask("read", [piece]).catch(() => undefined),
+    read: (piece) => this.#call("read", [piece]).catch(() => undefined),
     readForPage: async (piece, start, end) => {
       const bytes = await this.pieces.read(piece);
       return bytes && [bytes.subarray(start, end)];
@@ -79,8 +80,7 @@ export class WorkerEngine implements RunningEngine {
   #have = new Set<number>();
   /** For each want, up to which byte it was delivered, and up to which the worker knows that the page has read it. */
   readonly #wants = new Map<WantId, { delivered: number; consumed: number }>();
-  readonly #answers = new Map<number, (answer: { answer?: unknown; error?: RivuletError }) => void>();
-  #lastQuestion = 0;
+  readonly #calls = new PendingCalls();
   #messages: ToWorker[] = [];
   #transfer: Transferable[] = [];
   #onPeersGone = (): void => undefined;
@@ -124,7 +124,7 @@ export class WorkerEngine implements RunningEngine {
     await within(waitMs, greeted);
     if (!runs) return void this.end();
     this.#geometry = geometry;
-    this.#have = new Set(await this.#ask("load", [content, this.#newResources(), geometry.live]));
+    this.#have = new Set(await this.#call("load", [content, this.#newResources(), geometry.live]));
     return (settings, listener) => {
       this.#listener = listener;
       this.#send({ type: "create", settings });
@@ -162,16 +162,16 @@ export class WorkerEngine implements RunningEngine {
   }
 
   offered(run?: PieceRun): Promise<ReadonlySet<number>> {
-    return this.#ask("offered", [run]).catch(() => new Set());
+    return this.#call("offered", [run]).catch(() => new Set());
   }
 
   adopt(piece: number, bytes: Uint8Array): Promise<boolean> {
-    return this.#ask("adopt", [piece, bytes], bufferOf(bytes)).catch(() => false);
+    return this.#call("adopt", [piece, bytes], bufferOf(bytes)).catch(() => false);
   }
 
   async close(): Promise<void> {
     this.#listener = undefined;
-    await within(LAST_WRITES_MS, this.#ask("close", []).catch(Boolean));
+    await within(LAST_WRITES_MS, this.#call("close", []).catch(Boolean));
     if (this.#peers.size === 0) return this.end();
     const gone = new Promise<void>((resolve) => {
       this.#onPeersGone = resolve;
@@ -185,8 +185,7 @@ export class WorkerEngine implements RunningEngine {
     this.#worker = undefined;
     this.#unwatchPage();
     this.#peers.destroyAll();
-    for (const settle of this.#answers.values()) settle({ error: ended() });
-    this.#answers.clear();
+    this.#calls.rejectAll(ended());
   }
 
   #newResources(): ResourceColumns {
@@ -196,17 +195,13 @@ export class WorkerEngine implements RunningEngine {
     return columnsOf(Array.from({ length: end - from }, (_, at) => this.#geometry.resource(from + at)));
   }
 
-  #ask<Name extends keyof Questions>(
+  #call<Name extends keyof EngineCalls>(
     name: Name,
-    args: Parameters<Questions[Name]>,
+    args: Parameters<EngineCalls[Name]>,
     transfer?: Transferable,
-  ): Promise<Awaited<ReturnType<Questions[Name]>>> {
-    return new Promise((resolve, reject) => {
-      if (!this.#worker) return reject(ended());
-      const id = ++this.#lastQuestion;
-      this.#answers.set(id, ({ answer, error }) => (error ? reject(error) : resolve(answer as never)));
-      this.#send({ type: "ask", id, name, args }, transfer);
-    });
+  ): Promise<Awaited<ReturnType<EngineCalls[Name]>>> {
+    if (!this.#worker) return Promise.reject(ended());
+    return this.#calls.start((id) => this.#send({ type: "ask", id, name, args }, transfer));
   }
 
   /** In a microtask, together with what else is sent until then. */
@@ -241,8 +236,8 @@ export class WorkerEngine implements RunningEngine {
       case "problem":
         return this.#parts.problem(message.error);
       case "answer":
-        this.#answers.get(message.id)?.(message);
-        return void this.#answers.delete(message.id);
+        if (message.error) return this.#calls.reject(message.id, message.error);
+        return this.#calls.resolve(message.id, message.answer);
       case "pieces":
         this.#geometry.forget(message.first);
         for (const piece of message.lost) this.#have.delete(piece);

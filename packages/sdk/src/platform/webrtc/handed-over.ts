@@ -1,6 +1,6 @@
 import type SimplePeer from "simple-peer";
 import { Emitter } from "../../base/emitter.ts";
-import { type ErrorCode, RivuletError } from "../../base/errors.ts";
+import { asRivuletError, fromPlain, type PlainError, toPlain } from "../../base/errors.ts";
 import type { Transport } from "../../engine/ports.ts";
 import {
   channelOf,
@@ -30,7 +30,7 @@ export type ToPagePeers = { readonly link: number } & (
 export type FromPagePeers = { readonly link: number } & (
   | { readonly type: "signal"; readonly signal: object }
   | { readonly type: "channel"; readonly channel: RTCDataChannel }
-  | { readonly type: "end"; readonly error?: { readonly code: ErrorCode; readonly message: string } }
+  | { readonly type: "end"; readonly error?: PlainError }
 );
 
 /** The page's half. `post` must send at once, and transfer the channel of a message that has one. */
@@ -90,8 +90,8 @@ export class PagePeers {
     };
     const end = (cause?: Error) => {
       this.#peers.delete(link);
-      const code = cause instanceof RivuletError ? cause.code : "connection-failed";
-      this.#post({ type: "end", link, ...(cause && { error: { code, message: cause.message } }) });
+      const error = cause && toPlain(asRivuletError(cause, "connection-failed", cause.message));
+      this.#post({ type: "end", link, ...(error && { error }) });
     };
     peer.on("signal", (signal) => this.#post({ type: "signal", link, signal }));
     peer.on("error", end);
@@ -127,8 +127,7 @@ export class WorkerTransport implements Transport {
   receive(message: FromPagePeers): void {
     const link = this.#links.get(message.link);
     if (message.type === "signal") link?.emit("signal", message.signal);
-    else if (message.type === "end")
-      link?.destroy(message.error && new RivuletError(message.error.code, message.error.message));
+    else if (message.type === "end") link?.destroy(message.error && fromPlain(message.error));
     else if (link) link.use(message.channel);
     else message.channel.close();
   }

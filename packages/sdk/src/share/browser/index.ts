@@ -106,7 +106,7 @@ export async function receive(link: string, options: ReceiveOptions): Promise<Re
     });
     if (options.keepScreenOn ?? true) keepScreenOn(running);
     // After the share is open, so that it does not have to wait.
-    void worker.ask("forget", { maxAgeMs: MAX_UNUSED_MS }).catch(() => undefined);
+    void worker.call("forget", { maxAgeMs: MAX_UNUSED_MS }).catch(() => undefined);
     return receivedShare(running, worker);
   } catch (error) {
     worker.close();

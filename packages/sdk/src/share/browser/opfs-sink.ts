@@ -35,50 +35,50 @@ export class OpfsShareSink {
     share: string,
     storage: StorageRoom = navigator.storage,
   ): Promise<OpfsShareSink> {
-    await worker.ask("claim", { share });
+    await worker.call("claim", { share });
     return new OpfsShareSink(worker, share, storage);
   }
 
   readManifest(): Promise<Uint8Array | undefined> {
-    return this.#worker.ask("description", { share: this.#share });
+    return this.#worker.call("description", { share: this.#share });
   }
 
   async writeManifest(bytes: Uint8Array): Promise<void> {
     // A copy, because bytes for the worker are gone from here.
-    await this.#worker.ask("describe", { share: this.#share, bytes: bytes.slice() });
+    await this.#worker.call("describe", { share: this.#share, bytes: bytes.slice() });
   }
 
   async open(stream: FileStream): Promise<number> {
     const volumes = new Volumes(stream);
     const { sizes } = volumes;
     const { pieceBytes, totalBytes, pieceCount } = stream;
-    const storedPieces = await this.#worker.ask("begin", { share: this.#share, sizes, pieceBytes });
-    await ensureRoom(this.#storage, totalBytes, () => this.#worker.ask("held", { share: this.#share }));
+    const storedPieces = await this.#worker.call("begin", { share: this.#share, sizes, pieceBytes });
+    await ensureRoom(this.#storage, totalBytes, () => this.#worker.call("held", { share: this.#share }));
     this.#opened = { stream, volumes };
     return Math.min(storedPieces, pieceCount);
   }
 
   read(piece: number): Promise<Uint8Array | undefined> {
-    return this.#worker.ask("read", { share: this.#share, piece });
+    return this.#worker.call("read", { share: this.#share, piece });
   }
 
   async store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean> {
     this.#finishedVolumes = undefined;
     // The hash is a part of the manifest, and sending it as it is would copy all hashes.
-    return this.#worker.ask("store", { share: this.#share, piece, parts, hash: hash.slice() });
+    return this.#worker.call("store", { share: this.#share, piece, parts, hash: hash.slice() });
   }
 
   async finish(): Promise<void> {
-    await this.#worker.ask("finish", { share: this.#share });
+    await this.#worker.call("finish", { share: this.#share });
     this.#finishedVolumes ??= new Map();
   }
 
   async close(): Promise<void> {
-    await this.#worker.ask("close", { share: this.#share });
+    await this.#worker.call("close", { share: this.#share });
   }
 
   async remove(): Promise<void> {
-    await this.#worker.ask("remove", { share: this.#share });
+    await this.#worker.call("remove", { share: this.#share });
   }
 
   /**
@@ -93,7 +93,7 @@ export class OpfsShareSink {
     if (!place) return receivedFile(shared, []);
     const { volume, from, to } = place;
     if (place.isShared && !this.#finishedVolumes) {
-      const bytes = await this.#worker.ask("copy", { share: this.#share, volume, from, to });
+      const bytes = await this.#worker.call("copy", { share: this.#share, volume, from, to });
       return receivedFile(shared, bytes ? [new Blob([new Uint8Array(bytes)])] : []);
     }
     return receivedFile(shared, [(await this.#volumeFile(volume)).slice(from, to)]);
@@ -102,7 +102,7 @@ export class OpfsShareSink {
   #volumeFile(volume: number): Promise<File> {
     const known = this.#finishedVolumes?.get(volume);
     if (known) return known;
-    const file = this.#worker.ask("volume", { share: this.#share, volume });
+    const file = this.#worker.call("volume", { share: this.#share, volume });
     this.#finishedVolumes?.set(volume, file);
     return file;
   }

@@ -1,29 +1,23 @@
-import { RivuletError } from "../../base/errors.ts";
+import { fromPlain, RivuletError } from "../../base/errors.ts";
 import { warnOfOtherVersion } from "../../platform/console.ts";
+import { PendingCalls } from "../../platform/pending-calls.ts";
 import { trustedUrl } from "../../platform/trusted-url.ts";
 import {
-  type Answers,
   buffersOf,
+  type CallArgs,
+  type CallName,
+  type CallResult,
   type FromShareWorker,
   type HashedBlock,
-  type QuestionName,
-  type Questions,
   type ToShareWorker,
-  workerError,
 } from "./worker-messages.ts";
 
-/** The handlers of a question that the worker has not answered yet. */
-interface PendingQuestion {
-  readonly onPart: (part: unknown) => void;
-  readonly resolve: (answer: unknown) => void;
-  readonly reject: (error: RivuletError) => void;
-}
-
-/** The page's side of `rivulet-share-worker.js`, which hashes and writes files. The worker starts with the first question. */
+/** The page's side of `rivulet-share-worker.js`, which hashes and writes files. The worker starts with the first call. */
 export class ShareWorker {
   readonly #url: string | URL;
-  readonly #pending = new Map<number, PendingQuestion>();
-  #lastId = 0;
+  readonly #calls = new PendingCalls();
+  /** Receives the partial results of each running `hash`, by call id. */
+  readonly #partListeners = new Map<number, (part: unknown) => void>();
   #worker: Worker | undefined;
   #isReady = false;
   #failure: RivuletError | undefined;
@@ -38,27 +32,33 @@ export class ShareWorker {
   }
 
   /**
-   * Bytes in the question are transferred, with their whole buffer.
+   * Bytes in the arguments are transferred, with their whole buffer.
    * @throws RivuletError the worker's own error; `worker-unavailable` when it does not run.
    */
-  ask<Name extends QuestionName>(name: Name, question: Questions[Name]): Promise<Answers[Name]> {
-    return this.#ask(name, question, () => undefined).answer;
+  call<Name extends CallName>(name: Name, args: CallArgs<Name>): Promise<CallResult<Name>> {
+    return this.#calls.start((id) => this.#request(id, name, args));
   }
 
   /** Returns the hashes of the pieces in batches. The worker stops when the caller stops iterating. */
   async *hash(
-    question: Questions["hash"],
+    args: CallArgs<"hash">,
     { signal, onBlock }: { readonly signal: AbortSignal; readonly onBlock: (block: HashedBlock) => void },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const batches: Uint8Array[] = [];
     let wake: () => void = () => undefined;
     let isOver = false;
-    const { id, answer } = this.#ask("hash", question, (part) => {
+    let id = 0;
+    const result = this.#calls.start((callId) => {
+      id = callId;
+      this.#request(id, "hash", args);
+    });
+    this.#partListeners.set(id, (part) => {
       if (part instanceof Uint8Array) batches.push(part);
       else onBlock(part as HashedBlock);
       wake();
     });
-    const ended = answer.finally(() => {
+    const ended = result.finally(() => {
+      this.#partListeners.delete(id);
       isOver = true;
       wake();
     });
@@ -83,32 +83,22 @@ export class ShareWorker {
     }
   }
 
-  /** Ends the worker. Pending questions fail with `aborted`; what is on disk stays, and other tabs can open it. */
+  /** Ends the worker. Pending calls fail with `aborted`; what is on disk stays, and other tabs can open it. */
   close(): void {
     this.#fail(new RivuletError("aborted", "The share's worker was closed."));
   }
 
-  #ask<Name extends QuestionName>(
-    name: Name,
-    question: Questions[Name],
-    onPart: PendingQuestion["onPart"],
-  ): { readonly id: number; readonly answer: Promise<Answers[Name]> } {
-    const id = ++this.#lastId;
-    const answer = new Promise<unknown>((resolve, reject) => {
-      if (!this.#worker && !this.#failure) this.#start(this.#url);
-      if (this.#failure) throw this.#failure;
-      const bytes = "bytes" in question ? question.bytes : "parts" in question ? question.parts : undefined;
-      this.#post({ id, ask: name, question } as ToShareWorker, buffersOf(bytes));
-      this.#pending.set(id, { onPart, resolve, reject });
-    });
-    return { id, answer: answer as Promise<Answers[Name]> };
+  #request(id: number, name: CallName, args: CallArgs<CallName>): void {
+    if (!this.#worker && !this.#failure) this.#start(this.#url);
+    if (this.#failure) throw this.#failure;
+    const bytes = "bytes" in args ? args.bytes : "parts" in args ? args.parts : undefined;
+    this.#post({ id, ask: name, question: args }, buffersOf(bytes));
   }
 
   #cancel(id: number): void {
-    const pending = this.#pending.get(id);
-    this.#pending.delete(id);
+    this.#partListeners.delete(id);
     this.#post({ id, ask: "cancel" });
-    pending?.reject(new RivuletError("aborted", "It was stopped."));
+    this.#calls.reject(id, new RivuletError("aborted", "Hashing was cancelled."));
   }
 
   #post(message: ToShareWorker, transfer: Transferable[] = []): void {
@@ -145,11 +135,9 @@ export class ShareWorker {
       this.#fallback = undefined;
       return warnOfOtherVersion("rivulet-share-worker.js", message.version);
     }
-    const pending = this.#pending.get(message.id);
-    if ("part" in message) return pending?.onPart(message.part);
-    this.#pending.delete(message.id);
-    if ("answer" in message) pending?.resolve(message.answer);
-    else pending?.reject(workerError(message.code, message.message));
+    if ("part" in message) this.#partListeners.get(message.id)?.(message.part);
+    else if ("answer" in message) this.#calls.resolve(message.id, message.answer);
+    else this.#calls.reject(message.id, fromPlain(message));
   }
 
   #fail(error: RivuletError): void {
@@ -157,8 +145,7 @@ export class ShareWorker {
     this.#worker?.terminate();
     this.#worker = undefined;
     if (this.#blobUrl) URL.revokeObjectURL(this.#blobUrl);
-    for (const { reject } of this.#pending.values()) reject(this.#failure);
-    this.#pending.clear();
+    this.#calls.rejectAll(this.#failure);
   }
 
   #unavailable(why: string, cause?: unknown): RivuletError {

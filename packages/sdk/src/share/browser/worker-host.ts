@@ -1,24 +1,46 @@
-import { RivuletError } from "../../base/errors.ts";
+import { asRivuletError, RivuletError, toPlain } from "../../base/errors.ts";
 import { FileStream } from "../format/file-stream.ts";
 import { blobCrcs } from "./crc32.ts";
 import { hashPieces } from "./file-source.ts";
 import { OpfsShare } from "./opfs.ts";
 import { forgetShares, listShares } from "./opfs-folders.ts";
 import {
-  type Answers,
   buffersOf,
+  type CallArgs,
+  type CallName,
+  type CallResult,
   type FromShareWorker,
-  type QuestionName,
-  type Questions,
   type ToShareWorker,
 } from "./worker-messages.ts";
 
-/** Answers the page's questions in the worker. */
+type Handlers = {
+  readonly [Name in CallName]: (args: CallArgs<Name>, id: number) => Promise<CallResult<Name>>;
+};
+
+/** Runs the page's calls in the share worker. */
 export class ShareWorkerHost {
   readonly #send: (message: FromShareWorker, transfer?: Transferable[]) => void;
   readonly #shares = new Map<string, OpfsShare>();
-  /** By the ids of the questions. */
+  /** By call id. */
   readonly #hashing = new Map<number, AbortController>();
+  readonly #handlers: Handlers = {
+    hash: (args, id) => this.#hash(id, args),
+    crc: ({ blobs }) => blobCrcs(blobs),
+    claim: async ({ share }) => void this.#shares.set(share, await OpfsShare.claim(share)),
+    description: ({ share }) => this.#share(share).readManifest(),
+    describe: ({ share, bytes }) => this.#share(share).writeManifest(bytes),
+    begin: ({ share, sizes, pieceBytes }) => this.#share(share).open(sizes, pieceBytes),
+    held: ({ share }) => this.#share(share).storedBytes(),
+    read: ({ share, piece }) => this.#share(share).read(piece),
+    store: ({ share, piece, parts, hash }) => this.#share(share).store(piece, parts, hash),
+    copy: ({ share, volume, from, to }) => this.#share(share).readVolume(volume, from, to),
+    volume: ({ share, volume }) => this.#share(share).volumeFile(volume),
+    finish: ({ share }) => this.#share(share).finish(),
+    close: async ({ share }) => this.#release(share)?.close(),
+    remove: async ({ share }) => this.#release(share)?.remove(),
+    list: () => listShares(),
+    forget: ({ maxAgeMs }) => forgetShares(maxAgeMs),
+  };
 
   constructor(send: (message: FromShareWorker, transfer?: Transferable[]) => void) {
     this.#send = send;
@@ -26,65 +48,18 @@ export class ShareWorkerHost {
 
   async receive(message: ToShareWorker): Promise<void> {
     const { id } = message;
-    if (message.ask === "cancel") {
-      this.#hashing.get(id)?.abort();
-      return;
-    }
+    if (message.ask === "cancel") return this.#hashing.get(id)?.abort();
     try {
-      const answer = await this.#answer(message);
+      if (!Object.hasOwn(this.#handlers, message.ask)) throw unknownCall(message.ask);
+      const answer = await this.#handlers[message.ask](message.question as never, id);
       this.#send({ id, answer }, buffersOf(answer));
-    } catch (error) {
-      const code = error instanceof RivuletError ? error.code : "worker-unavailable";
-      this.#send({ id, code, message: error instanceof Error ? error.message : String(error) });
+    } catch (cause) {
+      const text = cause instanceof Error ? cause.message : String(cause);
+      this.#send({ id, ...toPlain(asRivuletError(cause, "worker-unavailable", text)) });
     }
   }
 
-  async #answer(message: Exclude<ToShareWorker, { ask: "cancel" }>): Promise<Answers[QuestionName]> {
-    switch (message.ask) {
-      case "hash":
-        return this.#hash(message.id, message.question);
-      case "crc":
-        return blobCrcs(message.question.blobs);
-      case "claim":
-        return this.#claim(message.question.share);
-      case "description":
-        return this.#share(message.question).readManifest();
-      case "describe":
-        return none(this.#share(message.question).writeManifest(message.question.bytes));
-      case "begin": {
-        const { sizes, pieceBytes } = message.question;
-        return this.#share(message.question).open(sizes, pieceBytes);
-      }
-      case "held":
-        return this.#share(message.question).storedBytes();
-      case "read":
-        return this.#share(message.question).read(message.question.piece);
-      case "store": {
-        const { piece, parts, hash } = message.question;
-        return this.#share(message.question).store(piece, parts, hash);
-      }
-      case "copy": {
-        const { volume, from, to } = message.question;
-        return this.#share(message.question).readVolume(volume, from, to);
-      }
-      case "volume":
-        return this.#share(message.question).volumeFile(message.question.volume);
-      case "finish":
-        return none(this.#share(message.question).finish());
-      case "close":
-        return none(this.#release(message.question.share)?.close());
-      case "remove":
-        return none(this.#release(message.question.share)?.remove());
-      case "list":
-        return listShares();
-      case "forget":
-        return forgetShares(message.question.maxAgeMs);
-      default:
-        return refuse(message);
-    }
-  }
-
-  async #hash(id: number, { files, pieceBytes, withBytes }: Questions["hash"]): Promise<undefined> {
+  async #hash(id: number, { files, pieceBytes, withBytes }: CallArgs<"hash">): Promise<void> {
     const abort = new AbortController();
     this.#hashing.set(id, abort);
     try {
@@ -100,15 +75,9 @@ export class ShareWorkerHost {
     } finally {
       this.#hashing.delete(id);
     }
-    return undefined;
   }
 
-  async #claim(share: string): Promise<undefined> {
-    this.#shares.set(share, await OpfsShare.claim(share));
-    return undefined;
-  }
-
-  #share({ share }: { readonly share: string }): OpfsShare {
+  #share(share: string): OpfsShare {
     const found = this.#shares.get(share);
     if (!found) throw new RivuletError("file-unwritable", "The share is closed.");
     return found;
@@ -122,16 +91,9 @@ export class ShareWorkerHost {
   }
 }
 
-/** The answer to questions that only wait until something is done. */
-async function none(done: Promise<void> | undefined): Promise<undefined> {
-  await done;
-  return undefined;
-}
-
-function refuse(message: never): never {
-  const { ask } = message as { readonly ask: unknown };
-  throw new RivuletError(
+function unknownCall(name: string): RivuletError {
+  return new RivuletError(
     "worker-unavailable",
-    `rivulet-share-worker.js is of another version than the page: it does not know "${ask}". Publish both together.`,
+    `rivulet-share-worker.js is of another version than the page: it does not know "${name}". Publish both together.`,
   );
 }

@@ -17,7 +17,7 @@ interface ZipOptions {
 
 /** The used part of `ShareWorker`. */
 export interface ChecksumWorker {
-  ask(ask: "crc", question: { readonly blobs: readonly Blob[] }): Promise<readonly number[]>;
+  call(name: "crc", args: { readonly blobs: readonly Blob[] }): Promise<readonly number[]>;
 }
 
 /** The worker gets files of this size, or this many, at a time. */
@@ -52,7 +52,7 @@ export async function zipFile({
   let batchBytes = 0;
   const addBatch = async () => {
     if (signal?.aborted) throw new RivuletError("aborted", "Making the archive was stopped.");
-    const crcs = await worker.ask("crc", { blobs: batch.map(({ blob }) => blob) });
+    const crcs = await worker.call("crc", { blobs: batch.map(({ blob }) => blob) });
     batch.forEach(({ shared, blob }, at) => {
       const { path, sizeBytes, modifiedAt = 0, executable } = shared;
       const kind = executable ? "program" : "file";

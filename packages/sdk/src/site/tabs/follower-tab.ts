@@ -1,4 +1,4 @@
-import { type ErrorCode, RivuletError } from "../../base/errors.ts";
+import { fromPlain, type PlainError, type RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { lengthOf } from "../../client/http.ts";
@@ -6,13 +6,13 @@ import { UrlMap } from "../../client/manifest/url-map.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { respond } from "../../client/responses/response.ts";
+import { PendingCalls } from "../../platform/pending-calls.ts";
 import { abortable, deferred } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type {
   BroadcastMessage,
   Emit,
   FollowerMessage,
-  Found,
   LeaderMessage,
   LeaderStatus,
   Tab,
@@ -52,7 +52,7 @@ export class FollowerTab implements Tab {
   readonly #parts: FollowerParts;
   readonly #leader: RemoteFetchClient;
   readonly #eventNames = new Set<keyof RivuletEvents>();
-  readonly #searches = new Map<number, (found: Found) => void>();
+  readonly #searches = new PendingCalls();
   /** Each leader gets a new channel, so that one that wakes up after another took over cannot reach this tab any more. */
   #ownChannel!: BroadcastChannel;
   #id = "";
@@ -93,7 +93,7 @@ export class FollowerTab implements Tab {
 
   get error(): RivuletError | undefined {
     const error = this.#status?.error;
-    return error && new RivuletError(error.code, error.message);
+    return error && fromPlain(error);
   }
 
   get stats(): LeaderStatus["stats"] | undefined {
@@ -129,16 +129,11 @@ export class FollowerTab implements Tab {
     return answer && this.#respond(answer, url, init);
   }
 
-  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
-    const id = Math.random();
-    this.#post({ type: "search", id, words, options });
-    const found = await new Promise<Found>((resolve) => {
-      this.#searches.set(id, resolve);
-      setTimeout(resolve, FOUND_WITHIN_MS, []);
+  search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
+    return this.#searches.start((id) => {
+      this.#post({ type: "search", id, words, options });
+      setTimeout(() => this.#searches.resolve(id, []), FOUND_WITHIN_MS);
     });
-    this.#searches.delete(id);
-    if (Array.isArray(found)) return found;
-    throw new RivuletError(found.code, found.message);
   }
 
   listen(name: keyof RivuletEvents): void {
@@ -204,18 +199,14 @@ export class FollowerTab implements Tab {
         this.#sizes = new UrlMap(message.rules, message.sizes);
         return;
       case "found":
-        return this.#searches.get(message.id)?.(message.found);
-      case "event":
-        return this.#parts.emit(message.name, eventOf(message) as never);
+        if (Array.isArray(message.found)) return this.#searches.resolve(message.id, message.found);
+        return this.#searches.reject(message.id, fromPlain(message.found));
+      case "event": {
+        const { name, event } = message;
+        return this.#parts.emit(name, (name === "problem" ? fromPlain(event as PlainError) : event) as never);
+      }
       default:
         return this.#leader.receive(message);
     }
   }
-}
-
-/** An error is sent as plain data, as cloning it would lose its class. */
-function eventOf({ name, event }: Extract<LeaderMessage, { type: "event" }>): unknown {
-  if (name !== "problem") return event;
-  const { code, message, ...options } = event as { code: ErrorCode; message: string; cause?: string };
-  return new RivuletError(code, message, options);
 }

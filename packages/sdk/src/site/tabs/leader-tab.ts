@@ -1,4 +1,4 @@
-import { RivuletError } from "../../base/errors.ts";
+import { RivuletError, toPlain } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import type { SearchOptions } from "../../client/options.ts";
@@ -186,7 +186,7 @@ export class LeaderTab implements Tab {
 
   get #status(): LeaderStatus {
     const { state, error, stats, line, sharing } = this.engine;
-    return { state, error: error && { code: error.code, message: error.message }, stats, line, sharing };
+    return { state, error: error && toPlain(error), stats, line, sharing };
   }
 
   #sendStatus(): void {
@@ -232,7 +232,7 @@ class FollowerConnection {
       else if (data.type === "search")
         engine
           .search(data.words, data.options)
-          .catch(({ code, message }: RivuletError) => ({ code, message }))
+          .catch(toPlain)
           .then((found) => this.send({ type: "found", id: data.id, found }))
           // The follower has left meanwhile.
           .catch(() => undefined);
@@ -254,15 +254,9 @@ class FollowerConnection {
   #listen(name: keyof RivuletEvents): void {
     if (this.#stops.has(name)) return;
     const stop = this.#engine.on(name, (event) => {
-      // Cloning an error loses its class and code, so that these are sent as plain data.
-      const data = event instanceof RivuletError ? plainProblem(event) : event;
+      const data = event instanceof RivuletError ? toPlain(event) : event;
       this.send({ type: "event", name, event: data });
     });
     this.#stops.set(name, stop);
   }
-}
-
-/** A cause that is no string may not be cloneable. */
-function plainProblem({ code, message, cause }: RivuletError): object {
-  return { code, message, ...(typeof cause === "string" && { cause }) };
 }

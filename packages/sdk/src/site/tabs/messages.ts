@@ -1,4 +1,4 @@
-import type { ErrorCode, RivuletError } from "../../base/errors.ts";
+import type { PlainError, RivuletError } from "../../base/errors.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import type { UrlRules } from "../../client/manifest/url-map.ts";
 import type { SearchOptions } from "../../client/options.ts";
@@ -87,12 +87,12 @@ export type LeaderMessage =
   | { readonly type: "event"; readonly name: keyof RivuletEvents; readonly event: unknown };
 
 /** The result of a search, or its error. */
-export type Found = SearchHit[] | NonNullable<LeaderStatus["error"]>;
+export type Found = SearchHit[] | PlainError;
 
 /** The state of the leader's engine. */
 export interface LeaderStatus {
   readonly state: RivuletState["state"];
-  readonly error: { readonly code: ErrorCode; readonly message: string } | undefined;
+  readonly error: PlainError | undefined;
   readonly stats: RivuletStats;
   readonly line: Line | undefined;
   readonly sharing: Sharing;
