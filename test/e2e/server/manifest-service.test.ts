@@ -5,6 +5,7 @@ import { type SignalingServer, startSignalingServer } from "#signaling/index.ts"
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { openStage, type Stage, type Viewer, withFixedDeadlines } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, type RivuletWindow, stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
 declare const window: RivuletWindow;
 
@@ -95,9 +96,11 @@ describe("the manifest service", () => {
     await play(first, ["s2.ts"]);
     show(SEGMENTS);
     assert.deepEqual(await play(first, ["s3.ts"]), [300_005]);
-    // The second viewer has to know that the first has the file; otherwise it would ask the origin at once.
-    await new Promise((resolve) => setTimeout(resolve, 1000));
-    assert.deepEqual(await play(second, ["s3.ts", "s2.ts"]), [300_005, 300_004]);
+    // The second viewer has to know that the first has s3.ts, or it would request it from the origin immediately. It learns
+    // that once its manifest lists the file, and at the latest during a transfer from the first.
+    await waitFor(() => second.page.evaluate('Rivulet.current.lists("/assets/s3.ts")'));
+    assert.deepEqual(await play(second, ["s2.ts"]), [300_004]);
+    assert.deepEqual(await play(second, ["s3.ts"]), [300_005]);
     const { resources, peerBytes } = await stats(second);
     assert.deepEqual(resources.map(({ path }) => path).sort(), ["assets/s2.ts", "assets/s3.ts"]);
     assert.equal(peerBytes, 600_009);

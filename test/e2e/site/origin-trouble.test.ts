@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { openStage, type Stage, type StageOptions } from "../../support/pages/stage.ts";
+import { openStage, type Stage, type StageOptions, type Viewer } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, type RivuletWindow, stats, waitForStats } from "../../support/pages/visit.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
 declare const window: RivuletWindow;
 
@@ -75,8 +76,7 @@ describe("an origin in trouble", () => {
     withStage({}, async (stage) => {
       const viewer = await stage.open();
       assertRight(stage, await fetchAll(viewer, NAMES));
-      // The last pieces may not be on disk yet.
-      await new Promise((resolve) => setTimeout(resolve, 1000));
+      await waitUntilStored(stage, viewer);
       const before = stage.originBytes();
       await viewer.page.reload();
       assertRight(stage, await fetchAll(viewer, NAMES));
@@ -88,7 +88,7 @@ describe("an origin in trouble", () => {
     withStage({}, async (stage) => {
       const viewer = await stage.open();
       assertRight(stage, await fetchAll(viewer, NAMES));
-      await new Promise((resolve) => setTimeout(resolve, 1000));
+      await waitUntilStored(stage, viewer);
       const damaged = await viewer.page.evaluate(damageOnePiece);
       const before = stage.originBytes();
       await viewer.page.reload();
@@ -109,6 +109,28 @@ describe("an origin in trouble", () => {
       assert.deepEqual(answer, ["hello", 404]);
     }));
 });
+
+/** Pieces are written to IndexedDB some time after the page has got them. */
+async function waitUntilStored(stage: Stage, { page }: Viewer): Promise<void> {
+  await waitFor(() => page.evaluate(storedPieceBytes), { until: (bytes) => bytes >= stage.totalBytes });
+}
+
+/** Runs in the page. */
+async function storedPieceBytes(): Promise<number> {
+  let bytes = 0;
+  for (const { name = "" } of await indexedDB.databases()) {
+    const opening = indexedDB.open(name);
+    await new Promise((resolve) => opening.addEventListener("success", resolve));
+    const database = opening.result;
+    for (const storeName of database.objectStoreNames) {
+      const reading = database.transaction(storeName).objectStore(storeName).getAll();
+      await new Promise((resolve) => reading.addEventListener("success", resolve));
+      for (const value of reading.result) if (value instanceof Uint8Array) bytes += value.byteLength;
+    }
+    database.close();
+  }
+  return bytes;
+}
 
 /** Flips a bit in one stored piece; returns the piece's length. Runs in the page. */
 async function damageOnePiece(): Promise<number> {

@@ -7,6 +7,7 @@ import { stats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
   controlled,
+  expireManifest,
   get,
   openTab,
   type PageWindow,
@@ -122,8 +123,7 @@ describe("the tabs of one browser", () => {
     changed.set(stage.origin.files.get("/assets/a.bin")?.subarray(327_680) ?? [], 327_680);
     await stage.deploy("a.bin", changed);
     stage.origin.log.reset();
-    // What is known of a manifest is taken to be current for some seconds.
-    await new Promise((resolve) => setTimeout(resolve, 5100));
+    await expireManifest(old.page);
     const fresh = await openTab(stage, old);
     await controlled(fresh);
     const got = await get(fresh, "/assets/a.bin");

@@ -7,6 +7,7 @@ import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts
 import { waitFor } from "../../support/wait-for.ts";
 import {
   controlled,
+  expireManifest,
   openTab,
   type PageWindow,
   servePage,
@@ -82,7 +83,7 @@ describe("a jump in a film", () => {
   });
 
   fullTest("succeeds when the film that the worker began is listed no more", async (t) => {
-    await openFilm();
+    const leader = await openFilm();
     const page = await openFilm();
     const manifest = stage.origin.files.get("/rivulet.json") ?? assert.fail();
     t.after(() => stage.origin.files.set("/rivulet.json", manifest));
@@ -92,8 +93,7 @@ describe("a jump in a film", () => {
       resources: listed.resources.filter(({ path }: { path: string }) => !path.includes("film")),
     };
     servePage(stage, "/rivulet.json", JSON.stringify(other));
-    // What is known of a manifest is taken to be current for some seconds.
-    await new Promise((resolve) => setTimeout(resolve, 5100));
+    await expireManifest(leader);
     await openTab(stage, viewer, "/worker.html");
     const look = () =>
       page.evaluate((film) => (window as unknown as PageWindow).Rivulet.current.lists(film), FILM);

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, describe, it } from "node:test";
 import { openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
-import { stats } from "../../support/pages/visit.ts";
+import { stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import {
+  advanceClock,
   controlled,
   get,
   openTab,
@@ -17,6 +18,8 @@ import {
   workerTag,
 } from "./support/worker-page.ts";
 
+/** Each can be requested once: the Service Worker keeps serving a file that it has served before. */
+const PROBES = Array.from({ length: 10 }, (_, i) => `probe-${i}.bin`);
 const SIZES = { "film.bin": 3_000_000, "model.bin": 500_000, "small.bin": 1000, "late.bin": 400_000 };
 
 /** A module, a style sheet that asks for a picture, and a picture that is a valid one whatever its size. */
@@ -35,7 +38,7 @@ describe("a site's Service Worker", () => {
   before(async () => {
     const film = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
     stage = await openStage({
-      sizes: SIZES,
+      sizes: { ...SIZES, ...Object.fromEntries(PROBES.map((name) => [name, 100_000])) },
       files: { ...FILES, "film.mp4": film },
       cacheControl: "max-age=0",
     });
@@ -45,14 +48,26 @@ describe("a site's Service Worker", () => {
   });
   after(() => stage.close());
 
+  /** The Service Worker takes a visitor to be alone 3 s after the page has told it that there are no peers. */
+  async function waitUntilAlone(): Promise<void> {
+    await waitFor(() => viewer.page.evaluate(() => localStorage.getItem("rivulet: others out of reach")));
+    const target = await viewer.context.waitForTarget((one) => one.type() === "service_worker");
+    const serviceWorker = (await target.worker()) ?? assert.fail("There is no Service Worker.");
+    for (const name of PROBES) {
+      await advanceClock(serviceWorker, 4000);
+      if (!(await get(viewer.page, `/assets/${name}`)).isMade) return;
+    }
+    assert.fail("The Service Worker still responds.");
+  }
+
   it("leaves everything to the network where there is nobody else, and passes it on later", async () => {
-    // By then no peer has connected for three seconds.
-    await new Promise((resolve) => setTimeout(resolve, 4500));
+    await waitUntilAlone();
     const whole = await get(viewer.page, "/assets/model.bin");
     assert.deepEqual([whole.status, whole.isMade, whole.hash], [200, false, stage.hashes.get("model.bin")]);
     assert.equal(stage.origin.log.requests("/assets/model.bin").length, 1);
-    await waitFor(async () => (await stats(viewer)).originBytes, {
-      until: (seen) => seen === 500_000,
+    const model = async () => (await stats(viewer)).resources.find(({ path }) => path.endsWith("model.bin"));
+    await waitFor(model, {
+      until: (seen) => seen?.originBytes === 500_000,
       seconds: 10,
       otherwise: "It was not taken over from the browser's cache",
     });
@@ -263,8 +278,8 @@ describe("a site's Service Worker", () => {
     servePage(stage, "/shown.html", `${workerTag(stage)}<img src="/assets/behind.svg" alt="">`);
     const first = await stage.open("/shown.html");
     await controlled(first.page);
-    // It is taken over one file after the other, when the engine runs.
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    // A file that the engine adopts counts as bytes from the origin.
+    await waitForStats(first, ({ originBytes }) => originBytes === FILES["behind.svg"].byteLength);
     // From the browser's own cache: nothing is asked of the origin.
     stage.origin.log.reset();
     const look = () =>

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import type { Page } from "puppeteer-core";
+import type { Page, WebWorker } from "puppeteer-core";
 import type { RivuletStats } from "#sdk/index.ts";
 import type { Stage, Viewer } from "../../../support/pages/stage.ts";
 import { withFixedDeadlines } from "../../../support/pages/stage.ts";
@@ -113,4 +113,14 @@ export function picture(width: number): Uint8Array {
   return text(
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="1"><!--${"~".repeat(90_000)}--></svg>`,
   );
+}
+
+/** Moves `Date.now` of a page or a worker forward. Its timers are not affected. */
+export async function advanceClock(target: Page | WebWorker, ms: number): Promise<void> {
+  await target.evaluate(`{ const { now } = Date; Date.now = () => now() + ${ms}; }`);
+}
+
+/** The leader tab takes its manifest to be current for 5 s; after this, the next tab that opens has it revalidated. */
+export function expireManifest(leader: Page): Promise<void> {
+  return advanceClock(leader, 6000);
 }
