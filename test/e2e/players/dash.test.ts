@@ -1,6 +1,6 @@
 import { describe } from "node:test";
 import { versionsOf } from "../../support/older/versions.ts";
-import { tryPlayer } from "./support/player-page-trials.ts";
+import { tryPlayer } from "./support/player-suite.ts";
 
 const FORMS = {
   "DASH with a file for each segment": "segments.mpd",

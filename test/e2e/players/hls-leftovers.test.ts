@@ -3,13 +3,13 @@ import { after, afterEach, before, describe, it } from "node:test";
 import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { waitForStats } from "../../support/pages/visit.ts";
-import { tsPlaylist, tsSegment } from "./support/hls-film.ts";
 import {
   countPendingWork,
   type PendingWork,
   pendingWork,
   waitForPendingWork,
 } from "./support/hls-pending-work.ts";
+import { tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import { type HlsStage, openHlsStage, openViewer, show, waitForReport } from "./support/hls-stage.ts";
 
 const FILMS = ["old", "new"];

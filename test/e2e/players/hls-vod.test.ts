@@ -3,7 +3,7 @@ import { after, afterEach, before, describe, it } from "node:test";
 import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
-import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./support/hls-film.ts";
+import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import {
   assertShown,
   type HlsStage,

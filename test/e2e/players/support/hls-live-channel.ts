@@ -6,7 +6,7 @@ import { pieceCount, type Resource } from "#sdk/content/manifest.ts";
 import { resourceOf } from "../../../support/client/sample.ts";
 import { LiveChannel } from "../../../support/live-channel.ts";
 import type { TestOrigin } from "../../../support/test-origin.ts";
-import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./hls-film.ts";
+import { SEGMENT_SECONDS, tsPlaylist, tsSegment } from "./hls-segments.ts";
 
 const WINDOW_SEGMENTS = 4;
 /** The manifest lists segments for some time after they have left the playlist: somebody may still play them. */

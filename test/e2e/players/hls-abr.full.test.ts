@@ -4,7 +4,7 @@ import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { limitUplink } from "../../support/pages/uplink.ts";
 import { fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
-import { SEGMENT_SECONDS, tsMaster, tsPlaylist, tsSegment } from "./support/hls-film.ts";
+import { SEGMENT_SECONDS, tsMaster, tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import { enter, type HlsStage, loadThrough, openHlsStage, openViewer } from "./support/hls-stage.ts";
 
 const SEGMENTS = 12;
