@@ -151,7 +151,7 @@ test("React's double mount leaves one instance, which alone asks for the manifes
   assert.deepEqual(complaints(), []);
 });
 
-test("where a content policy forbids the worker's copy, the error names the line that helps", async (t) => {
+test("where a CSP forbids the worker's copy, the error names the line that helps", async (t) => {
   const { stage, folder } = await setUp(t, ["esbuild"], MODULE);
   await typeIn(folder, `npx ${ESBUILD} --format=esm`);
   const sender = await openApp(t, await serveBuilt(t, folder));

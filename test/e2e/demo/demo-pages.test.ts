@@ -11,7 +11,7 @@ before(async () => {
 after(() => demo.close());
 
 describe("the demo's video page", () => {
-  it("brings a second viewer the film from the first, paused as that is, and the strip says so", async (t) => {
+  it("brings a second viewer the video from the first, paused as that is, and the strip says so", async (t) => {
     const first = await demo.open("/video.html");
     await first.complete();
     await first.page.$eval("video", (video) => video.pause());

@@ -21,7 +21,7 @@ const SKEWED_CLOCK = "{ const { now } = Date; Date.now = () => now() + 3_611_500
 
 let stage: TogetherStage;
 
-/** Waits for a run of samples that are all in step. The figures include those that were not. */
+/** Waits for a run of samples that are all in step. The statistics include those that were not. */
 async function inStep(t: TestContext, when: string, [one, other]: [Watcher, Watcher]): Promise<void> {
   const startMs = performance.now();
   await waitFor(() => offsetMs(one, other), { until: (ms) => ms < IN_STEP_MS, otherwise: `Apart ${when}` });
@@ -55,7 +55,7 @@ describe("the demo's page for watching together", () => {
   after(() => stage.close());
 
   fullTest(
-    "keeps the film in step through play, seek, a latecomer, a wrong clock and the starter's leaving",
+    "keeps the video in sync through play, seek, a latecomer, a wrong clock and the starter's leaving",
     async (t) => {
       const ada = await stage.open();
       await ada.until("document.documentElement.dataset.demo === 'complete'");
@@ -97,7 +97,7 @@ describe("the demo's page for watching together", () => {
     },
   );
 
-  fullTest("asks for a press where not even a silent film may start, and then catches up", async (t) => {
+  fullTest("asks for a press where not even a muted video may start, and then catches up", async (t) => {
     const ada = await stage.open();
     await ada.press("Play");
     const ben = await stage.open(

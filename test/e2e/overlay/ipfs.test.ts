@@ -12,10 +12,10 @@ import { stats, waitForStats } from "../../support/pages/visit.ts";
 
 declare const Rivulet: RivuletGlobal;
 
-const FILM = bytesOf(1_500_000, 5);
-const FILM_HASH = createHash("sha256").update(FILM).digest().join();
+const VIDEO = bytesOf(1_500_000, 5);
+const VIDEO_HASH = createHash("sha256").update(VIDEO).digest().join();
 const FILES = {
-  "films/a film.bin": FILM,
+  "videos/a video.bin": VIDEO,
   "dot.svg": Buffer.from('<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>'),
 };
 
@@ -33,21 +33,21 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
     stage.origin.files.set("/ipfs.html", Buffer.from(html));
     return stage.open("/ipfs.html");
   };
-  const film = (page: Page) =>
+  const video = (page: Page) =>
     page.evaluate(async (url) => {
       const response = (await Rivulet.current?.fetch(url)) as Response;
       return new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer())).join();
-    }, `${root}/films/a film.bin`);
-  const picture = (page: Page) => page.waitForFunction(() => document.images[0]?.naturalWidth === 7);
+    }, `${root}/videos/a video.bin`);
+  const image = (page: Page) => page.waitForFunction(() => document.images[0]?.naturalWidth === 7);
 
-  await t.test("shows a picture, serves a second tab, and names the gateway that lies", async () => {
+  await t.test("shows an image, serves a second tab, and names the gateway that lies", async () => {
     const viewer = await open(`${liar}, ${good}`);
-    await picture(viewer.page);
+    await image(viewer.page);
     const follower = await viewer.context.newPage();
     await follower.goto(viewer.page.url());
-    assert.equal(await film(follower), FILM_HASH);
+    assert.equal(await video(follower), VIDEO_HASH);
     assert.equal(await follower.evaluate(() => Rivulet.current?.role), "follower");
-    assert.ok((await stats(viewer)).originBytes >= FILM.length);
+    assert.ok((await stats(viewer)).originBytes >= VIDEO.length);
     assert.equal(viewer.console.length, 1, viewer.console.join("\n"));
     assert.match(viewer.console.join(), RegExp(`integrity-mismatch: The gateway ${liar} sent`));
     await viewer.close();
@@ -55,13 +55,13 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
 
   await t.test("verifies without its engine too, before the visitor agrees", async () => {
     const viewer = await open(`${liar}, ${good}`, 'data-consent="required"');
-    await picture(viewer.page);
-    assert.equal(await film(viewer.page), FILM_HASH);
+    await image(viewer.page);
+    assert.equal(await video(viewer.page), VIDEO_HASH);
     await viewer.close();
   });
 
   await t.test(
-    "shows a stranger's SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
+    "shows an untrusted SVG, but gives no file of IPFS the site's origin, nor any amount of memory",
     async (t) => {
       const foreign = await importToIpfs(
         { "a.svg": FILES["dot.svg"], "a.html": Buffer.from("<p>"), "big.png": new Uint8Array(65 * 2 ** 20) },
@@ -78,7 +78,7 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
           .map((name) => `<img data-rivulet="ipfs://${cid}/${name}">`)
           .join("");
       }, foreign.cid);
-      await picture(viewer.page);
+      await image(viewer.page);
       await viewer.page.waitForFunction(
         () => document.querySelectorAll("[data-rivulet-state=origin]").length === 2,
       );
@@ -89,7 +89,7 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
 
   await t.test("gets nothing from a lying gateway, and everything once `rivulet seed` runs", async (t) => {
     const viewer = await open(liar);
-    await assert.rejects(film(viewer.page), /No gateway returned/);
+    await assert.rejects(video(viewer.page), /No gateway returned/);
     const manifest = join(plant(t), "rivulet.json");
     await runCli(["manifest", "--cid", imported.cid, "--gateway", good, "--out", manifest]);
     const seeder = startCli(t, [
@@ -103,7 +103,7 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
     await seeder.said(/knows this peer/);
     await viewer.page.reload();
     await waitForStats(viewer, ({ peers }) => peers.length > 0, 60);
-    assert.equal(await film(viewer.page), FILM_HASH);
-    assert.ok((await stats(viewer)).peerBytes >= FILM.length);
+    assert.equal(await video(viewer.page), VIDEO_HASH);
+    assert.ok((await stats(viewer)).peerBytes >= VIDEO.length);
   });
 });

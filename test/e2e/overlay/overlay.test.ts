@@ -17,7 +17,7 @@ const NAME = "alps.jpg";
 const SIZE = 600_000;
 const PATIENT = 'data-patience-ms="60000"';
 
-/** The super peer lacks the picture, so that it can only come from a viewer or the origin. */
+/** The super peer lacks the image, so that it can only come from a viewer or the origin. */
 async function site(t: TestContext) {
   const stage = await openStage({ sizes: { [NAME]: SIZE, "other.bin": 1000 } });
   t.after(() => stage.close());
@@ -118,7 +118,7 @@ fullTest(
   },
 );
 
-test("without super peers the network's script is loaded only for a search, which names what viewers have", async (t) => {
+test("without super peers the overlay's script is loaded only for a search, which names what viewers have", async (t) => {
   const stage = await openStage({ sizes: { [NAME]: SIZE, "alps-unseen.jpg": SIZE } });
   t.after(() => stage.close());
   await fetchAll(await stage.open(), [NAME]);
@@ -141,7 +141,7 @@ test("without super peers the network's script is loaded only for a search, whic
   assert.ok(stage.origin.log.bytes("/sdk/rivulet-network.js") > 0);
 });
 
-test("a page whose network script stalls uses its server meanwhile, and passes over a bad address", async (t) => {
+test("a page whose overlay script stalls uses its server meanwhile, and passes over a bad address", async (t) => {
   const { stage, superPeer } = await site(t);
   stage.origin.files.set(
     "/late.html",
@@ -162,7 +162,7 @@ test("a page whose network script stalls uses its server meanwhile, and passes o
     assert.equal(viewer.console.filter((line) => line.includes(word)).length, 1);
 });
 
-test("a site that lacks the network's script is told so once, and goes on with what it has", async (t) => {
+test("a site that lacks the overlay's script is told so once, and keeps working", async (t) => {
   const stage = await openStage({ sizes: { [NAME]: SIZE } });
   t.after(() => stage.close());
   const { origin } = stage;

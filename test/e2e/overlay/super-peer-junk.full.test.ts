@@ -28,7 +28,7 @@ function socketState(port: number): { readonly queuedBytes: number; readonly dro
 test(`after ${PACKETS} junk packets a super peer has not grown, and the next page loads from it`, {
   timeout: 300_000,
 }, async (context) => {
-  const stage = await openStage({ sizes: { "film.bin": 500_000 }, signaling: false });
+  const stage = await openStage({ sizes: { "video.bin": 500_000 }, signaling: false });
   context.after(() => stage.close());
   const { address, port, pid, stop } = await startSuperPeer(context, stage, {
     args: ["--listen", "127.0.0.1:0"],
@@ -61,7 +61,7 @@ test(`after ${PACKETS} junk packets a super peer has not grown, and the next pag
   stage.origin.files.set("/direct.html", serverlessPage([address], 'data-patience-ms="60000"'));
   const viewer = await stage.open("/direct.html");
   await waitForStats(viewer, ({ peers }) => peers.length === 1, 60);
-  assertRight(stage, await fetchAll(viewer, ["film.bin"]));
+  assertRight(stage, await fetchAll(viewer, ["video.bin"]));
   assert.equal((await stats(viewer)).peerBytes, stage.totalBytes);
   const { status, stderr } = await stop("SIGTERM");
   assert.deepEqual([status, stderr], [0, ""]);

@@ -13,7 +13,7 @@ import { serverlessPage, startSuperPeer } from "../../support/super-peer.ts";
 import { startUdpForwarder } from "../../support/udp-forwarder.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "film.bin": 1_000_000, "photo.bin": 300_000 };
+const SIZES = { "video.bin": 1_000_000, "photo.bin": 300_000 };
 const OTHER_CERTIFICATE = "ab".repeat(32);
 const PATIENT = 'data-store="memory" data-patience-ms="60000"';
 const LISTENER = `<script>problems = []; Rivulet.current.on("problem", (p) => problems.push(p.code + ": " + p.message))</script>`;
@@ -92,7 +92,7 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
     it(`${browser}: with UDP blocked or the address changed, the page loads from the origin and says why`, async (context) => {
       const { forwarder, address } = await router(context);
       const viewer = await visit(context, [address], "");
-      await assertLoads(viewer, "film.bin", "originBytes");
+      await assertLoads(viewer, "video.bin", "originBytes");
       assert.equal(
         await onlyProblem(viewer),
         `connection-failed: The super peer at ${OWN_HOST}:${forwarder.port} does not answer: it is not running, its address has changed, or UDP is blocked on the way.`,
@@ -107,7 +107,7 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
         forwarder.to = superPeer.port;
         const first = await visit(context, [dead.address, superPeer.address]);
         await connected(first);
-        await assertLoads(first, "film.bin", "peerBytes");
+        await assertLoads(first, "video.bin", "peerBytes");
         await assertLoads(first, "photo.bin", "originBytes");
         const second = await visit(context, [superPeer.address, dead.address]);
         await connected(second, 2);
@@ -119,7 +119,7 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
         const impostor = await startSuperPeer(context, stage);
         const address = formatAddress({ ...parseAddress(impostor.address), certificate: OTHER_CERTIFICATE });
         const viewer = await visit(context, [address], "");
-        await assertLoads(viewer, "film.bin", "originBytes");
+        await assertLoads(viewer, "video.bin", "originBytes");
         assert.match(await onlyProblem(viewer), /^peer-untrusted: .* has another certificate/);
         const { status, stdout } = await impostor.stop("SIGTERM");
         assert.equal(status, 0);
@@ -138,7 +138,7 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
           });
           assert.equal(restarted.address, old.address);
           await waitForStats(viewer, ({ peers }) => peers.length === 1 && peers[0]?.peer !== gone?.peer, 60);
-          await assertLoads(viewer, "film.bin", "peerBytes");
+          await assertLoads(viewer, "video.bin", "peerBytes");
         });
     });
   }

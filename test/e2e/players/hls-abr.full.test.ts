@@ -15,11 +15,11 @@ const RENDITIONS = {
   high: { bytes: 800_000, bitsPerSecond: 4_500_000 },
 } as const;
 const HIGH = 1;
-/** The true line: 16 Mbit/s. */
+/** The true bandwidth: 16 Mbit/s. */
 const BYTES_PER_SECOND = 2_000_000;
 /**
  * The uplink of a slow peer, of which an engine uses 89 %: far less than the better rendition needs, so that a player that
- * takes this for its line would choose the other one.
+ * takes this for its bandwidth would choose the other one.
  */
 const PEER_BYTES_PER_SECOND = 380_000;
 const LINE_BITS_PER_SECOND = BYTES_PER_SECOND * 8;
@@ -31,7 +31,7 @@ const all = Object.keys(RENDITIONS).flatMap(names);
 declare const window: { readonly Rivulet: { readonly current: { destroy(): Promise<void> } } };
 
 for (const { title, folder } of versionsOf("hls.js"))
-  describe(`${title}'s choice of a rendition with Rivulet`, () => {
+  describe(`${title}'s ABR with Rivulet`, () => {
     let stage: HlsStage;
     before(async () => {
       const renditions = Object.entries(RENDITIONS);
@@ -67,7 +67,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       return viewer;
     }
 
-    it("takes no film that lies in the viewer's own store for a fast line", async (t) => {
+    it("does not mistake a video in the viewer's own store for high bandwidth", async (t) => {
       const viewer = await openAgain(all);
       const { bandwidthEstimate, levels } = await loadThrough(viewer, "master.m3u8", { seconds: SECONDS });
       const { storeBytes, originBytes } = await stats(viewer);
@@ -79,7 +79,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       assert.ok(bandwidthEstimate <= 2 * LINE_BITS_PER_SECOND, `${bandwidthEstimate} bit/s`);
     });
 
-    it("sees the line as it was measured while most of the film lies in the store", async (t) => {
+    it("uses the measured bandwidth while most of the video is in the store", async (t) => {
       const viewer = await openAgain(all.filter((name) => !name.endsWith("-0.ts")));
       const { bandwidthEstimate, levels } = await loadThrough(viewer, "master.m3u8", {
         seconds: SECONDS,

@@ -12,41 +12,41 @@ import {
 import { tsPlaylist, tsSegment } from "./support/hls-segments.ts";
 import { type HlsStage, openHlsStage, openViewer, show, waitForReport } from "./support/hls-stage.ts";
 
-const FILMS = ["old", "new"];
+const VIDEOS = ["old", "new"];
 const SEGMENTS = 4;
 const SEGMENT_BYTES = 600_000;
-/** The old film's second segment stops half way: each test acts in mid-load. */
+/** The old video's second segment stops half way: each test acts in mid-load. */
 const STUCK = "old-1.ts";
 
-interface FilmWindow {
+interface PlayerWindow {
   readonly showing: {
     readonly hls: { loadSource(url: string): void };
     readonly video: HTMLVideoElement;
   };
-  readonly film: { leave(): void };
+  readonly playback: { leave(): void };
   readonly opened: WeakRef<object>;
   readonly Rivulet: { readonly current: { destroy(): Promise<void> } };
 }
 
-declare const window: FilmWindow;
+declare const window: PlayerWindow;
 
 for (const { title, folder } of versionsOf("hls.js"))
   describe(`what ${title} leaves behind in Rivulet`, () => {
     let stage: HlsStage;
     before(async () => {
-      const names = (film: string) => Array.from({ length: SEGMENTS }, (_, i) => `${film}-${i}.ts`);
-      const all = FILMS.flatMap(names);
+      const names = (video: string) => Array.from({ length: SEGMENTS }, (_, i) => `${video}-${i}.ts`);
+      const all = VIDEOS.flatMap(names);
       stage = await openHlsStage({
         hls: folder,
         media: Object.fromEntries(all.map((name, i) => [name, tsSegment(i, SEGMENT_BYTES)])),
-        playlists: Object.fromEntries(FILMS.map((film) => [`${film}.m3u8`, tsPlaylist(names(film))])),
+        playlists: Object.fromEntries(VIDEOS.map((video) => [`${video}.m3u8`, tsPlaylist(names(video))])),
       });
       stage.origin.faults.set(`/assets/${STUCK}`, { stallAfterBytes: SEGMENT_BYTES / 2 });
     });
     afterEach(() => stage.closeViewers());
     after(() => stage.close());
 
-    /** A viewer who plays the old film's first segment and loads its second, and is connected to another one. */
+    /** A viewer who plays the old video's first segment and loads its second, and is connected to another one. */
     async function inMidLoad(): Promise<{ viewer: Viewer; before: PendingWork }> {
       stage.origin.log.reset();
       await openViewer(stage, { store: "memory" });
@@ -100,7 +100,7 @@ for (const { title, folder } of versionsOf("hls.js"))
 
     it("is neither a request nor a timer nor the player itself after destroy in mid-load", async () => {
       const { viewer, before } = await inMidLoad();
-      await viewer.page.evaluate(() => window.film.leave());
+      await viewer.page.evaluate(() => window.playback.leave());
       await assertGivenUp(viewer);
       await waitForPendingWork(
         viewer,
@@ -113,7 +113,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       const { viewer, before } = await inMidLoad();
       assert.ok(before.connections > 0 && before.sockets > 0 && Object.keys(before.timers).length > 0);
       await viewer.page.evaluate(() => window.Rivulet.current.destroy());
-      await viewer.page.evaluate(() => window.film.leave());
+      await viewer.page.evaluate(() => window.playback.leave());
       const nothing = { timers: {}, connections: 0, sockets: 0, requests: [] };
       await waitForPendingWork(viewer, (left) => JSON.stringify(left) === JSON.stringify(nothing));
     });

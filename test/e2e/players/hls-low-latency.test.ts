@@ -3,7 +3,7 @@ import { after, before, describe, it } from "node:test";
 import { versionsOf } from "../../support/older/versions.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { type HlsStage, openHlsStage } from "./support/hls-stage.ts";
-import { filmFiles } from "./support/player-page-media.ts";
+import { mediaFiles } from "./support/player-page-media.ts";
 
 /** At the live edge: three segments are finished, of the fourth one there is a part. */
 const PLAYLIST = `#EXTM3U
@@ -22,7 +22,7 @@ for (const { title, folder } of versionsOf("hls.js"))
   describe(`low-latency HLS with ${title}`, () => {
     let stage: HlsStage;
     before(async () => {
-      const media = filmFiles();
+      const media = mediaFiles();
       stage = await openHlsStage({ hls: folder, media, playlists: { "edge.m3u8": PLAYLIST } });
       for (const number of [1, 2, 3, 4])
         stage.origin.files.set(
@@ -32,7 +32,7 @@ for (const { title, folder } of versionsOf("hls.js"))
     });
     after(() => stage.close());
 
-    it("asks the origin for parts of a segment at once, even where no manifest is loaded for now", async () => {
+    it("requests partial segments from the origin immediately, even where no manifest is loaded for now", async () => {
       // Until the visitor has agreed, whatever needs the manifest waits.
       const attributes = `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json" data-consent="required"`;
       stage.put(

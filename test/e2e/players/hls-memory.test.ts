@@ -9,12 +9,12 @@ const MIB = 2 ** 20;
 const MEMORY_BYTES = 48 * MIB;
 const SEGMENT_BYTES = 4 * MIB;
 /** 64 MiB together. */
-const FILM = Array.from({ length: 16 }, (_, i) => `part-${i}.ts`);
+const VIDEO = Array.from({ length: 16 }, (_, i) => `part-${i}.ts`);
 const HELD_SEGMENTS = MEMORY_BYTES / SEGMENT_BYTES;
 
 declare const window: { readonly Rivulet: { readonly current: Rivulet } };
 
-/** Fetches segments one after the other, as a player does that needs each at once. */
+/** Fetches segments one after the other, as a player does that needs each immediately. */
 function playAll(viewer: Viewer, names: readonly string[]): Promise<number> {
   return viewer.page.evaluate(async (names) => {
     let bytes = 0;
@@ -29,15 +29,15 @@ function playAll(viewer: Viewer, names: readonly string[]): Promise<number> {
 describe("the memory of a viewer", () => {
   let stage: HlsStage;
   before(async () => {
-    stage = await openHlsStage({ sizes: Object.fromEntries(FILM.map((name) => [name, SEGMENT_BYTES])) });
+    stage = await openHlsStage({ sizes: Object.fromEntries(VIDEO.map((name) => [name, SEGMENT_BYTES])) });
   });
   after(() => stage.close());
 
-  it("holds no more of a film than memoryBytes, and what was played first goes first", async (t) => {
+  it("holds no more of a video than memoryBytes, and what was played first goes first", async (t) => {
     const viewer = await openViewer(stage, { store: "memory", memoryBytes: MEMORY_BYTES });
     const before = await buffersHeld(viewer);
-    assert.equal(await playAll(viewer, FILM), FILM.length * SEGMENT_BYTES);
-    assert.equal(stage.originBytes(), FILM.length * SEGMENT_BYTES);
+    assert.equal(await playAll(viewer, VIDEO), VIDEO.length * SEGMENT_BYTES);
+    assert.equal(stage.originBytes(), VIDEO.length * SEGMENT_BYTES);
 
     // In the browser's own books: a collection may come too soon for what was handed out last.
     let buffers = (await buffersHeld(viewer)) - before;
@@ -50,10 +50,10 @@ describe("the memory of a viewer", () => {
 
     // Backwards: to read one that is held drops none.
     stage.origin.log.reset();
-    const backwards = [...FILM].reverse();
+    const backwards = [...VIDEO].reverse();
     await playAll(viewer, backwards);
     const held = backwards.filter((name) => stage.origin.log.bytes(`/assets/${name}`) === 0);
-    const heldBytes = FILM.length * SEGMENT_BYTES - stage.originBytes();
+    const heldBytes = VIDEO.length * SEGMENT_BYTES - stage.originBytes();
     t.diagnostic(`${held.length} segments were held, ${heldBytes / MIB} MiB`);
     assert.ok(heldBytes <= MEMORY_BYTES, `${heldBytes} bytes were held`);
     assert.deepEqual(held, backwards.slice(0, HELD_SEGMENTS));

@@ -5,18 +5,18 @@ import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
 import { type RivuletWindow, stats, waitForStats } from "../../support/pages/visit.ts";
 import { type HlsStage, mediaBytes, openHlsStage } from "./support/hls-stage.ts";
-import { filmFiles, filmPlaylists } from "./support/player-page-media.ts";
+import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
 
 declare const window: RivuletWindow;
 
-const SEGMENTS = ["film-1.ts", "film-2.ts", "film-3.ts", "film-4.ts"];
+const SEGMENTS = ["stream-1.ts", "stream-2.ts", "stream-3.ts", "stream-4.ts"];
 
 /** What a page without a bundler has: it knows nothing of Rivulet. */
 const pagesOwnScript = (rate: number) => `<script>
   const video = document.querySelector("video");
   const hls = new Hls();
   const errors = [];
-  // At such a rate a busy machine stands still for a moment, which is no fault of the film's.
+  // At such a rate a busy machine stands still for a moment, which is no fault of the video's.
   hls.on(Hls.Events.ERROR, (_, { details }) => {
     if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details);
   });
@@ -33,8 +33,8 @@ interface Seen {
   readonly errors: readonly string[];
 }
 
-/** How the page's film went, once it is over. */
-function film(viewer: Viewer): Promise<Seen> {
+/** How the page's video went, once it is over. */
+function outcome(viewer: Viewer): Promise<Seen> {
   return viewer.page.evaluate(async () => {
     const video = document.querySelector("video");
     for (let turn = 0; turn < 600 && !video?.ended; turn++)
@@ -51,8 +51,8 @@ for (const { title, folder } of versionsOf("hls.js"))
     before(async () => {
       stage = await openHlsStage({
         hls: folder,
-        media: filmFiles(),
-        playlists: filmPlaylists(),
+        media: mediaFiles(),
+        playlists: mediaPlaylists(),
         latencyMs: 20,
       });
     });
@@ -61,7 +61,7 @@ for (const { title, folder } of versionsOf("hls.js"))
 
     function putPage(path: string, scripts: readonly string[], rate = 8): void {
       const tags = scripts.map((attributes) => `<script ${attributes}></script>`).join("\n");
-      const head = `<!doctype html><meta charset="utf-8"><title>film</title><link rel="icon" href="data:,">`;
+      const head = `<!doctype html><meta charset="utf-8"><title>video</title><link rel="icon" href="data:,">`;
       stage.put(path, `${head}<video muted></video>\n${tags}\n${pagesOwnScript(rate)}`);
     }
 
@@ -87,13 +87,13 @@ for (const { title, folder } of versionsOf("hls.js"))
     it("loads its segments through Rivulet in a page whose own script is as it was", async (t) => {
       putPage("/script.html", [hls, rivulet(), rivuletHls], 4);
       const first = await openHeld("/script.html");
-      assert.deepEqual(await film(first), { ended: true, errors: [] });
+      assert.deepEqual(await outcome(first), { ended: true, errors: [] });
       assert.equal((await stats(first)).originBytes, mediaBytes(stage, SEGMENTS));
       const line = await first.page.evaluate("Object.keys(window.Rivulet.current.line).join()");
       assert.equal(line, "bytesPerSecond,firstByteMs", "two scripts have the same names for it");
 
       const second = await openHeld("/script.html");
-      assert.deepEqual(await film(second), { ended: true, errors: [] });
+      assert.deepEqual(await outcome(second), { ended: true, errors: [] });
       const whole = mediaBytes(stage, SEGMENTS);
       const { peerBytes } = await waitForStats(second, (now) => now.originBytes + now.peerBytes === whole);
       t.diagnostic(`the second viewer had ${peerBytes} of ${whole} bytes from peers`);
@@ -105,7 +105,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       putPage("/missing.html", [hls, rivulet("/sdk/nowhere.js"), rivuletHls]);
       const askedBefore = stage.origin.log.requests().length;
       const viewer = await stage.open("/missing.html");
-      assert.deepEqual(await film(viewer), { ended: true, errors: [] });
+      assert.deepEqual(await outcome(viewer), { ended: true, errors: [] });
       const asked = stage.origin.log.requests().slice(askedBefore);
       const segments = asked.filter(({ path }) => path.endsWith(".ts")).map(({ path }) => path);
       assert.deepEqual(
@@ -118,7 +118,7 @@ for (const { title, folder } of versionsOf("hls.js"))
     fullTest("is missed in one line on the console by a rivulet-hls.js that comes before it", async () => {
       putPage("/early.html", [rivulet(), rivuletHls, hls]);
       const viewer = await stage.open("/early.html");
-      assert.deepEqual(await film(viewer), { ended: true, errors: [] });
+      assert.deepEqual(await outcome(viewer), { ended: true, errors: [] });
       assert.equal(ours(viewer).length, 1, ours(viewer).join("\n"));
       assert.match(ours(viewer)[0] ?? "", /bad-option.*window\.Hls.*after hls\.js/);
       const { originBytes, peerBytes } = await stats(viewer);

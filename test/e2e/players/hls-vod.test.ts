@@ -14,21 +14,21 @@ import {
   openViewer,
   playThrough,
 } from "./support/hls-stage.ts";
-import { filmFiles, filmPlaylists } from "./support/player-page-media.ts";
+import { mediaFiles, mediaPlaylists } from "./support/player-page-media.ts";
 
 const SEGMENTS = Array.from({ length: 4 }, (_, i) => `seg-${i}.ts`);
 const SECONDS = SEGMENTS.length * SEGMENT_SECONDS;
 const signed = (signature: string) => tsPlaylist(SEGMENTS.map((name) => `${name}?signature=${signature}`));
 
-/** The forms that a film has beside MPEG-TS in segments, each with the playlist and the files that are its own. */
-const FORMS: readonly (readonly [what: string, playlist: string, files: RegExp])[] = [
+/** The formats that a video has beside MPEG-TS in segments, each with the playlist and the files that are its own. */
+const FORMATS: readonly (readonly [what: string, playlist: string, files: RegExp])[] = [
   ["fragmented MP4 in segments, the sound apart", "segments.m3u8", /^(video|audio)-\d\.m4s$/],
   ["fragmented MP4 in byte ranges of one file", "ranges.m3u8", /^(video|audio)\.mp4$/],
-  ["MPEG-TS in byte ranges of one file", "stream-ranges.m3u8", /^film\.ts$/],
+  ["MPEG-TS in byte ranges of one file", "stream-ranges.m3u8", /^stream\.ts$/],
 ];
 
 for (const { title, folder } of versionsOf("hls.js"))
-  describe(`a film that ${title} plays through Rivulet`, () => {
+  describe(`a video that ${title} plays through Rivulet`, () => {
     let stage: HlsStage;
     /** The URLs of segments as the origin was asked for them: its log leaves the query out. */
     const asked: string[] = [];
@@ -36,8 +36,8 @@ for (const { title, folder } of versionsOf("hls.js"))
       const segments = Object.fromEntries(SEGMENTS.map((name, i) => [name, tsSegment(i)]));
       stage = await openHlsStage({
         hls: folder,
-        media: { ...filmFiles(), ...segments },
-        playlists: { ...filmPlaylists(), "signed-a.m3u8": signed("A"), "signed-b.m3u8": signed("B") },
+        media: { ...mediaFiles(), ...segments },
+        playlists: { ...mediaPlaylists(), "signed-a.m3u8": signed("A"), "signed-b.m3u8": signed("B") },
         latencyMs: 20,
         bytesPerSecond: 4_000_000,
       });
@@ -64,7 +64,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       );
       assert.equal(originBytes + peerBytes + storeBytes, mediaBytes(stage, SEGMENTS));
       assert.equal(storeBytes, 0);
-      // Its first segment, a quarter of the film, is fetched at once, and a second one may be before the dial is done.
+      // Its first segment, a quarter of the video, is fetched immediately, and a second one may be before the dial is done.
       assert.ok(copies <= 1.5, `${copies} copies`);
       assert.ok(peerBytes >= mediaBytes(stage, SEGMENTS) / 2, `${peerBytes} bytes from peers`);
       const askedBySecond = asked.slice(askedBefore).filter((url) => url.includes("/seg-"));
@@ -75,12 +75,12 @@ for (const { title, folder } of versionsOf("hls.js"))
     });
 
     fullTest(
-      "plays in fragmented MP4 and in byte ranges too, and comes from peers in each form",
+      "plays in fragmented MP4 and in byte ranges too, and comes from peers in each format",
       async (t) => {
         const first = await openViewer(stage);
         const second = await openViewer(stage);
         await waitForStats(second, ({ peers }) => peers.length > 0);
-        for (const [what, playlist, pattern] of FORMS) {
+        for (const [what, playlist, pattern] of FORMATS) {
           const files = Object.keys(stage.media).filter((name) => pattern.test(name));
           await loadThrough(first, playlist, { seconds: SECONDS });
           const before = await stats(second);
@@ -99,7 +99,7 @@ for (const { title, folder } of versionsOf("hls.js"))
     );
 
     fullTest(
-      "plays in a page with an fpsController of its own, every segment then being due at once",
+      "plays in a page with an fpsController of its own, every segment then being due immediately",
       async () => {
         const viewer = await openViewer(stage);
         const usual = await loadThrough(viewer, "stream.m3u8", { seconds: SECONDS });

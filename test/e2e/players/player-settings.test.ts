@@ -12,7 +12,7 @@ type Case = readonly [what: string, player: PlayerKind, own: OwnCode];
 
 const PASS = "Bearer visitor-1";
 
-/** Settings that may make the origin's answer another one for each visitor. */
+/** Settings that may make the origin's response differ between visitors. */
 const PERSONAL: readonly Case[] = [
   [
     "hls.js adds Authorization by xhrSetup",
@@ -61,18 +61,18 @@ const PERSONAL: readonly Case[] = [
   ],
 ];
 
-/** Settings that change no answer, and what every request for a segment has of them. */
+/** Settings that change no response, and what every request for a segment has of them. */
 const HARMLESS: readonly (readonly [...Case, has: (asked: Watched["asked"][number]) => boolean])[] = [
   [
     "hls.js reports in headers",
     "hls",
-    { settings: '{ cmcd: { sessionId: "1", contentId: "film", useHeaders: true } }' },
+    { settings: '{ cmcd: { sessionId: "1", contentId: "video", useHeaders: true } }' },
     ({ headers }) => headers["cmcd-session"] !== undefined,
   ],
   [
     "hls.js reports in the query",
     "hls",
-    { settings: '{ cmcd: { sessionId: "1", contentId: "film" } }' },
+    { settings: '{ cmcd: { sessionId: "1", contentId: "video" } }' },
     ({ url }) => url.includes("?CMCD="),
   ],
   [
@@ -82,7 +82,7 @@ const HARMLESS: readonly (readonly [...Case, has: (asked: Watched["asked"][numbe
     ({ url }) => url.endsWith("?signature=1"),
   ],
   [
-    "hls.js sends cookies, and the film is on the page's own site",
+    "hls.js sends cookies, and the video is on the page's own site",
     "hls",
     { settings: "{ xhrSetup: (xhr) => { xhr.withCredentials = true; } }" },
     () => true,
@@ -96,7 +96,7 @@ const HARMLESS: readonly (readonly [...Case, has: (asked: Watched["asked"][numbe
   [
     "dash.js reports in headers",
     "dash",
-    { settings: '{ cmcd: { enabled: true, mode: "headers", sid: "1", cid: "film" } }' },
+    { settings: '{ cmcd: { enabled: true, mode: "headers", sid: "1", cid: "video" } }' },
     ({ headers }) => headers["cmcd-session"] !== undefined,
   ],
 ];
@@ -117,7 +117,7 @@ describe("a page's settings of its player hold for segments too", () => {
   };
 
   for (const personal of casesOf(PERSONAL))
-    it(`${personal[0]}: the player asks the origin for all of it itself, and the console says so`, async () => {
+    it(`${personal[0]}: the player requests all of it from the origin itself, and the console says so`, async () => {
       const { asked, stats, console } = await watch(personal);
       assert.deepEqual(new Set(asked.map(({ headers }) => headers.authorization)), new Set([PASS]));
       assert.equal(stats.peerBytes + stats.originBytes, 0, "nothing came through Rivulet");
@@ -125,7 +125,7 @@ describe("a page's settings of its player hold for segments too", () => {
     });
 
   for (const [what, player, own, has] of casesOf(HARMLESS))
-    it(`${what}: most of the film comes from another viewer, and the origin is told`, async (t) => {
+    it(`${what}: most of the video comes from another viewer, and the origin is told`, async (t) => {
       const { asked, stats } = await watch([what, player, own]);
       t.diagnostic(`${stats.peerBytes} bytes from the peer, ${stats.originBytes} from the origin`);
       assert.ok(stats.peerBytes > stats.originBytes);

@@ -1,8 +1,8 @@
 import { describe } from "node:test";
 import { versionsOf } from "../../support/older/versions.ts";
-import { tryPlayer } from "./support/player-suite.ts";
+import { testPlayer } from "./support/player-suite.ts";
 
-const FORMS = {
+const FORMATS = {
   "DASH with a file for each segment": "segments.mpd",
   "HLS in MPEG-TS with ranges of one file": "stream-ranges.m3u8",
   "DASH with ranges of one file": "ranges.mpd",
@@ -12,4 +12,4 @@ const FORMS = {
 };
 
 for (const { title, folder } of versionsOf("shaka-player"))
-  describe(title, () => tryPlayer("shaka", folder, FORMS));
+  describe(title, () => testPlayer("shaka", folder, FORMATS));

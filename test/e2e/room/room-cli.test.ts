@@ -61,8 +61,8 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
   });
 
   fullTest("keeps a file after its sender has left, and writes nothing over", async (context) => {
-    const film = randomBytes(500_000);
-    const from = plant(context, { "the alps.bin": film });
+    const video = randomBytes(500_000);
+    const from = plant(context, { "the alps.bin": video });
     const [anns, cats] = [plant(context, { "the alps.bin": "mine" }), plant(context)];
     const { ann, link } = await makeRoom(context, "--out", anns);
     const sent = enter(context, "bob", link).endInput(`/send ${join(from, "the alps.bin")}\n`);
@@ -70,27 +70,27 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.deepEqual(filesIn(anns), ["the alps.bin"]);
     ann.type("/get 1");
     const [, saved = ""] = await ann.said(/Saved "(.*)"/);
-    assert.ok(film.equals(readFileSync(saved)));
+    assert.ok(video.equals(readFileSync(saved)));
     assert.equal(readFileSync(join(anns, "the alps.bin"), "utf8"), "mine");
     assert.equal((await sent).status, 0);
     await ann.said(/bob#1 left/);
     const taken = await enter(context, "cat", link, "--out", cats).endInput("/files ALPS\n/get alps\n");
     assert.equal(taken.status, 0, taken.stderr);
     assert.match(taken.stdout, /1 {2}"the alps.bin" .* seeded by ann#1$/m);
-    assert.ok(film.equals(readFileSync(join(cats, "the alps.bin"))));
+    assert.ok(video.equals(readFileSync(join(cats, "the alps.bin"))));
   });
 
-  fullTest("says so when the last holder leaves during a transfer, and goes on", async (context) => {
-    const from = plant(context, { film: randomBytes(20_000_000) });
+  fullTest("says so when the last holder leaves during a transfer, and keeps running", async (context) => {
+    const from = plant(context, { video: randomBytes(20_000_000) });
     const { ann, link } = await makeRoom(context, "--out", plant(context));
     const bob = enter(context, "bob", link, "--upload-rate", "100000");
-    bob.type(`/send ${join(from, "film")}`);
+    bob.type(`/send ${join(from, "video")}`);
     await ann.said(/\/get 1 downloads it/);
     const ended = ann.endInput(`/get 1\n/get 7\n/send ${join(from, "missing")}\n/files\n`);
-    await ann.said(/Downloading "film"/);
+    await ann.said(/Downloading "video"/);
     await bob.stop("SIGINT");
     const { status, stdout, stderr } = await ended;
-    assert.match(stderr, /Nobody here has "film".*No share matches "7".*missing/s);
+    assert.match(stderr, /Nobody here has "video".*No share matches "7".*missing/s);
     assert.doesNotMatch(stderr + stdout, /Saved|seeded by (you|bob)/);
     assert.equal(status, 1);
   });

@@ -123,7 +123,7 @@ describe("a room in trouble", { concurrency: true }, () => {
     await bothHeard("before", "while it is silent", "while it is gone", "after");
   });
 
-  it("without the server talk goes on and a cut pair connects again; a newcomer gets in after the restart", async (t) => {
+  it("without the server messages still arrive and a disconnected pair reconnects; a newcomer gets in after the restart", async (t) => {
     let server = await CliProcess.start();
     t.after(() => server.kill());
     const visit = async (link?: string) => {

@@ -9,7 +9,7 @@ import { waitFor } from "../../support/wait-for.ts";
 
 declare const window: RivuletWindow;
 
-const NAMES = ["film.bin", "photo.bin"];
+const NAMES = ["video.bin", "photo.bin"];
 const SEGMENTS = ["s0.ts", "s1.ts", "s2.ts", "s3.ts"];
 
 /** A site without a build step: its origin has files and a live playlist, and no manifest. */

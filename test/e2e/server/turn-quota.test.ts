@@ -9,7 +9,7 @@ import { Coturn } from "../../support/coturn.ts";
 import { watchedPage } from "../../support/pages/watched-page.ts";
 
 const EXAMPLE = new URL("../../../packages/signaling/deploy/turnserver.conf", import.meta.url);
-/** Between peers that are somewhere else: a browser that is through at once asks its TURN servers for nothing. */
+/** Between peers that are somewhere else: a browser that connects immediately allocates no relay. */
 const SIGNALING_MS = 500;
 
 let coturn: Coturn;

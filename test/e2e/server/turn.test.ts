@@ -9,7 +9,7 @@ import { blankPage, openStage, type Stage, type Viewer } from "../../support/pag
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "film.bin": 1_500_000 };
+const SIZES = { "video.bin": 1_500_000 };
 const NAMES = Object.keys(SIZES);
 const TOKEN_SECRET = "a secret of at least thirty-two bytes";
 const RELAY = 'data-store="memory" data-ice-transport-policy="relay"';

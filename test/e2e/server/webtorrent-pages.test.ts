@@ -19,8 +19,8 @@ import { openViewer, type VideoViewer } from "../../support/video/viewer.ts";
 const HLS = fileURLToPath(new URL("../../../node_modules/hls.js/dist/", import.meta.url));
 const media = (name: string) => readFileSync(new URL(`../../support/media/${name}`, import.meta.url));
 const playlist = media("film.m3u8");
-const film = media("film.mpegts");
-/** The viewer whose line is too thin for the film. */
+const video = media("film.mpegts");
+/** The viewer whose bandwidth is too low for the video. */
 const SLOW = "slow";
 
 describe("pages of others that meet through the tracker", () => {
@@ -34,16 +34,16 @@ describe("pages of others that meet through the tracker", () => {
     closers.push(() => server.close());
     tracker = `${server.url}/announce`;
     // So that this viewer knows the other before it has everything.
-    const line = new Pace(0, 64 * KIB);
+    const slowPace = new Pace(0, 64 * KIB);
     origin = await startTestOrigin({
       files: await playerPages(["p2pml"]),
       mounts: { "/hls/": HLS },
       paceOf: ({ headers, url }) =>
-        headers["x-viewer"] === SLOW && url?.startsWith("/film") ? line : undefined,
+        headers["x-viewer"] === SLOW && url?.startsWith("/film") ? slowPace : undefined,
     });
     closers.push(() => origin.close());
     origin.files.set("/film.m3u8", playlist);
-    origin.files.set("/film.mpegts", film);
+    origin.files.set("/film.mpegts", video);
     chromium = await launchChromium({
       args: [...IN_PARALLEL, "--autoplay-policy=no-user-gesture-required", "--mute-audio"],
     });
@@ -83,16 +83,16 @@ describe("pages of others that meet through the tracker", () => {
     await Promise.all(pages.map((page) => page.close()));
   });
 
-  it("lets a viewer with P2P Media Loader get segments of a film from another one", async () => {
-    const first = await openFilm("first");
-    const began = await first.until(({ traffic }) => traffic?.originBytes === film.byteLength, 20_000);
+  it("lets a viewer with P2P Media Loader get segments of a video from another one", async () => {
+    const first = await openPlayer("first");
+    const began = await first.until(({ traffic }) => traffic?.originBytes === video.byteLength, 20_000);
     assert.ok(began.inTime, JSON.stringify(began.report));
-    const second = await openFilm(SLOW);
+    const second = await openPlayer(SLOW);
     const { report } = await second.until(({ bufferedToEnd }) => bufferedToEnd, 30_000);
     assert.ok(report.bufferedToEnd, JSON.stringify(report));
     const { peerBytes = 0, originBytes = 0 } = report.traffic ?? {};
-    assert.ok(peerBytes > film.byteLength / 4, JSON.stringify(report.traffic));
-    assert.ok(peerBytes + originBytes >= film.byteLength, JSON.stringify(report.traffic));
+    assert.ok(peerBytes > video.byteLength / 4, JSON.stringify(report.traffic));
+    assert.ok(peerBytes + originBytes >= video.byteLength, JSON.stringify(report.traffic));
     assert.deepEqual(new Set(report.segments.map(({ sha256 }) => sha256)), new Set(segmentHashes()));
     await Promise.all([first.close(), second.close()]);
   });
@@ -105,7 +105,7 @@ describe("pages of others that meet through the tracker", () => {
         openPage("/hybrid-loader.html"),
       ]);
       const segment = { path: "/film.mpegts", tracker };
-      const bytes = film.byteLength;
+      const bytes = video.byteLength;
       assert.deepEqual(await loadSegment(first.page, { ...segment, isDue: true }), {
         bytes,
         isFromPeer: false,
@@ -124,22 +124,22 @@ describe("pages of others that meet through the tracker", () => {
     return { page, close: () => context.close() };
   }
 
-  function openFilm(viewer: string): Promise<VideoViewer> {
+  function openPlayer(viewer: string): Promise<VideoViewer> {
     const visit = {
       engine: "p2pml",
       playlist: "/film.m3u8",
       manifest: "",
-      swarm: "film",
+      swarm: "video",
       hash: true,
     } as const;
     return openViewer({ browser: chromium.browser, url: origin.url, viewer, signal: "", tracker, visit });
   }
 });
 
-/** The film's segments are ranges of one file. */
+/** The video's segments are ranges of one file. */
 function segmentHashes(): string[] {
   return [...playlist.toString().matchAll(/^#EXT-X-BYTERANGE:(\d+)@(\d+)$/gm)].map(([, length, start]) => {
-    const segment = film.subarray(Number(start), Number(start) + Number(length));
+    const segment = video.subarray(Number(start), Number(start) + Number(length));
     return createHash("sha256").update(segment).digest("hex");
   });
 }

@@ -78,7 +78,7 @@ for (const { title, folder } of versionsOf("bittorrent-tracker", THIRD_PARTY))
       assert.deepEqual(counts(await next(seeder, "scrape")), { complete: 1, incomplete: 0, downloaded: 1 });
     });
 
-    it("scrapes several swarms at once, and is told zeros of one that is not there", async () => {
+    it("scrapes several swarms in one request, and is told zeros of one that is not there", async () => {
       const seeder = client("seeder", 0);
       seeder.start({ numwant: 0 });
       await next(seeder, "update");
@@ -100,7 +100,7 @@ for (const { title, folder } of versionsOf("bittorrent-tracker", THIRD_PARTY))
       assert.equal(server.stats().connections, 1);
     });
 
-    it("takes its swarm over at once when it comes back, with its old socket dead and nobody told", async () => {
+    it("takes its swarm over immediately when it comes back, with its old socket dead and nobody told", async () => {
       const relay = await Relay.open(server.port);
       try {
         const url = `ws://127.0.0.1:${relay.port}/announce`;

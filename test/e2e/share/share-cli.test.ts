@@ -18,7 +18,7 @@ import { fullTest, isFull } from "../../support/full.ts";
 import { startTestOrigin } from "../../support/test-origin.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const FILM_BYTES = (isFull ? 160 : 48) * MIB;
+const VIDEO_BYTES = (isFull ? 160 : 48) * MIB;
 const UNDER_WAY_BYTES = 4 * MIB;
 
 describe("files sent from one command line to another", { timeout: 240_000 }, () => {
@@ -100,48 +100,56 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
     },
   );
 
-  fullTest("go on after a receiver was killed half way, and hardly anything comes twice", async (context) => {
-    const from = plant(context);
-    const film = randomFillSync(new Uint8Array(FILM_BYTES));
-    writeFileSync(join(from, "film.mp4"), film);
-    const to = plant(context);
-    const { sender, link } = await send(context, join(from, "film.mp4"), "--upload-rate", String(40 * MIB));
-    const get = ["get", link, "--out", to, ...signal()];
-    const killed = startCli(context, get);
-    const part = join(to, "film.mp4.part");
-    await waitFor(() => existsSync(part) && statSync(part).blocks * 512 >= FILM_BYTES / 2, {
-      seconds: 60,
-      otherwise: "Half of the film is not there",
-    });
-    assert.equal((await killed.stop("SIGKILL")).status, null);
-    const there = statSync(part).blocks * 512;
-    const second = await startCli(context, get).ended;
-    assert.equal(second.status, 0, second.stderr);
-    assert.equal(hash(readFileSync(join(to, "film.mp4"))), hash(film));
-    assert.deepEqual(readdirSync(to), ["film.mp4"]);
-    const { stderr } = await sender.stop("SIGINT");
-    // Of what the sender sent, some was under way when the receiver was killed: 64 chunks.
-    const twice = (sentBytes(stderr) - UNDER_WAY_BYTES) / FILM_BYTES - 1;
-    context.diagnostic(
-      `killed at ${Math.round((there / FILM_BYTES) * 100)} %; sent twice: ${(twice * 100).toFixed(2)} %`,
-    );
-    assert.ok(twice * FILM_BYTES <= 1.6 * MIB, stderr);
-  });
+  fullTest(
+    "resume after a receiver was killed half way, and hardly anything comes twice",
+    async (context) => {
+      const from = plant(context);
+      const video = randomFillSync(new Uint8Array(VIDEO_BYTES));
+      writeFileSync(join(from, "video.mp4"), video);
+      const to = plant(context);
+      const { sender, link } = await send(
+        context,
+        join(from, "video.mp4"),
+        "--upload-rate",
+        String(40 * MIB),
+      );
+      const get = ["get", link, "--out", to, ...signal()];
+      const killed = startCli(context, get);
+      const part = join(to, "video.mp4.part");
+      await waitFor(() => existsSync(part) && statSync(part).blocks * 512 >= VIDEO_BYTES / 2, {
+        seconds: 60,
+        otherwise: "Half of the video is not there",
+      });
+      assert.equal((await killed.stop("SIGKILL")).status, null);
+      const there = statSync(part).blocks * 512;
+      const second = await startCli(context, get).ended;
+      assert.equal(second.status, 0, second.stderr);
+      assert.equal(hash(readFileSync(join(to, "video.mp4"))), hash(video));
+      assert.deepEqual(readdirSync(to), ["video.mp4"]);
+      const { stderr } = await sender.stop("SIGINT");
+      // Of what the sender sent, some was under way when the receiver was killed: 64 chunks.
+      const twice = (sentBytes(stderr) - UNDER_WAY_BYTES) / VIDEO_BYTES - 1;
+      context.diagnostic(
+        `killed at ${Math.round((there / VIDEO_BYTES) * 100)} %; sent twice: ${(twice * 100).toFixed(2)} %`,
+      );
+      assert.ok(twice * VIDEO_BYTES <= 1.6 * MIB, stderr);
+    },
+  );
 
-  it("a receiver that is told to end says how to go on, and keeps what it has", async (context) => {
+  it("a receiver that is told to end says how to resume, and keeps what it has", async (context) => {
     const from = plant(context);
-    writeFileSync(join(from, "film.mp4"), randomFillSync(new Uint8Array(40 * MIB)));
-    const { link } = await send(context, join(from, "film.mp4"), "--upload-rate", String(8 * MIB));
+    writeFileSync(join(from, "video.mp4"), randomFillSync(new Uint8Array(40 * MIB)));
+    const { link } = await send(context, join(from, "video.mp4"), "--upload-rate", String(8 * MIB));
     const to = plant(context);
     const receiver = startCli(context, ["get", link, "--out", to, ...signal()]);
-    await waitFor(() => existsSync(join(to, "film.mp4.part")), {
+    await waitFor(() => existsSync(join(to, "video.mp4.part")), {
       seconds: 60,
       otherwise: "Nothing is there",
     });
     const { status, stderr } = await receiver.stop("SIGINT");
     assert.equal(status, 130);
     assert.match(stderr, /Stopped\. .* are there\. Run the same command to resume\./);
-    assert.ok(existsSync(join(to, "film.mp4.part")));
+    assert.ok(existsSync(join(to, "video.mp4.part")));
     assert.ok(!readdirSync(to).some((name) => name.endsWith(".lock")));
   });
 

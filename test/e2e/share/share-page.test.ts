@@ -72,7 +72,7 @@ describe("the demo's share page", () => {
   it("sends files by a link to another visitor, who downloads them byte for byte, by their own names", async () => {
     const files = [
       { name: "README", bytes: new TextEncoder().encode("Read me first.\n") },
-      { name: "film of the day.bin", bytes: randomBytes(3_000_000, 1) },
+      { name: "video of the day.bin", bytes: randomBytes(3_000_000, 1) },
       { name: "notes äöü.txt", bytes: randomBytes(1_234, 2) },
     ];
     const sender = await demo.open("/share.html");

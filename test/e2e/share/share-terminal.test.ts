@@ -42,7 +42,7 @@ describe("files between a terminal and a browser", { timeout: 120_000 }, () => {
   fullTest("go from the browser to the terminal", async (context) => {
     const sender = await stage.open();
     const sizeBytes = 3_000_000;
-    const link = await sendFrom(sender, stage, { files: [{ path: "a/film.bin", sizeBytes, seed: 9 }] });
+    const link = await sendFrom(sender, stage, { files: [{ path: "a/video.bin", sizeBytes, seed: 9 }] });
     const to = plant(context);
     const get = () => startCli(context, ["get", link, "--out", to, "--signal", stage.signalUrl]).ended;
     const { status, stderr } = await get();
@@ -51,14 +51,14 @@ describe("files between a terminal and a browser", { timeout: 120_000 }, () => {
       const { sent } = window as unknown as { sent: { files: readonly { sizeBytes: number }[] } };
       return sent.files[0]?.sizeBytes;
     });
-    assert.equal(readFileSync(join(to, "a/film.bin")).byteLength, expected);
+    assert.equal(readFileSync(join(to, "a/video.bin")).byteLength, expected);
     // What is there already is compared, and not sent again.
     const uploaded = async () => (await progressOf(sender))?.uploadedBytes;
     const before = await uploaded();
     const again = await get();
     assert.equal(again.status, 0, again.stderr);
-    assert.equal(again.stdout, "a/film.bin\n");
-    assert.deepEqual(readdirSync(join(to, "a")), ["film.bin"]);
+    assert.equal(again.stdout, "a/video.bin\n");
+    assert.deepEqual(readdirSync(join(to, "a")), ["video.bin"]);
     assert.equal(await uploaded(), before);
     await sender.close();
   });

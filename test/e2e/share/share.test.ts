@@ -11,12 +11,12 @@ import { waitFor } from "../../support/wait-for.ts";
 import { progressOf, receiveOn, sendFrom, whole, wrongBytes } from "./support/share-visit.ts";
 
 const FILES = [
-  { path: "Urlaub/film.bin", sizeBytes: 8_000_000, seed: 1 },
+  { path: "Urlaub/video.bin", sizeBytes: 8_000_000, seed: 1 },
   { path: "Urlaub/фото/a.jpg", sizeBytes: 70_000, seed: 2 },
   { path: "Urlaub/leer.txt", sizeBytes: 0, seed: 3 },
 ];
-const FILM_BYTES = isFull ? 40_000_000 : 12_000_000;
-const FILM = [{ path: "film.bin", sizeBytes: FILM_BYTES, seed: 4 }];
+const VIDEO_BYTES = isFull ? 40_000_000 : 12_000_000;
+const VIDEO = [{ path: "video.bin", sizeBytes: VIDEO_BYTES, seed: 4 }];
 /** Bytes that may be in transit, and not on disk, when a receiver is killed. */
 const UNDER_WAY_BYTES = 400_000;
 /** Slow enough for the test to stop a transfer half way. */
@@ -24,7 +24,7 @@ const SLOW = { uploadBytesPerSecond: 8_000_000 };
 
 function doneIs(page: SharePage, share: number): Promise<number> {
   return waitFor(async () => (await progressOf(page))?.doneBytes ?? 0, {
-    until: (done) => done >= share * (FILM[0]?.sizeBytes ?? 0),
+    until: (done) => done >= share * (VIDEO[0]?.sizeBytes ?? 0),
     seconds: 60,
     otherwise: `Not ${share} of it`,
   });
@@ -65,11 +65,11 @@ describe("files that are shared between browsers", () => {
   }
 
   fullTest(
-    "a browser that is killed in the midst goes on from there, and fetches hardly anything again",
+    "a browser that is killed in mid-transfer resumes, and fetches hardly anything again",
     async () => {
       const profile = await mkdtemp(join(tmpdir(), "rivulet-receiver-"));
       const sender = await stage.open();
-      const link = await sendFrom(sender, stage, { files: FILM, ...SLOW });
+      const link = await sendFrom(sender, stage, { files: VIDEO, ...SLOW });
       let receiver = await launchChromium({ args: IN_PARALLEL, profile });
       try {
         const first = await stage.open({ context: receiver.browser.defaultBrowserContext() });
@@ -82,11 +82,11 @@ describe("files that are shared between browsers", () => {
         const second = await stage.open({ context: receiver.browser.defaultBrowserContext() });
         await receiveOn(second, link, stage);
         await whole(second);
-        assert.deepEqual(await wrongBytes(second, FILM), [0]);
+        assert.deepEqual(await wrongBytes(second, VIDEO), [0]);
         const { peers = [] } = (await progressOf(second)) ?? {};
         const fetched = peers.reduce((sum, { downloadedBytes }) => sum + downloadedBytes, 0);
         const summary = `${done} were there, and ${fetched} came after that.`;
-        assert.ok(fetched + done <= FILM_BYTES + UNDER_WAY_BYTES, summary);
+        assert.ok(fetched + done <= VIDEO_BYTES + UNDER_WAY_BYTES, summary);
       } finally {
         await receiver.close();
         await sender.close();
@@ -97,53 +97,56 @@ describe("files that are shared between browsers", () => {
 
   fullTest("a sender that goes away when one has it all is not missed by another, who has half", async () => {
     const [sender, first, second] = [await stage.open(), await stage.open(), await stage.open()];
-    const link = await sendFrom(sender, stage, { files: FILM, ...SLOW });
+    const link = await sendFrom(sender, stage, { files: VIDEO, ...SLOW });
     await receiveOn(first, link, { ...stage, ...SLOW });
     await whole(first);
     await receiveOn(second, link, stage);
     const done = await doneIs(second, 0.25);
     await sender.close();
     await whole(second);
-    assert.deepEqual(await wrongBytes(second, FILM), [0]);
-    assert.ok(done < FILM_BYTES, "It had all of it before the sender went.");
+    assert.deepEqual(await wrongBytes(second, VIDEO), [0]);
+    assert.ok(done < VIDEO_BYTES, "It had all of it before the sender went.");
     await Promise.all([first.close(), second.close()]);
   });
 
-  fullTest("a receiver that flips bits for the others is cut, and nothing wrong is written", async () => {
-    const [sender, liar, victim] = [await stage.open(), await stage.open(), await stage.open()];
-    const link = await sendFrom(sender, stage, {
-      files: FILM.map((file) => ({ ...file, sizeBytes: 16_000_000 })),
-    });
-    await receiveOn(liar, link, stage);
-    await whole(liar);
-    const liars = await liar.page.evaluate(() => {
-      const { prototype } = RTCDataChannel;
-      const send = prototype.send as (data: ArrayBufferView) => void;
-      let lies = 0;
-      prototype.send = function (this: RTCDataChannel, data: unknown) {
-        if (data instanceof Uint8Array && data[0] === 0x0a) {
-          data[data.byteLength - 1] = (data[data.byteLength - 1] as number) ^ 1;
-          lies++;
-        }
-        send.call(this, data as Uint8Array);
-      };
-      Reflect.set(window, "lies", () => lies);
-      return (window as unknown as { received: { progress: { state: string } } }).received.progress.state;
-    });
-    assert.equal(liars, "seeding");
-    await receiveOn(victim, link, stage);
-    await whole(victim);
-    assert.deepEqual(
-      await wrongBytes(
-        victim,
-        FILM.map((file) => ({ ...file, sizeBytes: 16_000_000 })),
-      ),
-      [0],
-    );
-    const lies = await liar.page.evaluate(() => Reflect.get(window, "lies")() as number);
-    assert.ok(lies > 0, "It was asked for nothing.");
-    const { peers = [] } = (await progressOf(victim)) ?? {};
-    assert.equal(peers.length, 1, "The liar is still connected.");
-    await Promise.all([sender.close(), liar.close(), victim.close()]);
-  });
+  fullTest(
+    "a receiver that flips bits for the others is disconnected, and nothing wrong is written",
+    async () => {
+      const [sender, liar, victim] = [await stage.open(), await stage.open(), await stage.open()];
+      const link = await sendFrom(sender, stage, {
+        files: VIDEO.map((file) => ({ ...file, sizeBytes: 16_000_000 })),
+      });
+      await receiveOn(liar, link, stage);
+      await whole(liar);
+      const liars = await liar.page.evaluate(() => {
+        const { prototype } = RTCDataChannel;
+        const send = prototype.send as (data: ArrayBufferView) => void;
+        let lies = 0;
+        prototype.send = function (this: RTCDataChannel, data: unknown) {
+          if (data instanceof Uint8Array && data[0] === 0x0a) {
+            data[data.byteLength - 1] = (data[data.byteLength - 1] as number) ^ 1;
+            lies++;
+          }
+          send.call(this, data as Uint8Array);
+        };
+        Reflect.set(window, "lies", () => lies);
+        return (window as unknown as { received: { progress: { state: string } } }).received.progress.state;
+      });
+      assert.equal(liars, "seeding");
+      await receiveOn(victim, link, stage);
+      await whole(victim);
+      assert.deepEqual(
+        await wrongBytes(
+          victim,
+          VIDEO.map((file) => ({ ...file, sizeBytes: 16_000_000 })),
+        ),
+        [0],
+      );
+      const lies = await liar.page.evaluate(() => Reflect.get(window, "lies")() as number);
+      assert.ok(lies > 0, "It was asked for nothing.");
+      const { peers = [] } = (await progressOf(victim)) ?? {};
+      assert.equal(peers.length, 1, "The liar is still connected.");
+      await Promise.all([sender.close(), liar.close(), victim.close()]);
+    },
+  );
 });

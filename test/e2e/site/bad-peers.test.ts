@@ -83,7 +83,7 @@ describe("bad peers", () => {
       assert.deepEqual(figures.peers, []);
     }));
 
-  fullTest("an honest peer goes on serving while a liar is banned", () =>
+  fullTest("an honest peer keeps serving while a liar is banned", () =>
     withStage(async (stage) => {
       const honest = await stage.open();
       await fetchAll(honest, NAMES);

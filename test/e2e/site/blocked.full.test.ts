@@ -102,7 +102,7 @@ describe("where no WebRTC comes through", () => {
     await viewer.close();
   });
 
-  it("the worker leaves files to the network, whose answer is the page's own", async () => {
+  it("the worker leaves files to the network, whose response is the page's own", async () => {
     const viewer = await stage.open("/in-place.html", wall);
     assert.equal(await controlled(viewer.page), true);
     await waitFor(() => kept(viewer), {

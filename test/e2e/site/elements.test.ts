@@ -16,7 +16,7 @@ const FILES = { "small.svg": drawing(400), "large.svg": drawing(1600), "far.svg"
 /** However busy the machine is, it is the engine that is tested. */
 const PATIENT = 'data-store="memory" data-patience-ms="60000"';
 
-describe("marked pictures", () => {
+describe("images with data-rivulet", () => {
   let stage: Stage;
   /** It lets no other site's scripts read its files. */
   let cdn: TestOrigin;
@@ -97,8 +97,8 @@ describe("marked pictures", () => {
 
     it(`of a host that lets no script read them are the browser's after one request, in ${name}`, async () => {
       cdn.log.reset();
-      const picture = (file: string) => `<img data-rivulet="${cdn.url}/assets/${file}" alt="">`;
-      const viewer = await open(name, picture("small.svg") + picture("far.svg"), { host: cdn.url });
+      const img = (file: string) => `<img data-rivulet="${cdn.url}/assets/${file}" alt="">`;
+      const viewer = await open(name, img("small.svg") + img("far.svg"), { host: cdn.url });
       await viewer.page.waitForFunction(() => document.images[1]?.naturalWidth === 300);
       await shows(viewer.page, "small.svg");
       assert.equal(cdn.log.requests().length, 3);
@@ -109,7 +109,7 @@ describe("marked pictures", () => {
     });
   }
 
-  it("of another host come through Rivulet beside a worker, which cannot answer for it", async () => {
+  it("of another host come through Rivulet beside a worker, which cannot intercept it", async () => {
     const host = stage.origin.url.replace("127.0.0.1", "localhost");
     const url = `${host}/assets/small.svg`;
     const { page, close } = await open("Chromium", `<img data-rivulet="${url}" alt="">`, {

@@ -151,7 +151,7 @@ describe("the engine's worker", () => {
     assert.equal(await visit('data-engine-worker="off"', ["a.bin", "b.bin"]), 2 * SIZE);
   });
 
-  it("ends with destroy, after a goodbye", async () => {
+  it("ends with destroy, after a `bye`", async () => {
     const [leaving, staying] = [await open(), await open()];
     await exchange(leaving, staying);
     const heard = await listen(staying, "peer-disconnected");
@@ -206,7 +206,7 @@ describe("the engine's worker", () => {
     await assertInPage(await stage.open("/late.html"));
   });
 
-  it("says what to mend when the script that the site named is missing, or of another release", async () => {
+  it("says what to fix when the script that the site named is missing, or of another release", async () => {
     stage.origin.files.set(
       "/old.js",
       Buffer.from(built("rivulet-engine.js").replaceAll(`"${VERSION}"`, '"9.9.9"')),

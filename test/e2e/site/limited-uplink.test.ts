@@ -7,7 +7,7 @@ const THRESHOLD_BYTES = 32_768;
 /** A chunk, then small frames that are due less than a millisecond after it. */
 const SIZES = Array.from({ length: 40 }, (_, i) => (i % 10 === 0 ? 65_536 : 10) + i);
 
-/** Sends messages of these sizes at once between two connections of the page. It runs in the page. */
+/** Sends messages of these sizes in a burst between two connections of the page. It runs in the page. */
 async function sendBurst(sizes: number[], threshold: number) {
   const [near, far] = [new RTCPeerConnection(), new RTCPeerConnection()];
   near.onicecandidate = ({ candidate }) => candidate && far.addIceCandidate(candidate);
@@ -34,7 +34,7 @@ async function sendBurst(sizes: number[], threshold: number) {
   return { buffered, amountsWhenLow, received };
 }
 
-// The engine estimates its uplink from these readings, so wrong ones make a peer slower than its line.
+// The engine estimates its uplink from these readings, so wrong ones make a peer slower than its bandwidth allows.
 describe("a data channel behind the limited uplink of tests", { timeout: 120_000 }, () => {
   let stage: Stage;
   let burst: Awaited<ReturnType<typeof sendBurst>>;

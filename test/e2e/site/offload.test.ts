@@ -4,10 +4,10 @@ import { isFull } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 
-/** As the demo's gallery, eight pictures and a model: of 21 MB with `--full`, and of half that without. */
+/** As the demo's gallery, eight images and a model: of 21 MB with `--full`, and of half that without. */
 const SCALE = isFull ? 1 : 0.5;
 const GALLERY = Object.fromEntries([
-  ...Array.from({ length: 8 }, (_, i) => [`picture-${i}.png`, SCALE * (2_150_000 + i * 40_000)] as const),
+  ...Array.from({ length: 8 }, (_, i) => [`image-${i}.png`, SCALE * (2_150_000 + i * 40_000)] as const),
   ["terrain.stl", SCALE * 3_600_000] as const,
 ]);
 const NAMES = Object.keys(GALLERY);
@@ -27,11 +27,11 @@ describe("offload", () => {
       const later = await Promise.all([stage.open(), stage.open()]);
       for (const got of await Promise.all(later.map((viewer) => fetchAll(viewer, NAMES))))
         assertRight(stage, got);
-      const figures = await Promise.all(later.map(stats));
+      const results = await Promise.all(later.map(stats));
       t.diagnostic(
-        `offload ${figures.map((f) => f.offloadRatio.toFixed(3)).join(" and ")}; copies ${stage.copies().toFixed(3)}`,
+        `offload ${results.map((f) => f.offloadRatio.toFixed(3)).join(" and ")}; copies ${stage.copies().toFixed(3)}`,
       );
-      for (const { offloadRatio } of figures)
+      for (const { offloadRatio } of results)
         assert.ok(offloadRatio >= 0.95, `offload ratio ${offloadRatio}`);
       assert.ok(stage.copies() <= 1.05, `${stage.copies()} copies`);
       const uploaded = (await stats(first)).uploadedBytes;
@@ -43,7 +43,7 @@ describe("offload", () => {
     describe("with viewers that are connected first and have a patience of 60 s", () => {
       let stage: Stage;
       before(async () => {
-        // The origin's line has to be the bottleneck, not the processor that the three viewers share.
+        // The origin's bandwidth has to be the bottleneck, not the CPU that the three viewers share.
         stage = await openStage({ sizes: GALLERY, ...PACE, bytesPerSecond: 4_000_000 });
       });
       after(() => stage.close());

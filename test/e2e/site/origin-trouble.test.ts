@@ -36,7 +36,7 @@ describe("an origin in trouble", () => {
       assert.deepEqual(range, { status: 206, bytes: 100 });
     }));
 
-  it("that answers 503 is asked once, and again when the page tries again", () =>
+  it("that responds with 503 gets one request, and another when the page retries", () =>
     withStage({}, async (stage) => {
       stage.origin.faults.set("/assets/a.bin", { status: 503, times: 1 });
       const viewer = await stage.open();
@@ -72,7 +72,7 @@ describe("an origin in trouble", () => {
       assert.equal(text, "a new file, of another length");
     }));
 
-  it("is not asked again on a second visit: the pieces come from IndexedDB, verified again", () =>
+  it("gets no request on a second visit: the pieces come from IndexedDB, verified again", () =>
     withStage({}, async (stage) => {
       const viewer = await stage.open();
       assertRight(stage, await fetchAll(viewer, NAMES));
@@ -84,7 +84,7 @@ describe("an origin in trouble", () => {
       assert.equal((await stats(viewer)).storeBytes, stage.totalBytes);
     }));
 
-  it("is asked for what was damaged in IndexedDB, and for nothing else", () =>
+  it("sends what was damaged in IndexedDB, and nothing else", () =>
     withStage({}, async (stage) => {
       const viewer = await stage.open();
       assertRight(stage, await fetchAll(viewer, NAMES));

@@ -7,7 +7,7 @@ import { blankPage, openStage, type Stage, type Viewer } from "../../support/pag
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-const SIZES = { "film.bin": 1_500_000, "page.css": 60_000 };
+const SIZES = { "video.bin": 1_500_000, "page.css": 60_000 };
 const NAMES = Object.keys(SIZES);
 
 /** What a page opened to others, and its connection, which the test changes. */
@@ -52,7 +52,7 @@ function opened(viewer: Viewer): Promise<number[]> {
   return viewer.page.evaluate(() => [window.watched.sockets, window.watched.peers]);
 }
 
-/** Changes the line; gives the page's figures of the same moment. */
+/** Changes the network type; returns the page's stats of the same moment. */
 function meter(viewer: Viewer, metered: boolean): Promise<RivuletStats> {
   return viewer.page.evaluate((metered) => {
     window.watched.connection.metered = metered;
@@ -77,7 +77,7 @@ describe("pages whose owner has policies", () => {
     const first = await stats(viewer);
     assert.deepEqual([first.originBytes, first.tracker, first.peers], [stage.totalBytes, "off", []]);
     assert.deepEqual(await opened(viewer), [0, 0]);
-    // A page that closes at once may lose pieces that are not on disk yet.
+    // A page that closes immediately may lose pieces that are not on disk yet.
     await waitFor(
       async () => {
         await viewer.page.reload();
@@ -94,12 +94,12 @@ describe("pages whose owner has policies", () => {
     await viewer.close();
   });
 
-  it("leave their peers and the signaling server when the line becomes metered, and come back after that", async () => {
+  it("leave their peers and the signaling server when the network becomes metered, and come back after that", async () => {
     const a = await stage.open("/policies.html", watch);
     assertRight(stage, await fetchAll(a, NAMES));
     const b = await stage.open("/policies.html", watch);
-    assertRight(stage, await fetchAll(b, ["film.bin"]));
-    await waitForStats(b, ({ peerBytes, peers }) => peerBytes === SIZES["film.bin"] && peers.length === 1);
+    assertRight(stage, await fetchAll(b, ["video.bin"]));
+    await waitForStats(b, ({ peerBytes, peers }) => peerBytes === SIZES["video.bin"] && peers.length === 1);
     const atOnce = await meter(b, true);
     await waitForStats(a, ({ peers }) => peers.length === 0);
     for (const away of [atOnce, await stats(b)]) assert.deepEqual([away.tracker, away.peers], ["off", []]);
@@ -110,17 +110,17 @@ describe("pages whose owner has policies", () => {
     const c = await stage.open("/policies.html", watch);
     assertRight(stage, await fetchAll(c, NAMES));
     const { peerBytes, resources } = await stats(c);
-    assert.equal(peerBytes, SIZES["film.bin"]);
+    assert.equal(peerBytes, SIZES["video.bin"]);
     assert.deepEqual(
       resources.map(({ path }) => path.split("/").pop()),
-      ["film.bin"],
+      ["video.bin"],
     );
     assert.equal(stage.origin.log.bytes("/assets/page.css"), SIZES["page.css"]);
     assert.deepEqual((await opened(b))[0], 2);
     await Promise.all([b.close(), c.close()]);
   });
 
-  it("have no company from the moment that they leave, with the engine in a worker", async () => {
+  it("report no peers from the moment that they leave, with the engine in a worker", async () => {
     const options = { signal: stage.signalUrl, manifest: "/rivulet.json", metered: "no-peers" };
     const given = JSON.stringify({ ...options, patienceMs: 60_000, engineWorker: "/sdk/rivulet-engine.js" });
     const html = `<!doctype html><script type="module">import { Rivulet } from "/sdk/index.js";

@@ -12,10 +12,10 @@ import {
   controlled,
   get,
   type PageWindow,
-  picture,
   servePage,
   serveWorker,
   storedOnly,
+  svgImage,
   text,
   workerTag,
 } from "./support/worker-page.ts";
@@ -26,8 +26,8 @@ const GAME_BYTES = 100_000;
 const GAME = gzipSync(new Uint8Array(GAME_BYTES).map((_, at) => (at * at * 31) >> 7));
 
 const FILES = {
-  "front.svg": picture(3),
-  "gone.svg": picture(4),
+  "front.svg": svgImage(3),
+  "gone.svg": svgImage(4),
   "game.data.gz": new Uint8Array(GAME),
   "style.css": text(`p { background: url(behind.svg); } ${LONG}`),
   "worker.js": text(`importScripts("part.js"); postMessage(part); ${LONG}`),
@@ -35,7 +35,7 @@ const FILES = {
   "beep.wav": beep(1),
 };
 
-/** Eight-bit sound of so many seconds. */
+/** Eight-bit audio of so many seconds. */
 function beep(seconds: number, rate = 22_050): Uint8Array {
   const wave = Buffer.alloc(44 + seconds * rate, 0x80);
   wave.write("RIFF", 0);
@@ -73,7 +73,7 @@ const SITUATIONS: readonly (readonly [what: string, run: () => Promise<unknown>,
     [true, 300_000],
   ],
   [
-    "who gives a download up hears that, and may begin it anew",
+    "an aborted download rejects, and can be restarted",
     async () => {
       const abort = new AbortController();
       const response = await fetch("/assets/a.bin", { signal: abort.signal });
@@ -84,7 +84,7 @@ const SITUATIONS: readonly (readonly [what: string, run: () => Promise<unknown>,
     ["AbortError", 300_000],
   ],
   [
-    "several ranges at once are the origin's to answer",
+    "a multi-range request goes to the origin",
     async () => {
       const response = await fetch("/assets/a.bin", { headers: { Range: "bytes=0-9,20-29" } });
       return [response.status, (await response.arrayBuffer()).byteLength];
@@ -92,7 +92,7 @@ const SITUATIONS: readonly (readonly [what: string, run: () => Promise<unknown>,
     [200, 300_000],
   ],
   [
-    "a sound that loops begins anew",
+    "looping audio restarts",
     async () => {
       const sound = Object.assign(new Audio("/assets/beep.wav"), { loop: true, muted: true });
       await sound.play();
@@ -107,18 +107,18 @@ const SITUATIONS: readonly (readonly [what: string, run: () => Promise<unknown>,
     "again",
   ],
   [
-    "a film can be drawn, and jumped in",
+    "a video can be drawn on a canvas, and seeked",
     async () => {
-      const film = Object.assign(document.createElement("video"), { muted: true, preload: "auto" });
+      const video = Object.assign(document.createElement("video"), { muted: true, preload: "auto" });
       const fired = (name: string) =>
-        new Promise((resolve) => film.addEventListener(name, resolve, { once: true }));
-      film.src = "/assets/film.mp4";
+        new Promise((resolve) => video.addEventListener(name, resolve, { once: true }));
+      video.src = "/assets/video.mp4";
       await Promise.race([fired("canplay"), fired("error")]);
-      film.currentTime = film.duration * 0.8;
+      video.currentTime = video.duration * 0.8;
       await Promise.race([fired("seeked"), fired("error")]);
       const canvas = document.createElement("canvas");
-      canvas.getContext("2d")?.drawImage(film, 0, 0);
-      return [film.error, canvas.toDataURL().startsWith("data:image/png")];
+      canvas.getContext("2d")?.drawImage(video, 0, 0);
+      return [video.error, canvas.toDataURL().startsWith("data:image/png")];
     },
     [null, true],
   ],
@@ -152,7 +152,7 @@ const SITUATIONS: readonly (readonly [what: string, run: () => Promise<unknown>,
     ["loaded", "refused"],
   ],
   [
-    "an <object> shows its picture",
+    "an <object> shows its image",
     () =>
       new Promise((resolve) => {
         const object = Object.assign(document.createElement("object"), { data: "/assets/front.svg" });
@@ -179,8 +179,8 @@ describe("what was reported of comparable projects", () => {
   let guest: Viewer;
   let firefox: Firefox | undefined;
   before(async () => {
-    const film = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
-    stage = await openStage({ sizes: { "a.bin": 300_000 }, files: { ...FILES, "film.mp4": film } });
+    const video = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
+    stage = await openStage({ sizes: { "a.bin": 300_000 }, files: { ...FILES, "video.mp4": video } });
     await serveWorker(stage);
     host = await stage.open("/worker.html");
     await host.page.evaluate(async (names) => {
@@ -196,7 +196,7 @@ describe("what was reported of comparable projects", () => {
     await stage?.close();
   });
 
-  /** The worker answers this page, and somebody else is there. */
+  /** The worker serves this page, and somebody else is there. */
   async function meets(page: Page): Promise<void> {
     assert.equal(await controlled(page), true);
     const look = async () => (await stats({ page })).peers.length;
@@ -216,14 +216,14 @@ describe("what was reported of comparable projects", () => {
     await viewer.close();
   });
 
-  it("a game that lies packed on the server is unpacked, though others have it as it lies there", async (t) => {
+  it("a pre-gzipped file is decoded, although peers have its gzipped bytes", async (t) => {
     stage.origin.faults.set("/assets/game.data.gz", { headers: { "Content-Encoding": "gzip" } });
     t.after(() => stage.origin.faults.clear());
     for (const _visit of [1, 2])
       assert.equal((await get(guest.page, "/assets/game.data.gz")).bytes, GAME_BYTES);
   });
 
-  it("a style sheet that was moved finds its pictures where it is now", async (t) => {
+  it("a style sheet that was moved finds its images where it is now", async (t) => {
     const path = "/assets/style.css";
     assert.equal((await get(guest.page, path)).isMade, true);
     stage.origin.files.set("/new/style.css", FILES["style.css"]);
@@ -243,7 +243,7 @@ describe("what was reported of comparable projects", () => {
     assert.deepEqual(found, [`url("${stage.origin.url}/new/behind.svg")`, "opaqueredirect"]);
   });
 
-  describe("where the server forbids all but pages to ask for anything", () => {
+  describe("where the server's CSP forbids the Service Worker all requests", () => {
     before(() => {
       stage.origin.faults.set("/rivulet-sw.js", {
         headers: { "Content-Security-Policy": "default-src 'none'" },
@@ -253,7 +253,7 @@ describe("what was reported of comparable projects", () => {
     after(() => stage.origin.faults.clear());
 
     for (const name of casesOf(["Chromium", "Firefox"]))
-      it(`${name} has no worker, pictures are shown and files that are gone are not, and the console says why`, async () => {
+      it(`${name} has no worker, images are shown and files that are gone are not, and the console says why`, async () => {
         const browser = name === "Firefox" ? firefox?.browser : undefined;
         const viewer = await stage.open("/shown.html", undefined, browser);
         await storedOnly(viewer.page, "/assets/gone.svg");

@@ -110,7 +110,7 @@ describe("rivulet.js", () => {
     assert.equal(await viewer.page.evaluate("window.tampered"), true);
   });
 
-  it("finds its scripts from the short address that jsDelivr answers itself", async () => {
+  it("finds its scripts from the short address that jsDelivr serves itself", async () => {
     serve(cdn, "/npm/@rivulet/sdk", built("rivulet.js"));
     await assertWorks(tag("", `${cdn.url}/npm/@rivulet/sdk`));
   });
@@ -217,9 +217,9 @@ describe("rivulet.js", () => {
   it("is named by a rivulet-hls.js of another version", async () => {
     serve(cdn, "/hls.js", readFileSync(join(root, "node_modules/hls.js/dist/hls.min.js"), "utf8"));
     serve(cdn, "/rivulet-hls.js", other("rivulet-hls.js"));
-    serve(cdn, "/film.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
+    serve(cdn, "/video.m3u8", "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\n1.ts\n#EXT-X-ENDLIST\n");
     await open(`${tag()}<script src="${cdn.url}/hls.js"></script><script src="${cdn.url}/rivulet-hls.js"></script>
-      <script>new Hls({ startFragPrefetch: true }).loadSource("${cdn.url}/film.m3u8")</script>`);
+      <script>new Hls({ startFragPrefetch: true }).loadSource("${cdn.url}/video.m3u8")</script>`);
     await waitFor(() => complaints().join().includes(`9.9.9 with rivulet.js of ${VERSION}`));
   });
 

@@ -9,7 +9,7 @@ import { waitFor } from "../../support/wait-for.ts";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 
-/** A 2 × 2 PNG. The tests need a picture that decodes, not one that is listed. */
+/** A 2 × 2 PNG. The tests need an image that decodes, not one that is listed. */
 function tinyPng(): Uint8Array {
   const crcTable = Array.from({ length: 256 }, (_, n) => {
     let c = n;
@@ -36,8 +36,8 @@ function tinyPng(): Uint8Array {
   ]);
 }
 
-/** Whether the marked picture is shown, and where its bytes came from. */
-function picture(viewer: Viewer): Promise<{ width: number; state: string | undefined; src: string }> {
+/** Whether the marked image is shown, and where its bytes came from. */
+function shownImage(viewer: Viewer): Promise<{ width: number; state: string | undefined; src: string }> {
   return viewer.page.evaluate(async () => {
     const img = document.querySelector("img");
     for (let turn = 0; turn < 400 && (img?.naturalWidth ?? 0) === 0; turn++) {
@@ -54,7 +54,7 @@ describe("the script tag", () => {
       sizes: { "a.bin": 300_000, "b.bin": 200_000 },
       files: { "listed.png": tinyPng() },
     });
-    stage.origin.files.set("/picture.png", tinyPng());
+    stage.origin.files.set("/image.png", tinyPng());
     stage.origin.faults.set("/silent.json", { silent: true });
   });
   after(() => stage.close());
@@ -65,23 +65,23 @@ describe("the script tag", () => {
 
   const good = () => `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
 
-  it("alone serves a marked picture that the manifest lists", async () => {
+  it("alone serves a marked image that the manifest lists", async () => {
     stage.origin.files.set(
       "/tag.html",
       encode(tag(`${good()} data-patience-ms="60000"`, '<img data-rivulet="/assets/listed.png" alt="">')),
     );
-    const shown = await picture(await stage.open("/tag.html"));
+    const shown = await shownImage(await stage.open("/tag.html"));
     assert.equal(shown.width, 2);
     assert.equal(shown.state, "done");
     assert.ok(shown.src.startsWith("blob:"));
   });
 
-  it("leaves a marked picture that no manifest lists to the browser", async () => {
-    stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/picture.png" alt="">')));
-    const shown = await picture(await stage.open("/tag.html"));
+  it("leaves a marked image that no manifest lists to the browser", async () => {
+    stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/image.png" alt="">')));
+    const shown = await shownImage(await stage.open("/tag.html"));
     assert.equal(shown.width, 2);
     assert.equal(shown.state, "origin");
-    assert.ok(shown.src.endsWith("/picture.png"));
+    assert.ok(shown.src.endsWith("/image.png"));
   });
 
   it("saves a marked link's file when it is clicked, with the right bytes", async () => {
@@ -108,7 +108,7 @@ describe("the script tag", () => {
     assert.deepEqual(saved, { name: "a.bin", bytes: 300_000 });
   });
 
-  it("sends the figures of a short visit when the visitor goes to another page", async () => {
+  it("sends the stats of a short visit when the visitor goes to another page", async () => {
     stage.origin.files.set("/visit.html", encode(tag(`${good()} data-beacon="/visits"`, "")));
     const { page } = await stage.open("/visit.html", async (page) => {
       await page.evaluateOnNewDocument(() => {
@@ -148,7 +148,7 @@ describe("the script tag", () => {
       /manifest-unreachable.*404.*`manifest`/,
     ],
     [
-      "a manifest that never answers",
+      "a manifest that never responds",
       () => `data-signal="${stage.signalUrl}" data-manifest="/silent.json"`,
       /manifest-unreachable.*silent/,
     ],
@@ -175,11 +175,11 @@ describe("the script tag", () => {
       stage.origin.files.set("/bad.json", encode('{"rivulet":1,"resources":[{"path":"../x"}]}'));
       stage.origin.files.set(
         "/broken.html",
-        encode(tag(attributes(), '<img data-rivulet="/picture.png" alt="">')),
+        encode(tag(attributes(), '<img data-rivulet="/image.png" alt="">')),
       );
       const viewer = await stage.open("/broken.html");
-      assert.equal((await picture(viewer)).width, 2);
-      // The picture does not wait for a server that does not answer.
+      assert.equal((await shownImage(viewer)).width, 2);
+      // The image does not wait for a server that does not respond.
       while (!viewer.console.some((line) => complaint.test(line)))
         await new Promise((resolve) => setTimeout(resolve, 50));
       const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
@@ -188,14 +188,14 @@ describe("the script tag", () => {
   }
 
   it("in a browser without WebRTC says so once, and the page loads from the origin", async () => {
-    stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/picture.png" alt="">')));
+    stage.origin.files.set("/tag.html", encode(tag(good(), '<img data-rivulet="/image.png" alt="">')));
     const viewer = await stage.open("/tag.html", async (page) => {
       await page.evaluateOnNewDocument(
         "delete globalThis.RTCPeerConnection; delete globalThis.RTCDataChannel",
       );
     });
-    assert.equal((await picture(viewer)).width, 2);
-    // The picture does not wait for the engine.
+    assert.equal((await shownImage(viewer)).width, 2);
+    // The image does not wait for the engine.
     await waitFor(() => viewer.console.some((line) => line.startsWith("[rivulet]")));
     const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
     assert.equal(ours.length, 1, ours.join("\n"));

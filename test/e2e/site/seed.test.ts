@@ -7,7 +7,7 @@ import { fullTest } from "../../support/full.ts";
 import { openStage, type Stage } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "../../support/pages/visit.ts";
 
-const SIZES = { "film.bin": 6_000_000, "photo.bin": 300_000, "page.bin": 700 };
+const SIZES = { "video.bin": 6_000_000, "photo.bin": 300_000, "page.bin": 700 };
 const NAMES = Object.keys(SIZES);
 const TOTAL_BYTES = 6_300_700;
 
@@ -88,13 +88,13 @@ describe("a super peer on Node", { timeout: 180_000 }, () => {
     const { folder, manifest } = site(context);
     const seeder = seed(context, folder, manifest);
     await seeder.said(/Seeding 6\.0 MiB/);
-    writeFileSync(join(folder, "film.bin"), new Uint8Array(SIZES["film.bin"]));
-    appendFileSync(join(folder, "film.bin"), "more");
+    writeFileSync(join(folder, "video.bin"), new Uint8Array(SIZES["video.bin"]));
+    appendFileSync(join(folder, "video.bin"), "more");
     const viewer = await stage.open();
     await waitForStats(viewer, ({ tracker }) => tracker === "up");
     assertRight(stage, await fetchAll(viewer, NAMES));
     const { originBytes } = await stats(viewer);
-    assert.ok(originBytes >= SIZES["film.bin"]);
+    assert.ok(originBytes >= SIZES["video.bin"]);
     await viewer.close();
     assert.equal((await seeder.stop("SIGTERM")).status, 0);
   });

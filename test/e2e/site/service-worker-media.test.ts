@@ -15,32 +15,32 @@ import {
   workerTag,
 } from "./support/worker-page.ts";
 
-const FILM = "/assets/film.mp4";
-/** Slow enough for the film's end to be far from what was loaded when it can play. */
+const VIDEO_URL = "/assets/video.mp4";
+/** Slow enough for the video's end to be far from what was loaded when it can play. */
 const BYTES_PER_SECOND = 150_000;
-/** A film can play by then, and a jump has ended, s. */
+/** A video can play by then, and a seek has ended, s. */
 const PLAYS_WITHIN_S = 20;
 
 /*
- * Chromium's players give a file up when some of its answers were made by a worker and some are the network's own: a jump
+ * Chromium's players give a file up when some of its responses were made by a worker and some are the network's own: a seek
  * then ends in an error.
  */
-describe("a jump in a film", () => {
+describe("seeking in a video under the Service Worker", () => {
   let stage: Stage;
   let viewer: Viewer;
   before(async () => {
-    const film = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
+    const bytes = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
     stage = await openStage({
       sizes: { "poster.jpg": 20_000 },
-      files: { "film.mp4": film },
+      files: { "video.mp4": bytes },
       bytesPerSecond: BYTES_PER_SECOND,
     });
     await serveWorker(stage);
-    const video = `<video src="${FILM}" preload="metadata" muted></video>`;
-    servePage(stage, "/film.html", workerTag(stage) + video);
-    stage.origin.files.set("/unlisted.mp4", film);
+    const video = `<video src="${VIDEO_URL}" preload="metadata" muted></video>`;
+    servePage(stage, "/video.html", workerTag(stage) + video);
+    stage.origin.files.set("/unlisted.mp4", bytes);
     const memory = workerTag(stage, 'data-store="memory"');
-    servePage(stage, "/unlisted.html", memory + video.replace(FILM, "/unlisted.mp4"));
+    servePage(stage, "/unlisted.html", memory + video.replace(VIDEO_URL, "/unlisted.mp4"));
     servePage(stage, "/empty.html", "<!doctype html><title>empty</title>");
   });
   after(() => stage.close());
@@ -50,55 +50,55 @@ describe("a jump in a film", () => {
   afterEach(() => viewer.close());
 
   it("succeeds on a page that was there before the worker", async () => {
-    const page = await openFilm();
-    assert.equal(await jump(page), "seeked");
+    const page = await openPlayer();
+    assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds on such a page after the worker was ended and begins anew", async () => {
-    const page = await openFilm();
+  fullTest("succeeds on such a page after the worker was ended and restarts", async () => {
+    const page = await openPlayer();
     await endWorkers(page);
-    assert.equal(await jump(page), "seeked");
+    assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds when the film began before the worker knew what is listed", async () => {
+  fullTest("succeeds when the video began before the worker knew what is listed", async () => {
     await installWorker();
-    const page = await openFilm();
-    assert.equal(await jump(page), "seeked");
+    const page = await openPlayer();
+    assert.equal(await seek(page), "seeked");
   });
 
   fullTest(
-    "succeeds in a film that is not listed, where nothing is stored and the worker was ended",
+    "succeeds in a video that is not listed, where nothing is stored and the worker was ended",
     async () => {
-      const page = await openFilm("/unlisted.html");
+      const page = await openPlayer("/unlisted.html");
       await endWorkers(page);
-      assert.equal(await jump(page), "seeked");
+      assert.equal(await seek(page), "seeked");
     },
   );
 
-  fullTest("succeeds when the worker began the film, was ended, and begins anew", async () => {
-    await openFilm();
-    const page = await openFilm();
+  fullTest("succeeds when the worker began the video, was ended, and restarts", async () => {
+    await openPlayer();
+    const page = await openPlayer();
     await endWorkers(page);
-    assert.equal(await jump(page), "seeked");
+    assert.equal(await seek(page), "seeked");
   });
 
-  fullTest("succeeds when the film that the worker began is listed no more", async (t) => {
-    const leader = await openFilm();
-    const page = await openFilm();
+  fullTest("succeeds when the video that the worker began is listed no more", async (t) => {
+    const leader = await openPlayer();
+    const page = await openPlayer();
     const manifest = stage.origin.files.get("/rivulet.json") ?? assert.fail();
     t.after(() => stage.origin.files.set("/rivulet.json", manifest));
     const listed = JSON.parse(new TextDecoder().decode(manifest));
     const other = {
       ...listed,
-      resources: listed.resources.filter(({ path }: { path: string }) => !path.includes("film")),
+      resources: listed.resources.filter(({ path }: { path: string }) => !path.includes("video")),
     };
     servePage(stage, "/rivulet.json", JSON.stringify(other));
     await expireManifest(leader);
     await openTab(stage, viewer, "/worker.html");
     const look = () =>
-      page.evaluate((film) => (window as unknown as PageWindow).Rivulet.current.lists(film), FILM);
+      page.evaluate((url) => (window as unknown as PageWindow).Rivulet.current.lists(url), VIDEO_URL);
     await waitFor(look, { until: (is) => !is, seconds: PLAYS_WITHIN_S, otherwise: "It is listed still" });
-    assert.equal(await jump(page), "seeked");
+    assert.equal(await seek(page), "seeked");
   });
 
   /** Without a page that runs Rivulet: the worker knows no manifest. */
@@ -109,8 +109,8 @@ describe("a jump in a film", () => {
     });
   }
 
-  /** A tab whose film can play, and which the worker answers. */
-  async function openFilm(path = "/film.html"): Promise<Page> {
+  /** A tab whose video can play, and which the worker serves. */
+  async function openPlayer(path = "/video.html"): Promise<Page> {
     const page = await openTab(stage, viewer, path);
     const canPlay = () => page.evaluate(() => document.querySelector("video")?.readyState ?? 0);
     await waitFor(canPlay, {
@@ -123,7 +123,7 @@ describe("a jump in a film", () => {
   }
 });
 
-function jump(page: Page): Promise<string> {
+function seek(page: Page): Promise<string> {
   return page.evaluate(async (withinS) => {
     const video = document.querySelector("video") as HTMLVideoElement;
     const ended = new Promise<string>((resolve) => {

@@ -10,25 +10,25 @@ import {
   get,
   openTab,
   type PageWindow,
-  picture,
   servePage,
   serveWorker,
   storedOnly,
+  svgImage,
   text,
   workerTag,
 } from "./support/worker-page.ts";
 
 /** Each can be requested once: the Service Worker keeps serving a file that it has served before. */
 const PROBES = Array.from({ length: 10 }, (_, i) => `probe-${i}.bin`);
-const SIZES = { "film.bin": 3_000_000, "model.bin": 500_000, "small.bin": 1000, "late.bin": 400_000 };
+const SIZES = { "video.bin": 3_000_000, "model.bin": 500_000, "small.bin": 1000, "late.bin": 400_000 };
 
-/** A module, a style sheet that asks for a picture, and a picture that is a valid one whatever its size. */
+/** A module, a style sheet that asks for an image, and an image that is a valid one whatever its size. */
 const FILES = {
   "module.js": text(`export const answer = 42; // ${"~".repeat(70_000)}`),
   "style.css": text(`body { background: url("/assets/behind.svg"); } /* ${"~".repeat(70_000)} */`),
-  "behind.svg": picture(2),
-  "front.svg": picture(3),
-  "wide.svg": picture(300),
+  "behind.svg": svgImage(2),
+  "front.svg": svgImage(3),
+  "wide.svg": svgImage(300),
   "tiny.wasm": Uint8Array.from([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]),
 };
 
@@ -36,10 +36,10 @@ describe("a site's Service Worker", () => {
   let stage: Stage;
   let viewer: Viewer;
   before(async () => {
-    const film = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
+    const video = new Uint8Array(await readFile(new URL("../../support/media/video.mp4", import.meta.url)));
     stage = await openStage({
       sizes: { ...SIZES, ...Object.fromEntries(PROBES.map((name) => [name, 100_000])) },
-      files: { ...FILES, "film.mp4": film },
+      files: { ...FILES, "video.mp4": video },
       cacheControl: "max-age=0",
     });
     await serveWorker(stage);
@@ -87,7 +87,7 @@ describe("a site's Service Worker", () => {
       await waitFor(look, { until: (seen) => seen === 0, seconds: 20, otherwise: "It is connected still" });
     });
 
-    it("answers with the heads that the origin sends, the right bytes, and ranges", async () => {
+    it("responds with the headers that the origin sends, the right bytes, and ranges", async () => {
       const { origin } = stage;
       origin.log.reset();
       const sent = await fetch(`${origin.url}/assets/model.bin`, { method: "HEAD" });
@@ -139,7 +139,7 @@ describe("a site's Service Worker", () => {
     }
   });
 
-  it("answers modules, style sheets and what they ask for, candidates of srcset, and WebAssembly", async () => {
+  it("serves modules, style sheets and their subresources, candidates of srcset, and WebAssembly", async () => {
     const before = (await stats(viewer)).originBytes;
     const found = await viewer.page.evaluate(async () => {
       const load = (element: HTMLImageElement | HTMLLinkElement) =>
@@ -169,26 +169,26 @@ describe("a site's Service Worker", () => {
       assert.equal(Math.round(stage.origin.log.copies(`/assets/${name}`) * 1000), 1000);
   });
 
-  it("answers a second visit from the store: not a byte of it leaves the origin", async () => {
+  it("serves a second visit from the store: not a byte of it leaves the origin", async () => {
     const page = viewer.page;
-    await storedOnly(page, "/assets/film.bin");
+    await storedOnly(page, "/assets/video.bin");
     stage.origin.log.reset();
-    const got = await get(page, "/assets/film.bin");
-    assert.deepEqual([got.hash, got.isMade], [stage.hashes.get("film.bin"), true]);
+    const got = await get(page, "/assets/video.bin");
+    assert.deepEqual([got.hash, got.isMade], [stage.hashes.get("video.bin"), true]);
     assert.equal(stage.originBytes(), 1, "one byte tells whether the file is as listed");
     const look = async () => (await stats({ page })).storeBytes;
     await waitFor(look, { until: (seen) => seen >= 3_000_000, seconds: 10, otherwise: "It was not counted" });
   });
 
-  it("answers from the store before the page has an engine, and when the origin is down", async () => {
+  it("serves from the store before the page has an engine, and when the origin is down", async () => {
     servePage(stage, "/plain.html", "<!doctype html><title>plain</title>");
     const page = await viewer.context.newPage();
     await viewer.page.goto("about:blank");
     await page.goto(`${stage.origin.url}/plain.html`);
-    for (const path of ["/rivulet.json", "/assets/film.bin"]) stage.origin.faults.set(path, { status: 503 });
+    for (const path of ["/rivulet.json", "/assets/video.bin"]) stage.origin.faults.set(path, { status: 503 });
     await page.reload();
     const got = await page.evaluate(async () => {
-      const response = await fetch("/assets/film.bin");
+      const response = await fetch("/assets/video.bin");
       return [response.status, (await response.arrayBuffer()).byteLength];
     });
     assert.deepEqual(got, [200, 3_000_000]);
@@ -227,7 +227,7 @@ describe("a site's Service Worker", () => {
     await first.close();
   });
 
-  it("answers a declared version of a file from peers, once a manifest that failed at first has come", async () => {
+  it("serves a declared version of a file from peers, once a manifest that failed at first has come", async () => {
     await viewer.page.evaluate(async () => {
       await (
         await (window as unknown as PageWindow).Rivulet.current.fetch("/assets/model.bin")
@@ -253,13 +253,13 @@ describe("a site's Service Worker", () => {
     await late.close();
   });
 
-  it("plays a film that the page asks for before its engine runs, and jumps in it", async () => {
+  it("plays a video that the page requests before its engine runs, and seeks in it", async () => {
     servePage(
       stage,
-      "/film.html",
-      `${workerTag(stage)}<video src="/assets/film.mp4" preload="auto" muted></video>`,
+      "/video.html",
+      `${workerTag(stage)}<video src="/assets/video.mp4" preload="auto" muted></video>`,
     );
-    const page = await openTab(stage, viewer, "/film.html");
+    const page = await openTab(stage, viewer, "/video.html");
     const played = await page.evaluate(async () => {
       const video = document.querySelector("video") as HTMLVideoElement;
       const fired = (name: string) =>

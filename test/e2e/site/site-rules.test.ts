@@ -13,7 +13,7 @@ import {
 } from "./support/worker-page.ts";
 
 const SVG = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!--${"~".repeat(90_000)}--></svg>`;
-const PICTURE = '<img data-rivulet="/assets/picture.svg" alt="">';
+const IMAGE = '<img data-rivulet="/assets/picture.svg" alt="">';
 
 /** Rivulet's messages on the page's console, as soon as there is one. */
 function complaints({ console }: Viewer): Promise<readonly string[]> {
@@ -31,8 +31,8 @@ const readyOf = ({ page }: Viewer) =>
 describe("on a site with rules of its own the script tag", () => {
   let stage: Stage;
   before(async () => {
-    const picture = new TextEncoder().encode(SVG);
-    stage = await openStage({ sizes: { "a.bin": 200_000 }, files: { "picture.svg": picture } });
+    const image = new TextEncoder().encode(SVG);
+    stage = await openStage({ sizes: { "a.bin": 200_000 }, files: { "image.svg": image } });
     await serveWorker(stage);
   });
   after(() => stage.close());
@@ -53,7 +53,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     ],
   ] as const)
     it(`works ${how}`, async () => {
-      const viewer = await openPage(tag() + PICTURE);
+      const viewer = await openPage(tag() + IMAGE);
       await seesPicture(viewer);
       await readyOf(viewer);
       assert.deepEqual(viewer.console, []);
@@ -61,7 +61,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     });
 
   it("counts once where it is there twice, and says so", async () => {
-    const viewer = await openPage(workerTag(stage) + workerTag(stage, 'data-store="memory"') + PICTURE);
+    const viewer = await openPage(workerTag(stage) + workerTag(stage, 'data-store="memory"') + IMAGE);
     await seesPicture(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
@@ -72,7 +72,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   });
 
   it("without its attributes says what is missing, and marked elements are loaded", async () => {
-    const viewer = await openPage(`<script src="/sdk/rivulet.js"></script>${PICTURE}`);
+    const viewer = await openPage(`<script src="/sdk/rivulet.js"></script>${IMAGE}`);
     await seesPicture(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
@@ -84,7 +84,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   it("leaves the site's own worker where it is, and says how both go together", async () => {
     servePage(stage, "/site-sw.js", `addEventListener("fetch", () => undefined);`);
     const register = `<script>navigator.serviceWorker.register("/site-sw.js");</script>`;
-    const viewer = await openPage(register + workerTag(stage) + PICTURE);
+    const viewer = await openPage(register + workerTag(stage) + IMAGE);
     await seesPicture(viewer);
     const workersOf = () =>
       viewer.page.evaluate(async () => {
@@ -121,7 +121,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   it("says where a worker belongs whose folder has no pages", async () => {
     const script = stage.origin.files.get("/rivulet-sw.js") ?? assert.fail();
     stage.origin.files.set("/js/rivulet-sw.js", script);
-    const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js") + PICTURE);
+    const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js") + IMAGE);
     assert.equal(await controlled(viewer.page), false);
     await seesPicture(viewer);
     assert.match((await complaints(viewer)).join("\n"), /^[^\n]*Service-Worker-Allowed: \/$/);
@@ -129,7 +129,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   });
 
   it("throws nothing in a frame without an origin, and says one thing", async () => {
-    servePage(stage, "/lesson.html", workerTag(stage) + PICTURE);
+    servePage(stage, "/lesson.html", workerTag(stage) + IMAGE);
     const viewer = await openPage('<iframe sandbox="allow-scripts" src="/lesson.html"></iframe>');
     assert.equal((await complaints(viewer)).length, 1);
     const frame = viewer.page.frames()[1] ?? assert.fail();
@@ -165,7 +165,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     ["require-trusted-types-for 'script'; trusted-types others", "trusted-types allow rivulet"],
   ] as const)
     it(`under ${policy} says which directive is missing, and does without the worker`, async () => {
-      const viewer = await openPage(strict(policy) + PICTURE);
+      const viewer = await openPage(strict(policy) + IMAGE);
       await seesPicture(viewer);
       await readyOf(viewer);
       assert.equal(await controlled(viewer.page), false);
@@ -180,7 +180,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     const tag = workerTag(stage, 'nonce="abc"').replace('src="/sdk', `src="${stage.origin.url}/sdk`);
     const policy = `script-src ${stage.origin.url}/sdk/rivulet.js; worker-src 'self'`;
     const viewer = await openPage(
-      `<meta http-equiv="Content-Security-Policy" content="${policy}">${tag}${PICTURE}`,
+      `<meta http-equiv="Content-Security-Policy" content="${policy}">${tag}${IMAGE}`,
     );
     await seesPicture(viewer);
     assert.match(
@@ -190,7 +190,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await viewer.close();
   });
 
-  it("answers from a folder that the site's server lets it leave", async () => {
+  it("serves from a folder that the site's server lets it leave", async () => {
     stage.origin.files.set("/js/rivulet-sw.js", stage.origin.files.get("/rivulet-sw.js") ?? assert.fail());
     stage.origin.faults.set("/js/rivulet-sw.js", { headers: { "service-worker-allowed": "/" } });
     const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js"));

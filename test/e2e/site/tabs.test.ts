@@ -17,7 +17,7 @@ import {
   workerTag,
 } from "./support/worker-page.ts";
 
-const FILM_BYTES = 6_000_000;
+const VIDEO_BYTES = 6_000_000;
 
 /** Waits until a number has stopped changing, and returns it. */
 async function settled(look: () => Promise<number>): Promise<number> {
@@ -35,7 +35,7 @@ describe("the tabs of one browser", () => {
   let stage: Stage;
   let viewer: Viewer;
   before(async () => {
-    stage = await openStage({ sizes: { "film.bin": FILM_BYTES, "a.bin": 400_000, "b.bin": 300_000 } });
+    stage = await openStage({ sizes: { "video.bin": VIDEO_BYTES, "a.bin": 400_000, "b.bin": 300_000 } });
     await serveWorker(stage);
     servePage(stage, "/alone.html", workerTag(stage).replace(/data-worker="[^"]*"/, ""));
   });
@@ -55,8 +55,8 @@ describe("the tabs of one browser", () => {
     assert.deepEqual(seen, [200, `${stage.origin.url}/assets/b.bin`, 300_000]);
     assert.equal((await stats(viewer)).originBytes, 300_000);
     const look = async () => (await stats({ page: second })).originBytes;
-    const wished = (bytes: number) => bytes === 300_000;
-    await waitFor(look, { until: wished, seconds: 5, otherwise: "The follower was not told" });
+    const expected = (bytes: number) => bytes === 300_000;
+    await waitFor(look, { until: expected, seconds: 5, otherwise: "The follower was not told" });
     await second.close();
   });
 
@@ -83,15 +83,15 @@ describe("the tabs of one browser", () => {
       stage.origin.pace.bytesPerSecond = 3_000_000;
       const getting = second.evaluate(async (withWorker) => {
         const { current } = (window as unknown as PageWindow).Rivulet;
-        const response = await (withWorker ? fetch : current.fetch.bind(current))("/assets/film.bin");
+        const response = await (withWorker ? fetch : current.fetch.bind(current))("/assets/video.bin");
         const body = await response.arrayBuffer();
         const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", body));
         return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
       }, path === "/worker.html");
-      const asked = () => stage.origin.log.requests("/assets/film.bin");
-      const sent = async () => stage.origin.log.bytes("/assets/film.bin");
-      const half = (bytes: number) => bytes > FILM_BYTES / 2;
-      await waitFor(sent, { until: half, seconds: 20, otherwise: "The film did not come" });
+      const asked = () => stage.origin.log.requests("/assets/video.bin");
+      const sent = async () => stage.origin.log.bytes("/assets/video.bin");
+      const half = (bytes: number) => bytes > VIDEO_BYTES / 2;
+      await waitFor(sent, { until: half, seconds: 20, otherwise: "The video did not come" });
       // From here on nothing comes, so that what the page was given is known when the leader is closed.
       let release: () => void = () => undefined;
       stage.origin.pace.held = new Promise<void>((resolve) => {
@@ -102,13 +102,13 @@ describe("the tabs of one browser", () => {
       await lone.page.close();
       stage.origin.pace.bytesPerSecond = undefined;
       release();
-      assert.equal(await getting, stage.hashes.get("film.bin"));
+      assert.equal(await getting, stage.hashes.get("video.bin"));
       const look = () => roleOf(second);
       await waitFor(look, { until: (role) => role === "leader", seconds: 5, otherwise: "Nobody led" });
       const later = asked()
         .slice(askedByLeader)
         .map(({ range }) => Number(/^bytes=(\d+)-/.exec(range ?? "")?.[1] ?? 0));
-      assert.ok(given > FILM_BYTES / 4, `${given} bytes were given`);
+      assert.ok(given > VIDEO_BYTES / 4, `${given} bytes were given`);
       assert.ok(Math.min(...later) >= given, `after ${given} bytes, asked again from ${later}`);
       await lone.close();
     });
@@ -172,11 +172,11 @@ describe("the tabs of one browser", () => {
         return (await (await current.fetch("/assets/b.bin")).arrayBuffer()).byteLength;
       });
       assert.equal(fetched, 300_000);
-      const becomes = (page: Page, wished: string) =>
+      const becomes = (page: Page, expected: string) =>
         waitFor(() => roleOf(page), {
-          until: (role) => role === wished,
+          until: (role) => role === expected,
           seconds: 15,
-          otherwise: `Not ${wished}`,
+          otherwise: `Not ${expected}`,
         });
       await becomes(follower, "leader");
       await wake();

@@ -5,7 +5,7 @@ import { casesOf } from "../../support/full.ts";
 import { openStage, type Stage, type StageOptions } from "../../support/pages/stage.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { launchWebKit, type WebKit } from "../../support/webkit.ts";
-import { filmFiles, filmPlaylists } from "../players/support/player-page-media.ts";
+import { mediaFiles, mediaPlaylists } from "../players/support/player-page-media.ts";
 import { type PageWindow, servePage, serveWorker, text } from "./support/worker-page.ts";
 
 declare const window: PageWindow & { readonly errors: string[] };
@@ -72,7 +72,7 @@ interface Playback {
 }
 
 const PLAYBACKS: readonly Playback[] = [
-  { player: "hls.js", playlist: "stream.m3u8", media: /^film-\d+\.ts$/ },
+  { player: "hls.js", playlist: "stream.m3u8", media: /^stream-\d+\.ts$/ },
   { player: "hls.js", playlist: "segments.m3u8", media: /^(video|audio)-/ },
   { player: "Shaka Player", playlist: "segments.mpd", media: /^(video|audio)-/ },
   { player: "dash.js", playlist: "segments.mpd", media: /^(video|audio)-/ },
@@ -181,8 +181,8 @@ describe("WebKit", { timeout: 600_000 }, () => {
 
   for (const { player, playlist, media } of casesOf(PLAYBACKS))
     it(`plays ${playlist} with ${player}, whose segments come through Rivulet once`, async (context) => {
-      const stage = await site(context, { sizes: {}, files: filmFiles() });
-      for (const [name, body] of Object.entries(filmPlaylists())) servePage(stage, `/assets/${name}`, body);
+      const stage = await site(context, { sizes: {}, files: mediaFiles() });
+      for (const [name, body] of Object.entries(mediaPlaylists())) servePage(stage, `/assets/${name}`, body);
       const { script, play } = PLAYERS[player];
       stage.origin.files.set(
         "/player.js",
@@ -204,7 +204,7 @@ describe("WebKit", { timeout: 600_000 }, () => {
         seconds: 60,
       });
       assert.deepEqual(errors, []);
-      const segments = Object.entries(filmFiles()).filter(([name]) => media.test(name));
+      const segments = Object.entries(mediaFiles()).filter(([name]) => media.test(name));
       const totalBytes = segments.reduce((sum, [, { length }]) => sum + length, 0);
       await waitFor(originBytes, { until: (bytes) => bytes === totalBytes });
       for (const [name, { length }] of segments)

@@ -14,12 +14,12 @@ import {
   workerTag,
 } from "./support/worker-page.ts";
 
-const PICTURE = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!--${"~".repeat(90_000)}--></svg>`;
-/** What a page shows: a marked picture, an ordinary one, and a file that its script asks for. */
+const IMAGE = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!--${"~".repeat(90_000)}--></svg>`;
+/** What a page shows: a marked image, an ordinary one, and a file that its script asks for. */
 const BODY =
   '<img id="marked" data-rivulet="/assets/front.svg" alt=""><img id="plain" src="/assets/front.svg" alt="">';
 
-/** Waits until both pictures are shown; the hash of what the script gets. */
+/** Waits until both images are shown; the hash of what the script gets. */
 async function shown(page: Page): Promise<string> {
   await page.waitForFunction(
     () => [...document.images].every((image) => image.naturalWidth === 3) && document.images.length === 2,
@@ -31,7 +31,7 @@ async function shown(page: Page): Promise<string> {
 describe("a page is as without Rivulet", () => {
   let stage: Stage;
   before(async () => {
-    const files = { "front.svg": new TextEncoder().encode(PICTURE) };
+    const files = { "front.svg": new TextEncoder().encode(IMAGE) };
     stage = await openStage({ sizes: { "a.bin": 200_000 }, files });
     await serveWorker(stage);
     servePage(stage, "/shown.html", workerTag(stage) + BODY);
@@ -93,7 +93,7 @@ describe("a page is as without Rivulet", () => {
       assert.equal(await isMade(), true);
       stage.origin.faults.set("/rivulet.json", { status: 404 });
       await viewer.page.reload();
-      await waitFor(isMade, { until: (is) => !is, seconds: 20, otherwise: "The worker answers still" });
+      await waitFor(isMade, { until: (is) => !is, seconds: 20, otherwise: "The worker still responds" });
       stage.origin.faults.clear();
       await viewer.close();
     },
@@ -129,7 +129,7 @@ describe("a page is as without Rivulet", () => {
     await viewer.close();
   });
 
-  it("under a strict content policy, without a word on the console, and with peers and panel", async () => {
+  it("under a strict CSP, without a word on the console, and with peers and panel", async () => {
     const policy =
       `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; worker-src 'self'; ` +
       `connect-src 'self' ${stage.signalUrl}; base-uri 'none'; require-trusted-types-for 'script'`;

@@ -110,7 +110,7 @@ class Showing {
   }
 }
 
-const film = {
+const playback = {
   async enter(options: RivuletOptions): Promise<void> {
     window.Rivulet = { current: new Rivulet(options) };
     await window.Rivulet.current.ready;
@@ -130,6 +130,6 @@ const film = {
   },
 };
 
-export type HlsFilm = typeof film;
+export type HlsPlayback = typeof playback;
 
-Object.assign(window, { film });
+Object.assign(window, { playback });

@@ -1,11 +1,11 @@
-import { filmFiles } from "./player-page-media.ts";
+import { mediaFiles } from "./player-page-media.ts";
 
 /** Playing time of one segment, s. */
 export const SEGMENT_SECONDS = 2;
 
-/** The film's MPEG-TS segments as they are on disk; a longer film begins again after the last. */
-const parts = Object.entries(filmFiles())
-  .filter(([name]) => /^film-\d+\.ts$/.test(name))
+/** The video's MPEG-TS segments as they are on disk; a longer video begins again after the last. */
+const parts = Object.entries(mediaFiles())
+  .filter(([name]) => /^stream-\d+\.ts$/.test(name))
   .map(([, bytes]) => bytes);
 
 const PACKET_BYTES = 188;
@@ -13,7 +13,7 @@ const PACKET_BYTES = 188;
 const NULL_PACKET = [0x47, 0x1f, 0xff, 0x10];
 
 /**
- * Segment `number` of a film that goes on and on, with as much stuffing as it takes to have `leastBytes`. No two numbers
+ * Segment `number` of a video that goes on and on, with as much stuffing as it takes to have `leastBytes`. No two numbers
  * give the same bytes, so that none of them is known by another's hash.
  */
 export function tsSegment(number: number, leastBytes = 0): Uint8Array {
@@ -30,7 +30,7 @@ export function tsSegment(number: number, leastBytes = 0): Uint8Array {
   return segment;
 }
 
-/** The playlist of segments `first` and following of such a film, by their URLs. */
+/** The playlist of segments `first` and following of such a video, by their URLs. */
 export function tsPlaylist(
   urls: readonly string[],
   { first = 0, ended = true }: { readonly first?: number; readonly ended?: boolean } = {},

@@ -7,7 +7,7 @@ import { bundlePage } from "../../../support/pages/bundle-page.ts";
 import { openStage, type Stage, type StageOptions, type Viewer } from "../../../support/pages/stage.ts";
 import type { HandedSegment } from "../../../support/video/page/hash-segments.ts";
 import { waitFor } from "../../../support/wait-for.ts";
-import type { HlsFilm, ShowingOptions, ShowingReport } from "./hls-page.ts";
+import type { HlsPlayback, ShowingOptions, ShowingReport } from "./hls-page.ts";
 
 export interface HlsStageOptions extends Omit<StageOptions, "sizes" | "files"> {
   /** Where the package of hls.js is, when it is not the project's own. */
@@ -20,7 +20,7 @@ export interface HlsStageOptions extends Omit<StageOptions, "sizes" | "files"> {
   readonly playlists?: Readonly<Record<string, string>>;
 }
 
-/** A site with films for hls.js. */
+/** A site with videos for hls.js. */
 export interface HlsStage extends Stage {
   readonly media: Readonly<Record<string, Uint8Array>>;
   /** Puts a text where the origin serves it. */
@@ -31,12 +31,12 @@ export interface HlsStage extends Stage {
 
 const HLS = new URL("../../../../node_modules/hls.js/", import.meta.url);
 
-interface FilmWindow {
-  readonly film: HlsFilm;
+interface PlayerWindow {
+  readonly playback: HlsPlayback;
   readonly showing: { report(): ShowingReport };
 }
 
-declare const window: FilmWindow;
+declare const window: PlayerWindow;
 
 export async function openHlsStage(options: HlsStageOptions): Promise<HlsStage> {
   const { hls = HLS, media = {}, sizes = {}, playlists = {}, ...rest } = options;
@@ -44,11 +44,11 @@ export async function openHlsStage(options: HlsStageOptions): Promise<HlsStage> 
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
   for (const [name, text] of Object.entries(playlists)) put(`/assets/${name}`, text);
   stage.origin.files.set("/hls.min.js", readFileSync(new URL("dist/hls.min.js", hls)));
-  put("/film.js", await bundlePage(new URL("hls-page.ts", import.meta.url), BUILT));
+  put("/video.js", await bundlePage(new URL("hls-page.ts", import.meta.url), BUILT));
   put(
-    "/film.html",
-    `<!doctype html><meta charset="utf-8"><title>film</title><link rel="icon" href="data:,">
-<script src="/hls.min.js"></script><script type="module" src="/film.js"></script>`,
+    "/video.html",
+    `<!doctype html><meta charset="utf-8"><title>video</title><link rel="icon" href="data:,">
+<script src="/hls.min.js"></script><script type="module" src="/video.js"></script>`,
   );
   const viewers: Viewer[] = [];
   return {
@@ -79,7 +79,7 @@ export async function openViewer(
   stage: HlsStage,
   { prepare, ...options }: ViewerOptions = {},
 ): Promise<Viewer> {
-  const viewer = await stage.open("/film.html", prepare);
+  const viewer = await stage.open("/video.html", prepare);
   await enter(stage, viewer, options);
   return viewer;
 }
@@ -87,13 +87,13 @@ export async function openViewer(
 /** Makes the page's Rivulet: for a page that was loaded again. */
 export async function enter(stage: HlsStage, viewer: Viewer, options: Partial<RivuletOptions> = {}) {
   const given = { signal: stage.signalUrl, manifest: "/rivulet.json", ...options };
-  await viewer.page.evaluate((given) => window.film.enter(given), given);
+  await viewer.page.evaluate((given) => window.playback.enter(given), given);
 }
 
-/** Opens a film in a new player, at a path below `/assets/` unless it begins with a slash. */
+/** Opens a video in a new player, at a path below `/assets/` unless it begins with a slash. */
 export async function show(viewer: Viewer, playlist: string, options: ShowingOptions = {}): Promise<void> {
   const path = playlist.startsWith("/") ? playlist : `/assets/${playlist}`;
-  await viewer.page.evaluate((path, options) => window.film.start(path, options), path, options);
+  await viewer.page.evaluate((path, options) => window.playback.start(path, options), path, options);
 }
 
 export function report(viewer: Viewer): Promise<ShowingReport> {
@@ -106,10 +106,10 @@ export function waitForReport(
   until: (report: ShowingReport) => boolean,
   seconds = 30,
 ): Promise<ShowingReport> {
-  return waitFor(() => report(viewer), { until, seconds, otherwise: "Not as wished" });
+  return waitFor(() => report(viewer), { until, seconds, otherwise: "Not as expected" });
 }
 
-/** Plays a film to its end. */
+/** Plays a video to its end. */
 export async function playThrough(
   viewer: Viewer,
   playlist: string,
@@ -119,21 +119,21 @@ export async function playThrough(
   return waitForReport(viewer, ({ ended, errors }) => ended || errors.length > 0);
 }
 
-/** Opens a film, waits until the player has all of it, and closes it again; what it loaded stays with Rivulet. */
+/** Opens a video, waits until the player has all of it, and closes it again; what it loaded stays with Rivulet. */
 export async function loadThrough(
   viewer: Viewer,
   playlist: string,
   { seconds, ...options }: ShowingOptions & { readonly seconds: number },
 ): Promise<ShowingReport> {
   await show(viewer, playlist, options);
-  // Its last picture ends a little before its sound does, or after. A level is there once it plays.
+  // Its last frame ends a little before its audio does, or after. A level is there once it plays.
   const loaded = await waitForReport(
     viewer,
     ({ bufferedTo, levels, errors }) =>
       (bufferedTo > seconds - 0.2 && levels.length > 0) || errors.length > 0,
   );
   assert.deepEqual(loaded.errors, []);
-  await viewer.page.evaluate(() => window.film.leave());
+  await viewer.page.evaluate(() => window.playback.leave());
   return loaded;
 }
 

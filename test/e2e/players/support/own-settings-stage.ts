@@ -2,13 +2,13 @@ import { readFileSync } from "node:fs";
 import type { RivuletStats } from "#sdk/index.ts";
 import { openStage, type Viewer } from "../../../support/pages/stage.ts";
 import { stats } from "../../../support/pages/visit.ts";
-import { filmFiles, filmPlaylists } from "./player-page-media.ts";
+import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
 
 /** How a page makes each player. */
 const PLAYERS = {
   hls: {
     script: "hls.js/dist/hls.min.js",
-    film: "segments.m3u8",
+    source: "segments.m3u8",
     tags: '<script src="/sdk/rivulet-hls.js"></script>',
     make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
       ${prepare}
@@ -17,12 +17,12 @@ const PLAYERS = {
         if (details !== Hls.ErrorDetails.BUFFER_STALLED_ERROR) errors.push(details + ": " + error);
       });
       ${setup}
-      player.loadSource(film);
+      player.loadSource(source);
       player.attachMedia(video);`,
   },
   shaka: {
     script: "shaka-player/dist/shaka-player.compiled.js",
-    film: "segments.m3u8",
+    source: "segments.m3u8",
     tags: "",
     make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
       const { rivuletShaka } = await import("/sdk/shaka.js");
@@ -33,12 +33,12 @@ const PLAYERS = {
       ${prepare}
       rivuletShaka(player, Rivulet.current);
       ${setup}
-      // The picture begins at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments at once.
-      await player.load(film, 0.1);`,
+      // The first frame is at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments immediately.
+      await player.load(source, 0.1);`,
   },
   dash: {
     script: "dashjs/dist/modern/umd/dash.all.min.js",
-    film: "segments.mpd",
+    source: "segments.mpd",
     tags: "",
     make: ({ settings = "{}", prepare = "", setup = "" }: OwnCode) => `
       const { rivuletDash } = await import("/sdk/dash.js");
@@ -48,7 +48,7 @@ const PLAYERS = {
       player.updateSettings({ debug: { logLevel: 0 }, streaming: ${settings} });
       player.on("error", ({ error }) => errors.push("error " + error.code));
       ${setup}
-      player.initialize(video, film, false);`,
+      player.initialize(video, source, false);`,
   },
 };
 
@@ -59,13 +59,13 @@ export interface OwnCode {
   readonly settings?: string;
   /** What it does before Rivulet comes to the player. */
   readonly prepare?: string;
-  /** What it does with the `player` before that is given the film. */
+  /** What it does with the `player` before that is given the video. */
   readonly setup?: string;
   /** Where the package of the player is, when it is not the project's own. */
   readonly folder?: URL;
 }
 
-/** A request for a part of the film, as the origin had it. */
+/** A request for a part of the video, as the origin had it. */
 export interface AskedSegment {
   readonly url: string;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
@@ -85,11 +85,11 @@ declare const window: Window & { readonly watched: Promise<Pick<Watched, "ended"
 
 const MODULES = new URL("../../../../node_modules/", import.meta.url);
 
-/** A site whose pages set their players up in ways of their own, and one viewer who has the film and stays. */
+/** A site whose pages set their players up in ways of their own, and one viewer who has the video and stays. */
 export async function openOwnSettingsStage() {
-  const stage = await openStage({ sizes: {}, files: filmFiles(), latencyMs: 20 });
+  const stage = await openStage({ sizes: {}, files: mediaFiles(), latencyMs: 20 });
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
-  for (const [name, text] of Object.entries(filmPlaylists())) put(`/assets/${name}`, text);
+  for (const [name, text] of Object.entries(mediaPlaylists())) put(`/assets/${name}`, text);
   const asked: AskedSegment[] = [];
   stage.origin.server.on("request", ({ url = "", method, headers }) => {
     if (method === "GET" && /^\/assets\/.*\.(m4s|mp4)/.test(url)) asked.push({ url, headers });
@@ -97,7 +97,7 @@ export async function openOwnSettingsStage() {
   let pages = 0;
 
   const open = async (kind: PlayerKind, own: OwnCode, { afterPeers = true } = {}): Promise<Viewer> => {
-    const { script, film, tags, make } = PLAYERS[kind];
+    const { script, source, tags, make } = PLAYERS[kind];
     const [, file = ""] = /^[^/]+\/(.*)/.exec(script) ?? [];
     const path = `/${kind}-${++pages}`;
     stage.origin.files.set(
@@ -106,13 +106,13 @@ export async function openOwnSettingsStage() {
     );
     put(
       `${path}.html`,
-      `<!doctype html><meta charset="utf-8"><title>film</title><link rel="icon" href="data:,">
+      `<!doctype html><meta charset="utf-8"><title>video</title><link rel="icon" href="data:,">
 <script src="${path}.js"></script>
 <script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"></script>${tags}
 <video muted></video>
 <script type="module">
 const video = document.querySelector("video");
-const film = "/assets/${film}";
+const source = "/assets/${source}";
 const errors = [];
 const heard = [];
 const pause = () => new Promise((resolve) => setTimeout(resolve, 50));
@@ -121,7 +121,7 @@ window.watched = (async () => {
   await Rivulet.current.ready;
   while (${afterPeers} && Rivulet.current.stats.peers.length === 0) await pause();
   ${make(own)}
-  // At four times the speed a segment is due too soon to wait for a peer, so the film is loaded first.
+  // At four times the speed a segment is due too soon to wait for a peer, so the video is loaded first.
   while (!isLoaded() && errors.length === 0) await pause();
   video.playbackRate = 4;
   video.play();
@@ -140,7 +140,7 @@ window.watched = (async () => {
 
   return {
     close: () => stage.close(),
-    /** Has a new viewer watch the film to its end. */
+    /** Has a new viewer watch the video to its end. */
     async watch(kind: PlayerKind, own: OwnCode): Promise<Watched> {
       asked.length = 0;
       const viewer = await open(kind, own);

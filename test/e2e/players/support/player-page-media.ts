@@ -45,11 +45,11 @@ const streamPlaylist = new TextDecoder().decode(read("film.m3u8"));
 const SEGMENT_SECONDS = 2;
 
 /** The files that a manifest of Rivulet's lists, by name. */
-export function filmFiles(): Record<string, Uint8Array> {
+export function mediaFiles(): Record<string, Uint8Array> {
   const files: Record<string, Uint8Array> = {
     "video.mp4": video.bytes,
     "audio.mp4": audio.bytes,
-    "film.ts": stream,
+    "stream.ts": stream,
   };
   for (const [name, track] of Object.entries({ video, audio })) {
     files[`${name}-head.mp4`] = track.cut(track.head);
@@ -58,13 +58,13 @@ export function filmFiles(): Record<string, Uint8Array> {
     });
   }
   streamParts().forEach(({ start, end }, i) => {
-    files[`film-${i + 1}.ts`] = stream.slice(start, end);
+    files[`stream-${i + 1}.ts`] = stream.slice(start, end);
   });
   return files;
 }
 
-/** One film in the forms that players know, by the name of the playlist or manifest. */
-export function filmPlaylists(): Record<string, string> {
+/** One video in the forms that players know, by the name of the playlist or manifest. */
+export function mediaPlaylists(): Record<string, string> {
   return {
     "segments.mpd": mpd((name) => {
       const template = `initialization="${name}-head.mp4" media="${name}-$Number$.m4s" startNumber="1"`;
@@ -82,9 +82,9 @@ export function filmPlaylists(): Record<string, string> {
     "ranges-audio.m3u8": playlist(`"audio.mp4",${quotedRange(audio.head)}`, ranges("audio.mp4", audio)),
     "stream.m3u8": playlist(
       undefined,
-      streamParts().map((_, i) => `film-${i + 1}.ts`),
+      streamParts().map((_, i) => `stream-${i + 1}.ts`),
     ),
-    "stream-ranges.m3u8": streamPlaylist.replaceAll("film.mpegts", "film.ts"),
+    "stream-ranges.m3u8": streamPlaylist.replaceAll("film.mpegts", "stream.ts"),
   };
 }
 

@@ -1,14 +1,14 @@
 // What the pages of all players share. It runs in the page.
 import type { Rivulet } from "#sdk/index.ts";
-import type { FilmPage, Loaded, PlayOptions } from "./player-page.ts";
+import type { Loaded, PlaybackApi, PlayOptions } from "./player-page.ts";
 
 declare const window: Window & {
   readonly Rivulet: { readonly current?: Rivulet };
-  film: FilmPage;
+  playback: PlaybackApi;
 };
 
-/** A player that was made for one film. */
-export interface PageFilm {
+/** A player that was made for one video. */
+export interface PlayerState {
   readonly video: HTMLVideoElement;
   readonly errors: string[];
   readonly loads: Loaded[];
@@ -18,10 +18,10 @@ export interface PageFilm {
 export type MakePlayer = (
   playlist: string,
   rivulet: Rivulet | undefined,
-  film: PageFilm,
+  state: PlayerState,
 ) => Promise<() => Promise<void>>;
 
-/** Leaves `window.film` for the tests. */
+/** Leaves `window.playback` for the tests. */
 export function servePlayer(makePlayer: MakePlayer): void {
   const open = async (playlist: string, { withRivulet = true, rate = 1 }: PlayOptions) => {
     const { current } = window.Rivulet;
@@ -30,22 +30,22 @@ export function servePlayer(makePlayer: MakePlayer): void {
     const video = document.createElement("video");
     video.muted = true;
     document.body.append(video);
-    const film: PageFilm = { video, errors: [], loads: [] };
-    video.addEventListener("error", () => film.errors.push(`element: ${video.error?.message}`));
+    const state: PlayerState = { video, errors: [], loads: [] };
+    video.addEventListener("error", () => state.errors.push(`element: ${video.error?.message}`));
     video.addEventListener("loadeddata", () => {
       video.playbackRate = rate;
-      video.play().catch((error: unknown) => film.errors.push(String(error)));
+      video.play().catch((error: unknown) => state.errors.push(String(error)));
     });
-    const stop = await makePlayer(playlist, withRivulet ? current : undefined, film);
-    return { film, stop };
+    const stop = await makePlayer(playlist, withRivulet ? current : undefined, state);
+    return { state, stop };
   };
   let started: { readonly stop: () => Promise<void> } | undefined;
-  window.film = {
+  window.playback = {
     async play(playlist, options) {
-      const { film } = await open(playlist, options);
-      const { video, errors, loads } = film;
+      const { state } = await open(playlist, options);
+      const { video, errors, loads } = state;
       // A player that takes a busy machine for a stall pauses and plays to break it, and may be left paused with all of
-      // the film in its buffer: a viewer presses play.
+      // the video in its buffer: a viewer presses play.
       video.addEventListener("pause", () => {
         if (!video.ended) video.play().catch(() => undefined);
       });

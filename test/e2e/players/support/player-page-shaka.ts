@@ -15,7 +15,7 @@ servePlayer(async (playlist, rivulet, { video, errors, loads }) => {
     loads.push(await loaded(uri, originalRequest.headers.Range, data as BufferSource));
   });
   const detach = rivulet && rivuletShaka(player, rivulet);
-  // The picture begins at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments at once.
+  // The first frame is at 0.08 s. Before that Shaka may empty its buffer, and then needs all segments immediately.
   await player.load(playlist, 0.1).catch((error: unknown) => errors.push(`load: ${JSON.stringify(error)}`));
   return async () => {
     detach?.();

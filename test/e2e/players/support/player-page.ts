@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import type { Page } from "puppeteer-core";
 import { bundlePage } from "../../../support/pages/bundle-page.ts";
 import { openStage, type Stage, type StageOptions, type Viewer } from "../../../support/pages/stage.ts";
-import { filmFiles, filmPlaylists } from "./player-page-media.ts";
+import { mediaFiles, mediaPlaylists } from "./player-page-media.ts";
 
 export type PlayerName = "shaka" | "dash";
 
@@ -14,8 +14,8 @@ const BUILDS: Readonly<Record<PlayerName, string>> = {
   dash: "dist/modern/umd/dash.all.min.js",
 };
 
-/** A film's stage, and its files as they are at the origin. */
-export interface FilmStage extends Stage {
+/** A video's stage, and its files as they are at the origin. */
+export interface PlayerStage extends Stage {
   readonly media: Readonly<Record<string, Uint8Array>>;
 }
 
@@ -27,7 +27,7 @@ export interface Loaded {
   readonly sha256: string;
 }
 
-/** How a film was played. */
+/** How a video was played. */
 export interface Played {
   readonly ended: boolean;
   readonly currentTime: number;
@@ -44,8 +44,8 @@ export interface PlayOptions {
 }
 
 /** What the pages leave on their `window` for the tests. */
-export interface FilmPage {
-  /** Plays a film to its end in a new player, or to an error. */
+export interface PlaybackApi {
+  /** Plays a video to its end in a new player, or to an error. */
   play(playlist: string, options: PlayOptions): Promise<Played>;
   /** Makes a new player and starts it. */
   start(playlist: string, options: PlayOptions): Promise<void>;
@@ -54,65 +54,65 @@ export interface FilmPage {
   stop(): Promise<void>;
 }
 
-declare const window: { readonly film: FilmPage };
+declare const window: { readonly playback: PlaybackApi };
 
 /** `folder`: where the player's package is. */
-export async function openFilmStage(
+export async function openPlayerStage(
   player: PlayerName,
   folder: URL,
   options: Omit<StageOptions, "sizes" | "files"> = {},
-): Promise<FilmStage> {
-  const media = filmFiles();
+): Promise<PlayerStage> {
+  const media = mediaFiles();
   const stage = await openStage({ sizes: {}, files: media, ...options });
   const put = (path: string, text: string) => stage.origin.files.set(path, new TextEncoder().encode(text));
   // Not in the manifest, as a stream's own are not.
-  for (const [name, text] of Object.entries(filmPlaylists())) put(`/assets/${name}`, text);
+  for (const [name, text] of Object.entries(mediaPlaylists())) put(`/assets/${name}`, text);
   stage.origin.files.set("/player.js", readFileSync(new URL(BUILDS[player], folder)));
   // The integration itself is the built one.
   const built = { [`#sdk/players/${player}.ts`]: `/sdk/${player}.js` };
-  put("/film.js", await bundlePage(new URL(`player-page-${player}.ts`, import.meta.url), built));
-  put("/film.html", filmPage(stage.signalUrl));
+  put("/video.js", await bundlePage(new URL(`player-page-${player}.ts`, import.meta.url), built));
+  put("/video.html", playerPage(stage.signalUrl));
   return { ...stage, media };
 }
 
-function filmPage(signalUrl: string): string {
-  return `<!doctype html><meta charset="utf-8"><title>film</title><link rel="icon" href="data:,">
+function playerPage(signalUrl: string): string {
+  return `<!doctype html><meta charset="utf-8"><title>video</title><link rel="icon" href="data:,">
 <script src="/player.js"></script>
 <script src="/sdk/rivulet.js" data-signal="${signalUrl}" data-manifest="/rivulet.json"></script>
-<script type="module" src="/film.js"></script>`;
+<script type="module" src="/video.js"></script>`;
 }
 
-export function openFilm(stage: Stage, prepare?: (page: Page) => Promise<void>): Promise<Viewer> {
-  return stage.open("/film.html", prepare);
+export function openPlayer(stage: Stage, prepare?: (page: Page) => Promise<void>): Promise<Viewer> {
+  return stage.open("/video.html", prepare);
 }
 
 export function play(viewer: Viewer, playlist: string, options: PlayOptions = {}): Promise<Played> {
   return viewer.page.evaluate(
-    (playlist, options) => window.film.play(`/assets/${playlist}`, options),
+    (playlist, options) => window.playback.play(`/assets/${playlist}`, options),
     playlist,
     options,
   );
 }
 
-/** Starts a film, without waiting for more than its first bytes. */
+/** Starts a video, without waiting for more than its first bytes. */
 export function start(viewer: Viewer, playlist: string, options: PlayOptions = {}): Promise<void> {
   return viewer.page.evaluate(
-    (playlist, options) => window.film.start(`/assets/${playlist}`, options),
+    (playlist, options) => window.playback.start(`/assets/${playlist}`, options),
     playlist,
     options,
   );
 }
 
 export function seek(viewer: Viewer, seconds: number): Promise<void> {
-  return viewer.page.evaluate((seconds) => window.film.seek(seconds), seconds);
+  return viewer.page.evaluate((seconds) => window.playback.seek(seconds), seconds);
 }
 
 export function stop(viewer: Viewer): Promise<void> {
-  return viewer.page.evaluate(() => window.film.stop());
+  return viewer.page.evaluate(() => window.playback.stop());
 }
 
 /** It played to its end, and every byte that the player was given is the origin's. */
-export function assertPlayed(stage: FilmStage, played: Played): void {
+export function assertPlayed(stage: PlayerStage, played: Played): void {
   assert.deepEqual(played.errors, []);
   assert.ok(played.ended, `stopped at ${played.currentTime} of ${played.duration} s`);
   assert.ok(played.loads.length > 0);
@@ -126,7 +126,7 @@ export function assertPlayed(stage: FilmStage, played: Played): void {
   }
 }
 
-/** What left the origin of the film itself, bytes: not of its playlists, whatever was asked for. */
-export function filmBytesSent(stage: FilmStage): number {
+/** What left the origin of the video itself, bytes: not of its playlists, whatever was asked for. */
+export function mediaBytesSent(stage: PlayerStage): number {
   return Object.keys(stage.media).reduce((sum, name) => sum + stage.origin.log.bytes(`/assets/${name}`), 0);
 }

@@ -5,12 +5,12 @@ import { flipBits } from "../../../support/pages/misbehaving-peer.ts";
 import { listen, stats, waitForStats } from "../../../support/pages/visit.ts";
 import {
   assertPlayed,
-  type FilmStage,
-  filmBytesSent,
-  openFilm,
-  openFilmStage,
+  mediaBytesSent,
+  openPlayer,
+  openPlayerStage,
   type Played,
   type PlayerName,
+  type PlayerStage,
   play,
   seek,
   start,
@@ -19,16 +19,16 @@ import {
 
 /** A viewer whose own experience is not the point of a test. */
 const HASTY = { rate: 4 };
-/** One who leaves peers the time that they have while a film plays; a second of it is half a second. */
+/** One who leaves peers the time that they have while a video plays; a second of it is half a second. */
 const WATCHING = { rate: 2 };
-/** The last segment of the film as a file of its own, and as a part of one. */
-const LAST_SEGMENT = /(video-4\.m4s|film-4\.ts)$/;
+/** The last segment of the video as a file of its own, and as a part of one. */
+const LAST_SEGMENT = /(video-4\.m4s|stream-4\.ts)$/;
 
 /**
  * The tests that every player integration must pass. Its package is in `folder`. Tests that are not about
  * formats use the first playlist, and only that one is played without `--full`.
  */
-export function tryPlayer(
+export function testPlayer(
   player: PlayerName,
   folder: URL,
   playlists: Readonly<Record<string, string>>,
@@ -36,11 +36,11 @@ export function tryPlayer(
   const [anyPlaylist = ""] = Object.values(playlists);
   const withStage =
     (
-      options: Parameters<typeof openFilmStage>[2],
-      run: (stage: FilmStage, t: TestContext) => Promise<void>,
+      options: Parameters<typeof openPlayerStage>[2],
+      run: (stage: PlayerStage, t: TestContext) => Promise<void>,
     ) =>
     async (t: TestContext) => {
-      const stage = await openFilmStage(player, folder, options);
+      const stage = await openPlayerStage(player, folder, options);
       try {
         await run(stage, t);
       } finally {
@@ -48,19 +48,19 @@ export function tryPlayer(
       }
     };
 
-  for (const [form, playlist] of casesOf(Object.entries(playlists))) {
+  for (const [format, playlist] of casesOf(Object.entries(playlists))) {
     it(
-      `plays ${form} to its end, most of it from another viewer`,
+      `plays ${format} to its end, most of it from another viewer`,
       withStage({}, async (stage, t) => {
-        const first = await openFilm(stage);
+        const first = await openPlayer(stage);
         assertPlayed(stage, await play(first, playlist, HASTY));
-        const bytes = filmBytesSent(stage);
+        const bytes = mediaBytesSent(stage);
         stage.origin.log.reset();
-        const second = await openFilm(stage);
+        const second = await openPlayer(stage);
         await waitForStats(second, ({ peers }) => peers.length === 1);
         assertPlayed(stage, await play(second, playlist, WATCHING));
         const { peerBytes } = await stats(second);
-        const again = filmBytesSent(stage);
+        const again = mediaBytesSent(stage);
         t.diagnostic(`${peerBytes} bytes from the peer; the origin sent ${bytes}, then ${again}`);
         assert.ok(peerBytes > 0);
         // Nobody can wait for a peer with what playback starts with; the rest is not asked of the origin again.
@@ -77,21 +77,21 @@ export function tryPlayer(
   fullTest(
     "plays without a signaling server, and costs the origin one copy",
     withStage({ signaling: false }, async (stage) => {
-      const viewer = await openFilm(stage);
+      const viewer = await openPlayer(stage);
       const played = await play(viewer, anyPlaylist, HASTY);
       assertPlayed(stage, played);
       // A player may ask for a segment again, and the origin is not.
       const once = new Map(played.loads.map((load) => [`${load.url} ${load.range}`, load]));
-      assert.equal(filmBytesSent(stage), bytesOf({ ...played, loads: [...once.values()] }));
+      assert.equal(mediaBytesSent(stage), bytesOf({ ...played, loads: [...once.values()] }));
     }),
   );
 
   fullTest(
-    "plays the right picture beside a peer that flips bits",
+    "plays the right bytes beside a peer that flips bits",
     withStage({}, async (stage) => {
-      const liar = await openFilm(stage, flipBits);
+      const liar = await openPlayer(stage, flipBits);
       assertPlayed(stage, await play(liar, anyPlaylist, HASTY));
-      const viewer = await openFilm(stage);
+      const viewer = await openPlayer(stage);
       const banned = await listen(viewer, "peer-banned");
       await waitForStats(viewer, ({ peers }) => peers.length === 1);
       assertPlayed(stage, await play(viewer, anyPlaylist, WATCHING));
@@ -105,7 +105,7 @@ export function tryPlayer(
   fullTest(
     "leaves a second player on the page alone",
     withStage({ signaling: false }, async (stage) => {
-      const viewer = await openFilm(stage);
+      const viewer = await openPlayer(stage);
       const [mine, other] = await Promise.all([
         play(viewer, anyPlaylist, HASTY),
         play(viewer, anyPlaylist, { ...HASTY, withRivulet: false }),
@@ -113,16 +113,16 @@ export function tryPlayer(
       assertPlayed(stage, mine);
       assertPlayed(stage, other);
       const { originBytes, peerBytes, storeBytes } = await stats(viewer);
-      assert.equal(originBytes + peerBytes + storeBytes, bytesOf(mine), "one film came through Rivulet");
+      assert.equal(originBytes + peerBytes + storeBytes, bytesOf(mine), "one video came through Rivulet");
     }),
   );
 
   fullTest(
-    "asks again, by the player's own rules, for a segment that the origin did not have at first",
+    "retries, by the player's own rules, a segment that the origin did not have at first",
     withStage({ signaling: false }, async (stage) => {
       const path = "/assets/video-3.m4s";
       stage.origin.faults.set(path, { status: 404, times: 1 });
-      const viewer = await openFilm(stage);
+      const viewer = await openPlayer(stage);
       assertPlayed(stage, await play(viewer, "segments.mpd", HASTY));
       const statuses = stage.origin.log.requests(path).map(({ status }) => status);
       assert.deepEqual(statuses, [404, 200]);
@@ -132,7 +132,7 @@ export function tryPlayer(
   fullTest(
     "leaves no request behind when it is stopped, even in the middle of a seek",
     withStage({ signaling: false }, async (stage) => {
-      const viewer = await openFilm(stage);
+      const viewer = await openPlayer(stage);
       stage.origin.pace.bytesPerSecond = 50_000;
       await start(viewer, anyPlaylist);
       await seek(viewer, 5);

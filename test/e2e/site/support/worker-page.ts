@@ -25,7 +25,7 @@ export interface PageWindow {
   };
 }
 
-/** An answer as a page got it. */
+/** A response as a page got it. */
 export interface Got {
   readonly status: number;
   readonly type: string | null;
@@ -54,7 +54,7 @@ export function servePage(stage: Stage, path: string, html: string): void {
   stage.origin.files.set(path, new TextEncoder().encode(html));
 }
 
-/** Waits until the worker answers what this page asks for, or will not. */
+/** Waits until the worker handles this page's requests, or will not. */
 export function controlled(page: Page): Promise<boolean> {
   return page.evaluate(() => (window as unknown as PageWindow).Rivulet.controlled);
 }
@@ -109,7 +109,7 @@ export function text(body: string): Uint8Array {
 }
 
 /** Large enough for peers to be asked for it. */
-export function picture(width: number): Uint8Array {
+export function svgImage(width: number): Uint8Array {
   return text(
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="1"><!--${"~".repeat(90_000)}--></svg>`,
   );
