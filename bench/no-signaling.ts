@@ -3,8 +3,8 @@ import { parseArgs } from "node:util";
 import { blankPage, openStage } from "../test/support/pages/stage.ts";
 import { startSilentServer } from "../test/support/silent-server.ts";
 import { Pace } from "../test/support/test-origin-pace.ts";
-import { readArguments, wholeNumber } from "./support/arguments.ts";
-import { figure, medianAndRange, printTable } from "./support/figures.ts";
+import { positiveInteger, readArguments } from "./support/arguments.ts";
+import { medianAndRange, metric, printTable } from "./support/results.ts";
 import { inTurn } from "./support/turns.ts";
 
 const USAGE = "npm run bench -- no-signaling [ROUNDS]: three rounds, unless another number is given.";
@@ -26,7 +26,7 @@ Promise.all(names.map(async (name) => (await get("/assets/" + name)).arrayBuffer
 </script>`;
 
 const rounds = readArguments(
-  () => wholeNumber(parseArgs({ allowPositionals: true }).positionals[0] ?? "3"),
+  () => positiveInteger(parseArgs({ allowPositionals: true }).positionals[0] ?? "3"),
   USAGE,
 );
 
@@ -60,5 +60,5 @@ printTable(
   KINDS.map((kind) => [kind, medianAndRange(timesMs[kind], 0), medianAndRange(ratios(kind))]),
 );
 console.log(
-  JSON.stringify({ ...figure("downRatio", ratios("down")), ...figure("silentRatio", ratios("silent")) }),
+  JSON.stringify({ ...metric("downRatio", ratios("down")), ...metric("silentRatio", ratios("silent")) }),
 );
