@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { count, formatRate, formatRemaining, ratioOf } from "#demo/src/share/figures.ts";
+import { count, formatRate, formatRemaining, ratioOf } from "#demo/src/share/format.ts";
 import { Roster } from "#demo/src/share/parts/roster.ts";
 import { troubleOf } from "#demo/src/share/parts/trouble-words.ts";
 import { LOOKING_IS_LONG_MS, receiverWords, tabTitle } from "#demo/src/share/receiver/receiver-words.ts";

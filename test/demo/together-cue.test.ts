@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { ClockOffset } from "#demo/src/together/film/clock-offset.ts";
-import { readCue, secondsAt } from "#demo/src/together/film/cue.ts";
-import { type CueRoom, SharedCue, START_DELAY_MS } from "#demo/src/together/film/shared-cue.ts";
+import { ClockOffset } from "#demo/src/together/video/clock-offset.ts";
+import { readCue, secondsAt } from "#demo/src/together/video/cue.ts";
+import { type CueRoom, SharedCue, START_DELAY_MS } from "#demo/src/together/video/shared-cue.ts";
 
 const HOUR_MS = 3_600_000;
 const DELAY_MS = 100;

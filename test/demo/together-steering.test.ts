@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Cue, secondsAt } from "#demo/src/together/film/cue.ts";
-import { type SteeredVideo, Steering } from "#demo/src/together/film/steering.ts";
+import { type Cue, secondsAt } from "#demo/src/together/video/cue.ts";
+import { type SteeredVideo, Steering } from "#demo/src/together/video/steering.ts";
 
 const TICK_MS = 25;
 const from = (seconds: number): Cue => ({ turn: 0, by: "a", playing: true, seconds, atMs: 0 });

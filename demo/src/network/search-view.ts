@@ -2,7 +2,7 @@ import type { Rivulet } from "@rivulet/sdk";
 import { pageElement } from "../page-element.ts";
 import { html, setText } from "../panel/element.ts";
 import { formatBytes } from "../panel/format.ts";
-import type { Pictures } from "./pictures.ts";
+import type { Pictures } from "./images.ts";
 
 /** The search field. A hit is a stranger's claim: its name is shown as text, and its URL is not followed. */
 export function offerSearch(rivulet: Pick<Rivulet, "search">, pictures: Pictures): void {

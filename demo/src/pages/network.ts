@@ -1,6 +1,6 @@
 import { Rivulet } from "@rivulet/sdk";
 import { exposeStats, markDemo } from "../demo-state.ts";
-import { GALLERY, Pictures } from "../network/pictures.ts";
+import { GALLERY, Pictures } from "../network/images.ts";
 import { offerSearch } from "../network/search-view.ts";
 import { FIRST_PICTURES } from "../network/state.ts";
 import { SwitchView } from "../network/switch-view.ts";

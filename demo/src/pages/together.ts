@@ -12,12 +12,12 @@ import { Chat } from "../together/chat.ts";
 import { Devices } from "../together/devices.ts";
 import { Face, showFaces } from "../together/faces.ts";
 import { lineOf } from "../together/fields.ts";
-import { FilmView } from "../together/film/film-view.ts";
-import { loadFilm } from "../together/film/load-film.ts";
-import { SharedCue } from "../together/film/shared-cue.ts";
 import { startInviting } from "../together/invite.ts";
 import { firstName, NAME_LENGTH, nameOf, rememberName } from "../together/names.ts";
 import { startReactions } from "../together/reactions.ts";
+import { loadFilm } from "../together/video/load-video.ts";
+import { SharedCue } from "../together/video/shared-cue.ts";
+import { FilmView } from "../together/video/video-view.ts";
 import { commandWords, FILM_FAILED, MOST_MEMBERS, roomTrouble, statusWords } from "../together/words.ts";
 
 const video = pageElement<HTMLVideoElement>("#film");

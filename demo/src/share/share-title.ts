@@ -1,5 +1,5 @@
-import { count } from "./figures.ts";
 import { shownName } from "./files/file-name.ts";
+import { count } from "./format.ts";
 import type { SharedFile } from "./sharing.ts";
 
 /** What a share is called: its only file, its only folder, or how many files it is. */

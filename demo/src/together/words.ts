@@ -1,6 +1,6 @@
 import type { RoomStatus } from "@rivulet/sdk/room";
 import { type Trouble, troubleOf } from "../share/parts/trouble-words.ts";
-import type { Cue } from "./film/cue.ts";
+import type { Cue } from "./video/cue.ts";
 
 /** Each member sends its picture to each other, which does not carry further. */
 export const MOST_MEMBERS = 8;

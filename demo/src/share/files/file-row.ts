@@ -1,6 +1,6 @@
 import { html, setText } from "../../panel/element.ts";
 import { formatBytes } from "../../panel/format.ts";
-import { count, ratioOf } from "../figures.ts";
+import { count, ratioOf } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { icon } from "../parts/icon.ts";
 import { shownName } from "./file-name.ts";

@@ -1,6 +1,6 @@
 import { html, setText } from "../../panel/element.ts";
 import { formatBytes } from "../../panel/format.ts";
-import { count } from "../figures.ts";
+import { count } from "../format.ts";
 import type { SharedFile } from "../sharing.ts";
 import type { RowWork } from "./file-row.ts";
 import { FileRow } from "./file-row.ts";

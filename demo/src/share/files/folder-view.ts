@@ -1,5 +1,5 @@
 import { html } from "../../panel/element.ts";
-import { count } from "../figures.ts";
+import { count } from "../format.ts";
 import { button } from "../parts/button.ts";
 import { icon } from "../parts/icon.ts";
 import { FileRow, type RowWork } from "./file-row.ts";

@@ -1,7 +1,7 @@
 import { html, setText } from "../../panel/element.ts";
 import { Palette } from "../../panel/palette.ts";
-import { count } from "../figures.ts";
 import { ProgressBar } from "../files/progress-bar.ts";
+import { count } from "../format.ts";
 import type { SharePeer } from "../sharing.ts";
 import { Roster } from "./roster.ts";
 

@@ -1,5 +1,5 @@
 import { formatPercent } from "../../panel/format.ts";
-import { formatRate, sideBySide } from "../figures.ts";
+import { formatRate, sideBySide } from "../format.ts";
 import type { SharePeer } from "../sharing.ts";
 
 /** One line of the list of those who are connected. */

@@ -1,5 +1,5 @@
 import { formatBytes } from "../../panel/format.ts";
-import { formatRate, formatRemaining, sideBySide } from "../figures.ts";
+import { formatRate, formatRemaining, sideBySide } from "../format.ts";
 import type { StateWords } from "../parts/state-words.ts";
 import type { ShareProgress } from "../sharing.ts";
 

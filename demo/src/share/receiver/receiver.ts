@@ -1,8 +1,8 @@
 import { html } from "../../panel/element.ts";
 import { button } from "../parts/button.ts";
+import { ask } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
 import { icon } from "../parts/icon.ts";
-import { ask } from "../parts/question.ts";
 import { TroubleList, troubleCard } from "../parts/trouble-list.ts";
 import { NO_DISK, SERVER_DOWN, troubleHere, troubleOf } from "../parts/trouble-words.ts";
 import { UnloadWarning } from "../parts/unload-warning.ts";

@@ -1,7 +1,7 @@
 import { html, setText } from "../../panel/element.ts";
 import { formatBytes } from "../../panel/format.ts";
-import { ratioOf } from "../figures.ts";
 import { FilesView } from "../files/files-view.ts";
+import { ratioOf } from "../format.ts";
 import type { Announcer } from "../parts/announcer.ts";
 import { button } from "../parts/button.ts";
 import { PeopleView } from "../parts/people-view.ts";

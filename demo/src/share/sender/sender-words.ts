@@ -1,5 +1,5 @@
 import { formatBytes, formatPercent } from "../../panel/format.ts";
-import { count, formatRate, ratioOf, sideBySide } from "../figures.ts";
+import { count, formatRate, ratioOf, sideBySide } from "../format.ts";
 import type { StateWords } from "../parts/state-words.ts";
 import type { ShareProgress } from "../sharing.ts";
 

@@ -1,8 +1,8 @@
 import { html } from "../../panel/element.ts";
-import { count } from "../figures.ts";
+import { count } from "../format.ts";
 import type { Announcer } from "../parts/announcer.ts";
+import { ask } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
-import { ask } from "../parts/question.ts";
 import { TroubleList, troubleCard } from "../parts/trouble-list.ts";
 import { SERVER_DOWN, troubleHere, troubleOf } from "../parts/trouble-words.ts";
 import { UnloadWarning } from "../parts/unload-warning.ts";

@@ -1,6 +1,6 @@
 import { html } from "../../panel/element.ts";
-import { ratioOf } from "../figures.ts";
 import { FilesView } from "../files/files-view.ts";
+import { ratioOf } from "../format.ts";
 import type { Announcer } from "../parts/announcer.ts";
 import { button } from "../parts/button.ts";
 import { PeopleView } from "../parts/people-view.ts";

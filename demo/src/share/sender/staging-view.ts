@@ -1,8 +1,8 @@
 import { html, setText } from "../../panel/element.ts";
 import { formatBytes } from "../../panel/format.ts";
-import { count } from "../figures.ts";
 import { shownName } from "../files/file-name.ts";
 import { nameElement } from "../files/name-element.ts";
+import { count } from "../format.ts";
 import { button, iconButton } from "../parts/button.ts";
 import { icon } from "../parts/icon.ts";
 import { PasswordField } from "../parts/password-field.ts";

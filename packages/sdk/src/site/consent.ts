@@ -3,10 +3,10 @@ import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.t
 import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
-import { ifAllowed } from "./page-policy.ts";
+import { ifAllowed } from "./csp.ts";
+import { hasRivuletName } from "./service-worker-name.ts";
+import { askWorker } from "./service-worker-registration.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
-import { hasRivuletName } from "./worker-name.ts";
-import { askWorker } from "./worker-registration.ts";
 
 /** Whether the visitor agreed. This is not stored: the site that asks the visitor stores the answer. */
 export class Consent {

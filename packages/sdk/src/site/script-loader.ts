@@ -6,7 +6,7 @@ import { warnOfOtherVersion } from "../platform/console.ts";
 import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { parseUrl } from "../platform/urls.ts";
-import { loadUnderPolicy } from "./page-policy.ts";
+import { loadUnderPolicy } from "./csp.ts";
 
 /** The scripts that `rivulet.js` loads when they are needed, and what they export. */
 export interface Modules extends Extensions {

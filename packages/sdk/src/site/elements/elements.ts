@@ -1,7 +1,7 @@
 import { minute } from "../../base/time.ts";
 import { partsOf } from "./choice.ts";
 import { type AssetSource, Files, urlOf } from "./files.ts";
-import { MarkedElement } from "./marked.ts";
+import { MarkedElement } from "./served-element.ts";
 
 export type { AssetSource };
 

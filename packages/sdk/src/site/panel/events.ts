@@ -1,7 +1,7 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { type Listen, type Part, type Scene, shortPeer } from "./context.ts";
 import { html, section, setText } from "./frame.ts";
-import { type Listen, type Part, type Scene, shortPeer } from "./scene.ts";
 import { fill } from "./words.ts";
 
 /** More notices would push everything else out of sight. All problems are counted. */

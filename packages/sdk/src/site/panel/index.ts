@@ -1,12 +1,12 @@
 import { second } from "../../base/time.ts";
+import { createScene, type Listen, type PanelSource, shortPeer } from "./context.ts";
 import { eventLog, healthPart } from "./events.ts";
-import { deliveredPart, peersPart, resourcesPart } from "./figures.ts";
 import { createHost, html, putOnPage, setText } from "./frame.ts";
-import { createScene, type Listen, type PanelSource, shortPeer } from "./scene.ts";
+import { deliveredPart, peersPart, resourcesPart } from "./stats.ts";
 import { chooseWords, type Words } from "./words.ts";
 
 export { VERSION as version } from "../../base/version.ts";
-export type { PanelSource } from "./scene.ts";
+export type { PanelSource } from "./context.ts";
 export type { Words } from "./words.ts";
 
 export interface PanelOptions {

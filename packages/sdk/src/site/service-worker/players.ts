@@ -3,7 +3,7 @@ import { keyOf } from "../../platform/urls.ts";
 import { isWholeMedia } from "../media-urls.ts";
 import type { Pages } from "./leaders.ts";
 import type { FileRequest, ListedFile } from "./listed-files.ts";
-import { PersistentMap } from "./remembered.ts";
+import { PersistentMap } from "./persistent-map.ts";
 
 const STREAM = "stream";
 

@@ -2,10 +2,9 @@ import { minute, second } from "../../base/time.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
 import { ALONE } from "../../platform/store/indexeddb-records.ts";
 import { within } from "../../platform/timers.ts";
-import { mayFetchSite } from "../page-policy.ts";
-import { hasRivuletName, STAND_IN } from "../worker-name.ts";
-import { Answer } from "./answer.ts";
-import { KeepAlive } from "./awake.ts";
+import { mayFetchSite } from "../csp.ts";
+import { hasRivuletName, STAND_IN } from "../service-worker-name.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import { Leaders, type Pages } from "./leaders.ts";
 import {
   type FileRequest,
@@ -16,9 +15,10 @@ import {
 } from "./listed-files.ts";
 import type { ToWorker } from "./messages.ts";
 import { fetchNetwork } from "./network.ts";
+import { PersistentMap } from "./persistent-map.ts";
 import { Players } from "./players.ts";
-import { PersistentMap } from "./remembered.ts";
-import { yieldToSiteWorker } from "./site-worker.ts";
+import { Answer } from "./responder.ts";
+import { yieldToSiteWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
 
 /*

@@ -4,7 +4,7 @@ import { HEADS } from "../../platform/store/indexeddb-records.ts";
 import type { OriginHead } from "../../platform/store/listed-files.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import { PersistentMap } from "./remembered.ts";
+import { PersistentMap } from "./persistent-map.ts";
 
 /** Without these, browsers send `no-cache` with a request that bypasses their own cache, and a CDN may revalidate. */
 const CACHEABLE = { "cache-control": "max-stale=0", pragma: "max-stale=0" };

@@ -6,7 +6,7 @@ import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
-import { ifAllowed } from "../page-policy.ts";
+import { ifAllowed } from "../csp.ts";
 import { LeaderElection, type Locks } from "./election.ts";
 import { FollowerTab } from "./follower-tab.ts";
 import type { LeaderParts, LeaderTab } from "./leader-tab.ts";

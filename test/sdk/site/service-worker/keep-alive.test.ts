@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { KeepAlive } from "#sdk/site/service-worker/awake.ts";
+import { KeepAlive } from "#sdk/site/service-worker/keep-alive.ts";
 import { settled } from "../../../support/client/sample.ts";
 import { FakePages } from "../../../support/site/worker-stage.ts";
 

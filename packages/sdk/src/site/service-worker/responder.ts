@@ -1,5 +1,5 @@
 import { KIB, MIB } from "../../base/bytes.ts";
-import { isTransientStatus, isPrecompressed } from "../../base/http.ts";
+import { isPrecompressed, isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import type { Playback } from "../../client/playback.ts";
@@ -8,8 +8,8 @@ import { type ByteRange, planResponse } from "../../client/responses/response.ts
 import { within } from "../../platform/timers.ts";
 import type { RemoteAnswer } from "../tabs/remote-fetch.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../tabs/resumable-body.ts";
-import { after, gapEnd, type NetworkPart, networkPart, storedPart } from "./answer-body.ts";
-import type { KeepAlive } from "./awake.ts";
+import { after, gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
+import type { KeepAlive } from "./keep-alive.ts";
 import type { Leader, Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { toHex } from "#sdk/base/bytes.ts";
 import type { ByteRange } from "#sdk/client/responses/response.ts";
-import { gapEnd, storedPart } from "#sdk/site/service-worker/answer-body.ts";
+import { gapEnd, storedPart } from "#sdk/site/service-worker/body-parts.ts";
 import { PIECE_BYTES, settled, sha256 } from "../../../support/client/sample.ts";
 import { bytesOfResponse } from "../../../support/site/relay.ts";
 import { listedOf, VIDEO_BYTES } from "../../../support/site/worker-stage.ts";

@@ -1,6 +1,6 @@
 import type { BytesBySource, PeerStats, ResourceStats } from "../../client/statistics.ts";
+import { type Part, type Scene, shortPeer } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
-import { type Part, type Scene, shortPeer } from "./scene.ts";
 
 /** The offload ratio, and the bytes from which it is computed. */
 export function deliveredPart(scene: Scene): Part {

@@ -3,10 +3,10 @@ import { second } from "../base/time.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
-import { loadUnderPolicy } from "./page-policy.ts";
+import { loadUnderPolicy } from "./csp.ts";
 import type { ToWorker } from "./service-worker/messages.ts";
-import { handOverToSiteWorker } from "./worker-handover.ts";
-import { hasRivuletName } from "./worker-name.ts";
+import { handOverToSiteWorker } from "./service-worker-handover.ts";
+import { hasRivuletName } from "./service-worker-name.ts";
 
 /** How long to wait for a worker to answer, or for the script of one that is being registered. */
 const ANSWER_TIMEOUT_MS = second;

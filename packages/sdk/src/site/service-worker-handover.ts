@@ -2,7 +2,7 @@ import { second } from "../base/time.ts";
 import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import type { ToWorker } from "./service-worker/messages.ts";
-import { hasRivuletName, STAND_IN } from "./worker-name.ts";
+import { hasRivuletName, STAND_IN } from "./service-worker-name.ts";
 
 /*
  * A scope has one registration. A worker that the site registers after Rivulet's is an update of that one, and waits for as long

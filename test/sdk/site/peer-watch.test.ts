@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchCompany } from "#sdk/site/company-watch.ts";
+import { watchCompany } from "#sdk/site/peer-watch.ts";
 import { FakeEngine } from "../../support/site/fake-engine.ts";
 import { waitFor } from "../../support/wait-for.ts";
 

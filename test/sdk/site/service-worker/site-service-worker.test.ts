@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { yieldToSiteWorker } from "#sdk/site/service-worker/site-worker.ts";
+import { yieldToSiteWorker } from "#sdk/site/service-worker/site-service-worker.ts";
 import "../../../support/own-process.ts";
 
 const LISTED = "https://site.example/app.js";
