@@ -16,7 +16,7 @@ import { pacePerViewer } from "./viewer-bandwidth.ts";
 const DEFAULT_PORT = 8080;
 const DEFAULT_SIGNAL_PORT = 8787;
 /** As strict as a careful site's: no inline script or style, nothing from elsewhere. hls.js brings its worker as a blob. */
-const CONTENT_POLICY =
+const CSP =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src 'self' blob:; " +
   "connect-src 'self' blob: ws:; worker-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -81,7 +81,7 @@ export async function startSite({
       root: publicDir,
       mounts: { "/sdk/": sdkDir, ...(channel ? { [folders.live]: channel.folder } : {}) },
       files,
-      headers: { "Content-Security-Policy": CONTENT_POLICY },
+      headers: { "Content-Security-Policy": CSP },
       compress: true,
       paceOf: pacePerViewer(originMbit),
     });

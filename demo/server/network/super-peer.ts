@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { within } from "../../../packages/sdk/src/platform/timers.ts";
-import { FIRST_PICTURES, type SuperPeerState } from "../../src/network/state.ts";
+import { FIRST_IMAGES, type SuperPeerState } from "../../src/network/state.ts";
 
 const CLI = fileURLToPath(new URL("../../../packages/sdk/dist/cli.js", import.meta.url));
 const STARTS_WITHIN_MS = 30_000;
@@ -25,7 +25,7 @@ export async function runSuperPeer({
   const folder = await mkdtemp(join(tmpdir(), "rivulet-super-peer-"));
   await cp(galleryDir, folder, {
     recursive: true,
-    filter: (path) => !FIRST_PICTURES.includes(basename(path)),
+    filter: (path) => !FIRST_IMAGES.includes(basename(path)),
   });
   const args = [
     "seed",

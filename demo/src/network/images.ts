@@ -6,8 +6,8 @@ import type { Palette } from "../panel/palette.ts";
 
 export const GALLERY = "/generated/gallery/";
 
-/** The gallery's pictures that this viewer has asked for, each with whom it came from. */
-export class Pictures {
+/** The gallery's images that this viewer has asked for, each with whom it came from. */
+export class Images {
   readonly #rivulet: Rivulet;
   readonly #palette: Palette;
   readonly #names = new Set<string>();

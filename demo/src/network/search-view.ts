@@ -2,10 +2,10 @@ import type { Rivulet } from "@rivulet/sdk";
 import { pageElement } from "../page-element.ts";
 import { html, setText } from "../panel/element.ts";
 import { formatBytes } from "../panel/format.ts";
-import type { Pictures } from "./images.ts";
+import type { Images } from "./images.ts";
 
 /** The search field. A hit is a stranger's claim: its name is shown as text, and its URL is not followed. */
-export function offerSearch(rivulet: Pick<Rivulet, "search">, pictures: Pictures): void {
+export function offerSearch(rivulet: Pick<Rivulet, "search">, images: Images): void {
   const field = pageElement<HTMLInputElement>("#words");
   const status = pageElement("#found");
   const list = pageElement("#hits");
@@ -14,11 +14,11 @@ export function offerSearch(rivulet: Pick<Rivulet, "search">, pictures: Pictures
 
   const row = ({ name, sizeBytes }: { name: string; sizeBytes: number }): HTMLElement => {
     const item = html("li", {}, html("bdi", {}, name), html("span", {}, formatBytes(sizeBytes)));
-    if (!pictures.canAdd(name)) return item;
+    if (!images.canAdd(name)) return item;
     const load = html("button", { type: "button", "aria-label": `Load ${name}` }, "Load");
     load.addEventListener("click", () => {
       load.remove();
-      pictures.add(name).then((figure) => figure.scrollIntoView({ block: "nearest" }), fail);
+      images.add(name).then((figure) => figure.scrollIntoView({ block: "nearest" }), fail);
     });
     item.append(load);
     return item;

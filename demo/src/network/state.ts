@@ -2,7 +2,7 @@
 export const SWITCH_PATH = "/switch";
 
 /** What the page loads by itself. The super peer lacks these, so a newcomer has them from other viewers. */
-export const FIRST_PICTURES = ["alpine-dawn.png", "aurora.png", "canyon.png"];
+export const FIRST_IMAGES = ["alpine-dawn.png", "aurora.png", "canyon.png"];
 
 export type SuperPeerState =
   | { readonly kind: "running"; readonly address: string }

@@ -1,8 +1,8 @@
 import { Rivulet } from "@rivulet/sdk";
 import { exposeStats, markDemo } from "../demo-state.ts";
-import { GALLERY, Pictures } from "../network/images.ts";
+import { GALLERY, Images } from "../network/images.ts";
 import { offerSearch } from "../network/search-view.ts";
-import { FIRST_PICTURES } from "../network/state.ts";
+import { FIRST_IMAGES } from "../network/state.ts";
 import { SwitchView } from "../network/switch-view.ts";
 import { pageElement } from "../page-element.ts";
 import { Panel } from "../panel/panel.ts";
@@ -28,9 +28,9 @@ async function deliver(panel: Panel): Promise<void> {
   const show = (): void => view.update(rivulet.stats);
   rivulet.on("stats", show);
   show();
-  const pictures = new Pictures(rivulet, panel.palette);
-  offerSearch(rivulet, pictures);
-  await Promise.all(FIRST_PICTURES.map((name) => pictures.add(name)));
+  const images = new Images(rivulet, panel.palette);
+  offerSearch(rivulet, images);
+  await Promise.all(FIRST_IMAGES.map((name) => images.add(name)));
   show();
 }
 

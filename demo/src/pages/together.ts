@@ -15,12 +15,12 @@ import { lineOf } from "../together/fields.ts";
 import { startInviting } from "../together/invite.ts";
 import { firstName, NAME_LENGTH, nameOf, rememberName } from "../together/names.ts";
 import { startReactions } from "../together/reactions.ts";
-import { loadFilm } from "../together/video/load-video.ts";
+import { loadVideo } from "../together/video/load-video.ts";
 import { SharedCue } from "../together/video/shared-cue.ts";
-import { FilmView } from "../together/video/video-view.ts";
-import { commandWords, FILM_FAILED, MOST_MEMBERS, roomTrouble, statusWords } from "../together/words.ts";
+import { VideoView } from "../together/video/video-view.ts";
+import { commandWords, MAX_MEMBERS, roomTrouble, statusWords, VIDEO_FAILED } from "../together/words.ts";
 
-const video = pageElement<HTMLVideoElement>("#film");
+const video = pageElement<HTMLVideoElement>("#video");
 const announcer = new Announcer();
 const troubles = new TroubleList();
 const palette = new Palette();
@@ -30,7 +30,7 @@ async function enter(): Promise<void> {
   const room: Room = joinRoom(location.hash.length > 1 ? location.href : newRoomLink(), {
     signal: video.dataset.signal ?? "",
     state: { name: firstName() },
-    maxMembers: MOST_MEMBERS,
+    maxMembers: MAX_MEMBERS,
   });
   history.replaceState(null, "", room.link);
   room.on("problem", ({ error }) => {
@@ -40,7 +40,7 @@ async function enter(): Promise<void> {
   });
   showStatus(room);
   startPeople(room);
-  startFilm(room, new Chat(room, palette));
+  startVideo(room, new Chat(room, palette));
   startReactions(room, announcer);
   startInviting(room.link, announcer);
   await room.ready;
@@ -90,13 +90,13 @@ function editName(room: Room, face: Face): void {
   show();
 }
 
-function startFilm(room: Room, chat: Chat): void {
+function startVideo(room: Room, chat: Chat): void {
   const shared = new SharedCue(room, Date.now, (cue, before) => {
     const author = cue.by === room.self.id ? room.self : room.members.get(cue.by);
     if (author) chat.noteCommand(author, commandWords(cue, before));
   });
-  const view = new FilmView(shared);
-  const unload = loadFilm(video, () => troubles.show(FILM_FAILED));
+  const view = new VideoView(shared);
+  const unload = loadVideo(video, () => troubles.show(VIDEO_FAILED));
   room.on("status", (status) => {
     if (status !== "left") return;
     view.stop();

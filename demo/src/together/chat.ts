@@ -14,7 +14,7 @@ export class Chat {
   readonly #log = pageElement<HTMLElement>("#log");
   readonly #room: Room;
   readonly #palette: Palette;
-  #lastOfFilm: Element | undefined;
+  #lastCommand: Element | undefined;
 
   constructor(room: Room, palette: Palette) {
     this.#room = room;
@@ -44,8 +44,8 @@ export class Chat {
 
   /** Of several commands in a row the last one stays, so that they do not push the talk away. */
   noteCommand(member: Member, words: string): void {
-    if (this.#log.lastElementChild === this.#lastOfFilm) this.#lastOfFilm?.remove();
-    this.#lastOfFilm = this.#note(member, words);
+    if (this.#log.lastElementChild === this.#lastCommand) this.#lastCommand?.remove();
+    this.#lastCommand = this.#note(member, words);
   }
 
   #note(member: Member, words: string): Element {

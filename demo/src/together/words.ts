@@ -3,13 +3,13 @@ import { type Trouble, troubleOf } from "../share/parts/trouble-words.ts";
 import type { Cue } from "./video/cue.ts";
 
 /** Each member sends its picture to each other, which does not carry further. */
-export const MOST_MEMBERS = 8;
+export const MAX_MEMBERS = 8;
 
 /** Where the share page's words do not fit. */
 const WORDS: Readonly<Record<string, Partial<Trouble>>> = {
   "room-full": {
     title: "This room is full",
-    text: `It has ${MOST_MEMBERS} seats. Try again when somebody has left, or start a room of your own.`,
+    text: `It has ${MAX_MEMBERS} seats. Try again when somebody has left, or start a room of your own.`,
   },
   "bad-link": { title: "This link leads to no room" },
   "insecure-context": {
@@ -19,8 +19,8 @@ const WORDS: Readonly<Record<string, Partial<Trouble>>> = {
   "call-crowded": { title: "The call is crowded" },
 };
 
-export const FILM_FAILED: Trouble = {
-  code: "film-failed",
+export const VIDEO_FAILED: Trouble = {
+  code: "video-failed",
   title: "The film cannot be played",
   text: "Check your connection, and load the page again. You can go on talking meanwhile.",
 };
@@ -37,11 +37,11 @@ export function statusWords(status: RoomStatus, others: number): string {
 }
 
 export function commandWords(cue: Cue, before: Cue | undefined): string {
-  if (cue.playing === (before?.playing ?? false)) return `jumped to ${filmTime(cue.seconds)}`;
-  return cue.playing ? "started the film" : `paused at ${filmTime(cue.seconds)}`;
+  if (cue.playing === (before?.playing ?? false)) return `jumped to ${formatPosition(cue.seconds)}`;
+  return cue.playing ? "started the film" : `paused at ${formatPosition(cue.seconds)}`;
 }
 
 /** "1:05" */
-export function filmTime(seconds: number): string {
+export function formatPosition(seconds: number): string {
   return `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
 }

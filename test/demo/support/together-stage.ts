@@ -111,7 +111,7 @@ export class Watcher {
  * machine's clock, so it does not matter when a page answers.
  */
 export async function offsetMs(one: Watcher, other: Watcher): Promise<number> {
-  const look = "[film.currentTime * 1000 - new Date().getTime(), film.duration * 1000, film.paused]";
+  const look = "[video.currentTime * 1000 - new Date().getTime(), video.duration * 1000, video.paused]";
   type Look = [positionMs: number, durationMs: number, paused: boolean];
   const [[a, durationMs, aPaused], [b, , bPaused]] = await Promise.all([
     one.read<Look>(look),

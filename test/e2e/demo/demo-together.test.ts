@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { MOST_MEMBERS } from "#demo/src/together/words.ts";
+import { MAX_MEMBERS } from "#demo/src/together/words.ts";
 import {
   offsetMs,
   openTogether,
@@ -67,14 +67,14 @@ describe("the demo's page for watching together", () => {
 
       await ada.page.click("#position");
       await ben.sees(".note", "jumped to 0:1");
-      await ben.until("film.currentTime > 17");
+      await ben.until("video.currentTime > 17");
       await inStep(t, "after a seek", [ada, ben]);
 
       const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
       await inStep(t, "after a late join with a clock an hour ahead", [ada, cleo]);
       await cleo.sees("#prompt", "Turn the sound on");
       await cleo.page.click("#prompt");
-      await cleo.until("!film.muted && !film.paused");
+      await cleo.until("!video.muted && !video.paused");
 
       await ada.page.goto("about:blank");
       await cleo.sees("#status", "1 other");
@@ -86,13 +86,13 @@ describe("the demo's page for watching together", () => {
       await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
 
       if (isFull) {
-        await ben.until("film.currentTime > 30");
+        await ben.until("video.currentTime > 30");
         await inStep(t, "while the film ends and repeats", [ben, cleo]);
       }
 
       await ben.press("Pause");
-      await cleo.until("film.paused");
-      const seconds = (watcher: Watcher) => watcher.read<number>("film.currentTime");
+      await cleo.until("video.paused");
+      const seconds = (watcher: Watcher) => watcher.read<number>("video.currentTime");
       await waitFor(async () => Math.abs((await seconds(ben)) - (await seconds(cleo))) * 1000 < IN_STEP_MS);
     },
   );
@@ -157,9 +157,9 @@ describe("the demo's page for watching together", () => {
     await ada.sees(".face", "WWW…");
     await ada.sees(".bubble p", "WWW…");
     assert.deepEqual(await ada.texts(".bubble p, #rising div"), [`${"W".repeat(1999)}…`]);
-    assert.deepEqual(await ada.read("[film.paused, document.documentElement.scrollWidth]"), [true, 390]);
+    assert.deepEqual(await ada.read("[video.paused, document.documentElement.scrollWidth]"), [true, 390]);
     await ada.press("Play");
-    await ada.until("film.currentTime > 0");
+    await ada.until("video.currentTime > 0");
   });
 
   fullTest("shows a face while its camera is on, and says when the camera is refused", async () => {
@@ -197,8 +197,8 @@ describe("the demo's page for watching together", () => {
     await Promise.all([ada.page.waitForNavigation(), ada.page.click(".end a")]);
     await ada.sees("#status", "Only you");
     const crowd = await openStranger(await ada.link());
-    for (let seat = 1; seat < MOST_MEMBERS; seat++) await crowd.page.evaluate("join({}).ready");
-    await ada.sees("#status", `${MOST_MEMBERS - 1} others`);
+    for (let seat = 1; seat < MAX_MEMBERS; seat++) await crowd.page.evaluate("join({}).ready");
+    await ada.sees("#status", `${MAX_MEMBERS - 1} others`);
     const late = await stage.open(await ada.link());
     await late.sees(".end h1", "This room is full");
   });
@@ -215,7 +215,7 @@ describe("the demo's page for watching together", () => {
     await ada.sees(".trouble", "The signaling server cannot be reached");
     assert.deepEqual(await ada.texts("#status, #alone"), ["Waiting for the server…"]);
     await ada.press("Play");
-    await ada.until("film.currentTime > 0");
+    await ada.until("video.currentTime > 0");
     await relay.mend();
     await ada.sees("#status", "Only you");
     assert.deepEqual(await ada.texts(".trouble"), []);

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchCompany } from "#sdk/site/peer-watch.ts";
+import { watchPeers } from "#sdk/site/peer-watch.ts";
 import { FakeEngine } from "../../support/site/fake-engine.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 test("who had company is not taken to be alone when the others leave", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   engine.company = undefined;
-  const sent: (readonly [company: boolean | undefined, hadCompany: boolean])[] = [];
-  const stop = watchCompany(engine, (...said) => sent.push(said));
+  const sent: (readonly [company: boolean | undefined, hadPeers: boolean])[] = [];
+  const stop = watchPeers(engine, (...said) => sent.push(said));
   t.after(stop);
   assert.deepEqual(sent, [], "nothing is known yet");
   engine.company = false;
@@ -31,7 +31,7 @@ test("who had company is not taken to be alone when the others leave", async (t)
 test("a ban, which is told twice, does not keep later dials from being seen", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   const sent: (boolean | undefined)[] = [];
-  t.after(watchCompany(engine, (company) => sent.push(company)));
+  t.after(watchPeers(engine, (company) => sent.push(company)));
   engine.company = true;
   engine.emitter.emit("peer-connected", { peer: "a" });
   engine.company = undefined;
@@ -48,7 +48,7 @@ test("who is alone at first notices a viewer that dials, but does not look for o
     const engine = new FakeEngine(new Map(), 1);
     engine.company = false;
     const sent: (boolean | undefined)[] = [];
-    const stop = watchCompany(engine, (company) => sent.push(company));
+    const stop = watchPeers(engine, (company) => sent.push(company));
     for (let passedMs = 0; passedMs < ms; passedMs += 50) t.mock.timers.tick(50);
     engine.company = true;
     t.mock.timers.tick(50);

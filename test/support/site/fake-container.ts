@@ -1,8 +1,12 @@
 import type { TestContext } from "node:test";
-import type { PageMessage, ToWorker, WorkerMessage } from "#sdk/site/service-worker/messages.ts";
+import type {
+  PageMessage,
+  ServiceWorkerMessage,
+  ToServiceWorker,
+} from "#sdk/site/service-worker/messages.ts";
 import type { LeaderTab } from "#sdk/site/tabs/leader-tab.ts";
 import { RemoteFetchClient, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
-import { WorkerClient } from "#sdk/site/tabs/service-worker-client.ts";
+import { ServiceWorkerClient } from "#sdk/site/tabs/service-worker-client.ts";
 import type { OriginRequests } from "#sdk/site/tabs/tab-role.ts";
 import { VIDEO } from "./browser.ts";
 import type { FakeEngine } from "./fake-engine.ts";
@@ -17,7 +21,7 @@ export class FakeRegistration extends EventTarget {
 
 /** `navigator.serviceWorker` of a page, and the messages that the page sent to the worker. */
 export class FakeContainer extends EventTarget {
-  readonly sent: ToWorker[] = [];
+  readonly sent: ToServiceWorker[] = [];
   /** The ports that were sent with messages. */
   readonly ports: MessagePort[] = [];
   /** What the page reported about its players. */
@@ -33,7 +37,7 @@ export class FakeContainer extends EventTarget {
     scriptURL: WORKER_URL,
     /** Whether a worker with another name includes Rivulet's. */
     isOurs: false,
-    postMessage: (message: ToWorker, transfer: readonly MessagePort[] = []) => {
+    postMessage: (message: ToServiceWorker, transfer: readonly MessagePort[] = []) => {
       if (message.rivulet === "here") {
         if (this.worker.isOurs) transfer[0]?.postMessage("here");
         return;
@@ -92,7 +96,7 @@ export function linkedPage(
   if (refusal) container.refusal = new DOMException(refusal, "SecurityError");
   const complaints: string[] = [];
   t.mock.method(console, "error", (text: string) => complaints.push(text));
-  const workerClient = new WorkerClient({
+  const workerClient = new ServiceWorkerClient({
     container: container as unknown as ServiceWorkerContainer,
     url,
     manifest: MANIFEST,
@@ -127,7 +131,7 @@ export function linkedPage(
 
 /** The worker's end of a port. */
 export function workerEnd(port: MessagePort) {
-  const post = (message: WorkerMessage) => port.postMessage(message);
+  const post = (message: ServiceWorkerMessage) => port.postMessage(message);
   const client = new RemoteFetchClient({ post });
   const company: (boolean | undefined)[] = [];
   const available: string[] = [];

@@ -2,7 +2,7 @@ import type { TestContext } from "node:test";
 import type { Availability } from "#sdk/client/responses/adoption.ts";
 import { Leaders, type Pages } from "#sdk/site/service-worker/leaders.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
-import type { PageMessage, ToPage, WorkerMessage } from "#sdk/site/service-worker/messages.ts";
+import type { PageMessage, ServiceWorkerMessage, ToPage } from "#sdk/site/service-worker/messages.ts";
 import { type FetchListed, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "../client/sample.ts";
 
@@ -14,7 +14,7 @@ export const OTHER_BYTES = bytesOf(VIDEO_BYTES.length, 6);
 
 export async function listedOf(bytes: Uint8Array, mediaType?: string): Promise<ListedFile> {
   const { sizeBytes, pieceBytes, root, hashes } = await resourceOf("film.bin", bytes);
-  const about = { manifest: MANIFEST, publishedAt: undefined, isMarked: false };
+  const about = { manifest: MANIFEST, publishedAt: undefined, isOptedIn: false };
   return { url: VIDEO, listedUrl: VIDEO, sizeBytes, pieceBytes, mediaType, root, hashes, ...about };
 }
 
@@ -39,7 +39,7 @@ export class FakePages implements Pages {
 
 /** A page that leads, and what the worker sent to it. */
 export interface LeadingPage {
-  readonly received: WorkerMessage[];
+  readonly received: ServiceWorkerMessage[];
   /** URL and range of each request. */
   readonly asked: (readonly [url: string, range: string | null])[];
   /** How many requests were cancelled. */
@@ -55,8 +55,8 @@ export interface LeadingPage {
 export function openWorker(t: TestContext, clients: readonly string[] = []) {
   const pages = new FakePages();
   for (const client of clients) pages.open.set(client, []);
-  const hadCompany: boolean[] = [];
-  const leaders = new Leaders(pages, (_, had) => hadCompany.push(had));
+  const hadPeers: boolean[] = [];
+  const leaders = new Leaders(pages, (_, had) => hadPeers.push(had));
   const ports: MessagePort[] = [];
   t.after(() => {
     for (const port of ports) port.close();
@@ -65,7 +65,7 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
     pages,
     leaders,
     /** What was reported about leaders, in order: whether one has had other viewers. */
-    hadCompany,
+    hadPeers,
     /** Opens a page that leads, and answers with `fetch`. `company`: whether there are other viewers. */
     lead(
       client: string,
@@ -81,22 +81,22 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         busyUntil?: Promise<unknown>;
         availability?: Availability;
       } = {},
-    ): LeadingPage & { reportCompany(company: boolean): void } {
+    ): LeadingPage & { reportPeers(company: boolean): void } {
       const { port1, port2 } = new MessageChannel();
       ports.push(port1);
       const post = (message: PageMessage, transfer: readonly ArrayBuffer[] = []) =>
         port1.postMessage(message, [...transfer]);
       const page = {
-        received: [] as WorkerMessage[],
+        received: [] as ServiceWorkerMessage[],
         asked: [] as [string, string | null][],
         cancels: 0,
         availability,
         replies: 0,
         flush: async () => leaders.get(manifest)?.availability("", { start: 0, end: 0 }, 20_000),
-        reportCompany: (company: boolean) => post({ type: "company", company }),
+        reportPeers: (company: boolean) => post({ type: "company", company }),
       };
       const server = new RemoteFetchServer({ post }, fetch);
-      port1.onmessage = async ({ data }: MessageEvent<WorkerMessage>) => {
+      port1.onmessage = async ({ data }: MessageEvent<ServiceWorkerMessage>) => {
         if (busyUntil) await busyUntil;
         if (data.type === "available?") {
           page.replies++;

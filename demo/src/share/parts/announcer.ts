@@ -5,10 +5,10 @@ export class Announcer {
   readonly element = html("div", { class: "unseen" });
   readonly #news = html("p", { role: "status" });
   /** Apart from the news: what somebody has just pressed for is not taken back by them. */
-  readonly #answers = html("p", { role: "status", class: "answer" });
+  readonly #results = html("p", { role: "status", class: "answer" });
 
   constructor() {
-    this.element.append(this.#news, this.#answers);
+    this.element.append(this.#news, this.#results);
   }
 
   /** Says what goes on, unless that was said last. */
@@ -17,8 +17,8 @@ export class Announcer {
   }
 
   /** Says what a press has done, even if it is what the last one did. */
-  answer(text: string): void {
+  report(text: string): void {
     // A text that does not change is not spoken again.
-    setText(this.#answers, this.#answers.textContent === text ? `${text}\u00a0` : text);
+    setText(this.#results, this.#results.textContent === text ? `${text}\u00a0` : text);
   }
 }

@@ -1,7 +1,7 @@
 import { html } from "../../panel/element.ts";
 import { button } from "./button.ts";
 
-export interface Question {
+export interface Confirmation {
   readonly title: string;
   readonly text: string;
   /** What is on the button that does it. */
@@ -10,7 +10,7 @@ export interface Question {
 }
 
 /** Asks before something that cannot be undone; Escape is a no. */
-export function ask({ title, text, yes, no }: Question): Promise<boolean> {
+export function confirmAction({ title, text, yes, no }: Confirmation): Promise<boolean> {
   return new Promise((resolve) => {
     const dialog = html("dialog", { class: "question", "aria-labelledby": "question-title" });
     const answer = (value: string) => (): void => dialog.close(value);

@@ -1,6 +1,6 @@
 import { html } from "../../panel/element.ts";
 import { button } from "../parts/button.ts";
-import { ask } from "../parts/confirm-dialog.ts";
+import { confirmAction } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
 import { icon } from "../parts/icon.ts";
 import { TroubleList, troubleCard } from "../parts/trouble-list.ts";
@@ -44,7 +44,7 @@ export class Receiver {
 
   #askPassword(link: string, complaint: string): void {
     this.#end(passwordCard(complaint, (password) => void this.#open(link, password)));
-    if (complaint !== "") this.#parts.announcer.answer(complaint);
+    if (complaint !== "") this.#parts.announcer.report(complaint);
   }
 
   async #open(link: string, password: string | undefined): Promise<void> {
@@ -121,7 +121,7 @@ export class Receiver {
   }
 
   async #discard(share: ReceivedShare, leave: (next: () => void) => void): Promise<void> {
-    const isSure = await ask({
+    const isSure = await confirmAction({
       title: "Delete it from this browser?",
       text: "What has come is deleted, and receiving stops. Files that you saved elsewhere stay.",
       yes: "Delete",

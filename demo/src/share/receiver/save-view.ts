@@ -81,9 +81,9 @@ export class SaveView {
     await this.#try(async () => {
       const file = await this.#share.file(index);
       const name = this.#share.files[index]?.path.split("/").at(-1) ?? "file";
-      if (!file) return this.#announcer.answer(`${shownName(name)} is not whole yet.`);
+      if (!file) return this.#announcer.report(`${shownName(name)} is not whole yet.`);
       download(file, name);
-      this.#announcer.answer(`${shownName(name)} is downloaded.`);
+      this.#announcer.report(`${shownName(name)} is downloaded.`);
     });
   }
 
@@ -111,7 +111,7 @@ export class SaveView {
     if (this.#toFolder) this.#toFolder.disabled = state === "saving";
     setText(this.#note, text);
     this.#note.classList.toggle("done", state === "saved");
-    this.#announcer.answer(text);
+    this.#announcer.report(text);
   }
 
   async #zip(): Promise<void> {
@@ -122,7 +122,7 @@ export class SaveView {
     await this.#try(async () => {
       const file = await this.#share.zip();
       download(file, file.name);
-      this.#announcer.answer("The archive is downloaded.");
+      this.#announcer.report("The archive is downloaded.");
     });
     this.#isZipping = false;
     this.#whenWhole.disabled = false;

@@ -62,7 +62,7 @@ export class LinkView {
   async #copyLink(): Promise<void> {
     const copied = await this.#write();
     const text = copied ? "Copied" : "Press Ctrl+C";
-    this.#announcer.answer(copied ? "The link is copied." : "The link is selected: press Ctrl+C.");
+    this.#announcer.report(copied ? "The link is copied." : "The link is selected: press Ctrl+C.");
     setText(this.#copyText, text);
     this.#copy.classList.toggle("did", copied);
     clearTimeout(this.#timer);

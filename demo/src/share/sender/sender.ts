@@ -1,7 +1,7 @@
 import { html } from "../../panel/element.ts";
 import { count } from "../format.ts";
 import type { Announcer } from "../parts/announcer.ts";
-import { ask } from "../parts/confirm-dialog.ts";
+import { confirmAction } from "../parts/confirm-dialog.ts";
 import { DrawPace } from "../parts/draw-pace.ts";
 import { TroubleList, troubleCard } from "../parts/trouble-list.ts";
 import { SERVER_DOWN, troubleHere, troubleOf } from "../parts/trouble-words.ts";
@@ -84,7 +84,7 @@ export class Sender {
       if (added.length === 0) this.#troubles.show(EMPTY_FOLDER);
       this.#items = addItems(this.#items, added);
       this.#staging.show(this.#items);
-      this.#parts.announcer.answer(`${count(this.#items.length, "item")} to send.`);
+      this.#parts.announcer.report(`${count(this.#items.length, "item")} to send.`);
     } catch (error) {
       this.#troubles.show(troubleOf(error));
     } finally {
@@ -168,7 +168,7 @@ export class Sender {
     const getting = share.progress.peers.filter(({ complete }) => complete < 1).length;
     if (getting === 0 || !isCuttingOff(share)) return true;
     const text = `${count(getting, "person is", "people are")} still receiving, and will not get the rest from you.`;
-    return ask({ title: "Stop sending?", text, yes: "Stop sending", no: "Go on" });
+    return confirmAction({ title: "Stop sending?", text, yes: "Stop sending", no: "Go on" });
   }
 }
 

@@ -10,7 +10,7 @@ import { formatBytes } from "../../panel/format.ts";
 const BUFFER_SECONDS = 60;
 
 /** Loads the film through Rivulet, as the video page does. The function it returns ends that. */
-export function loadFilm(video: HTMLVideoElement, onFailure: () => void): () => void {
+export function loadVideo(video: HTMLVideoElement, onFailure: () => void): () => void {
   const { signal = "", manifest = "", playlist = "" } = video.dataset;
   if (!Hls.isSupported()) {
     video.addEventListener("error", onFailure);

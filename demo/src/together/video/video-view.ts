@@ -1,7 +1,7 @@
 import { pageElement } from "../../page-element.ts";
 import { setText } from "../../panel/element.ts";
 import { button, iconButton, relabel } from "../../share/parts/button.ts";
-import { filmTime } from "../words.ts";
+import { formatPosition } from "../words.ts";
 import { secondsAt } from "./cue.ts";
 import type { SharedCue } from "./shared-cue.ts";
 import { Steering } from "./steering.ts";
@@ -16,9 +16,9 @@ const ARROW_SECONDS: Readonly<Record<string, number>> = {
 };
 
 /** The film and its controls. They change the room's cue and never the player, so no command comes back as an echo. */
-export class FilmView {
+export class VideoView {
   readonly #frame = pageElement<HTMLElement>(".screen");
-  readonly #video = pageElement<HTMLVideoElement>("#film");
+  readonly #video = pageElement<HTMLVideoElement>("#video");
   readonly #slider = pageElement<HTMLInputElement>("#position");
   readonly #time = pageElement("#time");
   readonly #toggle = iconButton("Play", "play", () => this.#setPlaying(!this.#isPlaying));
@@ -155,7 +155,7 @@ export class FilmView {
     const seconds = Math.round(this.#seconds * 10) / 10;
     if (!this.#isDragged && seconds !== slider.valueAsNumber) slider.valueAsNumber = seconds;
     slider.style.setProperty("--done", String(slider.valueAsNumber / Number(slider.max)));
-    const text = `${filmTime(slider.valueAsNumber)} / ${filmTime(this.#video.duration || 0)}`;
+    const text = `${formatPosition(slider.valueAsNumber)} / ${formatPosition(this.#video.duration || 0)}`;
     if (text !== this.#time.textContent) slider.setAttribute("aria-valuetext", text.replace("/", "of"));
     setText(this.#time, text);
   }

@@ -5,7 +5,7 @@ import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./csp.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
-import { askWorker } from "./service-worker-registration.ts";
+import { callServiceWorker } from "./service-worker-registration.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /** Whether the visitor agreed. This is not stored: the site that asks the visitor stores the answer. */
@@ -39,7 +39,7 @@ export async function forget(current: SharedRivulet | undefined): Promise<void> 
   await current?.destroy();
   const controller = ifAllowed(() => navigator.serviceWorker?.controller);
   // Otherwise the worker would store again what it has in memory.
-  if (controller) await askWorker(controller, { rivulet: "forget" }, FORGET_TIMEOUT_MS);
+  if (controller) await callServiceWorker(controller, { rivulet: "forget" }, FORGET_TIMEOUT_MS);
   const registrations = (await ifAllowed(() => navigator.serviceWorker)?.getRegistrations()) ?? [];
   await Promise.all(
     registrations

@@ -8,7 +8,7 @@ const REPORT_WITHIN_MS = 50;
  * Loads a script that the page's Content-Security-Policy may forbid.
  * @throws RivuletError that names the directive to change when the policy forbids it; otherwise what `load` threw.
  */
-export async function loadUnderPolicy<T>(url: string, load: () => Promise<T>): Promise<T> {
+export async function loadUnderCsp<T>(url: string, load: () => Promise<T>): Promise<T> {
   let refusal: RivuletError | undefined;
   const onViolation = ({ blockedURI, effectiveDirective, disposition }: SecurityPolicyViolationEvent) => {
     const isTyped = blockedURI.startsWith("trusted-types");

@@ -7,23 +7,23 @@ const POLL_EVERY_MS = second / 20;
 const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
 
 /**
- * Reports whether there are other viewers, as soon as that is known and whenever it changes. `hadCompany`: whether there
+ * Reports whether there are other viewers, as soon as that is known and whenever it changes. `hadPeers`: whether there
  * were any since the watch began. Returns how to stop.
  */
-export function watchCompany(
+export function watchPeers(
   engine: Pick<Rivulet, "company" | "on" | "stats">,
-  onChange: (company: boolean | undefined, hadCompany: boolean) => void,
+  onChange: (company: boolean | undefined, hadPeers: boolean) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
   let reported: boolean | undefined;
-  let hadCompany = false;
+  let hadPeers = false;
   let alonePolls = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
     const { company } = engine;
-    hadCompany ||= company === true;
-    if (company !== reported) onChange(company, hadCompany);
+    hadPeers ||= company === true;
+    if (company !== reported) onChange(company, hadPeers);
     reported = company;
     const mayChange = company !== false || alonePolls++ < ALONE_POLLS;
     if (mayChange && peers.size === 0) timer = setTimeout(check, POLL_EVERY_MS);

@@ -6,7 +6,7 @@ import { warnOfOtherVersion } from "../platform/console.ts";
 import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { parseUrl } from "../platform/urls.ts";
-import { loadUnderPolicy } from "./csp.ts";
+import { loadUnderCsp } from "./csp.ts";
 
 /** The scripts that `rivulet.js` loads when they are needed, and what they export. */
 export interface Modules extends Extensions {
@@ -62,7 +62,7 @@ export class ScriptLoader {
   async load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
     const url = this.#url(name);
     try {
-      const module: Modules[Name] = await loadUnderPolicy(url, async () => {
+      const module: Modules[Name] = await loadUnderCsp(url, async () => {
         if (this.#isChecked) await this.#check(name);
         // For sites that pass this script through a bundler.
         return import(/* webpackIgnore: true */ /* @vite-ignore */ url);

@@ -1,7 +1,7 @@
 import { second } from "../base/time.ts";
 import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
-import type { ToWorker } from "./service-worker/messages.ts";
+import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { hasRivuletName, STAND_IN } from "./service-worker-name.ts";
 
 /*
@@ -20,7 +20,7 @@ interface Handover {
 }
 
 /** Lets a worker of the site's own become active that is registered behind Rivulet's, now or later, by whichever page. */
-export function handOverToSiteWorker(handover: Handover): void {
+export function handOverToSiteServiceWorker(handover: Handover): void {
   // If it fails, the site's worker becomes active when the site's tabs are closed.
   const check = () => void handOver(handover).catch(() => undefined);
   handover.registration.addEventListener("updatefound", check);
@@ -55,7 +55,7 @@ async function handOver({ container, registration, onSiteWorker }: Handover): Pr
 /** The URLs of the pages and Web Workers that a worker controls. */
 function clientsOf(worker: ServiceWorker): Promise<readonly string[]> {
   const { port1, port2 } = new MessageChannel();
-  worker.postMessage({ rivulet: "clients" } satisfies ToWorker, [port2]);
+  worker.postMessage({ rivulet: "clients" } satisfies ToServiceWorker, [port2]);
   return new Promise((resolve) => {
     port1.onmessage = ({ data }) => resolve(data);
   });

@@ -3,15 +3,15 @@ import { second } from "../base/time.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
-import { loadUnderPolicy } from "./csp.ts";
-import type { ToWorker } from "./service-worker/messages.ts";
-import { handOverToSiteWorker } from "./service-worker-handover.ts";
+import { loadUnderCsp } from "./csp.ts";
+import type { ToServiceWorker } from "./service-worker/messages.ts";
+import { handOverToSiteServiceWorker } from "./service-worker-handover.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 
 /** How long to wait for a worker to answer, or for the script of one that is being registered. */
 const ANSWER_TIMEOUT_MS = second;
 
-export interface WorkerOptions {
+export interface ServiceWorkerOptions {
   readonly container: ServiceWorkerContainer;
   /** URL of the worker's script. */
   readonly url: string;
@@ -25,13 +25,13 @@ export interface WorkerOptions {
  * Registers the worker, unless that would replace a worker of the site's own, and has it take control of this page. True
  * when it controls the page, false when it will not.
  */
-export async function registerWorker(options: WorkerOptions): Promise<boolean> {
+export async function registerServiceWorker(options: ServiceWorkerOptions): Promise<boolean> {
   const registered = register(options);
   // Where Rivulet's worker controls the page already, this only looks for a newer one, and nobody has to wait for that.
   return hasRivuletName(options.container.controller) || registered;
 }
 
-async function register({ container, url, mayStore, startedMedia }: WorkerOptions): Promise<boolean> {
+async function register({ container, url, mayStore, startedMedia }: ServiceWorkerOptions): Promise<boolean> {
   const scope = scopeOf(url);
   try {
     const found = await container.getRegistration().catch(() => null);
@@ -39,9 +39,10 @@ async function register({ container, url, mayStore, startedMedia }: WorkerOption
     if (found === null) return false;
     const isNeeded = !found || (await isOutdated(found, url));
     const registration =
-      isNeeded && (await loadUnderPolicy(url, () => container.register(trustedUrl(url), { scope })));
+      isNeeded && (await loadUnderCsp(url, () => container.register(trustedUrl(url), { scope })));
     const watched = registration || found;
-    if (watched) handOverToSiteWorker({ container, registration: watched, onSiteWorker: siteWorkerStays });
+    if (watched)
+      handOverToSiteServiceWorker({ container, registration: watched, onSiteWorker: siteWorkerStays });
     const ready = await Promise.race([
       container.ready,
       ...(registration ? [installationFailed(registration)] : []),
@@ -62,7 +63,7 @@ async function register({ container, url, mayStore, startedMedia }: WorkerOption
       container.addEventListener("controllerchange", () => resolve(), { once: true });
     });
     // A worker does not control pages that were loaded before it, unless it claims them.
-    const claim: ToWorker = { rivulet: "claim", media: startedMedia(), keep: mayStore };
+    const claim: ToServiceWorker = { rivulet: "claim", media: startedMedia(), keep: mayStore };
     worker.postMessage(claim);
     await controlled;
     return true;
@@ -128,13 +129,13 @@ async function includesRivulet(worker: ServiceWorker, url: string): Promise<bool
   if (hasRivuletName(worker)) return true;
   // A worker that `data-worker` does not name hardly imports Rivulet, and the page's marked elements wait for this.
   const timeoutMs = worker.scriptURL === url ? ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS / 4;
-  return (await askWorker(worker, { rivulet: "here" }, timeoutMs)) !== undefined;
+  return (await callServiceWorker(worker, { rivulet: "here" }, timeoutMs)) !== undefined;
 }
 
 /** The worker's answer, which comes over a port that is sent with the message; undefined when there is none in time. */
-export async function askWorker(
+export async function callServiceWorker(
   worker: Pick<ServiceWorker, "postMessage"> | null,
-  message: ToWorker,
+  message: ToServiceWorker,
   timeoutMs: number,
 ): Promise<unknown> {
   const { port1, port2 } = new MessageChannel();

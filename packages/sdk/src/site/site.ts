@@ -10,10 +10,10 @@ import { isIpfs, pageUrl, parseUrl } from "../platform/urls.ts";
 import { type Beacon, startBeacon } from "./beacon.ts";
 import { ifAllowed } from "./csp.ts";
 import { startedMedia } from "./http-cache.ts";
-import { watchCompany } from "./peer-watch.ts";
+import { watchPeers } from "./peer-watch.ts";
 import type { SiteOptions } from "./script-attributes.ts";
 import type { Modules, ScriptLoader } from "./script-loader.ts";
-import { WorkerClient } from "./tabs/service-worker-client.ts";
+import { ServiceWorkerClient } from "./tabs/service-worker-client.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 import type { TabEnvironment } from "./tabs/tab-role.ts";
 
@@ -29,7 +29,7 @@ export class Site {
   /** There were no other viewers on the last visit. The engine then waits until the page's own files are loaded. */
   readonly #wasAlone: boolean;
   readonly #needed = deferred();
-  #worker: WorkerClient | undefined;
+  #worker: ServiceWorkerClient | undefined;
   #beacon: Beacon | undefined;
   #panel: ReturnType<Modules["panel"]["openPanel"]> | undefined;
 
@@ -94,9 +94,9 @@ export class Site {
           ];
           void tab.started.then(() => {
             if (tab.state !== "running") return;
-            const stop = watchCompany(tab.engine, (company, hadCompany) => {
-              this.#worker?.reportCompany(company);
-              if (company !== undefined && this.#mayStore) storedUnreachable.set("others", !hadCompany);
+            const stop = watchPeers(tab.engine, (company, hadPeers) => {
+              this.#worker?.reportPeers(company);
+              if (company !== undefined && this.#mayStore) storedUnreachable.set("others", !hadPeers);
             });
             stops.push(stop);
           });
@@ -128,7 +128,7 @@ export class Site {
     });
     const container = ifAllowed(() => navigator.serviceWorker);
     if (worker === undefined || worker === "off" || !container) return false;
-    this.#worker = new WorkerClient({
+    this.#worker = new ServiceWorkerClient({
       container,
       url: new URL(worker, this.#base).href,
       manifest: this.#manifest,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { VERSION } from "#sdk/base/version.ts";
-import type { WorkerMessage } from "#sdk/site/service-worker/messages.ts";
+import type { ServiceWorkerMessage } from "#sdk/site/service-worker/messages.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { PATIENT_MS, responseOf } from "../../../support/site/relay.ts";
 import { MANIFEST, openWorker, VIDEO } from "../../../support/site/worker-stage.ts";
@@ -82,7 +82,9 @@ test("what came from the network before anybody led waits for who does, up to 24
     leaders.adopt(manifest, { url: VIDEO, offset, bytes: new Uint8Array(bytes) });
   const sent = ({ received }: ReturnType<typeof lead>) =>
     received
-      .filter((message): message is Extract<WorkerMessage, { type: "adopt" }> => message.type === "adopt")
+      .filter(
+        (message): message is Extract<ServiceWorkerMessage, { type: "adopt" }> => message.type === "adopt",
+      )
       .map(({ offset, bytes }) => [offset, bytes.byteLength]);
   for (let offset = 0; offset < 4; offset++) adopt(7 * MIB, offset);
   adopt(3 * MIB, 4, other);
@@ -171,12 +173,12 @@ test("nobody looks after pages that owe no answer", async (t) => {
 });
 
 test("a leader whose company has left is not taken to be alone; the next one is, if nobody comes", async (t) => {
-  const { lead, hadCompany } = openWorker(t);
+  const { lead, hadPeers } = openWorker(t);
   const page = lead("a", undefined, { company: null });
-  page.reportCompany(false);
-  page.reportCompany(true);
-  page.reportCompany(false);
-  await waitFor(() => hadCompany.length === 3);
+  page.reportPeers(false);
+  page.reportPeers(true);
+  page.reportPeers(false);
+  await waitFor(() => hadPeers.length === 3);
   lead("b", undefined, { company: false });
-  assert.deepEqual(hadCompany, [false, true, true, false]);
+  assert.deepEqual(hadPeers, [false, true, true, false]);
 });

@@ -43,7 +43,7 @@ test("another URL names a listed file only by the rules that came with the manif
 test("what a page marked is known as marked", async () => {
   const catalogues = await knowing();
   catalogues.mark([`${VIDEO}#t=10`]);
-  assert.equal(catalogues.find(VIDEO)?.isMarked, true);
+  assert.equal(catalogues.find(VIDEO)?.isOptedIn, true);
 });
 
 test("of a live stream nothing is learnt", async () => {

@@ -8,7 +8,7 @@ import { VIDEO } from "../../../support/site/worker-stage.ts";
  * test/e2e/site/service-worker-media.test.ts.
  */
 
-const MP4 = { mediaType: "video/mp4", isMarked: false };
+const MP4 = { mediaType: "video/mp4", isOptedIn: false };
 const FIRST = { url: VIDEO, range: "bytes=0-" };
 const JUMP = { url: VIDEO, range: "bytes=1000-" };
 const WHOLE = { url: VIDEO, range: null };
@@ -22,59 +22,59 @@ async function playersOf(...open: string[]) {
 
 test("while it is not known what an earlier worker did, nothing can be said", async () => {
   const { players } = await playersOf();
-  assert.equal(new Players({ matchAll: async () => [] }).isWorkers("page", FIRST, MP4), undefined);
-  assert.equal(players.isWorkers("page", FIRST, MP4), true);
+  assert.equal(new Players({ matchAll: async () => [] }).isHandled("page", FIRST, MP4), undefined);
+  assert.equal(players.isHandled("page", FIRST, MP4), true);
 });
 
 test("what is listed is the worker's, and remains so when it is listed no more", async () => {
   const { players } = await playersOf("page");
   for (const first of [FIRST, WHOLE]) {
-    assert.equal(players.isWorkers("page", first, MP4), true);
-    assert.equal(players.isWorkers("page", JUMP, undefined), true);
+    assert.equal(players.isHandled("page", first, MP4), true);
+    assert.equal(players.isHandled("page", JUMP, undefined), true);
   }
 });
 
 test("what was not listed when it began remains the network's, however its URL is written", async () => {
   const { players } = await playersOf("page", "other");
-  assert.equal(players.isWorkers("page", FIRST, undefined), false);
-  assert.equal(players.isWorkers("page", JUMP, MP4), false);
-  assert.equal(players.isWorkers("page", { ...FIRST, url: VIDEO.replace("film", "fil%6D") }, MP4), false);
-  assert.equal(players.isWorkers("other", FIRST, MP4), true, "another page's player is another");
+  assert.equal(players.isHandled("page", FIRST, undefined), false);
+  assert.equal(players.isHandled("page", JUMP, MP4), false);
+  assert.equal(players.isHandled("page", { ...FIRST, url: VIDEO.replace("film", "fil%6D") }, MP4), false);
+  assert.equal(players.isHandled("other", FIRST, MP4), true, "another page's player is another");
 });
 
 test("on a page that was there before the worker, that is its own which begins before its eyes", async () => {
   const { players } = await playersOf("page");
   players.addLatePage("page", []);
-  assert.equal(players.isWorkers("page", JUMP, MP4), false);
+  assert.equal(players.isHandled("page", JUMP, MP4), false);
   assert.equal(
-    players.isWorkers("page", FIRST, MP4),
+    players.isHandled("page", FIRST, MP4),
     false,
     "it has begun: a player asks for its beginning again",
   );
   const other = VIDEO.replace("film", "other");
-  assert.equal(players.isWorkers("page", { ...FIRST, url: other }, MP4), true);
-  assert.equal(players.isWorkers("page", { ...JUMP, url: other }, MP4), true);
+  assert.equal(players.isHandled("page", { ...FIRST, url: other }, MP4), true);
+  assert.equal(players.isHandled("page", { ...JUMP, url: other }, MP4), true);
 });
 
 test("of what nothing is known of, a jump is left to the network when it is not listed", async () => {
   const { players } = await playersOf("page");
-  assert.equal(players.isWorkers("page", JUMP, undefined), false);
+  assert.equal(players.isHandled("page", JUMP, undefined), false);
 });
 
 test("what a page says that it has begun remains the network's, from its first byte on", async () => {
   const { players } = await playersOf("page");
   players.addLatePage("page", [`${VIDEO}#t=10`]);
-  assert.equal(players.isWorkers("page", FIRST, MP4), false);
+  assert.equal(players.isHandled("page", FIRST, MP4), false);
 });
 
 test("what the network was seen to begin is its own", async () => {
   const { players } = await playersOf("page");
   players.startedByNetwork("page", FIRST);
-  assert.equal(players.isWorkers("page", JUMP, MP4), false);
+  assert.equal(players.isHandled("page", JUMP, MP4), false);
   const other = VIDEO.replace("film", "other");
   players.startedByNetwork("page", { ...JUMP, url: other });
   assert.equal(
-    players.isWorkers("page", { ...JUMP, url: other }, MP4),
+    players.isHandled("page", { ...JUMP, url: other }, MP4),
     true,
     "an error in the middle begins nothing",
   );
@@ -87,34 +87,34 @@ test("what is known of pages that are gone is forgotten", async (t) => {
     await new Promise(setImmediate);
   };
   const { players, open } = await playersOf("page", "other");
-  assert.equal(players.isWorkers("page", FIRST, undefined), false);
+  assert.equal(players.isHandled("page", FIRST, undefined), false);
   await tidied();
-  assert.equal(players.isWorkers("page", JUMP, MP4), false, "it is open still");
+  assert.equal(players.isHandled("page", JUMP, MP4), false, "it is open still");
   open.shift();
   players.addLatePage("other", []);
   await tidied();
-  assert.equal(players.isWorkers("page", JUMP, MP4), true);
+  assert.equal(players.isHandled("page", JUMP, MP4), true);
 });
 
 for (const playlist of ["/film/index.m3u8?token=1.mp4", "/play?id=1", "https://cdn.example/a.mp4/index.m3u8"])
   test(`native HLS from ${playlist} gets all segments from the network, whatever their names`, async () => {
     const { players } = await playersOf("page", "other");
-    assert.equal(players.isWorkers("page", FIRST, MP4), true);
+    assert.equal(players.isHandled("page", FIRST, MP4), true);
     players.loads("page", new URL(playlist, VIDEO).href, undefined);
     const request = (name: string) => ({ ...FIRST, url: new URL(name, VIDEO).href });
-    assert.equal(players.isWorkers("page", request("init.mp4"), MP4), false);
-    assert.equal(players.isWorkers("page", JUMP, MP4), true, "a video that has begun continues");
-    assert.equal(players.isWorkers("page", request("marked.mp4"), { ...MP4, isMarked: true }), true);
-    const marked = { mediaType: "application/vnd.apple.mpegurl", isMarked: true };
-    assert.equal(players.isWorkers("page", request("marked.m3u8"), marked), false);
-    assert.equal(players.isWorkers("other", request("init.mp4"), MP4), true);
+    assert.equal(players.isHandled("page", request("init.mp4"), MP4), false);
+    assert.equal(players.isHandled("page", JUMP, MP4), true, "a video that has begun continues");
+    assert.equal(players.isHandled("page", request("marked.mp4"), { ...MP4, isOptedIn: true }), true);
+    const marked = { mediaType: "application/vnd.apple.mpegurl", isOptedIn: true };
+    assert.equal(players.isHandled("page", request("marked.m3u8"), marked), false);
+    assert.equal(players.isHandled("other", request("init.mp4"), MP4), true);
   });
 
 test("a video file is no sign of a stream, and a late page that told nothing may play one", async () => {
   const { players } = await playersOf("page", "other");
   players.loads("page", "https://cdn.example/intro.WEBM#t=1", undefined);
   players.loads("page", VIDEO, "video/mp4");
-  assert.equal(players.isWorkers("page", FIRST, MP4), true);
+  assert.equal(players.isHandled("page", FIRST, MP4), true);
   players.addLatePage("other", undefined);
-  assert.equal(players.isWorkers("other", FIRST, MP4), false);
+  assert.equal(players.isHandled("other", FIRST, MP4), false);
 });

@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { concatBytes } from "#sdk/base/bytes.ts";
 import { planResponse } from "#sdk/client/responses/response.ts";
 import type { ListedFile } from "#sdk/site/service-worker/listed-files.ts";
-import { Answer } from "#sdk/site/service-worker/responder.ts";
+import { Responder } from "#sdk/site/service-worker/responder.ts";
 import { OriginHeads } from "#sdk/site/service-worker/validation.ts";
 import type { FetchListed } from "#sdk/site/tabs/remote-fetch.ts";
 import { deferred, PIECE_BYTES, settled } from "../../../support/client/sample.ts";
@@ -66,7 +66,7 @@ function stage(t: TestContext) {
     const request = new Request(VIDEO, header === undefined ? {} : { headers: { range: header } });
     const range = planResponse(listed, header ?? null)?.range ?? assert.fail();
     const parts = { request, range, leaders, heads, keepAlive, isPlayer, listed: { ...listed, ...as } };
-    return new Answer({ ...parts, pageId }).get();
+    return new Responder({ ...parts, pageId }).get();
   };
   /** The ranges or conditions of the requests to the origin. A request for one byte is a probe. */
   const ranges = () => network.requests.map(({ range, etag }) => etag ?? range);
@@ -110,8 +110,8 @@ test("the leading page answers with the heads that the origin sends, who is aske
   const { lead, network, ask, ranges } = stage(t);
   network.headers = { "content-disposition": "inline", "content-type": "video/mp4; codecs=x", "x-own": "1" };
   const page = lead("a", engine(VIDEO_BYTES, listed));
-  const { response, isMade } = await ask();
-  assert.deepEqual([response.status, isMade], [200, true]);
+  const { response, isSynthetic } = await ask();
+  assert.deepEqual([response.status, isSynthetic], [200, true]);
   assert.deepEqual(Object.fromEntries(response.headers), {
     ...network.headers,
     "content-length": String(VIDEO_BYTES.length),
@@ -161,8 +161,8 @@ for (const [what, headers] of [
     const { lead, network, ask, ranges } = stage(t);
     network.headers = headers;
     const page = lead("a", engine(VIDEO_BYTES, listed));
-    const { response, isMade } = await ask();
-    assert.deepEqual([ranges(), isMade], [[ONE_BYTE, null], false]);
+    const { response, isSynthetic } = await ask();
+    assert.deepEqual([ranges(), isSynthetic], [[ONE_BYTE, null], false]);
     assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
     assert.deepEqual(page.asked, []);
   });
@@ -170,17 +170,17 @@ for (const [what, headers] of [
 const TEXT = { mediaType: "application/json" };
 const DATED = { "content-type": "application/json", "last-modified": "Mon, 04 May 2026 08:00:00 GMT" };
 const MAY_4 = Date.parse(DATED["last-modified"]);
-for (const [what, as, isMade] of [
+for (const [what, as, isSynthetic] of [
   ["no younger than the manifest is as listed", { publishedAt: MAY_4 }, true],
   ["younger than the manifest may be another", { publishedAt: MAY_4 - 1000 }, false],
-  ["marked is as listed, says its owner", { isMarked: true }, true],
+  ["marked is as listed, says its owner", { isOptedIn: true }, true],
   ["of unknown age is not asked for elsewhere", {}, false],
 ] as const)
   test(`a text can change and keep its length: one that is ${what}`, async (t) => {
     const { lead, network, ask } = stage(t);
     network.headers = DATED;
     lead("a", engine(VIDEO_BYTES, listed));
-    assert.equal((await ask({ as: { ...TEXT, ...as } })).isMade, isMade);
+    assert.equal((await ask({ as: { ...TEXT, ...as } })).isSynthetic, isSynthetic);
   });
 
 test("a player that jumps waits for its first bytes, and no other answer is in such a hurry", async (t) => {
@@ -224,7 +224,7 @@ test("other viewers who turn up before the network has answered are asked, and t
   const page = lead("a", engine(VIDEO_BYTES, listed), { company: null, availability: "all" });
   await settled();
   assert.equal(network.requests[0]?.signal?.aborted, false, "it is not known whether there are any");
-  page.reportCompany(true);
+  page.reportPeers(true);
   assert.deepEqual(await bytesIn((await asking).response), VIDEO_BYTES.slice(100));
   assert.equal(network.requests[0]?.signal?.aborted, true);
   assert.deepEqual(ranges(), ["bytes=100-", ONE_BYTE]);
@@ -250,8 +250,8 @@ test("a player's own request follows a redirect to another site", async (t) => {
       return Object.defineProperty(new Response(), "type", { value: "opaqueredirect" });
     return new Response("elsewhere");
   };
-  const { response, isMade } = await ask({ range: "bytes=0-", isPlayer: true });
-  assert.deepEqual([await response.text(), isMade], ["elsewhere", false]);
+  const { response, isSynthetic } = await ask({ range: "bytes=0-", isPlayer: true });
+  assert.deepEqual([await response.text(), isSynthetic], ["elsewhere", false]);
 });
 
 test("a leader that was too busy to take the request goes on from the network once it replies again", async (t) => {
@@ -376,9 +376,9 @@ for (const [what, answer] of [
   test(`the network's answer that is ${what} is for the page to see`, async (t) => {
     const { network, ask } = stage(t);
     network.answer = answer;
-    const { response, isMade } = await ask();
+    const { response, isSynthetic } = await ask();
     const expected = await answer();
-    assert.deepEqual([response.status, isMade], [expected.status, false]);
+    assert.deepEqual([response.status, isSynthetic], [expected.status, false]);
     assert.equal(await response.text(), await expected.text());
   });
 
@@ -420,9 +420,9 @@ test("the engine is not asked for a pre-compressed file, which it would call sta
   network.headers = { "content-encoding": "gzip" };
   const page = lead("a", engine(VIDEO_BYTES, listed));
   heads.lastWasListed = true;
-  const { isMade } = await ask({ as: { listedUrl: `${VIDEO}.gz`, isMarked: true } });
+  const { isSynthetic } = await ask({ as: { listedUrl: `${VIDEO}.gz`, isOptedIn: true } });
   await (await ask({ as: { url: `${VIDEO}?2` }, range: "bytes=0-9" })).response.arrayBuffer();
-  assert.deepEqual([isMade, page.asked], [false, []]);
+  assert.deepEqual([isSynthetic, page.asked], [false, []]);
 });
 
 test("a part that is shorter than the range is the page's as it is", async (t) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { yieldToSiteWorker } from "#sdk/site/service-worker/site-service-worker.ts";
+import { yieldToSiteServiceWorker } from "#sdk/site/service-worker/site-service-worker.ts";
 import "../../../support/own-process.ts";
 
 const LISTED = "https://site.example/app.js";
@@ -27,7 +27,7 @@ async function workerWith(listener: Listener) {
   const fetch: typeof globalThis.fetch = async () => new Response("network");
   const scope = Object.assign(new EventTarget(), { fetch, location: new URL("https://site.example/sw.js") });
   const ownHeaders: string[] = [];
-  yieldToSiteWorker<FetchEvent>(scope, {
+  yieldToSiteServiceWorker<FetchEvent>(scope, {
     handle: ({ request }) => (request.url === LISTED ? Promise.resolve(new Response("peers")) : undefined),
     onOwnRequest: (_url, headers) => ownHeaders.push(...headers.keys()),
   });

@@ -107,8 +107,8 @@ test("the worker hears whether there are other viewers", async (t) => {
     ...TELLS,
   });
   const { company } = workerEnd(container.ports[0] ?? assert.fail());
-  workerClient.reportCompany(false);
-  workerClient.reportCompany(true);
+  workerClient.reportPeers(false);
+  workerClient.reportPeers(true);
   await waitFor(() => company.length === 2);
   assert.deepEqual(company, [false, true]);
 });

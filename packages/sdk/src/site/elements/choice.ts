@@ -9,7 +9,7 @@ export interface Candidate {
   /** What follows the URL in `srcset`, such as ` 400w`; undefined for the URL of `src`. */
   readonly descriptor: string | undefined;
   /** Whether Rivulet may load it. The browser loads the others itself. */
-  readonly isMarked: boolean;
+  readonly isOptedIn: boolean;
   /** URL of a blank picture that stands for this candidate in `askBrowser`. Each has its own. */
   readonly blank: string;
 }
@@ -32,11 +32,11 @@ export function partsOf(element: HTMLElement): HTMLElement[] {
 /** `src`: what the element's `src` would be if the element were not marked. */
 export function candidatesOf(element: HTMLElement, src: string): Candidate[] {
   const candidates: Candidate[] = [];
-  const add = (part: HTMLElement, text: string, isMarked: boolean, descriptor?: string) => {
+  const add = (part: HTMLElement, text: string, isOptedIn: boolean, descriptor?: string) => {
     const url = parseUrl(text, element.baseURI)?.href;
     if (!url) return;
     const blank = `${BLANK}#${blankCount++}`;
-    candidates.push({ element: part, url, descriptor, isMarked, blank });
+    candidates.push({ element: part, url, descriptor, isOptedIn, blank });
   };
   let hasOwnSrcset = false;
   for (const part of partsOf(element)) {

@@ -1,7 +1,7 @@
 import { minute } from "../../base/time.ts";
 import { partsOf } from "./choice.ts";
 import { type AssetSource, Files, urlOf } from "./files.ts";
-import { MarkedElement } from "./served-element.ts";
+import { ServedElement } from "./served-element.ts";
 
 export type { AssetSource };
 
@@ -19,7 +19,7 @@ const OBSERVED = ["data-rivulet", "data-rivulet-srcset", "src", "sizes", "media"
 export function serveElements(source: AssetSource, root: Document): () => void {
   const files = new Files(source);
   /** A picture's `source` elements are served with its `img`. */
-  const served = new WeakMap<Node, MarkedElement>();
+  const served = new WeakMap<Node, ServedElement>();
   const found = new Set<Element>();
   const stopped = new AbortController();
 
@@ -45,7 +45,7 @@ export function serveElements(source: AssetSource, root: Document): () => void {
     for (const element of elements) {
       if (!(element instanceof HTMLElement)) continue;
       served.get(element)?.end();
-      const marked = new MarkedElement(element, files);
+      const marked = new ServedElement(element, files);
       for (const part of partsOf(element)) served.set(part, marked);
       void marked.serve();
     }

@@ -14,7 +14,7 @@ const LAZY_OPTIONS = { rootMargin: LAZY_MARGIN, scrollMargin: LAZY_MARGIN };
  * is fetched when the browser itself would load it, and given to the element as a Blob. Files that Rivulet need not or cannot
  * fetch are left to the browser: the element gets the attributes that it would have if it were not marked.
  */
-export class MarkedElement {
+export class ServedElement {
   readonly #element: HTMLElement;
   readonly #files: Files;
   readonly #attribute: "href" | "src";
@@ -41,7 +41,7 @@ export class MarkedElement {
     const { complete, src, loading } = this.#element as HTMLImageElement;
     const candidates = this.#candidates;
     // The browser has loaded the file already. Another `src` is a placeholder.
-    if (candidates.every(({ isMarked, url }) => !isMarked || (complete && url === src))) return;
+    if (candidates.every(({ isOptedIn, url }) => !isOptedIn || (complete && url === src))) return;
     if (loading !== "lazy") this.#onNear();
     if (!this.#chosen) this.#element.dataset.rivuletState = "loading";
     const element = this.#element;
@@ -50,7 +50,7 @@ export class MarkedElement {
     const isEarly = await (isEager ? this.#files.isEarly(element) : this.#files.whenReady());
     if (this.#isOver) return;
     if (isEarly) return this.#load(undefined);
-    const marked = candidates.filter(({ isMarked }) => isMarked);
+    const marked = candidates.filter(({ isOptedIn }) => isOptedIn);
     const fromWorker = marked.filter(({ url }) => this.#files.loaderOf(url) === "worker");
     if (fromWorker.length > 0) await this.#files.mark(fromWorker.map(({ url }) => url));
     if (this.#isOver) return;
@@ -90,7 +90,7 @@ export class MarkedElement {
     this.#chosen = chosen;
     const element = this.#element;
     const loader = chosen ? this.#files.loaderOf(chosen.url) : "origin";
-    if (!chosen?.isMarked || loader !== "engine" || !takesBlob(element))
+    if (!chosen?.isOptedIn || loader !== "engine" || !takesBlob(element))
       return this.#leaveToBrowser(loader === "worker" ? "done" : "origin");
     if ((element as HTMLImageElement).loading === "lazy") await this.#near();
     // A visitor who starts a video now need not wait until it is complete.
@@ -128,7 +128,7 @@ export class MarkedElement {
     const chosen = this.#chosen;
     this.end();
     this.#chosen = chosen;
-    const marked = this.#candidates.filter(({ isMarked }) => isMarked);
+    const marked = this.#candidates.filter(({ isOptedIn }) => isOptedIn);
     this.#write(state, (part) => srcsetOf(part, marked, ({ url }) => url));
     keepBlob(this.#element, "");
   }

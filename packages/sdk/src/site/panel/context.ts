@@ -31,7 +31,7 @@ export type Listen = <Name extends keyof RivuletEvents>(
 ) => void;
 
 /** What all parts share: the words, the format of figures, and the colours of peers. */
-export interface Scene {
+export interface PanelContext {
   readonly words: Words;
   /** The word for a stable name, such as that of a state; the name itself when there is none. */
   label(kind: "state" | "role" | "tracker", name: string): string;
@@ -48,7 +48,7 @@ export interface Scene {
 
 const PEER_COLOURS = 6;
 
-export function createScene(language: string, words: Words): Scene {
+export function createContext(language: string, words: Words): PanelContext {
   const formatter = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat(language, options);
   const whole = formatter({ maximumFractionDigits: 0 });
   const threeDigits = formatter({ minimumSignificantDigits: 3, maximumSignificantDigits: 3 });

@@ -1,6 +1,6 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { type Listen, type Part, type Scene, shortPeer } from "./context.ts";
+import { type Listen, type PanelContext, type Part, shortPeer } from "./context.ts";
 import { html, section, setText } from "./frame.ts";
 import { fill } from "./words.ts";
 
@@ -13,7 +13,7 @@ export function healthPart({
   label,
   bytes,
   count,
-}: Scene): Part & { addProblem(error: RivuletError): void } {
+}: PanelContext): Part & { addProblem(error: RivuletError): void } {
   const list = html("dl");
   const addRow = (name: string) => {
     const value = html("dd");
@@ -57,7 +57,7 @@ const MAX_LINES = 100;
 const LOGGED = ["peer-connected", "peer-disconnected", "peer-banned", "tracker"] as const;
 
 /** The last events, newest first. */
-export function eventLog({ words, label, bytes, count, time }: Scene) {
+export function eventLog({ words, label, bytes, count, time }: PanelContext) {
   const list = html("ol");
   /** What the button copies: oldest first, with the date. */
   const lines: string[] = [];

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { createScene, type Listen, type PanelSource, shortPeer } from "./context.ts";
+import { createContext, type Listen, type PanelSource, shortPeer } from "./context.ts";
 import { eventLog, healthPart } from "./events.ts";
 import { createHost, html, putOnPage, setText } from "./frame.ts";
 import { deliveredPart, peersPart, resourcesPart } from "./stats.ts";
@@ -29,10 +29,10 @@ export function openPanel(
   options: PanelOptions = {},
 ): { close(): void; toggle(): void } {
   const { language, words } = chooseWords(options, [document.documentElement.lang, navigator.language]);
-  const scene = createScene(language, words);
-  const health = healthPart(scene);
-  const log = eventLog(scene);
-  const parts = [deliveredPart(scene), health, peersPart(scene), resourcesPart(scene)];
+  const context = createContext(language, words);
+  const health = healthPart(context);
+  const log = eventLog(context);
+  const parts = [deliveredPart(context), health, peersPart(context), resourcesPart(context)];
   const ownPeer = html("code");
   const closeButton = html("button", { "aria-label": words.close }, "×");
   const panel = html(

@@ -1,27 +1,27 @@
 import type { BytesBySource, PeerStats, ResourceStats } from "../../client/statistics.ts";
-import { type Part, type Scene, shortPeer } from "./context.ts";
+import { type PanelContext, type Part, shortPeer } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
 
 /** The offload ratio, and the bytes from which it is computed. */
-export function deliveredPart(scene: Scene): Part {
+export function deliveredPart(context: PanelContext): Part {
   const ratio = html("strong");
-  const bar = splitBar(scene);
+  const bar = splitBar(context);
   const legend = html("dl");
   const sources = (["peer", "origin", "store"] as const).map((from) => {
     const bytes = html("dd");
     const share = html("dd", { class: "zero" });
-    const name = scene.words[from === "peer" ? "peers" : from];
+    const name = context.words[from === "peer" ? "peers" : from];
     legend.append(html("div", {}, html("dt", {}, swatch(from), name), bytes, " ", share));
     return { field: `${from}Bytes` as const, bytes, share };
   });
   return {
-    element: html("section", {}, html("p", {}, ratio, scene.words.offload), bar.element, legend),
+    element: html("section", {}, html("p", {}, ratio, context.words.offload), bar.element, legend),
     update({ stats }) {
       const total = deliveredBytes(stats);
-      setText(ratio, scene.percent(stats.offloadRatio));
+      setText(ratio, context.percent(stats.offloadRatio));
       for (const { field, bytes, share } of sources) {
-        setText(bytes, scene.bytes(stats[field]), stats[field]);
-        setText(share, scene.percent(total && stats[field] / total), 0);
+        setText(bytes, context.bytes(stats[field]), stats[field]);
+        setText(share, context.percent(total && stats[field] / total), 0);
       }
       const peers: Record<string, number> = {};
       for (const resource of stats.resources)
@@ -32,7 +32,7 @@ export function deliveredPart(scene: Scene): Part {
 }
 
 /** The connected peers, with rates and bytes in each direction. */
-export function peersPart({ words, bytes, rate, count, colourOf }: Scene): Part {
+export function peersPart({ words, bytes, rate, count, colourOf }: PanelContext): Part {
   const number = html("span");
   const table = figuresTable<PeerStats>({
     label: words.peers,
@@ -63,22 +63,25 @@ const MAX_RESOURCES = 20;
 const VISIBLE_END = 10;
 
 /** The resources of which the page got most, and where their bytes came from. */
-export function resourcesPart(scene: Scene): Part {
-  const { words, count } = scene;
+export function resourcesPart(context: PanelContext): Part {
+  const { words, count } = context;
   const number = html("span");
   const table = figuresTable<ResourceStats>({
     label: words.resources,
     columns: [words.resource, words.peers, words.origin, words.store],
     keyOf: ({ path }) => path,
     row: ({ path }) => {
-      const bar = splitBar(scene);
+      const bar = splitBar(context);
       const name = html("div", {}, html("span", {}, path.slice(0, -VISIBLE_END)), path.slice(-VISIBLE_END));
       return {
         name: [name, bar.element],
         title: path,
         figures: (now) => {
           bar.update(now, now.sizeBytes);
-          return [now.peerBytes, now.originBytes, now.storeBytes].map((bytes) => [bytes, scene.bytes(bytes)]);
+          return [now.peerBytes, now.originBytes, now.storeBytes].map((bytes) => [
+            bytes,
+            context.bytes(bytes),
+          ]);
         },
       };
     },
@@ -100,7 +103,7 @@ function deliveredBytes({ originBytes, peerBytes, storeBytes }: BytesBySource): 
 }
 
 /** A thin bar that shows how much came from each source. What is missing stays empty. The figures must stand beside it. */
-function splitBar(scene: Scene) {
+function splitBar(context: PanelContext) {
   const element = html("div", { class: "bar" });
   const showShares = keyedChildren<[colour: string, share: number]>(
     element,
@@ -122,7 +125,7 @@ function splitBar(scene: Scene) {
       const add = (colour: string, bytes: number) =>
         byColour.set(colour, (byColour.get(colour) ?? 0) + bytes);
       for (const [peer, bytes] of Object.entries(delivered.peers)) {
-        add(scene.colourOf(peer), bytes);
+        add(context.colourOf(peer), bytes);
         // The rest belongs to resources that a live stream has dropped, of which only the sum is known.
         add("peer", -bytes);
       }

@@ -5,7 +5,7 @@ import type { Availability } from "../../client/responses/adoption.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import { deferred, within } from "../../platform/timers.ts";
 import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
-import type { PageMessage, ToPage, ToWorker, WorkerMessage } from "./messages.ts";
+import type { PageMessage, ServiceWorkerMessage, ToPage, ToServiceWorker } from "./messages.ts";
 
 /** The part of a worker's `Clients` that is used. */
 export interface Pages {
@@ -22,9 +22,9 @@ export interface Leader {
   readonly port: MessagePort;
   readonly remote: RemoteFetchClient;
   /** Whether there are other viewers, connected or being dialled; undefined while that is not known. */
-  company: boolean | undefined;
+  hasPeers: boolean | undefined;
   /** Whether there were any since this page leads. */
-  hadCompany: boolean;
+  hadPeers: boolean;
   /** How often it did not reply in time, and whether it has not replied since. */
   silences: number;
   isSilent: boolean;
@@ -34,8 +34,8 @@ export interface Leader {
   availability(url: string, range: ByteRange, withinMs: number): Promise<Availability>;
 }
 
-type Introduction = Pick<
-  Extract<ToWorker, { rivulet: "lead" }>,
+type LeaderInfo = Pick<
+  Extract<ToServiceWorker, { rivulet: "lead" }>,
   "company" | "tellsAvailability" | "waitsForPeers"
 >;
 
@@ -50,21 +50,21 @@ const MESSAGE_BYTES = 256;
 /** The leading page of each manifest. */
 export class Leaders {
   readonly #pages: Pages;
-  readonly #onCompany: (manifest: string, hadCompany: boolean) => void;
+  readonly #onPeers: (manifest: string, hadPeers: boolean) => void;
   readonly #leaders = new Map<string, Leader>();
   /** Messages for the next leader. */
-  readonly #queue: [manifest: string, message: WorkerMessage, transfer: ArrayBuffer[]][] = [];
+  readonly #queue: [manifest: string, message: ServiceWorkerMessage, transfer: ArrayBuffer[]][] = [];
   #queuedBytes = 0;
   #change = deferred();
   #pageChecks: ReturnType<typeof setInterval> | undefined;
 
   /**
-   * Asks all pages which one leads, since the worker may have been ended and started again. `onCompany` is called whenever a
+   * Asks all pages which one leads, since the worker may have been ended and started again. `onPeers` is called whenever a
    * leader knows whether there are other viewers.
    */
-  constructor(pages: Pages, onCompany: (manifest: string, hadCompany: boolean) => void) {
+  constructor(pages: Pages, onPeers: (manifest: string, hadPeers: boolean) => void) {
     this.#pages = pages;
-    this.#onCompany = onCompany;
+    this.#onPeers = onPeers;
     void pages.matchAll({ type: "window", includeUncontrolled: true }).then((open) => {
       for (const page of open) page.postMessage({ rivulet: "who" });
     });
@@ -80,8 +80,8 @@ export class Leaders {
   }
 
   /** A page leads from now on. Pages of earlier releases tell less, and are taken to have peers that have everything. */
-  lead(manifest: string, pageId: string, port: MessagePort, introduction: Introduction = {}): void {
-    const { company = true, tellsAvailability = false, waitsForPeers = false } = introduction;
+  lead(manifest: string, pageId: string, port: MessagePort, info: LeaderInfo = {}): void {
+    const { company = true, tellsAvailability = false, waitsForPeers = false } = info;
     this.#remove(manifest);
     const onSilent = () => {
       leader.silences++;
@@ -94,13 +94,13 @@ export class Leaders {
       pageId,
       port,
       remote,
-      company: undefined,
-      hadCompany: false,
+      hasPeers: undefined,
+      hadPeers: false,
       silences: 0,
       isSilent: false,
       waitsForPeers,
       async availability(url, range, withinMs) {
-        if (!tellsAvailability) return leader.company ? "all" : "none";
+        if (!tellsAvailability) return leader.hasPeers ? "all" : "none";
         const id = nextId++;
         let availability: Availability | undefined;
         const replied = deferred();
@@ -108,17 +108,17 @@ export class Leaders {
           availability = told;
           replied.resolve();
         });
-        port.postMessage({ type: "available?", id, url, ...range } satisfies WorkerMessage);
+        port.postMessage({ type: "available?", id, url, ...range } satisfies ServiceWorkerMessage);
         await within(withinMs, replied.promise);
         replies.delete(id);
         if (!availability) onSilent();
         return availability ?? "none";
       },
     };
-    const setCompany = (value: boolean | undefined) => {
-      leader.company = value;
-      leader.hadCompany ||= value === true;
-      if (value !== undefined) this.#onCompany(manifest, leader.hadCompany);
+    const setHasPeers = (value: boolean | undefined) => {
+      leader.hasPeers = value;
+      leader.hadPeers ||= value === true;
+      if (value !== undefined) this.#onPeers(manifest, leader.hadPeers);
     };
     port.onmessage = ({ data }: MessageEvent<PageMessage>) => {
       if (leader.isSilent && (data.type === "taken" || data.type === "available")) {
@@ -127,12 +127,12 @@ export class Leaders {
       }
       if (data.type === "available") return replies.get(data.id)?.(data.availability);
       if (data.type !== "company") return remote.receive(data);
-      setCompany(data.company);
+      setHasPeers(data.company);
       this.#announceChange();
     };
     this.#leaders.set(manifest, leader);
-    setCompany(company ?? undefined);
-    const serving: WorkerMessage = { type: "serving", version: VERSION };
+    setHasPeers(company ?? undefined);
+    const serving: ServiceWorkerMessage = { type: "serving", version: VERSION };
     port.postMessage(serving);
     this.#queuedBytes = 0;
     for (const queued of this.#queue.splice(0)) this.#send(...queued);
@@ -170,7 +170,7 @@ export class Leaders {
   }
 
   /** Reports bytes that the worker read from the store itself. */
-  used(manifest: string, used: Omit<Extract<WorkerMessage, { type: "used" }>, "type">): void {
+  used(manifest: string, used: Omit<Extract<ServiceWorkerMessage, { type: "used" }>, "type">): void {
     this.#send(manifest, { type: "used", ...used });
   }
 
@@ -180,7 +180,7 @@ export class Leaders {
   }
 
   /** Sends to the leader, or to the next one when there is none. */
-  #send(manifest: string, message: WorkerMessage, transfer: ArrayBuffer[] = []): void {
+  #send(manifest: string, message: ServiceWorkerMessage, transfer: ArrayBuffer[] = []): void {
     const leader = this.#leaders.get(manifest);
     if (leader) return leader.port.postMessage(message, transfer);
     const bytes = transfer[0]?.byteLength ?? MESSAGE_BYTES;

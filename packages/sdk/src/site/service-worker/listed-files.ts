@@ -19,7 +19,7 @@ export interface ListedFile {
   /** When the manifest was published, ms since 1970, if its origin says so. Files that are not newer are as listed. */
   readonly publishedAt: number | undefined;
   /** The page marked it, with which the site's owner vouches that the file is as listed. */
-  readonly isMarked: boolean;
+  readonly isOptedIn: boolean;
 }
 
 interface KnownManifest extends ListedFiles {
@@ -56,7 +56,7 @@ export class KnownManifests {
       const entry = byUrl.get(url);
       if (!entry) continue;
       const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes] = entry;
-      const isMarked = this.#marked.has(key);
+      const isOptedIn = this.#marked.has(key);
       return {
         url: key,
         listedUrl,
@@ -67,7 +67,7 @@ export class KnownManifests {
         hashes,
         manifest,
         publishedAt,
-        isMarked,
+        isOptedIn,
       };
     }
     return undefined;

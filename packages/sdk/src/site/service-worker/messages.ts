@@ -34,7 +34,7 @@ import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
  *     leave ─────────────────────▶       this page has no engine (any more)
  */
 
-export type ToWorker =
+export type ToServiceWorker =
   | { readonly rivulet: "here" }
   | {
       readonly rivulet: "claim";
@@ -73,7 +73,7 @@ export interface ToPage {
 }
 
 /** From the worker, over the leader's port. */
-export type WorkerMessage =
+export type ServiceWorkerMessage =
   | RemoteFetchRequest
   | { readonly type: "serving"; readonly version?: string }
   | {

@@ -60,10 +60,10 @@ export class Players {
    * True when the worker has to answer, false when the network has to, undefined while that is not known. `file`: what the
    * worker could answer a player with that begins now.
    */
-  isWorkers(
+  isHandled(
     page: string,
     { url, range }: FileRequest,
-    file: Pick<ListedFile, "isMarked" | "mediaType"> | undefined,
+    file: Pick<ListedFile, "isOptedIn" | "mediaType"> | undefined,
   ): boolean | undefined {
     if (!this.records.isLoaded) return undefined;
     const player = playerKey(page, url);
@@ -71,10 +71,10 @@ export class Players {
     if (known !== undefined) return known;
     const mayStream = this.records.get(`${page} ${STREAM}`) !== undefined;
     // Not recorded, as a live stream has ever new URLs.
-    if (mayStream && !(file?.isMarked && isWholeMedia(url, file.mediaType))) return false;
-    const isWorkers = file !== undefined && (isFirstRequest(range) || this.records.get(page) === undefined);
-    this.records.set(player, isWorkers);
-    return isWorkers;
+    if (mayStream && !(file?.isOptedIn && isWholeMedia(url, file.mediaType))) return false;
+    const isHandled = file !== undefined && (isFirstRequest(range) || this.records.get(page) === undefined);
+    this.records.set(player, isHandled);
+    return isHandled;
   }
 }
 

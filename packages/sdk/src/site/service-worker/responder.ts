@@ -47,10 +47,10 @@ const NEEDS_TYPE = new Set(["style", "script"]);
 
 type Outcome = Response | { readonly error: unknown };
 
-interface PageAnswer {
+interface PageResponse {
   readonly response: Response;
   /** True when the worker made the response, false when it is the network's own. */
-  readonly isMade: boolean;
+  readonly isSynthetic: boolean;
 }
 
 /**
@@ -59,7 +59,7 @@ interface PageAnswer {
  * the file comes from the store, the leading page or the network, each of which can continue where another one ended, and has
  * the headers that the origin sent.
  */
-export class Answer {
+export class Responder {
   readonly #request: Request;
   readonly #pageId: string;
   readonly #range: ByteRange;
@@ -106,11 +106,11 @@ export class Answer {
     this.#validation = new Validation(parts.request, parts.listed, parts.heads);
   }
 
-  async get(): Promise<PageAnswer> {
+  async get(): Promise<PageResponse> {
     const known = this.#heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
-    if (!known && this.#listed.isMarked) await within(ELEMENT_WAIT_MS, this.#leaderReady());
-    if (!known && !this.#hasCompany) return this.#fromNetwork();
+    if (!known && this.#listed.isOptedIn) await within(ELEMENT_WAIT_MS, this.#leaderReady());
+    if (!known && !this.#hasPeers) return this.#fromNetwork();
     const isAvailable =
       (await this.#isStored(this.#range)) || (await this.#availability(this.#range)) !== "none";
     if (!isAvailable && !this.#mayShareDownload) return this.#fromNetwork();
@@ -125,17 +125,17 @@ export class Answer {
   }
 
   /** Whether other viewers may bring the rest. */
-  get #hasCompany(): boolean {
+  get #hasPeers(): boolean {
     const leader = this.#leaders.get(this.#listed.manifest);
     // For a marked file the engine decides how long to look for peers.
-    return leader !== undefined && (leader.company ?? this.#listed.isMarked) && this.#mayAsk(leader);
+    return leader !== undefined && (leader.hasPeers ?? this.#listed.isOptedIn) && this.#mayAsk(leader);
   }
 
   /** Whether the engine gets a file that no peer has yet, as others may want it at the same time. */
   get #mayShareDownload(): boolean {
-    const { manifest, isMarked, sizeBytes } = this.#listed;
-    const isWanted = isMarked || sizeBytes >= MIN_SHARED_BYTES || this.#leaders.get(manifest)?.waitsForPeers;
-    return isWanted === true && this.#hasCompany;
+    const { manifest, isOptedIn, sizeBytes } = this.#listed;
+    const isWanted = isOptedIn || sizeBytes >= MIN_SHARED_BYTES || this.#leaders.get(manifest)?.waitsForPeers;
+    return isWanted === true && this.#hasPeers;
   }
 
   /** A page that was only busy for a while gets a second chance once it replies again. */
@@ -163,10 +163,10 @@ export class Answer {
   }
 
   /** `validating`: the origin's headers, or its response to the page's request. */
-  async #fromPeers(validating: Promise<Headers | Response>, isAvailable: boolean): Promise<PageAnswer> {
+  async #fromPeers(validating: Promise<Headers | Response>, isAvailable: boolean): Promise<PageResponse> {
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
-    const isLikely = isAvailable && (this.#heads.lastWasListed || this.#listed.isMarked);
+    const isLikely = isAvailable && (this.#heads.lastWasListed || this.#listed.isOptedIn);
     const isEarly =
       !isPrecompressed(this.#listed.listedUrl) && (isLikely || (await isSlow(validated, SLOW_PROBE_MS)));
     const early = isEarly ? this.#fromStoreOrLeader(this.#range) : undefined;
@@ -178,7 +178,7 @@ export class Answer {
   }
 
   /** The outcome of the page's own request, unless peers that have all of the file turn up before it. */
-  async #fromNetwork(): Promise<PageAnswer> {
+  async #fromNetwork(): Promise<PageResponse> {
     const abort = new AbortController();
     let isAnswered = false;
     const fetching = this.#fetchUntil(abort.signal)
@@ -187,9 +187,9 @@ export class Answer {
         isAnswered = true;
       });
     while (this.#isWorthProbing && !isAnswered) {
-      if (this.#hasCompany) await within(CHECK_PEERS_EVERY_MS, fetching);
+      if (this.#hasPeers) await within(CHECK_PEERS_EVERY_MS, fetching);
       else await Promise.race([fetching, this.#leaders.changed]);
-      if (isAnswered || !this.#hasCompany) continue;
+      if (isAnswered || !this.#hasPeers) continue;
       if ((await Promise.race([fetching, this.#isComplete(this.#range)])) !== true || isAnswered) continue;
       // Aborted before the engine is asked: browsers allow six requests at once, and the engine's would wait behind it.
       abort.abort();
@@ -215,7 +215,7 @@ export class Answer {
    * What the origin did with the page's request. A failure is the page's, unless the file is at hand without the origin.
    * `early`: the file, if it was requested already.
    */
-  async #fromOutcome(outcome: Outcome, early?: Promise<BodyPart | undefined>): Promise<PageAnswer> {
+  async #fromOutcome(outcome: Outcome, early?: Promise<BodyPart | undefined>): Promise<PageResponse> {
     const hasFailed = !(outcome instanceof Response) || isTransientStatus(outcome.status);
     const headers = hasFailed ? this.#headersWithoutOrigin : undefined;
     if (headers && (await this.#canDoWithoutOrigin(this.#range))) {
@@ -245,7 +245,7 @@ export class Answer {
   }
 
   /** The network's response. If it is the listed file, peers may continue it. */
-  #fromResponse(response: Response): PageAnswer {
+  #fromResponse(response: Response): PageResponse {
     const match = this.#validation.compare(response);
     const { status, headers } = response;
     // Errors are not recorded, as they may pass.
@@ -269,13 +269,13 @@ export class Answer {
     });
   }
 
-  #passOn(response: Response): PageAnswer {
+  #passOn(response: Response): PageResponse {
     this.#keepAlive.passedOn(this.#range.end - this.#range.start);
-    return { response, isMade: false };
+    return { response, isSynthetic: false };
   }
 
   /** A response that begins with `first`, and has the headers that the origin sent. */
-  #made(first: BodyPart, originHeaders: Headers, onEnd?: () => void): PageAnswer {
+  #made(first: BodyPart, originHeaders: Headers, onEnd?: () => void): PageResponse {
     const { start, end } = this.#range;
     const isPart = this.#request.headers.has("range");
     const headers = new Headers(originHeaders);
@@ -293,7 +293,7 @@ export class Answer {
       },
     });
     const init = isPart ? { status: 206, statusText: "Partial Content" } : { status: 200, statusText: "OK" };
-    return { response: new Response(body, { ...init, headers }), isMade: true };
+    return { response: new Response(body, { ...init, headers }), isSynthetic: true };
   }
 
   /** The source of the rest, after the last one ended early. An origin that has failed is not asked again. */
@@ -381,7 +381,7 @@ export class Answer {
    * the rest: a second request may be refused, or bring another version. Without ranges it would bring the whole file again.
    */
   #havePeersRest(rest: ByteRange): boolean {
-    if (!this.#hasCompany || this.#validation.ignoresRanges) return false;
+    if (!this.#hasPeers || this.#validation.ignoresRanges) return false;
     if (!this.#peersHaveRest && Date.now() - this.#checkedPeersAt >= CHECK_PEERS_EVERY_MS) {
       this.#checkedPeersAt = Number.POSITIVE_INFINITY;
       void this.#isComplete(rest).then((isComplete) => {
@@ -396,7 +396,7 @@ export class Answer {
   async #leaderReady(): Promise<void> {
     for (;;) {
       const leader = this.#leaders.get(this.#listed.manifest);
-      if (leader && leader !== this.#refusedBy && leader.company !== undefined) return;
+      if (leader && leader !== this.#refusedBy && leader.hasPeers !== undefined) return;
       await this.#leaders.changed;
     }
   }

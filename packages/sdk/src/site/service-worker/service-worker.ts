@@ -13,12 +13,12 @@ import {
   KnownManifests,
   type ListedFile,
 } from "./listed-files.ts";
-import type { ToWorker } from "./messages.ts";
+import type { ToServiceWorker } from "./messages.ts";
 import { fetchNetwork } from "./network.ts";
 import { PersistentMap } from "./persistent-map.ts";
 import { Players } from "./players.ts";
-import { Answer } from "./responder.ts";
-import { yieldToSiteWorker } from "./site-service-worker.ts";
+import { Responder } from "./responder.ts";
+import { yieldToSiteServiceWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
 
 /*
@@ -69,8 +69,8 @@ const isWholeWorker = /rivulet-sw[^/]*$/.test(scope.location.pathname);
 const manifests = new KnownManifests();
 /** Since when pages have had no other viewers, ms since 1970, by manifest; 0: they had some. */
 const aloneSince = new PersistentMap<number>(ALONE, () => undefined);
-const leaders = new Leaders(scope.clients, (manifest, hadCompany) => {
-  if (hadCompany) aloneSince.set(manifest, 0);
+const leaders = new Leaders(scope.clients, (manifest, hadPeers) => {
+  if (hadPeers) aloneSince.set(manifest, 0);
   else if (aloneMs(manifest) > ALONE_FOR_MS) aloneSince.set(manifest, Date.now());
 });
 const players = new Players(scope.clients);
@@ -123,7 +123,7 @@ if (isWholeWorker && new URLSearchParams(scope.location.search).has(STAND_IN))
   );
 
 scope.addEventListener("message", (event) => {
-  const message = event.data as ToWorker | undefined;
+  const message = event.data as ToServiceWorker | undefined;
   // The listeners of a site's own worker expect other messages.
   if (message?.rivulet) event.stopImmediatePropagation();
   switch (message?.rivulet) {
@@ -163,7 +163,7 @@ scope.addEventListener("message", (event) => {
 /** Takes control of all open pages. Pages of earlier releases send no `media` and no `keep`. */
 async function claim(
   pageId: string,
-  { media = [], keep }: Partial<Extract<ToWorker, { rivulet: "claim" }>>,
+  { media = [], keep }: Partial<Extract<ToServiceWorker, { rivulet: "claim" }>>,
 ): Promise<void> {
   if (keep) allowStorage();
   const pages = (includeUncontrolled: boolean) =>
@@ -229,7 +229,7 @@ if (isWholeWorker)
     const response = handle(event);
     if (response) event.respondWith(response);
   });
-else yieldToSiteWorker<FetchEvent>(self, { handle, onOwnRequest: recordPersonal });
+else yieldToSiteServiceWorker<FetchEvent>(self, { handle, onOwnRequest: recordPersonal });
 
 /** Undefined for a request that is left to the network. */
 function handle(event: FetchEvent): Promise<Response> | undefined {
@@ -249,7 +249,7 @@ function responderFor(event: FetchEvent, fileRequest: FileRequest): (() => Promi
   const range = listed && isWorthwhile(listed) ? rangeOf(fileRequest, listed) : undefined;
   const canRespond = range !== undefined;
   const isOurs = isPlayer(event.request)
-    ? players.isWorkers(event.clientId, fileRequest, canRespond ? listed : undefined)
+    ? players.isHandled(event.clientId, fileRequest, canRespond ? listed : undefined)
     : canRespond;
   return isOurs ? () => responseFor(event, fileRequest, listed, range) : undefined;
 }
@@ -264,8 +264,8 @@ function isWorthwhile(listed: ListedFile): boolean {
   const known = heads.get(listed);
   if (known) return known.isListed && !known.isCached;
   // Other viewers may connect while the answer is under way, and then continue it.
-  if (listed.isMarked) return true;
-  if (leaders.get(listed.manifest)?.company) return true;
+  if (listed.isOptedIn) return true;
+  if (leaders.get(listed.manifest)?.hasPeers) return true;
   // Until a new page knows whether there are other viewers, it is taken to be like the last one.
   const ms = aloneMs(listed.manifest);
   return ms < ALONE_AFTER_MS || ms > ALONE_FOR_MS;
@@ -295,16 +295,16 @@ async function responseFor(
 ): Promise<Response> {
   if (!listed || !range) {
     // The file was listed when the player began, which therefore needs a response that the worker made (players.ts).
-    return asMade(await fetchNetwork(request));
+    return asSynthetic(await fetchNetwork(request));
   }
   const parts = { request, range, listed, leaders, heads, keepAlive, isPlayer: isPlayer(request) };
   // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
   // response whose event is over.
-  const { response, isMade } = await new Answer({ ...parts, pageId: clientId }).get();
-  if (!parts.isPlayer || isMade) return response;
-  return players.startedByNetwork(clientId, fileRequest) ? response : asMade(response);
+  const { response, isSynthetic } = await new Responder({ ...parts, pageId: clientId }).get();
+  if (!parts.isPlayer || isSynthetic) return response;
+  return players.startedByNetwork(clientId, fileRequest) ? response : asSynthetic(response);
 }
 
-function asMade(response: Response): Response {
+function asSynthetic(response: Response): Response {
   return response.ok ? new Response(response.body, response) : response;
 }

@@ -16,7 +16,7 @@ interface Handlers<FetchEvent> {
  * Takes the place of the network in a site's own worker, whose caches, routes and headers so come first. `handle` gets the
  * requests that no listener of the site's responds to, and those that one passes to `fetch` unchanged.
  */
-export function yieldToSiteWorker<FetchEvent extends RequestEvent>(
+export function yieldToSiteServiceWorker<FetchEvent extends RequestEvent>(
   scope: EventTarget & { fetch: typeof fetch; readonly location: Pick<Location, "href"> },
   { handle, onOwnRequest }: Handlers<FetchEvent>,
 ): void {

@@ -99,14 +99,14 @@ const LENGTH_PROVES =
 const HARMLESS_VARY = /^(accept-encoding|origin|access-control-request-\w+|user-agent|)$/i;
 
 /** False where a response of the right length would prove nothing. */
-export function canBeMatched({ mediaType, publishedAt, isMarked }: ListedFile): boolean {
-  return isMarked || publishedAt !== undefined || LENGTH_PROVES.test(mediaType ?? "");
+export function canBeMatched({ mediaType, publishedAt, isOptedIn }: ListedFile): boolean {
+  return isOptedIn || publishedAt !== undefined || LENGTH_PROVES.test(mediaType ?? "");
 }
 
 /** `etag`: that of an earlier response which was the listed file. */
 export function compareResponse(
   { status, headers, redirected, type }: Response,
-  { sizeBytes, mediaType, publishedAt = 0, isMarked }: ListedFile,
+  { sizeBytes, mediaType, publishedAt = 0, isOptedIn }: ListedFile,
   etag: string | undefined,
 ): Match {
   if (redirected || /^opaque/.test(type) || (status !== 200 && status !== 206)) return "other";
@@ -120,7 +120,7 @@ export function compareResponse(
   if (!length) return "unknown";
   if (Number(length) !== sizeBytes) return "other";
   const isProved =
-    isMarked ||
+    isOptedIn ||
     (etag !== undefined && headers.get("etag") === etag) ||
     /immutable/i.test(headers.get("cache-control") ?? "") ||
     LENGTH_PROVES.test(headers.get("content-type") ?? mediaType ?? "") ||

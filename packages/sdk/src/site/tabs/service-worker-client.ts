@@ -4,9 +4,18 @@ import type { CallerInit } from "../../client/http.ts";
 import { warnOfOtherVersion } from "../../platform/console.ts";
 import { writeCatalogue } from "../../platform/store/listed-files.ts";
 import { deferred, sleep, within } from "../../platform/timers.ts";
-import type { PageMessage, ToPage, ToWorker, WorkerMessage } from "../service-worker/messages.ts";
+import type {
+  PageMessage,
+  ServiceWorkerMessage,
+  ToPage,
+  ToServiceWorker,
+} from "../service-worker/messages.ts";
 import { hasRivuletName } from "../service-worker-name.ts";
-import { askWorker, registerWorker, type WorkerOptions } from "../service-worker-registration.ts";
+import {
+  callServiceWorker,
+  registerServiceWorker,
+  type ServiceWorkerOptions,
+} from "../service-worker-registration.ts";
 import type { LeaderTab } from "./leader-tab.ts";
 import type { RemoteFetchServer } from "./remote-fetch.ts";
 import type { SharedRivulet } from "./shared-rivulet.ts";
@@ -20,7 +29,7 @@ const MARK_TIMEOUT_MS = second / 10;
 const READ_TIMEOUT_MS = 5 * second;
 
 /** This page's connection to the site's Service Worker. The messages are described in worker/messages.ts. */
-export class WorkerClient {
+export class ServiceWorkerClient {
   /** Whether the worker takes control of this page within a second. */
   readonly controlled: Promise<boolean>;
   readonly #registered: Promise<boolean>;
@@ -39,7 +48,9 @@ export class WorkerClient {
   #engineLink: { readonly port: MessagePort; readonly server: RemoteFetchServer } | undefined;
 
   /** Registers the worker. `manifest`: its URL. */
-  constructor(options: WorkerOptions & { readonly manifest: string; readonly waitsForPeers?: boolean }) {
+  constructor(
+    options: ServiceWorkerOptions & { readonly manifest: string; readonly waitsForPeers?: boolean },
+  ) {
     const { container } = options;
     this.#container = container;
     this.#manifest = options.manifest;
@@ -60,7 +71,7 @@ export class WorkerClient {
     });
     // Otherwise messages wait until the document is complete.
     container.startMessages();
-    this.#registered = registerWorker(options);
+    this.#registered = registerServiceWorker(options);
     void this.#registered.then((isControlled) => {
       if (!isControlled || this.isControlled) return;
       this.#scripts.add(container.controller?.scriptURL);
@@ -127,19 +138,19 @@ export class WorkerClient {
   }
 
   /** Whether there are other viewers; undefined while that is not known. */
-  reportCompany(company: boolean | undefined): void {
+  reportPeers(company: boolean | undefined): void {
     const message: PageMessage = { type: "company", company };
     this.#engineLink?.port.postMessage(message);
   }
 
   /** The page marked these URLs. When this settles, the worker gets them from peers. */
   async mark(urls: readonly string[]): Promise<void> {
-    await askWorker(this.#worker, { rivulet: "mark", urls }, MARK_TIMEOUT_MS);
+    await callServiceWorker(this.#worker, { rivulet: "mark", urls }, MARK_TIMEOUT_MS);
   }
 
   /** A file from the browser's own cache; undefined when it is not there. */
   async read(url: string): Promise<ArrayBuffer | undefined> {
-    const bytes = await askWorker(this.#worker, { rivulet: "read", url }, READ_TIMEOUT_MS);
+    const bytes = await callServiceWorker(this.#worker, { rivulet: "read", url }, READ_TIMEOUT_MS);
     return bytes instanceof ArrayBuffer ? bytes : undefined;
   }
 
@@ -172,7 +183,7 @@ export class WorkerClient {
         ? undefined
         : engine.fetchListed(url, { ...init, caller: "worker" } as CallerInit),
     );
-    port.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
+    port.onmessage = ({ data }: MessageEvent<ServiceWorkerMessage>) => {
       switch (data.type) {
         case "serving":
           warnOfOtherVersion("rivulet-sw.js", data.version);
@@ -215,7 +226,7 @@ export class WorkerClient {
     if (this.#cached.size > 0) this.#post({ rivulet: "had", urls: [...this.#cached], isCached: true });
   }
 
-  #post(message: ToWorker, transfer: Transferable[] = []): void {
+  #post(message: ToServiceWorker, transfer: Transferable[] = []): void {
     this.#worker?.postMessage(message, transfer);
   }
 }
