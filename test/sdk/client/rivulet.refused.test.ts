@@ -5,7 +5,7 @@ import { FetchOrigin } from "#sdk/platform/origin/origin.ts";
 import { settled } from "../../support/client/sample.ts";
 import { bytesIn, FILES, openSite } from "../../support/client/site.ts";
 
-/** A site whose files lie on a server that lets the page's scripts read them, or not. */
+/** A site whose origin may or may not let the page read its responses, as by CORS. */
 async function refused(t: TestContext) {
   const server = { isReadable: false, requests: 0 };
   const read: typeof fetch = async (input, init) => {
