@@ -4,13 +4,13 @@ import { Geometry } from "#sdk/content/geometry.ts";
 import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 const A = peerNo(1);
-const AWAITED = { content: CONTENT.content, geometry: new Geometry() };
+const ID_ONLY = { content: CONTENT.content, geometry: new Geometry() };
 
 /** An engine that only knows a content's id, connected to a peer that has all of it. */
 function awaiting(): Stage {
   const stage = new Stage();
   stage.input({ type: "tracker", tracker: { state: "up" } });
-  stage.add(AWAITED);
+  stage.add(ID_ONLY);
   stage.meet(A, { have: ALL });
   return stage;
 }

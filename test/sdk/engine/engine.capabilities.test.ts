@@ -18,13 +18,13 @@ test("a chain frame goes only to a peer whose hello announced it, whatever other
     const sends = () => sent(stage.input({ type: "send", peer, frame }), "chain").length;
     assert.equal(sent(stage.input({ type: "connected", peer }), "hello")[0]?.request, CAN_CHAIN);
     assert.equal(sends(), 0, "before its hello");
-    const greeted = stage.receives(peer, {
+    const hasHello = stage.receives(peer, {
       type: "hello",
       handle: 0,
       request,
       version: PROTOCOL_VERSION,
       peer,
     });
-    assert.deepEqual([sent(greeted, "bye"), sends()], [[], count]);
+    assert.deepEqual([sent(hasHello, "bye"), sends()], [[], count]);
   }
 });

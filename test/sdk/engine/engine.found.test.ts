@@ -128,7 +128,7 @@ test("the bytes of a piece that is found count as unverified only while some of 
   assert.equal(some.found(0), true);
   assert.deepEqual([some.unverifiedBytes, some.missing(0), some.download(0)], [0, false, undefined]);
   assert.equal(some.found(0), false);
-  some.claim(1, new Set([A, B]));
+  some.beginVerification(1, new Set([A, B]));
   assert.equal(some.found(1), true);
   assert.equal(some.unverifiedBytes, 2 * CHUNK);
   assert.equal(some.accept(1), undefined);

@@ -5,7 +5,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { identityOf } from "#sdk/base/rendezvous.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import { type InterestedPeer, TitForTat } from "#sdk/engine/peers/choker.ts";
-import { type Account, CreditThenReciprocity, RelayedPieces } from "#sdk/engine/peers/free-riders.ts";
+import { CreditThenReciprocity, type Ledger, RelayedPieces } from "#sdk/engine/peers/free-riders.ts";
 import { BanList } from "#sdk/engine/swarm/membership.ts";
 import type { DuePiece } from "#sdk/engine/transfer/deadlines.ts";
 import { RarestFirst } from "#sdk/engine/transfer/picker.ts";
@@ -81,13 +81,13 @@ test("a peer's weight for a block is the same on every peer, in every version of
 function interested(n: number, gives = 0, rest: Partial<InterestedPeer> = {}): InterestedPeer {
   return {
     peer: peerNo(n),
-    givesBytesPerSecond: gives,
-    takesBytesPerSecond: 0,
+    downloadBytesPerSecond: gives,
+    uploadBytesPerSecond: 0,
     connectedAt: 0,
     served: false,
     newcomer: false,
     freeRider: false,
-    aloof: false,
+    nonReciprocating: false,
     ...rest,
   };
 }
@@ -204,9 +204,9 @@ test("a peer that serves nobody announces itself as full", () => {
   assert.equal(announced?.free, 0);
 });
 
-const ACCOUNT: Account = {
-  givenBytes: 10e6,
-  receivedBytes: 0,
+const LEDGER: Ledger = {
+  uploadedBytes: 10e6,
+  downloadedBytes: 0,
   servedForMs: 60_000,
   withholds: true,
   seeding: false,
@@ -216,25 +216,25 @@ const ACCOUNT: Account = {
 const freeRiders = new CreditThenReciprocity({ newcomerBytes: 1e6, newcomerMs: 10_000 });
 
 test("a peer that takes pieces and keeps those that we need is a free rider until it gives some", () => {
-  assert.ok(freeRiders.isFreeRider(ACCOUNT));
-  assert.ok(!freeRiders.isFreeRider({ ...ACCOUNT, receivedBytes: 1e6 }));
-  assert.ok(!freeRiders.isFreeRider({ ...ACCOUNT, withholds: false }));
+  assert.ok(freeRiders.isFreeRider(LEDGER));
+  assert.ok(!freeRiders.isFreeRider({ ...LEDGER, downloadedBytes: 1e6 }));
+  assert.ok(!freeRiders.isFreeRider({ ...LEDGER, withholds: false }));
 });
 
 test("a newcomer is no free rider before it has used up its allowance of bytes and time", () => {
-  assert.ok(!freeRiders.isFreeRider({ ...ACCOUNT, givenBytes: 0.9e6 }));
-  assert.ok(!freeRiders.isFreeRider({ ...ACCOUNT, servedForMs: 9_000 }));
+  assert.ok(!freeRiders.isFreeRider({ ...LEDGER, uploadedBytes: 0.9e6 }));
+  assert.ok(!freeRiders.isFreeRider({ ...LEDGER, servedForMs: 9_000 }));
 });
 
 test("to a seeder, a peer that passes on nothing of what it alone was given is a free rider", () => {
-  const seeding = { ...ACCOUNT, seeding: true, withholds: false };
+  const seeding = { ...LEDGER, seeding: true, withholds: false };
   assert.ok(freeRiders.isFreeRider(seeding));
   assert.ok(!freeRiders.isFreeRider({ ...seeding, forwardedBytes: 2e6 }));
   assert.ok(!freeRiders.isFreeRider({ ...seeding, exclusiveBytes: 0.5e6 }));
 });
 
 test("once we need nothing, a peer that withheld pieces stays a free rider until it passes some on", () => {
-  const since = { ...ACCOUNT, seeding: true, withholds: true, exclusiveBytes: 0 };
+  const since = { ...LEDGER, seeding: true, withholds: true, exclusiveBytes: 0 };
   assert.ok(freeRiders.isFreeRider(since));
   assert.ok(!freeRiders.isFreeRider({ ...since, forwardedBytes: 1e6 }));
 });
@@ -259,7 +259,7 @@ test("a piece that was given to one peer alone and turns up at another counts as
 
 test("free riders come last, and get the optimistic slot only when no other peer wants it", () => {
   const choker = new TitForTat({ optimisticEveryMs: 1000, random: seededRandom(4) });
-  const riders = [1, 2, 3].map((n) => interested(n, 0, { freeRider: true, takesBytesPerSecond: 9e9 }));
+  const riders = [1, 2, 3].map((n) => interested(n, 0, { freeRider: true, uploadBytesPerSecond: 9e9 }));
   const others = [4, 5, 6].map((n) => interested(n));
   for (let now = 0; now < 10_000; now += 1000) {
     const chosen = choker.choose([...riders, ...others], 2, now);

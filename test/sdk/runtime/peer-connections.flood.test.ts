@@ -58,5 +58,5 @@ test("a peer that floods with pings and reads no answer is disconnected", () => 
   assert.ok(connection.closed);
   assert.deepEqual(connection.sent.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
   const ended = events.find(({ type }) => type === "peer-disconnected");
-  assert.ok(ended?.type === "peer-disconnected" && ended.reason.includes("takes nothing"));
+  assert.ok(ended?.type === "peer-disconnected" && ended.reason.includes("does not read"));
 });

@@ -90,11 +90,14 @@ test("more than 4,096 frames of any kind that wait are too many, however small, 
   const small: Frame = { type: "chunk", handle: 1, request: 1, piece: 0, offset: 0, data: Uint8Array.of(1) };
   queue.send(PONG);
   for (let sent = 0; sent < 2048; sent++)
-    assert.ok(queue.send(PONG) && queue.send(small) && !queue.isOverfull, "The engine need not hold back.");
+    assert.ok(
+      queue.send(PONG) && queue.send(small) && !queue.isOverflowing,
+      "The engine need not hold back.",
+    );
   assert.equal(queue.send(PONG), false);
-  assert.ok(queue.isOverfull);
+  assert.ok(queue.isOverflowing);
   drain(9000);
-  assert.ok(!queue.isOverfull && queue.queuedBytes === 0);
+  assert.ok(!queue.isOverflowing && queue.queuedBytes === 0);
 });
 
 test("a small frame costs no look at the chunks that wait: their bytes are counted as they come and go", () => {

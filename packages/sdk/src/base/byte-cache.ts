@@ -1,4 +1,4 @@
-/** Bytes in memory up to a limit; the least recently used are dropped first. */
+/** An LRU cache of byte arrays, limited by their total size. */
 export class ByteCache<Key> {
   readonly #maxBytes: number;
   /** In order of use: the first is the least recently used. */

@@ -1,7 +1,7 @@
 const HEX = /* @__PURE__ */ Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 export function toHex(bytes: Uint8Array): string {
-  // Joined, because a text that grows by `+=` is kept as a chain of its parts, at ten times the size.
+  // Joined, because a string built with `+=` is kept as a rope, at ten times the size.
   const digits: string[] = [];
   for (const byte of bytes) digits.push(HEX[byte] as string);
   return digits.join("");
@@ -55,7 +55,7 @@ export const GIB = 1024 * MIB;
 
 const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-/** As people read it: `1.5 GiB`. */
+/** For display: `1.5 GiB`. */
 export function formatBytes(bytes: number): string {
   let value = bytes;
   let unit = 0;

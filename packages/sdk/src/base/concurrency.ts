@@ -1,10 +1,10 @@
 /**
- * Does the work for each item, `most` at a time. After a failure it begins no more, and rejects once all work has
- * ended.
+ * Runs `work` for each item, at most `limit` concurrently. After a failure it starts no more, and rejects once all
+ * running work has ended.
  */
 export async function forEachConcurrently<T>(
   items: readonly T[],
-  most: number,
+  limit: number,
   work: (item: T, index: number) => Promise<void>,
 ): Promise<void> {
   let next = 0;
@@ -17,6 +17,6 @@ export async function forEachConcurrently<T>(
       });
     }
   };
-  await Promise.all(Array.from({ length: Math.min(most, items.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker));
   if (failure) throw failure.error;
 }

@@ -1,4 +1,4 @@
-/** What can go wrong, as stable strings. Programs go by `error.code`; the message tells people what to do. */
+/** Stable error codes. Programs should check `error.code`; the message is for people, and may change. */
 export type ErrorCode =
   // configuration
   | "bad-option"
@@ -59,7 +59,7 @@ export type ErrorCode =
   | "device-busy"
   | "call-crowded";
 
-/** The one error class of Rivulet. `cause` is the foreign error that it was made from, if there was one. */
+/** The class of all Rivulet errors. `cause` is the underlying error, if there is one. */
 export class RivuletError extends Error {
   override readonly name = "RivuletError";
   readonly code: ErrorCode;
@@ -75,7 +75,7 @@ export class RivuletError extends Error {
   }
 }
 
-/** Returns an error of Rivulet as it is, and any other as the cause of a new one. */
+/** Returns a `RivuletError` unchanged, and wraps any other error. */
 export function asRivuletError(cause: unknown, code: ErrorCode, message: string): RivuletError {
   return cause instanceof RivuletError ? cause : new RivuletError(code, message, { cause });
 }
@@ -100,15 +100,15 @@ export function fromPlain({ code, message, cause }: PlainError): RivuletError {
   return new RivuletError(code, message, cause === undefined ? undefined : { cause });
 }
 
-/** A peer did something that the protocol forbids; `what` names it in a few words. */
+/** A peer violated the protocol; `what` says how, in a few words. */
 export function violation(what: string): RivuletError {
-  return new RivuletError("protocol-violation", `The peer broke the protocol: ${what}.`);
+  return new RivuletError("protocol-violation", `The peer violated the protocol: ${what}.`);
 }
 
-/** The origin has other bytes than the manifest says. `why` ends the sentence. */
+/** The origin's bytes differ from the manifest. `why` ends the sentence. */
 export function staleManifest(what: string, why: string): RivuletError {
   return new RivuletError(
     "stale-manifest",
-    `${what} is not what the manifest says: ${why}. Rebuild the manifest with each deployment.`,
+    `${what} does not match the manifest: ${why}. Rebuild the manifest with each deployment.`,
   );
 }

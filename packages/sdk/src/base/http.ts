@@ -1,4 +1,4 @@
-/** True for an error that may be gone a moment later. 501 and 505 name what the server does not support (RFC 9110 §15.6). */
+/** True for a status that is worth retrying. 501 and 505 are permanent: they mean unsupported (RFC 9110 §15.6). */
 export function isTransientStatus(status: number): boolean {
   return status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
 }
@@ -6,7 +6,7 @@ export function isTransientStatus(status: number): boolean {
 const COMPRESSED_FORMATS =
   /^(video\/|audio\/(?!(x-)?wav)|image\/(avif|gif|jpeg|png|webp)|font\/woff|application\/(zip|gzip|zstd))/;
 
-/** False for formats that servers do not compress for the transfer, as they are compressed already. */
+/** False for formats that are already compressed, which servers send without a content encoding. */
 export function isCompressible(mediaType: string | undefined): boolean {
   return !COMPRESSED_FORMATS.test(mediaType ?? "");
 }

@@ -3,11 +3,11 @@ import { RivuletError } from "./errors.ts";
 // Not a unique symbol: the server's package has a copy of these types, and ids pass between the two.
 type Branded<Name extends string> = string & { readonly "@rivulet/brand": Name };
 
-/** Names a peer for one visit: the first 16 bytes of the SHA-256 of its secret, as 32 lower-case hex digits. */
+/** Identifies a peer for one visit: the first 16 bytes of the SHA-256 of its secret, as 32 lower-case hex digits. */
 export type PeerId = Branded<"PeerId">;
-/** Names a content: the SHA-256 of its manifest, as 64 lower-case hex digits. */
+/** Identifies a content: the SHA-256 of its manifest, as 64 lower-case hex digits. */
 export type ContentId = Branded<"ContentId">;
-/** Names one attempt to connect two peers: 16 lower-case hex digits, chosen by the peer that dials. */
+/** Identifies one connection attempt: 16 lower-case hex digits, chosen by the dialling peer. */
 export type DialId = Branded<"DialId">;
 
 export const PEER_ID_BYTES = 16;
@@ -18,7 +18,7 @@ function parser<Id extends string>(what: string, bytes: number): (text: unknown)
   const shape = new RegExp(`^[0-9a-f]{${bytes * 2}}$`);
   return (text) => {
     if (typeof text !== "string" || !shape.test(text)) {
-      throw new RivuletError("message-malformed", `A ${what} is ${bytes * 2} lower-case hex digits.`);
+      throw new RivuletError("message-malformed", `A ${what} must be ${bytes * 2} lower-case hex digits.`);
     }
     return text as Id;
   };

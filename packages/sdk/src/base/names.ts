@@ -44,10 +44,10 @@ export function meantName(written: string, known: readonly string[]): string | u
   );
 }
 
-const MOST = 5;
+const MAX_LISTED = 5;
 
 /** The first few names, and how many more there are. */
 export function someOf(names: readonly string[]): string {
-  const few = names.slice(0, MOST).join(", ");
-  return names.length > MOST ? `${few} and ${names.length - MOST} more` : few;
+  const few = names.slice(0, MAX_LISTED).join(", ");
+  return names.length > MAX_LISTED ? `${few} and ${names.length - MAX_LISTED} more` : few;
 }

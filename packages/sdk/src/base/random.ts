@@ -1,8 +1,8 @@
-/** The engine gets its randomness from here, so that the same seed always gives the same run. */
+/** A source of randomness. The engine uses only this, so that the same seed always gives the same run. */
 export interface Random {
   /** A number in [0, 1). */
   next(): number;
-  /** A whole number in [0, bound). */
+  /** An integer in [0, bound). */
   below(bound: number): number;
 }
 

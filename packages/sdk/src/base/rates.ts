@@ -44,12 +44,12 @@ export class RateMeter {
   }
 }
 
-/** A burst is what the rate allows in this time, ms: on a slow line the bucket must not save up seconds of it. */
+/** A burst is what the rate allows in this time: on a slow link the bucket must not save up seconds of traffic. */
 const BURST_MS = second / 10;
 
 /**
- * A token bucket: over any stretch of time, no more than rate × time + burst is taken. Anything larger than the burst
- * waits for a full bucket, and is paid off afterwards.
+ * A token bucket: in any interval, at most rate × time + burst is taken. An amount larger than the burst waits for a
+ * full bucket, and leaves a debt.
  */
 export class TokenBucket {
   readonly #minBurst: number;
@@ -58,7 +58,7 @@ export class TokenBucket {
   #tokens: number;
   #at = 0;
 
-  /** `minBurst`: what is usually taken at once; `maxBurst`: the upper limit; bytes. */
+  /** In bytes. `minBurst` is the usual amount of one `take`; `maxBurst` is the upper limit. */
   constructor(burst: { readonly minBurst: number; readonly maxBurst: number }) {
     this.#maxBurst = burst.maxBurst;
     this.#minBurst = Math.min(burst.minBurst, burst.maxBurst);
@@ -100,7 +100,7 @@ export class TokenBucket {
   }
 }
 
-/** Allows `burst` at once, and one more every `everyMs`. */
+/** A rate limiter that allows a burst of `burst`, and one more every `everyMs`. */
 export function limiter(burst: number, everyMs: number, now: number): TokenBucket {
   const bucket = new TokenBucket({ minBurst: burst, maxBurst: burst });
   bucket.limit(second / everyMs, now);

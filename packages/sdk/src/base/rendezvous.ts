@@ -1,8 +1,8 @@
 import type { ContentId, PeerId } from "./ids.ts";
 
 /*
- * The parts of rendezvous hashing (Thaler and Ravishankar 1998). These numbers are the same on every peer, so all that
- * know the same peers rank them alike, without a message.
+ * Helpers for rendezvous hashing (Thaler and Ravishankar 1998). These numbers are the same on every peer, so peers that
+ * know the same members rank them alike without a message.
  */
 
 /** All weights of a peer in a content are made from this number. Both ids are hashes, so any 32 bits will do. */

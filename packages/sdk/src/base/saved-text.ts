@@ -1,9 +1,9 @@
 import { RivuletError } from "./errors.ts";
 
 /**
- * Reads a text file that a person saved: in UTF-8, or in UTF-16 as some programs for Windows do, with a byte order mark
- * or without, which is left out.
- * @throws RivuletError `file-unreadable`; the caller has to put the name of the file before its message.
+ * Decodes a hand-edited text file: UTF-8, or UTF-16 as some Windows programs save it. A byte order mark is optional,
+ * and is removed.
+ * @throws RivuletError `file-unreadable`; the caller must put the file's name before its message.
  */
 export function savedText(bytes: Uint8Array): string {
   const encoding = savedEncoding(bytes);
@@ -17,7 +17,7 @@ export function savedText(bytes: Uint8Array): string {
   }
 }
 
-/** Without a mark it is UTF-16 if one of the first two bytes is 0: such files begin with a character of ASCII. */
+/** Without a BOM it is UTF-16 if one of the first two bytes is 0, because such files start with an ASCII character. */
 export function savedEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";

@@ -1,8 +1,8 @@
 import { RivuletError } from "../base/errors.ts";
 
 /**
- * Which pieces of a content a peer has: one bit a piece, the first in the highest bit of the first byte. The bitfield
- * of a live content slides: it grows at its end, and forgets its beginning.
+ * Which pieces of a content a peer has: one bit per piece, the first in the highest bit of the first byte. A live
+ * content's bitfield is a sliding window.
  */
 export class Bitfield {
   /** True for a live content, which is never complete. */
@@ -33,7 +33,7 @@ export class Bitfield {
     for (let i = 0; i < bytes.byteLength * 8; i++)
       if (bit(bytes, i)) isValid = field.add(field.#first + i) && isValid;
     if (isValid) return field;
-    throw new RivuletError("frame-malformed", "A bitfield has another length, or a spare bit is set.");
+    throw new RivuletError("frame-malformed", "A bitfield has the wrong length, or a spare bit is set.");
   }
 
   toBytes(): Uint8Array {
@@ -95,7 +95,7 @@ export class Bitfield {
     for (let i = this.#first; i < this.#end; i++) if (this.has(i)) yield i;
   }
 
-  /** Forgets the pieces before `first`, rounded down to a multiple of eight, and extends to `end`. Never moves back. */
+  /** Drops the pieces before `first`, rounded down to a multiple of eight, and extends to `end`. Never moves back. */
   slide(first: number, end: number): void {
     const from = Math.max(this.#first, first - (first % 8));
     const until = Math.max(this.#end, end, from);

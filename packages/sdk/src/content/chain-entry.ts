@@ -4,9 +4,9 @@ import { formatManifest, parseManifest, pieceCount, type Resource } from "./mani
 import { isNonNegativeInteger, malformed } from "./manifest-fields.ts";
 
 /*
- * A link lists what one manifest of a live stream has more than the one before. Numbers are big-endian.
+ * A chain entry lists the resources that a live manifest adds to the previous one. Numbers are big-endian.
  *
- *   link       length of all (2) | number (4) | time (4) | before (32) | resource … | signature (64)
+ *   entry      total length (2) | number (4) | time (4) | before (32) | resource … | signature (64)
  *   resource   first piece (4) | size (6) | log2 of the piece length (1) | length (2) | path | length (1) | media type |
  *              root (32) | piece hashes
  */
@@ -14,12 +14,12 @@ export interface ChainEntry {
   readonly number: number;
   /** Seconds since the chain began. */
   readonly time: number;
-  /** The hash of the link before. */
+  /** The hash of the previous entry. */
   readonly before: Uint8Array;
   readonly resources: readonly Resource[];
 }
 
-/** The field `live.chain` of a manifest: who signs the links, and the newest of them. */
+/** A manifest's `live.chain`: the signing key, and the newest entry. */
 export interface ChainField {
   /** Ed25519, as base64url. */
   readonly key: string;
@@ -27,21 +27,21 @@ export interface ChainField {
   readonly time: number;
   /** As base64url. */
   readonly hash: string;
-  /** Where the links are, relative to the manifest. Absent: the manifest's own URL gives them. */
+  /** The folder of the entries, relative to the manifest. If absent, the manifest's own URL serves them. */
   readonly folder?: string | undefined;
 }
 
-/** Asked for with `Accept`, and `; after=` the name of a tail, where the manifest's own URL gives the links. */
+/** The `Accept` type that requests chain entries from a live manifest's own URL, with the parameter `after=TAIL`. */
 export const LINKS_TYPE = "application/vnd.rivulet.links";
 
 export const SIGNATURE_BYTES = 64;
 export const CHAIN_ID_BYTES = 8;
-/** A link fits into one frame. */
+/** An entry fits into one frame. */
 export const MAX_ENTRY_BYTES = 60 * KIB;
-/** Publishers and peers keep this many links. Whoever is further behind loads the manifest. */
+/** Publishers and peers keep this many entries. A viewer that is further behind reloads the manifest. */
 export const KEPT_ENTRIES = 16;
 
-/** Undefined for anything else: the manifest is of use without a chain. */
+/** Undefined if the field is invalid, because the manifest works without a chain. */
 export function readChainField(value: unknown): ChainField | undefined {
   const { key, number, time, hash, folder }: Record<string, unknown> = Object(value);
   const has32Bytes = (text: unknown): text is string =>
@@ -53,22 +53,22 @@ export function readChainField(value: unknown): ChainField | undefined {
   return isBeside ? { key, number, time, hash, folder } : undefined;
 }
 
-/** Names a chain in frames and URLs: the start of its key, in hex. */
+/** Identifies a chain in frames and URLs: the start of its key, in hex. */
 export function chainId(key: string): string {
   return toHex(fromBase64Url(key)?.subarray(0, CHAIN_ID_BYTES) ?? new Uint8Array());
 }
 
-/** The name under which the origin has all links after this one. */
+/** The file name under which the origin serves all entries after this one. */
 export function tailName(chain: string, number: number): string {
   return `${chain}-${number}`;
 }
 
-/** What is signed, and what a link's hash is the SHA-256 of. */
+/** The bytes that are signed. An entry's hash is their SHA-256. */
 export function signedBytes(stream: string, unsigned: Uint8Array): Uint8Array {
   return concatBytes([new TextEncoder().encode(`rivulet live link 1\n${stream}`), unsigned]);
 }
 
-/** All of a link but its signature. */
+/** Encodes an entry without its signature. */
 export function writeUnsignedEntry({ number, time, before, resources }: ChainEntry): Uint8Array {
   const text = (width: number, value: string) => [uint(width, value.length), new TextEncoder().encode(value)];
   const listed = resources.flatMap((resource) => [
@@ -85,13 +85,13 @@ export function writeUnsignedEntry({ number, time, before, resources }: ChainEnt
 }
 
 /**
- * Reads a link without checking its signature.
+ * Decodes an entry without checking its signature.
  * @throws RivuletError `manifest-malformed`, also for a resource that no manifest may list.
  */
 export function readChainEntry(stream: string, bytes: Uint8Array): ChainEntry {
   const fields = new Fields(bytes.subarray(0, -SIGNATURE_BYTES));
   if (fields.uint(2) !== bytes.length || bytes.length > MAX_ENTRY_BYTES)
-    throw malformed("a link's length is wrong");
+    throw malformed("a chain entry has the wrong length");
   const head = { number: fields.uint(4), time: fields.uint(4), before: fields.raw(HASH_BYTES) };
   const text = (width: number) => new TextDecoder().decode(fields.raw(fields.uint(width)));
   const resources: Resource[] = [];
@@ -110,17 +110,17 @@ export function readChainEntry(stream: string, bytes: Uint8Array): ChainEntry {
 }
 
 /**
- * Cuts an answer of the origin into its links.
+ * Splits an origin response into its entries.
  * @throws RivuletError `manifest-malformed`
  */
 export function splitChainEntries(tail: Uint8Array): Uint8Array[] {
   const fields = new Fields(tail);
-  const links: Uint8Array[] = [];
+  const entries: Uint8Array[] = [];
   while (fields.rest.length > 0) {
-    if (links.length === KEPT_ENTRIES) throw malformed("there are too many links");
-    links.push(fields.raw(new Fields(fields.rest).uint(2)));
+    if (entries.length === KEPT_ENTRIES) throw malformed("there are too many chain entries");
+    entries.push(fields.raw(new Fields(fields.rest).uint(2)));
   }
-  return links;
+  return entries;
 }
 
 /** A number as `width` bytes. */
@@ -138,7 +138,7 @@ export class Fields {
 
   raw(length: number): Uint8Array {
     const { rest } = this;
-    if (length > rest.length) throw malformed("a link ends early");
+    if (length > rest.length) throw malformed("a chain entry is truncated");
     this.rest = rest.subarray(length);
     return rest.subarray(0, length);
   }

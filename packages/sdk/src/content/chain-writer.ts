@@ -13,7 +13,9 @@ import { HASH_BYTES } from "./limits.ts";
 import { formatManifest, type Manifest, type Resource } from "./manifest.ts";
 
 export interface ChainWriterParts {
-  /** Makes an Ed25519 key; `key` is its public half as base64url. It is never stored, as each manifest names it. */
+  /**
+   * Generates an Ed25519 key pair; `key` is the public key as base64url. Each manifest names it, so it is not stored.
+   */
   readonly newSigner: () => { readonly key: string; sign(bytes: Uint8Array): Uint8Array };
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
   /** Where the tails are served, relative to the manifest: one name and a slash. Absent: at the manifest's own URL. */
@@ -26,10 +28,10 @@ interface Chain {
   readonly beganAtMs: number;
   head: { readonly number: number; readonly time: number; readonly hash: Uint8Array };
   /** The newest, oldest first. */
-  links: readonly Uint8Array[];
+  entries: readonly Uint8Array[];
 }
 
-/** Signs what each manifest of a live stream adds to the one before. */
+/** Writes a live stream's signed hash chain: one entry for what each manifest adds to the previous one. */
 export class ChainWriter {
   readonly #parts: ChainWriterParts;
   #chain: Chain | undefined;
@@ -40,7 +42,7 @@ export class ChainWriter {
     this.#parts = parts;
   }
 
-  /** Adds a link if something is new. Returns the manifest's text, which names the chain. `nowMs` never goes back. */
+  /** Appends an entry if anything is new. Returns the manifest's JSON, which names the chain. `nowMs` is monotonic. */
   publish(manifest: Manifest, nowMs: number): string {
     const { live, resources } = manifest;
     if (!live) return formatManifest(manifest);
@@ -54,7 +56,7 @@ export class ChainWriter {
         signer: this.#parts.newSigner(),
         beganAtMs: nowMs,
         head,
-        links: [],
+        entries: [],
       };
       this.#lastPiece = -1;
     }
@@ -70,17 +72,17 @@ export class ChainWriter {
   }
 
   /**
-   * What the origin serves, by name: for each recent link all that follow it. The first is that of the newest link. It is
-   * empty, so that whoever asks early gets no 404, which caches keep and consoles show.
+   * The files for the origin to serve, by name: for each recent entry, all entries after it. The first is the newest
+   * entry's. It is empty, so that an early request gets no 404, which caches would keep and consoles would show.
    */
   tails(): Map<string, Uint8Array> {
     const tails = new Map<string, Uint8Array>();
     if (!this.#chain) return tails;
-    const { signer, head, links } = this.#chain;
-    const all = concatBytes(links);
-    for (let behind = 0, start = all.length; behind <= links.length; behind++) {
+    const { signer, head, entries } = this.#chain;
+    const all = concatBytes(entries);
+    for (let behind = 0, start = all.length; behind <= entries.length; behind++) {
       tails.set(tailName(chainId(signer.key), head.number - behind), all.subarray(start));
-      start -= links.at(-1 - behind)?.length ?? 0;
+      start -= entries.at(-1 - behind)?.length ?? 0;
     }
     return tails;
   }
@@ -90,9 +92,9 @@ export class ChainWriter {
     const time = Math.floor((nowMs - chain.beganAtMs) / second);
     const unsigned = writeUnsignedEntry({ number, time, before: chain.head.hash, resources });
     const signed = signedBytes(chain.stream, unsigned);
-    const link = concatBytes([unsigned, chain.signer.sign(signed)]);
+    const entry = concatBytes([unsigned, chain.signer.sign(signed)]);
     chain.head = { number, time, hash: this.#parts.sha256(signed) };
-    // Viewers get past a link that is too large by the manifest.
-    chain.links = link.length > MAX_ENTRY_BYTES ? [] : [...chain.links, link].slice(-KEPT_ENTRIES);
+    // Viewers get past an oversized entry by reloading the manifest.
+    chain.entries = entry.length > MAX_ENTRY_BYTES ? [] : [...chain.entries, entry].slice(-KEPT_ENTRIES);
   }
 }

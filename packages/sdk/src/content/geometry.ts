@@ -5,26 +5,26 @@ import type { Manifest, Resource } from "./manifest.ts";
 import { pieceCount } from "./manifest.ts";
 
 /**
- * The arithmetic of one content: which piece covers which bytes. Pieces are numbered through the whole content, and
- * none spans two resources. A live content grows at its end and forgets its beginning; each resource keeps its index,
- * and each piece its number.
+ * The piece layout of one content: which piece covers which bytes. Pieces are numbered across the whole content, and
+ * none spans two resources. A live content is a sliding window, in which resources keep their indices and pieces their
+ * numbers.
  */
 export class Geometry {
   readonly live: boolean;
-  /** True for a content of which only the id is known so far. */
-  readonly awaited: boolean;
+  /** True if only the content's id is known so far. */
+  readonly isIdOnly: boolean;
   readonly #resources: Resource[] = [];
   /** The first piece of each of these resources. */
   readonly #firstPiece: number[] = [];
-  /** How many resources were forgotten: the index of the first one that is left. */
+  /** How many resources were evicted, which is the index of the first remaining one. */
   #forgotten = 0;
   #end = 0;
   /** Where `#search` found the last piece. */
   #found = 0;
 
-  /** Without a manifest the content is awaited. */
+  /** Without a manifest, the geometry is id-only. */
   constructor(manifest?: Manifest) {
-    this.awaited = !manifest;
+    this.isIdOnly = !manifest;
     this.live = manifest?.live !== undefined;
     this.#append(manifest?.resources ?? []);
   }
@@ -49,7 +49,7 @@ export class Geometry {
     return this.#resources.at(-1)?.pieceBytes ?? 0;
   }
 
-  /** False for a piece that is not known yet, or was forgotten. */
+  /** False for a piece that is not known yet, or was evicted. */
   has(piece: number): boolean {
     return this.#covers(this.#search(piece), piece);
   }
@@ -85,12 +85,12 @@ export class Geometry {
     return { first: this.#forgotten, end: this.#forgotten + this.#resources.length };
   }
 
-  /** False for a resource that was forgotten. */
+  /** False for a resource that was evicted. */
   hasResource(resource: number): boolean {
     return this.#resources[resource - this.#forgotten] !== undefined;
   }
 
-  /** Throws a RangeError for one that does not exist, or was forgotten. */
+  /** Throws a RangeError for one that does not exist, or was evicted. */
   resource(index: number): Resource {
     const resource = this.#resources[index - this.#forgotten];
     if (!resource) throw new RangeError(`There is no resource ${index}.`);
@@ -114,19 +114,19 @@ export class Geometry {
   /** An empty bitfield for this content. */
   emptyBitfield(): Bitfield {
     const first = this.first - (this.first % 8);
-    // Awaited contents have a growing one too: a fixed one of length 0 would count as complete.
-    return this.live || this.awaited
+    // An id-only content gets a growing one too: a fixed one of length 0 would count as complete.
+    return this.live || this.isIdOnly
       ? new Bitfield(this.#end - first, { first })
       : new Bitfield(this.pieceCount);
   }
 
-  /** False for a peer's bitfield that counts other pieces than this content has, and is to be ignored. */
+  /** False for a peer's bitfield that does not match this content's pieces, and must be ignored. */
   fits(have: Bitfield): boolean {
-    if (this.awaited) return true;
+    if (this.isIdOnly) return true;
     return this.live ? have.growing : !have.growing && have.length === this.pieceCount;
   }
 
-  /** Takes the new resources of a later live manifest; returns the piece that they begin at. */
+  /** Appends the new resources of a later live manifest, and returns their first piece. */
   grow(manifest: Manifest): number {
     const before = this.#end;
     const isNew = (resource: Resource) => (resource.firstPiece ?? 0) >= before && pieceCount(resource) > 0;
@@ -134,7 +134,7 @@ export class Geometry {
     return before;
   }
 
-  /** Forgets the resources of a live content that end before this piece. */
+  /** Evicts the resources of a live content that end before this piece. */
   forget(piece: number): void {
     let count = 0;
     while (count < this.#resources.length && this.#endOf(count) <= piece) count++;
@@ -156,7 +156,7 @@ export class Geometry {
     return this.#firstPiece[resource - this.#forgotten] ?? 0;
   }
 
-  // Below, `at` is a resource's place in the lists, not its index.
+  // Below, `at` is a position in the arrays, not a resource index.
 
   #covers(at: number, piece: number): boolean {
     return piece >= (this.#firstPiece[at] ?? Number.POSITIVE_INFINITY) && piece < this.#endOf(at);

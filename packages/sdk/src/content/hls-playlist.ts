@@ -1,18 +1,18 @@
 import { MIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 
-/** What an HLS playlist lists. Files are URIs as they are written there. */
+/** A parsed HLS playlist. Files are given by their URIs, unresolved. */
 export interface HlsPlaylist {
   /** Media segments; they are complete, because packagers list no others (RFC 8216 §6.2.1). */
   readonly segments: readonly string[];
   /** Media initialization sections (EXT-X-MAP), needed until the stream ends. */
   readonly inits: readonly string[];
-  /** Parts, and files that still grow: they are complete once they are listed as segments. */
+  /** LL-HLS parts, and files that are still growing. They are complete once they are listed as segments. */
   readonly unfinished: readonly string[];
   readonly keys: readonly string[];
   /**
-   * The media playlists of a multivariant one, the most needed first: audio, video, further languages and angles,
-   * subtitles. Those for fast forward (EXT-X-I-FRAME-STREAM-INF) are left out.
+   * The media playlists of a multivariant playlist, by priority: audio, video, alternate languages and angles,
+   * subtitles. I-frame playlists (EXT-X-I-FRAME-STREAM-INF) are omitted.
    */
   readonly playlists: readonly string[];
   /** The duration of the longest segment, ms; undefined in a multivariant playlist. */
@@ -37,10 +37,10 @@ interface PlaylistContext {
   readonly variables?: Variables;
 }
 
-/** Characters that variables may add: without a limit, a few that contain each other could fill all memory. */
+/** Characters that variables may add in total. Without a limit, a few nested variables could exhaust memory. */
 const MAX_SUBSTITUTED = 4 * MIB;
 
-/** Reads an HLS playlist; undefined when the text is not one, or has not been written yet. */
+/** Parses an HLS playlist; undefined if the text is not one, or is still empty. */
 export function readHlsPlaylist(
   text: string,
   context: PlaylistContext = {},
@@ -49,7 +49,7 @@ export function readHlsPlaylist(
     .replace(/^\uFEFF/, "")
     .split(/\r\n?|\n/)
     .map((line) => line.trim());
-  // Lists of channels have attributes in this line.
+  // IPTV channel lists have attributes on this line.
   if (!/^#EXTM3U(\s|$)/.test(lines[0] ?? "")) return undefined;
   const isEnded = lines.includes("#EXT-X-ENDLIST");
   const isVod = lines.some((line) => /^#EXT-X-PLAYLIST-TYPE:\s*VOD$/.test(line));
@@ -67,17 +67,17 @@ export function readHlsPlaylist(
   // Media playlists: those of EXT-X-STREAM-INF, one rendition of each group and the default ones, the other renditions.
   const variants: string[] = [];
   const main: string[] = [];
-  const further: string[] = [];
+  const alternates: string[] = [];
   const subtitles: string[] = [];
   const groups = new Set<string>();
 
   const variables = new Map<string, string>();
-  let room = MAX_SUBSTITUTED;
+  let budget = MAX_SUBSTITUTED;
   const substitute = (reference: string, name: string): string => {
-    const meaning = variables.get(name);
-    if (meaning === undefined || meaning.length > room) return reference;
-    room -= meaning.length;
-    return meaning;
+    const replacement = variables.get(name);
+    if (replacement === undefined || replacement.length > budget) return reference;
+    budget -= replacement.length;
+    return replacement;
   };
 
   /** The list that the next URI line belongs to. */
@@ -100,7 +100,7 @@ export function readHlsPlaylist(
         next = gaps;
         break;
       case "#EXT-X-DEFINE":
-        for (const [name, meaning] of definitionOf(value, context)) variables.set(name, meaning);
+        for (const [name, replacement] of definitionOf(value, context)) variables.set(name, replacement);
         break;
       case "#EXT-X-STREAM-INF":
         next = variants;
@@ -109,7 +109,7 @@ export function readHlsPlaylist(
         const { TYPE, "GROUP-ID": group = "", DEFAULT, URI } = attributesOf(value);
         if (!URI) break;
         if (TYPE === "SUBTITLES") subtitles.push(URI);
-        else (DEFAULT === "YES" || !groups.has(group) ? main : further).push(URI);
+        else (DEFAULT === "YES" || !groups.has(group) ? main : alternates).push(URI);
         groups.add(group);
         break;
       }
@@ -133,7 +133,7 @@ export function readHlsPlaylist(
         next = undefined;
     }
   }
-  const playlists = [...main, ...variants, ...further, ...subtitles];
+  const playlists = [...main, ...variants, ...alternates, ...subtitles];
   return {
     segments,
     inits,
@@ -152,12 +152,12 @@ export function readHlsPlaylist(
 function definitionOf(
   attributes: string,
   { url, variables }: PlaylistContext,
-): [name: string, meaning: string][] {
+): [name: string, replacement: string][] {
   const { NAME, VALUE, IMPORT, QUERYPARAM } = attributesOf(attributes);
   if (NAME) return [[NAME, VALUE ?? ""]];
   const name = IMPORT ?? QUERYPARAM ?? "";
-  const meaning = IMPORT ? variables?.get(name) : url?.searchParams.get(name);
-  return meaning === undefined || meaning === null ? [] : [[name, meaning]];
+  const replacement = IMPORT ? variables?.get(name) : url?.searchParams.get(name);
+  return replacement === undefined || replacement === null ? [] : [[name, replacement]];
 }
 
 /** Whole seconds (RFC 8216 §4.3.3.1), which some packagers write with a fraction. */

@@ -2,16 +2,16 @@ import { equalBytes, toBase64Url } from "../base/bytes.ts";
 import { MAX_STREAM_PIECES, STREAM_ID_BYTES } from "./live-stream.ts";
 import { formatManifest, type Manifest, pieceCount, type Resource } from "./manifest.ts";
 
-/** A segment's file, as its lister sees it before it is hashed. */
+/** A segment file before it is hashed. */
 interface SegmentFile {
   /** As in the manifest. */
   readonly path: string;
   readonly sizeBytes: number;
-  /** Another one once the file was written to or replaced. */
+  /** Changes whenever the file is written to or replaced. */
   readonly fingerprint: string;
 }
 
-/** Writes the manifests of a live stream. Each segment gets piece numbers that no other one of the stream ever had. */
+/** Writes the manifests of a live stream. Each segment gets piece numbers that are never reused in the stream. */
 export class LiveListing {
   readonly #base: string | undefined;
   readonly #randomBytes: RandomBytes;
@@ -25,7 +25,7 @@ export class LiveListing {
     readonly base?: string | undefined;
     /** The manifest of an earlier run, if there is one: its stream continues. */
     readonly continued?: Manifest | undefined;
-    /** Names the streams, so it must not be predictable. */
+    /** Generates stream ids, so it must be unpredictable. */
     readonly randomBytes: RandomBytes;
   }) {
     const { base, continued, randomBytes } = parts;
@@ -44,7 +44,7 @@ export class LiveListing {
     return this.#stream;
   }
 
-  /** Changes whenever `format` gives another text. */
+  /** Changes whenever the result of `format` does. */
   get revision(): number {
     return this.#revision;
   }
@@ -118,7 +118,7 @@ export class LiveListing {
     this.#entries.set(resource.path, { resource: { ...resource, firstPiece }, fingerprint });
   }
 
-  /** Numbers all listed files anew, from 0. */
+  /** Starts a new stream, and renumbers all listed files from 0. */
   #beginStream(): void {
     const entries = [...this.#entries.values()];
     this.#entries.clear();
@@ -134,7 +134,9 @@ export class LiveListing {
 
 interface Entry {
   readonly resource: Resource & { readonly firstPiece: number };
-  /** The file's when it was hashed; undefined when an earlier run listed it, and it was not compared since. */
+  /**
+   * The file's fingerprint when it was hashed; undefined if an earlier run listed it, and it was not compared since.
+   */
   readonly fingerprint: string | undefined;
 }
 

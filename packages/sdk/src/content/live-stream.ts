@@ -10,7 +10,7 @@ export interface LiveStream {
   readonly stream: string;
   /** The number of the next new piece; when absent, the one after the last piece that is listed. */
   readonly nextPiece?: number | undefined;
-  /** Names the signed chain, if there is one. Unchecked: only who follows the chain reads it. */
+  /** Names the signed chain, if there is one. Not validated here: only the chain's followers read it. */
   readonly chain?: unknown;
 }
 

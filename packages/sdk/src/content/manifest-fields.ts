@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 
-/** Checks that a value of a manifest's JSON is an object; `where` names its place in the error. */
+/** Checks that a value in a manifest's JSON is an object; `where` is its path, for the error. */
 export function record(value: unknown, where: string): Record<string, unknown> {
   if (typeof value !== "object" || value === null || Array.isArray(value))
     throw malformed(`${where} must be an object`);

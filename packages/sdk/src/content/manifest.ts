@@ -18,11 +18,11 @@ const MANIFEST_VERSION = 1;
  * id.
  *
  *   { "rivulet": 1,
- *     "base"?: "https://example.org/films/",
+ *     "base"?: "https://example.org/videos/",
  *     "live"?: { "stream": <22 characters of base64url>, "next"?: 1234, "chain"?: <see chain-entry.ts> },
  *     "volatile"?: true,
  *     "resources": [
- *       { "path": "a/film.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,
+ *       { "path": "a/video.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,
  *         "root": <base64url>, "pieces": <base64url> }, … ] }
  */
 export interface Manifest {
@@ -30,7 +30,7 @@ export interface Manifest {
   readonly base: string | undefined;
   /** When the manifest is live, in ascending order of `firstPiece`, with gaps where older resources were. */
   readonly resources: readonly Resource[];
-  /** There when resources still come and go, as `rivulet manifest --watch DIR` writes it. */
+  /** Set while resources are still added and removed, as by `rivulet manifest --watch DIR`. */
   readonly live?: LiveStream | undefined;
   /** The recording of a broadcast: the next one may use the same names while a page is open. */
   readonly isVolatile?: boolean | undefined;
@@ -44,13 +44,13 @@ export interface Resource {
   readonly sizeBytes: number;
   /** Length of every piece but the last, a power of two. */
   readonly pieceBytes: number;
-  /** The media type that its Response gets, when the builder knew one. */
+  /** The Content-Type of its response, if known. */
   readonly mediaType: string | undefined;
   /** Root of the Merkle tree over the piece hashes (see merkle.ts), 32 bytes. */
   readonly root: Uint8Array;
-  /** The SHA-256 of each piece, one after the other, 32 bytes each. */
+  /** The concatenated SHA-256 hashes of its pieces, 32 bytes each. */
   readonly hashes: Uint8Array;
-  /** The number of its first piece within the stream; there when, and only when, the manifest is live. */
+  /** The number of its first piece in the stream. Set if and only if the manifest is live. */
   readonly firstPiece?: number | undefined;
 }
 
@@ -58,13 +58,13 @@ export function pieceCount(resource: Pick<Resource, "sizeBytes" | "pieceBytes">)
   return Math.ceil(resource.sizeBytes / resource.pieceBytes);
 }
 
-/** Peers pass a piece on once it is whole, so large pieces are slow to spread; small ones need longer manifests. */
-const MOST_PIECES = 2048;
+/** Peers forward only whole pieces, so large pieces spread slowly. Small ones make manifests longer. */
+const TARGET_PIECES = 2048;
 
 /** The piece length for a resource: the smallest power of two in bounds that gives at most 2,048 pieces. */
 export function pieceBytesFor(sizeBytes: number): number {
   let bytes = MIN_PIECE_BYTES;
-  while (bytes < MAX_PIECE_BYTES && sizeBytes > bytes * MOST_PIECES) bytes *= 2;
+  while (bytes < MAX_PIECE_BYTES && sizeBytes > bytes * TARGET_PIECES) bytes *= 2;
   return bytes;
 }
 
@@ -88,8 +88,8 @@ export function formatManifest(manifest: Manifest): string {
 }
 
 /**
- * Reads a manifest's JSON text. Every limit is checked before memory is allocated.
- * @throws RivuletError `manifest-too-large` or `manifest-malformed`, whose message names the place.
+ * Parses a manifest's JSON. Every limit is checked before memory is allocated.
+ * @throws RivuletError `manifest-too-large` or `manifest-malformed`, whose message names the field.
  */
 export function parseManifest(text: string): Manifest {
   if (text.length > MAX_MANIFEST_BYTES) throw tooLarge("The manifest", MAX_MANIFEST_BYTES, "characters");
@@ -103,7 +103,7 @@ export function parseManifest(text: string): Manifest {
   if (rivulet !== MANIFEST_VERSION)
     throw malformed(`"rivulet" must be the format version ${MANIFEST_VERSION}`);
   if (base !== undefined && typeof base !== "string") throw malformed(`"base" must be a string`);
-  if (!Array.isArray(resources)) throw malformed(`"resources" must be a list`);
+  if (!Array.isArray(resources)) throw malformed(`"resources" must be an array`);
   if (resources.length > MAX_RESOURCES) throw tooLarge("The manifest", MAX_RESOURCES, "resources");
   if (live === undefined)
     return {
@@ -138,7 +138,7 @@ function parseResource(value: unknown, where: string, numbers: PieceNumbers | un
     throw malformed(
       `${where}.path must be percent-encoded, stay below the base, and have 1 to ${MAX_PATH_LENGTH} characters`,
     );
-  if (!isNonNegativeInteger(size)) throw malformed(`${where}.size must be a whole number of bytes`);
+  if (!isNonNegativeInteger(size)) throw malformed(`${where}.size must be a non-negative integer`);
   if (
     !isNonNegativeInteger(pieceLength) ||
     pieceLength < MIN_PIECE_BYTES ||
@@ -173,8 +173,8 @@ function parseHashes(value: unknown, count: number, where: string): Uint8Array {
 }
 
 /**
- * False for a path that climbs out of the base or names another host: a manifest must not list what its site does not
- * own. URL parsers read "%2e" as "." and "\\" as "/", and leave out what follows "#".
+ * False for a path that escapes the base or names another host: a manifest must not list what its site does not own.
+ * URL parsers read "%2e" as "." and "\\" as "/", and drop what follows "#".
  */
 export function isBelowBase(path: string): boolean {
   if (!/^[\x21-\x7e]+$/.test(path) || /^\/|[\\#]|^[a-z][a-z0-9+.-]*:/i.test(path)) return false;

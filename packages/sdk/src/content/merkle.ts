@@ -19,7 +19,7 @@ export async function merkleRoot(hashes: Uint8Array, sha256: Sha256): Promise<Ui
     for (let i = 0; i < row.length; i += 2)
       above.push(sha256(concatBytes([row[i] as Uint8Array, row[i + 1] ?? padding])));
     above.push(sha256(concatBytes([padding, padding])));
-    // All at once, because browsers compute each digest on another thread.
+    // In parallel, because browsers compute each digest on another thread.
     row = await Promise.all(above);
     padding = row.pop() as Uint8Array;
   }

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 
 /**
- * A file's path as browsers write it in a URL, so that `logo@2x.png` is the same text in a page and in a manifest.
+ * Percent-encodes a file's path as browsers do, so that `logo@2x.png` is the same string in a page and a manifest.
  * @throws RivuletError `file-unreadable` for a name that is not Unicode.
  */
 export function encodePath(segments: readonly string[]): string {
@@ -12,7 +12,7 @@ export function encodePath(segments: readonly string[]): string {
   }
 }
 
-/** The same path whichever characters its writer percent-encoded. Segments that cannot be decoded stay as they are. */
+/** Normalizes a path's percent-encoding. Segments that cannot be decoded stay as they are. */
 export function normalizePath(path: string): string {
   if (/^[\w./-]*$/.test(path)) return path;
   return path
@@ -45,7 +45,7 @@ export function notUnicode(name: string, cause: unknown): RivuletError {
   );
 }
 
-/** A path as people write it; one that cannot be decoded stays as it is. */
+/** Decodes a path for display. One that cannot be decoded stays as it is. */
 export function decoded(path: string): string {
   try {
     return decodeURIComponent(path);

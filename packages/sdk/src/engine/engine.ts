@@ -18,7 +18,7 @@ import {
 } from "./handlers/downloads.ts";
 import { onFrame } from "./handlers/frames.ts";
 import { onOriginMeasured } from "./handlers/origin-speed.ts";
-import { expectedPeers } from "./handlers/planning.ts";
+import { discoveryState } from "./handlers/planning.ts";
 import { onIntroduced, onOffered, onSignal } from "./handlers/signaling.ts";
 import { onCandidates, onTracker } from "./handlers/tracker.ts";
 import { allowUploads, onChannelChanged, onRead } from "./handlers/uploads.ts";
@@ -28,22 +28,21 @@ import { runDueWork } from "./schedule.ts";
 import { type EngineState, initialState, send } from "./state.ts";
 
 /**
- * The engine makes every decision of a peer: whom to connect to, what to request from whom, what to fetch from the
- * origin, and whom to serve. It does nothing itself. It has no clock, no timers, no promises, no network and no
- * randomness of its own, so the same inputs always give the same effects, in a tab, in Node and in the simulator.
+ * The engine makes all of a peer's decisions: whom to connect to, what to request from which peer, what to fetch from
+ * the origin, and whom to upload to. It is sans-IO: without clock, timers, promises, network or randomness of its own,
+ * the same inputs always give the same effects in a tab, in Node and in the simulator.
  *
- * Whoever runs it (`runtime/engine-runner.ts`, `test/simulator/`) does three things in a loop:
+ * Its runner (`runtime/engine-runner.ts`, `test/simulator/`) loops over three steps:
  *
- *     const effects = engine.step(input, now);         // 1. something happened: a frame came, the page wants a range
+ *     const effects = engine.step(input, now);         // 1. an input: a frame arrived, the page wants a range
  *     for (const effect of effects) perform(effect);   // 2. send, dial, verify, store, fetch from the origin, deliver
- *     wake(engine.wakeAt);                             // 3. if nothing happens until then: step({ type: "tick" }, now)
+ *     wake(engine.wakeAt);                             // 3. if no input comes by then: step({ type: "tick" }, now)
  *
- * The result of an effect comes back as an input: `verify` is answered by `verified` or `corrupt`, `fetch-origin` by
- * `origin-piece` and `origin-done`. `io.ts` lists all inputs and effects.
+ * An effect's result comes back as an input: `verify` as `verified` or `corrupt`, `fetch-origin` as `origin-piece` and
+ * `origin-done`. `io.ts` lists all inputs and effects.
  *
- * A step has two halves. First the input's handler notes what happened in the `EngineState`; `#handle` below is the
- * list of inputs, and `handlers/frames.ts` that of frames. Then `schedule.ts` does all that has become due, such as new
- * plans, and says when it has to be called next.
+ * In each step, the input's handler first updates the `EngineState`: `#handle` below dispatches inputs, and
+ * `handlers/frames.ts` dispatches frames. Then `schedule.ts` runs all work that is due, and sets the next wake-up.
  */
 export class Engine {
   readonly #state: EngineState;
@@ -57,7 +56,7 @@ export class Engine {
     this.#state = initialState(parts);
   }
 
-  /** Takes one input; returns what to do, in order. `now` is in ms from any epoch, and never goes back. */
+  /** Handles one input, and returns the effects to perform, in order. `now` is monotonic, in ms from any epoch. */
   step(input: Input, now: number): Effect[] {
     const state = this.#state;
     state.now = Math.max(now, state.now);
@@ -66,12 +65,11 @@ export class Engine {
     return state.effects.splice(0);
   }
 
-  /** When a `tick` is due if there is no other input before, by the clock of `step`; `Infinity`: never. */
+  /** When the next `tick` is due, on the clock of `step`; `Infinity` if none is needed. */
   get wakeAt(): number {
     return this.#wakeAt;
   }
 
-  /** What each input does. */
   #handle(input: Input): void {
     const state = this.#state;
     switch (input.type) {
@@ -161,7 +159,7 @@ export class Engine {
     }));
   }
 
-  /** The pieces that we have of a content; undefined when it was not added. */
+  /** Our pieces of a content; undefined if it was not added. */
   have(content: ContentId): Bitfield | undefined {
     return this.#state.contents.get(content)?.transfer.pieces.have;
   }
@@ -177,8 +175,8 @@ export class Engine {
   }
 
   /**
-   * True when other peers share the content and are connected, or dialled and worth waiting for; undefined while it is
-   * not known yet whether there are any.
+   * True if a peer of this content is connected, or is being dialled within the discovery timeout. Undefined while
+   * discovery has no result yet.
    */
   hasPeers(content: ContentId, now: number): boolean | undefined {
     const state = this.#state;
@@ -186,25 +184,25 @@ export class Engine {
     for (const peer of state.peers.values()) if (peer.remote(content)) return true;
     const transfer = state.contents.get(content)?.transfer;
     if (!transfer) return false;
-    const { expected, isDiscovering, discoveryTimeoutAt } = expectedPeers(state, transfer);
+    const { pendingPeers, isDiscovering, discoveryTimeoutAt } = discoveryState(state, transfer);
     if (state.now >= discoveryTimeoutAt) return false;
-    return expected.length > 0 || (isDiscovering ? undefined : false);
+    return pendingPeers.length > 0 || (isDiscovering ? undefined : false);
   }
 
-  /** The peers that share the origin's work on a content, as far as we know, of highest rank first. */
+  /** The known origin fetchers of a content, highest rank first. */
   roster(content: ContentId, now: number): readonly PeerId[] {
     return this.#state.roster.members(content, now);
   }
 }
 
-/** True for the inputs that each chunk or piece brings with it, and that start no dial or announce. */
+/** True for the frequent per-chunk and per-piece inputs, which never start a dial or an announce. */
 function isRoutine(input: Input): boolean {
   if (input.type !== "frame") return input.type === "read" || input.type === "consumed";
   const { type } = input.frame;
   return type === "have" || type === "request" || type === "chunk";
 }
 
-/** What a connected peer has done for us, and we for it. */
+/** Transfer stats of a connected peer. */
 export interface PeerReport {
   readonly peer: PeerId;
   readonly downloadedBytes: number;

@@ -9,25 +9,27 @@ import type { Payload } from "../protocol/payload.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
 
 /**
- * Everything that can happen to the engine; the time is given to `step` beside it.
+ * All inputs of the engine. The current time is passed to `step` separately.
  *
- * `queuedBytes` is what all channels together hold and have not sent yet. How fast it shrinks tells what the uplink
- * carries; without it, uploads are not paced by the uplink.
+ * `queuedBytes` is the unsent data of all data channels together. Its drain rate estimates the uplink's bandwidth;
+ * without it, uploads are not paced to the uplink.
  */
 export type Input =
-  /** Time has passed: `wakeAt` is reached. */
+  /** `wakeAt` has been reached. */
   | { readonly type: "tick" }
-  /** The machine has slept, or the page was frozen: nobody knows which peers are still there. */
+  /** The machine has slept or the page was frozen, so connections may be dead. */
   | { readonly type: "woke" }
 
   // the page
-  /** With an awaited geometry only the content's id is known: peers are looked for, and it is added again later. */
+  /**
+   * With an id-only geometry, the engine only discovers peers. The content is added again once its manifest is known.
+   */
   | {
       readonly type: "content-added";
       readonly content: ContentId;
       readonly geometry: Geometry;
       readonly have: Bitfield;
-      /** False when no origin serves it, so that peers are the only source. True when left out. */
+      /** False if the content has no origin, so that peers are the only source. Default: true. */
       readonly origin?: boolean;
     }
   /** The geometry of a live content has grown since the last input. */
@@ -37,13 +39,13 @@ export type Input =
   /** The page has read the want up to this byte of the resource. */
   | { readonly type: "consumed"; readonly want: WantId; readonly position: number }
   | { readonly type: "want-cancelled"; readonly want: WantId }
-  /** What a player will want next, the soonest first: only peers are asked for it. It replaces the last list. */
+  /** Upcoming segments in playback order, to fetch from peers only. Replaces the previous list. */
   | { readonly type: "prefetch"; readonly content: ContentId; readonly runs: readonly PieceRun[] }
   | { readonly type: "upload-allowed"; readonly allowed: boolean }
 
   // the tracker
   | { readonly type: "tracker"; readonly tracker: TrackerState }
-  /** The answer to an announce; `intervalMs` is when the tracker wants the next one. */
+  /** The response to an announce. `intervalMs` is the time until the next announce. */
   | {
       readonly type: "candidates";
       readonly content: ContentId;
@@ -52,35 +54,35 @@ export type Input =
     }
 
   // connecting to peers
-  /** A peer offers a connection; `dial` names the introduction that brought the offer. */
+  /** A peer's SDP offer has arrived; `dial` identifies the connection attempt. */
   | {
       readonly type: "offered";
       readonly peer: PeerId;
       readonly content: ContentId;
       readonly dial?: DialId;
     }
-  /** Our side of a dial has a signal for the other side. */
+  /** Our side of a dial has a signaling message for the remote side. */
   | ({ readonly type: "signal"; readonly peer: PeerId } & SignalingMessage)
-  /** The tracker brought a signal of the other side. */
+  /** The tracker relayed a signaling message from the remote side. */
   | ({ readonly type: "introduced"; readonly from: PeerId } & SignalingMessage)
   | { readonly type: "connected"; readonly peer: PeerId }
   | { readonly type: "disconnected"; readonly peer: PeerId }
 
   // connected peers
   | { readonly type: "frame"; readonly peer: PeerId; readonly frame: Frame }
-  /** A live stream's chain has a message for the peer. */
+  /** A chain frame of a live stream, to send to the peer. */
   | { readonly type: "send"; readonly peer: PeerId; readonly frame: ChainFrame }
-  /** The peer sent bytes that are no frame, or broke the rules of the chain. */
+  /** The peer sent an undecodable frame, or violated the chain protocol. */
   | { readonly type: "malformed"; readonly peer: PeerId; readonly error: RivuletError }
-  /** The peer's channel holds more than its high watermark … */
+  /** The peer's send buffer is above its high watermark. */
   | { readonly type: "congested"; readonly peer: PeerId; readonly queuedBytes?: number }
-  /** … and is below the low one again. */
+  /** The peer's send buffer has drained below its low watermark. */
   | { readonly type: "writable"; readonly peer: PeerId; readonly queuedBytes?: number }
-  /** Requests to the peer are spread over this many further connections from now on. */
+  /** Requests to the peer are now striped over this many additional connections. */
   | { readonly type: "striped"; readonly peer: PeerId; readonly stripes: number }
 
   // pieces
-  /** A verified piece came some other way. Without data it need not be stored. */
+  /** A verified piece was obtained outside the engine. `data` is absent if it need not be stored. */
   | { readonly type: "found"; readonly content: ContentId; readonly piece: number; readonly data?: Payload }
   | { readonly type: "verified"; readonly content: ContentId; readonly piece: number; readonly data: Payload }
   | { readonly type: "corrupt"; readonly content: ContentId; readonly piece: number }
@@ -102,11 +104,11 @@ export type Input =
       readonly piece: number;
       readonly data: Payload;
     }
-  /** `origin-whole`: it sends the entire resource, and is not to be asked for ranges of it. */
+  /** `origin-whole`: the origin ignores `Range` for this resource, and is sending all of it. */
   | { readonly type: "origin-whole" | "origin-done"; readonly fetch: OriginFetchId }
   | { readonly type: "origin-failed"; readonly fetch: OriginFetchId; readonly failure: OriginFailure };
 
-/** Why the origin is asked; see `originReason`. */
+/** Why a range is requested from the origin; see `originReason`. */
 export type OriginReason =
   | "small"
   | "no-peers"
@@ -116,27 +118,27 @@ export type OriginReason =
   | "unmeasured"
   | "deadline";
 
-/** Everything that the engine asks for. Effects are performed in order. */
+/** All effects of the engine. They are performed in order. */
 export type Effect =
   // the tracker
   | ({ readonly type: "announce"; readonly content: ContentId } & Announcement)
   | { readonly type: "leave"; readonly content: ContentId }
-  /** Relay a signal by way of the tracker. */
+  /** Send a signaling message through the tracker. */
   | ({ readonly type: "introduce"; readonly to: PeerId } & SignalingMessage)
-  /** Find out at once whether the tracker is still there. */
+  /** Check immediately whether the tracker connection is alive. */
   | { readonly type: "check-tracker" }
 
   // peers
   | { readonly type: "dial"; readonly peer: PeerId; readonly content: ContentId }
-  /** The answers to `offered`. */
+  /** The decision about an `offered` input. */
   | { readonly type: "accept" | "refuse"; readonly peer: PeerId }
-  /** Give a signal to our side of the dial. A new offer comes back as `offered`. */
+  /** Pass a signaling message to our side of the dial. A new offer comes back as `offered`. */
   | ({ readonly type: "introduced"; readonly from: PeerId } & SignalingMessage)
   | { readonly type: "disconnect"; readonly peer: PeerId; readonly reason: ByeReason }
   | { readonly type: "send"; readonly peer: PeerId; readonly frame: Frame }
 
   // pieces
-  /** Compare the hash of the joined parts with the manifest's; `verified` or `corrupt` follows. */
+  /** Check the joined parts against the manifest's hash; `verified` or `corrupt` follows. */
   | {
       readonly type: "verify";
       readonly content: ContentId;
@@ -155,7 +157,7 @@ export type Effect =
     }
 
   // the origin
-  /** Fetch whole pieces of one resource; `whole` asks for the entire resource, without a Range header. */
+  /** Fetch whole pieces of one resource. With `whole`, request the entire resource without a Range header. */
   | {
       readonly type: "fetch-origin";
       readonly fetch: OriginFetchId;
@@ -164,14 +166,14 @@ export type Effect =
       readonly first: number;
       readonly count: number;
       readonly whole: boolean;
-      /** Peers have these pieces too, so a request that fails need not be repeated. */
+      /** Peers also have these pieces, so a failed request need not be retried. */
       readonly isOnPeers?: true;
       readonly reason: OriginReason;
     }
   | { readonly type: "cancel-origin"; readonly fetch: OriginFetchId }
 
   // the page
-  /** Give bytes [start, end) of the resource to the want. All of them lie in this piece, which is in the store. */
+  /** Deliver bytes [start, end) of the resource to the want. They all lie in this piece, which is in the store. */
   | {
       readonly type: "deliver";
       readonly source: PieceSource;
@@ -184,13 +186,13 @@ export type Effect =
   | { readonly type: "want-failed"; readonly want: WantId; readonly error: RivuletError }
   | { readonly type: "event"; readonly event: EngineEvent };
 
-/** What the engine reports for statistics, the panel, logs and a live stream's chain. */
+/** Events for stats, the panel, logs and a live stream's chain. */
 export type EngineEvent =
-  /** A chain frame came; without data: the peer announced that it takes them. */
+  /** A chain frame arrived. Without data: the peer's hello says that it supports chain frames. */
   | { readonly type: "chain"; readonly peer: PeerId; readonly data?: Uint8Array }
   | { readonly type: "peer-connected"; readonly peer: PeerId }
   | { readonly type: "peer-disconnected"; readonly peer: PeerId; readonly reason: string }
-  /** Peers are being dialled, and none was reached in the time that connections take. */
+  /** The connectivity probe failed: peers are being dialled, but none connected in time. */
   | { readonly type: "peers-unreachable" }
   | { readonly type: "peer-banned"; readonly peer: PeerId; readonly reason: string }
   | {
@@ -215,12 +217,12 @@ export type EngineEvent =
       readonly error: RivuletError;
     };
 
-/** Numbers that match a result with its request. The runner chooses those of wants, the engine the others. */
+/** Ids that match a result to its request. The runner assigns those of wants, and the engine the others. */
 export type WantId = number;
 export type OriginFetchId = number;
 export type ReadId = number;
 
-/** A byte range of a resource that the page waits for; it is delivered in order. */
+/** A page's request for a byte range of a resource. Its bytes are delivered in order. */
 export interface Want {
   readonly want: WantId;
   readonly content: ContentId;
@@ -229,41 +231,41 @@ export interface Want {
   readonly start: number;
   readonly end: number;
   readonly deadline: Deadline;
-  /** True for media that is being played: peers are sent which of it we are getting from the origin. */
+  /** True for media in playback, such as a video segment. */
   readonly playing?: boolean;
-  /** Its reader may stop for good, as a media element does: the origin is asked for no more than its window. */
+  /** The reader may stop early, as a media element does, so origin requests end with the read-ahead window. */
   readonly isStreamed?: boolean;
 }
 
-/** How long the page is willing to wait for peers before the origin is asked. */
+/** When the bytes of a want are due. A piece that peers cannot deliver by then falls back to the origin. */
 export interface Deadline {
-  /** How long the first byte may wait for peers, ms. 0: never wait; less: it has been due for that long. */
+  /** Time until the first byte is due. 0: due now. Negative: overdue by that long. */
   readonly firstByteMs: number;
-  /** How much of that may be spent on peers that are not connected yet, ms; all of it when left out. */
+  /** How much of `firstByteMs` may be spent waiting for peers that are not connected yet. Default: all of it. */
   readonly discoveryTimeoutMs?: number;
-  /** After the first byte everything that the page waits for is due at this pace, in the order it was wanted. */
+  /** After the first byte, all wanted bytes are due at this rate, in the order of their wants. */
   readonly minBytesPerSecond: number;
-  /** With this, the pace is the origin's bandwidth ÷ `slowdown` as soon as that is measured. */
+  /** If set, the rate is the origin's throughput ÷ `slowdown`, once that has been measured. */
   readonly slowdown?: number;
-  /** The first byte keeps `firstByteMs`, whatever later pieces make up for. */
+  /** The first byte is due at `firstByteMs` even if later pieces arrive early. */
   readonly hasFixedStart?: boolean;
-  /** How far a piece may fall behind the pace while later ones make up for it, ms; not at all when left out. */
+  /** How late a piece may be if later pieces arrive early enough to compensate. Default: 0. */
   readonly reorderMs?: number;
-  /** The longest time without a further byte for the page, ms. */
+  /** The longest allowed gap between two deliveries to the page. */
   readonly stallMs?: number;
 }
 
-/** What the origin would deliver to this page if it had the downlink to itself, and its shortest response time. */
+/** The origin's estimated throughput with the downlink to itself, and its minimum response time. */
 export interface OriginSpeed {
   readonly bytesPerSecond: number;
   readonly responseMs: number;
-  /** For how long deadlines may rest on it. Then the origin sends all that it can, until it is measured again. */
+  /** How long deadlines may use this estimate. After that everything is due, which measures the origin again. */
   readonly trustedMs: number;
 }
 
 /**
- * The connection to the tracker. While it is `connecting`, peers may still be expected for `timeoutMs`; once it is
- * `reached`, the tracker has as long to welcome us as to answer an announce.
+ * The state of the tracker connection. While it is `connecting`, discovery times out after `timeoutMs`. Once it is
+ * `reached`, the tracker has `announceTimeoutMs` to send its welcome.
  */
 export type TrackerState =
   | { readonly state: "connecting"; readonly timeoutMs: number }
@@ -273,38 +275,38 @@ export type TrackerState =
 export interface Candidate {
   readonly peer: PeerId;
   readonly complete: boolean;
-  /** The tracker says that it is in our network or region. */
+  /** The tracker reports the peer to be in our network or region. */
   readonly near?: boolean;
 }
 
-/** What the tracker is sent about us as a member of a swarm; see `AnnounceMessage`. */
+/** The fields of an announce; see `AnnounceMessage`. */
 export interface Announcement {
-  /** How many peers we would like to be given. */
+  /** How many peers to list in the response. */
   readonly want: number;
   readonly complete: boolean;
   /** `Bitfield.coverage` of our pieces. */
   readonly have?: string;
-  /** How many further connections we take; 0: none. */
+  /** Free connection slots. */
   readonly free?: number;
 }
 
-/** One step of an introduction: an offer, an answer, a candidate, or `{ type: "refuse" }`. */
+/** One message of a signaling exchange: an SDP offer or answer, an ICE candidate, or `{ type: "refuse" }`. */
 export interface SignalingMessage {
   readonly content: ContentId;
-  /** Names the attempt to connect; the peer that dials chose it. */
+  /** Identifies the connection attempt; chosen by the dialling peer. */
   readonly dial: DialId;
   readonly signal: object;
 }
 
-/** Where a verified piece came from. `store`: it was there already, from an earlier visit or another download. */
+/** Where a verified piece came from. `store`: it was cached by an earlier visit or another download. */
 export type PieceSource =
   | { readonly from: "origin" }
   | { readonly from: "peer"; readonly peer: PeerId }
   | { readonly from: "store" };
 
 /**
- * Why a fetch ended early. `unreachable`: no final answer. `missing`: a final refusal,
- * such as 404. `changed`: the origin now has other bytes.
+ * Why an origin fetch failed. `unreachable`: a network or transient error. `missing`: a permanent error such as 404.
+ * `changed`: the origin's bytes differ from the manifest.
  */
 export interface OriginFailure {
   readonly kind: "unreachable" | "missing" | "changed";

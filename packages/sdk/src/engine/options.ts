@@ -2,144 +2,141 @@ import { KIB, MIB } from "../base/bytes.ts";
 import { minute, second } from "../base/time.ts";
 import { CHUNK_BYTES } from "../content/limits.ts";
 
-/** What the engine may use, and how patient it is. Sizes are bytes, durations milliseconds. */
+/** The engine's limits and timeouts. Sizes are in bytes, and durations in milliseconds. */
 export interface EngineOptions {
   // connections
-  /** Open connections to peers at most, whoever dialled. */
+  /** Maximum open peer connections, incoming and outgoing together. */
   readonly maxConnections: number;
   /** With fewer connections than this, the engine dials candidates and announces for more. */
   readonly targetConnections: number;
-  /** Dials in progress at once. */
+  /** Maximum concurrent dials. */
   readonly maxDials: number;
-  /** A dial has failed when it takes longer than this. */
+  /** A dial fails after this time. */
   readonly dialTimeoutMs: number;
-  /** Files that wait for new peers give one that has answered our offer at least this long to connect. */
+  /** The minimum time that files wait for a connection after the peer's SDP answer. */
   readonly minConnectTimeoutMs: number;
-  /** An earlier engine in this browser reached no peer: nothing waits for a connection until one has come about. */
+  /** An earlier page in this browser reached no peer. Nothing waits for discovery until a connection succeeds. */
   readonly peersUnreachable: boolean;
   /**
-   * A peer that could not be reached, or has left, is not dialled again before this has passed. For one whose
-   * connection ended otherwise, the time counts from when that connection began.
+   * Backoff before redialling a peer that was unreachable or has left. If a connection ended for another reason, the
+   * backoff counts from when it was opened.
    */
   readonly redialAfterMs: number;
-  /** A silent connection is pinged after this, and ended after twice this. */
+  /** An idle connection is pinged after this time, and closed after twice this time. */
   readonly pingAfterMs: number;
-  /** Offences short of a proven lie (bad requests, chunks that nobody asked for) before a peer is banned. */
+  /** Minor offences, such as invalid requests or unrequested chunks, before a peer is banned. */
   readonly maxStrikes: number;
   /** How long a banned peer stays banned. */
   readonly banMs: number;
-  /** Contents that one connection may open. */
+  /** Maximum contents that a peer may open on one connection. */
   readonly maxContentsPerPeer: number;
 
   // the tracker and gossip
-  /** How many peers an announce asks for. */
+  /** How many peers an announce requests. */
   readonly announceWant: number;
-  /** How long peers may still come while the tracker has not answered an announce, or a hello. */
+  /** The discovery timeout for the tracker's response to an announce or a hello. */
   readonly announceTimeoutMs: number;
-  /**
-   * A peer that lacks something and has no connections announces again after this, if that is sooner than the tracker
-   * asks for. At least 5 s.
-   */
+  /** An incomplete peer without connections announces at this interval, if the tracker's is longer. At least 5 s. */
   readonly announceAloneMs: number;
-  /** Peers tell each other who shares the origin's work. Of no use without an origin. */
+  /** Whether peers gossip the set of origin fetchers. Useless without an origin. */
   readonly gossip: boolean;
-  /** How often a connected peer is sent who else is connected, at most (BEP 11: a minute). */
+  /** Minimum interval of peer exchange frames to one peer (BEP 11: a minute). */
   readonly exchangeEveryMs: number;
-  /** How often neighbours are sent who shares the origin's work. */
+  /** Interval at which neighbours are sent the origin fetchers. */
   readonly rosterEveryMs: number;
-  /** How often a peer is sent which pieces we have verified, at most. */
+  /** Minimum interval of `have` frames to one peer. */
   readonly haveEveryMs: number;
-  /** Peers that have a piece are sent who else gets it too: one may wait until somebody has all that it has. */
+  /** Send `have` even to peers that have the piece. A sender may be waiting until another peer has all its pieces. */
   readonly sendHavesToHolders: boolean;
 
-  // what the page waits for
-  /** How far past what the page has consumed a want is fetched, at most. */
+  // read-ahead and scheduling
+  /** The maximum read-ahead window: how far a want is fetched beyond what the page has read. */
   readonly windowBytes: number;
   /**
-   * How far at first; further if the first byte may take long. Each byte that the page reads widens the window by one.
-   * In a crowd all viewers need their next bytes soonest, so uplinks must not carry what is due in a minute.
+   * The initial read-ahead window; larger if the first byte is due late. It grows by one byte for each byte read. In a
+   * flash crowd everyone needs the next bytes first, so uplinks must not carry what is due in a minute.
    */
   readonly firstWindowBytes: number;
-  /** Bytes held before their hash was checked; no new piece is begun beyond it. */
+  /** Maximum data held before verification. Above it, no new piece is requested from peers. */
   readonly maxUnverifiedBytes: number;
-  /** Where nothing else decides, this many pieces in a row are requested in order: a seeder reads them together. */
+  /** Among equally ranked pieces, runs of this length are requested in order, so that a seeder reads sequentially. */
   readonly runPieces: number;
-  /** Small news (a chunk came, a peer has another piece) is planned for together, at most this often. */
+  /** Frequent minor inputs, such as chunks and `have` frames, trigger a new plan at most this often. */
   readonly planEveryMs: number;
 
   // requests to peers
   /**
-   * The largest request. Browsers carry 64 KiB in one message, and gain nothing from more. Other connections and
-   * simulations may take more: peers answer any length that fits their frames.
+   * The maximum request size. Browsers carry 64 KiB in one message, and gain nothing from more. Other transports and
+   * simulations may use more: peers serve any length that fits their frames.
    */
   readonly chunkBytes: number;
   /** The size of requests on new and slow connections; it doubles up to `chunkBytes`. */
   readonly minChunkBytes: number;
-  /** Chunk requests in flight to one peer: never fewer, so that the channel does not idle. */
+  /** Minimum request window per peer, in chunks, so that the channel does not idle. */
   readonly minPipeline: number;
-  /** Chunk requests in flight to one peer: never more. */
+  /** Maximum chunk requests in flight per peer. */
   readonly maxPipeline: number;
-  /** Requests to one peer may keep a queue of this length on its path; see `RequestWindow`. */
+  /** Target queueing delay on the path from a peer; see `RequestWindow`. */
   readonly queueTargetMs: number;
-  /** With nothing else left to request, a chunk that is this late is requested from a faster peer too. */
+  /** In the endgame, a chunk that has been pending this long is also requested from a faster peer. */
   readonly endgameAfterMs: number;
-  /** A peer that owes chunks and has sent none for this long is snubbed: others are asked for its pieces. */
+  /** A peer with pending requests that sends no chunk for this long is snubbed: its requests go to others. */
   readonly snubAfterMs: number;
-  /** With nothing on its way from peers for this long, we also request pieces that a seeder did not suggest to us. */
+  /** After this long without a pending request, we also request pieces that a seeder did not suggest. */
   readonly idleAfterMs: number;
-  /** How long a peer is left alone after it rejected a request as `busy`. */
+  /** Backoff after a peer rejects a request as `busy`. */
   readonly busyPauseMs: number;
 
   // uploads
-  /** Peers that are served at once. */
+  /** How many peers are unchoked at a time. */
   readonly uploadSlots: number;
-  /** How often the served peers are chosen again (BEP 3: 10 s). */
+  /** Interval of the choke rounds (BEP 3: 10 s). */
   readonly chokeEveryMs: number;
-  /** How often the optimistic slot moves on (BEP 3: 30 s). */
+  /** How often the optimistic unchoke rotates (BEP 3: 30 s). */
   readonly optimisticEveryMs: number;
-  /** What a peer may take before it can count as a free rider. */
+  /** How much a peer may download before it can count as a free rider. */
   readonly newcomerBytes: number;
-  /** How long a peer has, from when it is first served, before it can count as a free rider. */
+  /** How long after its first unchoke a peer can first count as a free rider. */
   readonly newcomerMs: number;
-  /** Requests of one peer that wait to be served; further ones are rejected. */
+  /** Maximum queued requests per peer; further ones are rejected as `busy`. */
   readonly maxQueuedUploads: number;
-  /** A served peer whose requests have waited this long is served before those that requested rarer pieces. */
+  /** Starvation limit: a peer that has waited this long is served before those that requested rarer pieces. */
   readonly uploadTurnMs: number;
-  /** A request that has waited this long behind rarer pieces is rejected, so that the peer asks somebody else. */
+  /** A request that has waited this long behind rarer pieces is rejected, so that the peer requests it elsewhere. */
   readonly shedAfterMs: number;
-  /** Chunks that are being read from the store for uploads at once. */
+  /** Maximum concurrent store reads for uploads. */
   readonly maxReads: number;
-  /** How many of them may be for one peer: enough to keep its channel busy. */
+  /** Maximum concurrent store reads for one peer: enough to keep its channel busy. */
   readonly maxReadsPerPeer: number;
-  /** All uploads together at most, bytes per second; `Infinity`: only the uplink limits them. */
+  /** Rate limit for all uploads together. With `Infinity`, only the uplink limits them. */
   readonly uploadBytesPerSecond: number;
   /** After this many bytes nothing more is uploaded. */
   readonly maxUploadBytes: number;
-  /** Uploads may exceed their pace by this much at once; at least a chunk. */
+  /** Burst size of the upload token bucket; at least one chunk. */
   readonly uploadBurstBytes: number;
-  /** The pace with which the uplink is first tried; from there it doubles until a queue grows. */
+  /** The initial upload rate. Slow start doubles it until a queue builds up. */
   readonly uplinkStartBytesPerSecond: number;
-  /** The share of the measured uplink that uploads take, 0 to 1. */
+  /** The share of the measured uplink that uploads use, 0 to 1. */
   readonly uplinkShare: number;
-  /** An uplink that carries this much is left to its channels: a queue delays other traffic by milliseconds only. */
+  /** An uplink at least this fast is not paced: its queue delays other traffic by milliseconds only. */
   readonly uplinkFreeBytesPerSecond: number;
-  /** A seeder suggests as many pieces ahead as its uplink carries in this time. */
+  /** A seeder suggests as many pieces ahead as it can upload in this time. */
   readonly suggestAheadMs: number;
-  /** How long a seeder suggests a piece to one peer alone. */
+  /** How long a suggested piece is reserved for one peer. */
   readonly suggestionMs: number;
 
   // the origin
-  /** Origin fetches at once. */
+  /** Maximum concurrent origin requests. */
   readonly maxOriginFetches: number;
-  /** How long before a piece is due the origin is asked for it, at least; longer where it was seen to take longer. */
+  /** The minimum lead: how long before a piece's deadline its origin request starts. A slow origin gets more. */
   readonly originLeadMs: number;
-  /** Resources up to this size come straight from the origin: a round trip to a peer would cost more than it saves. */
+  /** Resources up to this size always come from the origin: a round trip to a peer would cost more than it saves. */
   readonly smallResourceBytes: number;
-  /** The origin's work is shared in blocks of this size, so that ranges are few and long. */
+  /** Origin assignment divides resources into blocks of this size, so that range requests are few and long. */
   readonly assignmentBlockBytes: number;
   /**
-   * A peer that has nothing else to do, or whose page cannot read on, fetches what others should have: the first backup
-   * after this time, the second after twice this, and so on.
+   * An idle or stalled peer takes over blocks that are assigned to others: the first backup after this time, the second
+   * after twice this time, and so on.
    */
   readonly backupAfterMs: number;
 }

@@ -4,11 +4,11 @@ import type { UnreachableCause } from "../protocol/signaling/ping.ts";
 import type { Announcement, Candidate, SignalingMessage } from "./io.ts";
 
 /*
- * What running the engine needs of the outside world. The adapters in `platform/` have these shapes; nothing registers
- * them. Each port has a suite in `test/contracts/` that every adapter runs.
+ * The ports that an engine's runner needs. The adapters in `platform/` implement them structurally, without
+ * registration. Each port has a contract suite in `test/contracts/` that every adapter runs.
  */
 
-/** Makes connections between peers out of the signals that they exchange. */
+/** Establishes peer connections from signaling messages. */
 export interface Transport {
   connect(options: {
     readonly peer: PeerId;
@@ -16,18 +16,18 @@ export interface Transport {
     readonly initiator: boolean;
     readonly events: ConnectionEvents;
   }): Connection & {
-    /** Takes a signal that the other side's `onSignal` gave. */
+    /** Accepts a signal from the remote side's `onSignal`. */
     signal(signal: object): void;
   };
 }
 
 export interface Connection {
   readonly peer: PeerId;
-  /** Bytes that were sent and have not left yet. */
+  /** Bytes in the send buffer. */
   readonly bufferedBytes: number;
   /**
-   * Sends one frame. Returns false when the high watermark is passed; `onWritable` will follow. The caller may reuse
-   * the bytes as soon as it returns.
+   * Sends one frame. Returns false above the high watermark; `onWritable` follows. The caller may reuse the bytes as
+   * soon as it returns.
    */
   send(frame: Uint8Array): boolean;
   /** Ends the connection; no event follows. */
@@ -40,48 +40,51 @@ export interface ConnectionEvents {
   onFrame(connection: Connection, frame: Uint8Array): void;
   /** The low watermark was reached after `send` returned false. */
   onWritable(connection: Connection): void;
-  /** The connection failed or the other side closed it. Comes once at most, and not after `close()`. */
+  /** The connection failed or the remote side closed it. Called at most once, and not after `close()`. */
   onClose(connection: Connection, error: RivuletError | undefined): void;
-  /** A signal for the other side, which the introduction has to carry there. */
+  /** A signal to relay to the remote side. */
   onSignal(connection: Connection, signal: object): void;
 }
 
-/** A connection to the tracker, renewed whenever it is lost. Meanwhile messages are dropped; announces are repeated. */
+/**
+ * A tracker connection that reconnects by itself. While it is down, messages are dropped; announces are resent later.
+ */
 export interface Tracker {
   announce(content: ContentId, announcement: Announcement): void;
   leave(content: ContentId): void;
-  introduce(introduction: { readonly to: PeerId } & SignalingMessage): void;
-  /** Finds out at once whether the tracker is still there. */
+  introduce(message: { readonly to: PeerId } & SignalingMessage): void;
+  /** Checks immediately whether the connection is alive. */
   check?(): void;
   /** Tells the tracker, for its metrics, that no peer could be reached. */
   reportUnreachable?(cause: UnreachableCause): void;
   close(): void;
 }
 
+/** These names must not change: a `rivulet-network.js` of another release may call them. */
 export interface TrackerEvents {
-  /** The tracker can be reached; `onUp` follows unless it falls silent. May not come. */
+  /** The socket is open; `onUp` follows unless the tracker stays silent. Optional for an adapter. */
   onReached(): void;
   onUp(): void;
   onDown(): void;
   onPeers(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void;
-  onIntroduction(introduction: { readonly from: PeerId } & SignalingMessage): void;
+  onIntroduction(message: { readonly from: PeerId } & SignalingMessage): void;
   /** The peer of this dial is not, or no longer, connected to the tracker. */
   onUnknownPeer(peer: PeerId, dial: DialId): void;
   onRefused(error: RivuletError): void;
 }
 
-/** Verified pieces by their SHA-256, so that a new deployment reuses what did not change. */
+/** Verified pieces, keyed by SHA-256, so that a new deployment reuses unchanged ones. */
 export interface PieceStore {
   /** Which of these hashes (lower-case hex) are stored. */
   present(hashes: readonly string[]): Promise<ReadonlySet<string>>;
   /** The bytes, or undefined when they are gone. The caller must not change them. */
   get(hash: string): Promise<Uint8Array | undefined>;
   /**
-   * Stores the bytes, which can be read at once; over quota the least recently used are evicted first. Settles when the
-   * bytes are written, or were given up. Never rejects for lack of space.
+   * Stores the bytes, which are readable immediately. Over quota, the least recently used are evicted. Resolves when
+   * the bytes are written or dropped, and never rejects for lack of space.
    */
   put(hash: string, bytes: Uint8Array): Promise<void>;
-  /** Counts as a use of those that are stored, as `get` does; for callers that got the bytes elsewhere. */
+  /** Marks stored pieces as recently used, as `get` does; for callers that got the bytes elsewhere. */
   touch(hashes: readonly string[]): void;
   delete(hash: string): Promise<void>;
   /** Releases memory and handles; what is on disk stays. */

@@ -10,13 +10,12 @@ import { rechoke, serveUploads } from "./handlers/uploads.ts";
 import type { EngineState, OpenContent } from "./state.ts";
 
 /**
- * Does all that is due now, after every input, and returns when something will be due without another input. The order
- * is part of the behaviour: what an earlier line changes, a later one sees. `isRoutine`: the input was part of moving a
- * piece.
+ * Runs after every input: does all work that is due, and returns when more will be. The order matters, because each
+ * step sees the changes of those before it. `isRoutine`: the input was a per-chunk or per-piece one.
  */
 export function runDueWork(state: EngineState, isRoutine: boolean): number {
   checkConnections(state);
-  tendSwarm(state, isRoutine);
+  maintainSwarm(state, isRoutine);
   return Math.min(
     rechoke(state),
     sendGossip(state),
@@ -29,28 +28,28 @@ export function runDueWork(state: EngineState, isRoutine: boolean): number {
   );
 }
 
-/** Some changes have no timer, such as the end of a back-off. While pieces flow they are noticed within this time. */
-const TEND_EVERY_MS = 100;
+/** Some changes have no timer, such as the end of a backoff. During a transfer they are noticed within this time. */
+const MAINTAIN_EVERY_MS = 100;
 
-/** Dials and announces. The routine of moving pieces, thousands of steps a second, changes nothing about them. */
-function tendSwarm(state: EngineState, isRoutine: boolean): void {
+/** Dials and announces. Skipped for most routine inputs, which come thousands of times a second and affect neither. */
+function maintainSwarm(state: EngineState, isRoutine: boolean): void {
   const { now } = state;
-  const isDue = now >= Math.min(state.swarmAt, state.swarmTendedAt + TEND_EVERY_MS);
+  const isDue = now >= Math.min(state.swarmAt, state.swarmMaintainedAt + MAINTAIN_EVERY_MS);
   if (isRoutine && !isDue && !state.replan && !state.rechoke) return;
   endOverdueDials(state);
   endDialRounds(state);
   announceDue(state);
   dialCandidates(state);
-  state.swarmTendedAt = now;
-  state.swarmAt = Math.min(state.membership.wakeAt, state.announcer.wakeAt, state.trial.wakeAt);
-  for (const { widening } of state.contents.values())
-    if (widening) state.swarmAt = Math.min(state.swarmAt, widening.wakeAt);
+  state.swarmMaintainedAt = now;
+  state.swarmAt = Math.min(state.membership.wakeAt, state.announcer.wakeAt, state.probe.wakeAt);
+  for (const { dialRamp } of state.contents.values())
+    if (dialRamp) state.swarmAt = Math.min(state.swarmAt, dialRamp.wakeAt);
 }
 
-/** Which parts of all plans are due now: after small news only what is asked of peers. */
+/** What to replan in this step. Minor inputs affect only the requests to peers. */
 type PlanScope = "everything" | "peers" | "nothing";
 
-/** Plans, delivers to the page and updates the peers, as far as that is due. Returns when more of it will be. */
+/** Plans, delivers to the page and updates peers, as far as each is due. Returns when more will be due. */
 function workOnContents(state: EngineState): number {
   const { now } = state;
   const batchAt = state.replanSoon ? state.plannedAt + state.options.planEveryMs : Number.POSITIVE_INFINITY;
@@ -81,9 +80,9 @@ function planIfDue(state: EngineState, open: OpenContent, scope: PlanScope): voi
     scope === "everything" ||
     (arePeersDue && (open.replanOrigin || now >= originAgainAt(open))) ||
     open.planAt <= now;
-  const restUntil = open.originPlannedAt + restMs(open);
-  const isOriginDue = isOriginWanted && now >= restUntil;
-  if (isOriginWanted && !isOriginDue) open.planAt = restUntil;
+  const throttledUntil = open.originPlannedAt + throttleMs(open);
+  const isOriginDue = isOriginWanted && now >= throttledUntil;
+  if (isOriginWanted && !isOriginDue) open.planAt = throttledUntil;
   if (!arePeersDue && !isOriginDue) return;
   planContent(state, open, isOriginDue && open.origin);
   open.planAt = Math.min(
@@ -92,28 +91,27 @@ function planIfDue(state: EngineState, open: OpenContent, scope: PlanScope): voi
   );
 }
 
-/** How often the origin's part is planned after news that hardly changes it, such as a chunk of many. */
+/** Minimum interval of origin plans after minor inputs, such as a chunk. */
 const ORIGIN_EVERY_MS = 100;
 
-/** When small news lets the origin's part be planned again. */
+/** When a minor input may next trigger an origin plan. */
 function originAgainAt({ origin, originPlannedAt }: OpenContent): number {
   return origin ? originPlannedAt + ORIGIN_EVERY_MS : Number.POSITIVE_INFINITY;
 }
 
 /**
- * The origin's part of a plan looks at every piece that is due. The more there are, the more a plan costs, and the less
- * any news changes it. So with more than `FEW_PIECES` due it rests for this time for each further piece, ms, up to
- * `MOST_REST_MS`. Peers are asked meanwhile.
+ * An origin plan visits every due piece. With many, it costs more and changes less per input. So it is throttled by
+ * this time for each due piece beyond `FEW_PIECES`, up to `MAX_THROTTLE_MS`. Requests to peers are not throttled.
  */
-const REST_PER_PIECE_MS = 0.3;
+const THROTTLE_PER_PIECE_MS = 0.3;
 const FEW_PIECES = 100;
-const MOST_REST_MS = 100;
+const MAX_THROTTLE_MS = 100;
 
-function restMs({ transfer }: OpenContent): number {
-  return Math.min(MOST_REST_MS, (transfer.wants.dueCount - FEW_PIECES) * REST_PER_PIECE_MS);
+function throttleMs({ transfer }: OpenContent): number {
+  return Math.min(MAX_THROTTLE_MS, (transfer.wants.dueCount - FEW_PIECES) * THROTTLE_PER_PIECE_MS);
 }
 
-/** When the next hope for new peers ends: what waits for them is then planned again. */
+/** When the next discovery timeout expires. Pieces that wait for new peers are then replanned. */
 function nextDiscoveryTimeoutAt(state: EngineState, { transfer, origin }: OpenContent): number {
   if (transfer.wants.size === 0 || !origin) return Number.POSITIVE_INFINITY;
   let at = Number.POSITIVE_INFINITY;

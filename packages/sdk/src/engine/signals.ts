@@ -1,6 +1,6 @@
 /*
- * The fields of a signal that the engine knows. Neighbours relay signals as JSON in UTF-8; the rest of a signal is for
- * the WebRTC adapter.
+ * The few fields of a signal that the engine reads; the rest is for the WebRTC adapter. Neighbours relay signals as
+ * UTF-8 JSON.
  */
 
 export const REFUSE = { type: "refuse" };
@@ -13,11 +13,11 @@ export function isAnswer(signal: object): boolean {
   return "type" in signal && signal.type === "answer";
 }
 
-/** What an offer says of its sender: peers make room for newcomers and for near peers. Nothing proves it. */
+/** An offer's unverified claims about its sender. Peers free a slot for newcomers and for nearby peers. */
 export interface OfferClaims {
-  /** How many connections it has. */
+  /** The sender's number of connections. */
   readonly degree?: number | undefined;
-  /** The tracker named the receiver to it as near. */
+  /** The tracker listed the receiver to the sender as nearby. */
   readonly near?: boolean | undefined;
 }
 
@@ -36,7 +36,7 @@ export function toBytes(signal: object): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(signal));
 }
 
-/** Undefined when the bytes are no JSON object. The relay does not check them. */
+/** Undefined unless the bytes are a JSON object. The relay does not validate them. */
 export function fromBytes(bytes: Uint8Array): object | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder().decode(bytes));

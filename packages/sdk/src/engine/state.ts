@@ -22,14 +22,14 @@ import { OriginRoster } from "./swarm/origin-fetchers.ts";
 import type { SuggestionPicker } from "./transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "./transfer/transfer.ts";
 
-/** All that the engine knows. Only the handlers and the schedule change it, and append effects to it. */
+/** The engine's whole state. Only the handlers and `schedule.ts` change it and append effects. */
 export interface EngineState {
   readonly self: PeerId;
   readonly options: EngineOptions;
   readonly random: Random;
   /** The time of the current step, ms. */
   now: number;
-  /** What the current step has decided so far. */
+  /** The effects of the current step so far. */
   readonly effects: Effect[];
   readonly contents: Map<ContentId, OpenContent>;
   /** The connected peers. */
@@ -40,27 +40,27 @@ export interface EngineState {
   readonly roster: OriginRoster;
   readonly gossip: Gossip;
   readonly announcer: Announcer;
-  readonly trial: ConnectivityProbe;
-  /** The tracker knows, or is about to learn, that this peer takes no more connections. */
+  readonly probe: ConnectivityProbe;
+  /** We have announced, or are about to, that we have no free connection slot. */
   full: boolean;
-  /** When the connections are checked next for silence and snubs. */
+  /** When connections are next checked for timeouts and snubs. */
   checkConnectionsAt: number;
-  /** Until then either end may dial again after a lost connection, because this machine has slept. */
+  /** After a sleep, either side may redial a lost connection until this time. */
   awakeUntil: number;
-  /** When dials and announces are due next, and when they were last looked after. */
+  /** When dials and announces are next due, and when they last ran. */
   swarmAt: number;
-  swarmTendedAt: number;
+  swarmMaintainedAt: number;
 
   /** Undefined until it is measured. */
   originSpeed: OriginSpeed | undefined;
-  /** Until when deadlines rest on it; undefined: they do not. */
+  /** Until when deadlines use `originSpeed`; undefined if they do not. */
   originTrustedUntil: number | undefined;
 
-  /** Something happened that may change who is asked for what: everything is planned again in this step. */
+  /** Replan everything in this step. */
   replan: boolean;
-  /** A peer has nothing left to send: peers are asked for more in this step. */
+  /** A peer is running out of requests: replan peer requests in this step. */
   refill: boolean;
-  /** Something small happened, as it does hundreds of times a second: it is planned for together with what follows. */
+  /** A minor input came, as hundreds do each second: replan within `planEveryMs`. */
   replanSoon: boolean;
   plannedAt: number;
 
@@ -75,60 +75,60 @@ export interface EngineState {
   uploadLeftBytes: number;
   /** Peers that may have requests in their upload queues. */
   readonly waiting: Set<Peer>;
-  /** Reads from the store that serve a peer's request. */
+  /** Store reads in progress for uploads. */
   readonly reads: Map<ReadId, { readonly peer: PeerId; readonly request: number }>;
   /** Until then the bucket has no tokens for the next upload. */
   serveAt: number;
-  /** Somebody's interest or presence changed: free upload slots are given out in this step. */
+  /** A peer came, left or changed its interest: assign free upload slots in this step. */
   rechoke: boolean;
-  /** When all upload slots are given out again. */
+  /** When the next choke round reassigns all upload slots. */
   chokeAt: number;
-  /** When upload slots that nobody uses are given to others. */
+  /** When unused upload slots are next reassigned. */
   fillAt: number;
   /** When a peer last requested something. */
   requestedAt: number;
-  /** What peers have or want of us changed: a seeder may suggest other pieces to them. */
+  /** A peer's pieces or interest changed, so a seeder's suggestions may change too. */
   suggestSoon: boolean;
 
   lastId: number;
 }
 
-/** One content, and what the peers know of our part in it. */
+/** One content, and what we have told peers about it. */
 export interface OpenContent {
   readonly transfer: ContentTransfer;
-  /** False when no origin serves it. */
+  /** False if it has no origin. */
   readonly origin: boolean;
-  /** Others are better fit to share the origin's work. */
-  unfit: boolean;
-  /** Absent with an origin: there pieces have deadlines, and all peers are needed at once to share its work. */
-  readonly widening: DialRamp | undefined;
+  /** We have opted out of being an origin fetcher, because other peers are better suited. */
+  optedOut: boolean;
+  /** Undefined with an origin: pieces then have deadlines, and origin assignment needs all peers immediately. */
+  readonly dialRamp: DialRamp | undefined;
 
   /** Pieces that were verified since the last have frames. */
   newPieces: number[];
   /** When the next have frames may be sent. */
   haveAt: number;
-  /** The version of the wants that the peers know. */
+  /** The `Wants.version` last sent in `interested` frames. */
   sentWantsVersion: number;
-  /** The runs that, as far as the peers know, we are getting from the origin. */
+  /** The runs last sent in `fetching` frames. */
   sentFetching: readonly PieceRun[];
 
-  /** When to plan again, the origin's part included, if nothing happens before. */
+  /** When the next full plan, including the origin, is due. */
   planAt: number;
-  /** When to ask peers for pieces that they did not suggest, if nothing happens before. */
+  /** When requests to peers are next replanned. */
   planPeersAt: number;
-  /** Something happened that the origin's part depends on: the next plan includes it. */
+  /** The next plan must include the origin. */
   replanOrigin: boolean;
   originPlannedAt: number;
 
   readonly suggestions: {
-    /** There while we are a seeder that serves several peers. */
+    /** Set while we are a seeder that serves several peers. */
     picker: SuggestionPicker | undefined;
     dueAt: number;
     doneAt: number;
   };
 }
 
-/** What an engine knows before anything has happened. Its policies are chosen here; each content gets its own picker. */
+/** The state of a new engine. Its policies are chosen here; each content gets its own piece picker. */
 export function initialState(parts: {
   readonly self: PeerId;
   readonly random: Random;
@@ -153,7 +153,7 @@ export function initialState(parts: {
     roster: new OriginRoster(self),
     gossip: new Gossip(options),
     announcer: new Announcer({ timeoutMs: options.announceTimeoutMs }),
-    trial: new ConnectivityProbe({
+    probe: new ConnectivityProbe({
       hasFailed: options.peersUnreachable,
       minConnectTimeoutMs: options.minConnectTimeoutMs,
     }),
@@ -161,7 +161,7 @@ export function initialState(parts: {
     checkConnectionsAt: Number.POSITIVE_INFINITY,
     awakeUntil: 0,
     swarmAt: 0,
-    swarmTendedAt: 0,
+    swarmMaintainedAt: 0,
 
     originSpeed: undefined,
     originTrustedUntil: undefined,
@@ -192,7 +192,7 @@ export function initialState(parts: {
   };
 }
 
-/** Every frame passes here, so that no peer gets one which it did not announce: it would hang up. */
+/** All frames are sent here, so that no peer gets a type that it does not support: it would disconnect. */
 export function send(state: EngineState, id: PeerId, frame: Frame): void {
   if (frame.type === "chain" && !((state.peers.get(id)?.capabilities ?? 0) & CAN_CHAIN)) return;
   state.effects.push({ type: "send", peer: id, frame });
@@ -202,13 +202,13 @@ export function report(state: EngineState, event: EngineEvent): void {
   state.effects.push({ type: "event", event });
 }
 
-/** A number that was not used before: for requests, reads and fetches. */
+/** A fresh id for a request, read or fetch. */
 export function newId(state: EngineState): number {
   state.lastId = (state.lastId + 1) >>> 0 || 1;
   return state.lastId;
 }
 
-/** Takes back requests that we sent to a peer: the chosen ones, or all. */
+/** Cancels our requests to a peer: the chosen ones, or all. */
 export function cancelRequests(
   state: EngineState,
   peer: Peer,
@@ -219,7 +219,7 @@ export function cancelRequests(
   }
 }
 
-/** The next plan includes the origin's part, however short ago that was planned. */
+/** Lifts the throttle, so that the next plan can include the origin. */
 export function planOriginNow(open: OpenContent): void {
   open.originPlannedAt = Number.NEGATIVE_INFINITY;
 }

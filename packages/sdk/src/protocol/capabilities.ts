@@ -1,14 +1,13 @@
 /*
- * What a peer understands beyond the frames that all know, as bits in the `request` field of its hello. A peer hangs up
- * on a frame that it does not know, so these frames go only to those who set their bit. Unknown bits are ignored, and
- * no bit ever gets another meaning.
+ * Optional frame types that a peer supports, as bits in the `request` field of its hello. A peer disconnects on an
+ * unknown frame, so these go only to peers that set the bit. Unknown bits are ignored, and no bit is ever reused.
  */
 
-/** The links of a live stream's signed chain. */
+/** Entries of a live stream's signed chain. */
 export const CAN_CHAIN = 1;
-/** The ring: finding peers by key, and carrying introductions to them. */
+/** The overlay (DHT): finding peers by key, and relaying signaling to them. */
 export const CAN_LOOKUP = 2;
-/** Queries by words, and their hits. */
+/** Keyword search in the overlay. */
 export const CAN_SEARCH = 4;
-/** Further connections between two peers of a share. */
+/** Parallel connections between two peers of a share. */
 export const CAN_STRIPE = 8;

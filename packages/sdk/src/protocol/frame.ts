@@ -16,7 +16,7 @@ import { type RosterFrame, roster } from "./frames/roster.ts";
 import { type SuggestFrame, suggest } from "./frames/suggest.ts";
 import { checkSize, type FrameCodec, FrameReader, FrameWriter, malformed } from "./frames/wire.ts";
 
-/** Everything that peers send each other over their data channel; `frames/` has one type a file, with its layout. */
+/** Every frame that peers send over their data channel. Each type has a file in `frames/`, with its layout. */
 export type Frame =
   | HelloFrame
   | OpenFrame
@@ -85,7 +85,7 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   checkSize(bytes.byteLength);
   const reader = new FrameReader(bytes);
   const codec = BY_CODE.get(reader.code);
-  if (!codec) throw new RivuletError("frame-unknown-type", `There is no frame type ${reader.code}.`);
+  if (!codec) throw new RivuletError("frame-unknown-type", `Unknown frame type ${reader.code}.`);
   const frame = { type: codec.type, ...reader.header, ...codec.read(reader) } as Frame;
   if (reader.left > 0) throw malformed("too long");
   return frame;

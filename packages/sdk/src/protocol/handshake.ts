@@ -6,7 +6,7 @@ import { RivuletError } from "../base/errors.ts";
  *
  *   80 greeting   version (1) | nonce (32)
  *   81 proof      knows (32) | bound (32)
- *   82 refusal    reason (1): 1 another version, 2 does not know the link or the password, 3 somebody sits in between
+ *   82 refusal    reason (1): 1 another version, 2 wrong URL secret or password, 3 man in the middle
  */
 export type HandshakeMessage =
   | { readonly type: "greeting"; readonly version: number; readonly nonce: Uint8Array }

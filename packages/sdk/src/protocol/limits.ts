@@ -2,9 +2,9 @@ import { KIB } from "../base/bytes.ts";
 
 export const PROTOCOL_VERSION = 2;
 
-/** Data in one chunk frame, and what one request may ask for. */
+/** The maximum data in a chunk frame, and the maximum length of a request. */
 export const MAX_CHUNK_BYTES = 64 * KIB;
-/** No frame is longer: the largest payload and its header, rounded up. Longer ones are refused before they are read. */
+/** The largest payload plus its header, rounded up. Longer frames are rejected before they are parsed. */
 export const MAX_FRAME_BYTES = MAX_CHUNK_BYTES + 64;
 /** Pieces in one have frame. */
 export const MAX_HAVE_PIECES = 1024;
@@ -14,13 +14,13 @@ export const MAX_SUGGESTED_PIECES = 256;
 export const MAX_INTEREST_RUNS = 256;
 /** Runs of pieces in one fetching frame. */
 export const MAX_FETCHING_RUNS = 16;
-/** Pieces of one content: as many as the bitfield of one open frame has room for. */
+/** Pieces of one content: as many as fit into the bitfield of one open frame. */
 export const MAX_PIECES = 8 * MAX_CHUNK_BYTES;
-/** Pieces of a live content that are known at once; older ones are forgotten. */
+/** The sliding window of a live content, in pieces; older ones are evicted. */
 export const MAX_LIVE_PIECES = 8192;
 /** Peers that one peers frame adds, and peers that it drops (BEP 11). */
 export const MAX_EXCHANGED_PEERS = 50;
-/** The signal of one relayed introduction, as JSON in UTF-8. */
+/** One signaling message relayed by a peer, as UTF-8 JSON. */
 export const MAX_INTRODUCTION_BYTES = 16 * KIB;
-/** Entries of one roster frame: the 16 members of an origin committee, and the next in rank. */
+/** Entries of one roster frame: the 16 origin fetchers, and the next in rank. */
 export const MAX_ROSTER_ENTRIES = 24;

@@ -21,23 +21,23 @@ import {
 } from "./frames/wire.ts";
 
 /*
- * What travels on the links of the network (docs/protocol/network.md). Places and keys have 16 bytes, as peer ids do.
- * A list is a count (1) and its items; a text is a length (2) and UTF-8.
+ * The frames of the overlay, a DHT (docs/protocol/network.md). Node ids and keys have 16 bytes, as peer ids do.
+ * A list is a count (1) and its items; a string is a length (2) and UTF-8.
  *
- *   neighbours  0x20  member (1) | places
- *   taken       0x21                          the oldest routed frame that was not confirmed yet has arrived
- *   alive       0x22                          the sender had nothing else to say
+ *   neighbours  0x20  member (1) | node ids
+ *   taken       0x21                          acknowledges the oldest unacknowledged routed frame
+ *   alive       0x22                          keep-alive
  *
- * The others are routed, and begin with      to (16) | path: places | route: places
+ * The others are routed, and begin with      to (16) | path: node ids | route: node ids
  *
- *   locate      0x23                          who stands around `to`?
- *   located     0x24  takes a shortcut (1) | places
- *   note        0x25  holder                  holder: place (16) | via (16) | peer id (16) | complete (1)
- *   seek        0x26                          who holds the content whose key is `to`?
+ *   locate      0x23                          finds the members nearest to `to`
+ *   located     0x24  accepts a long-distance connection (1) | node ids
+ *   note        0x25  holder                  holder: node id (16) | via (16) | peer id (16) | complete (1)
+ *   seek        0x26                          finds the peers of the content whose key is `to`
  *   sought      0x27  steps (1) | last (1) | holders
- *   carry       0x28  dial id (8) | purpose (1) | signal; none: refused, or nobody is there
- *   query       0x29  budget (1) | most (1) | words: text
- *   hits        0x2a  spent (1) | hits        hit: name, URL, manifest: texts | size (6)
+ *   carry       0x28  dial id (8) | purpose (1) | signal; empty: refused or unreachable
+ *   query       0x29  budget (1) | most (1) | words: string
+ *   hits        0x2a  spent (1) | hits        hit: name, URL, manifest: strings | size (6)
  */
 
 export const MAX_STEPS = 32;
@@ -48,39 +48,39 @@ export const MAX_TEXT_BYTES = KIB;
 /** A signal or the hits of one frame. */
 export const MAX_BODY_BYTES = 16 * KIB;
 
-/** How a frame finds its way. An answer repeats the `request` of its question. */
+/** The routing header of a frame. A response repeats the `request` number of its request. */
 export interface Envelope extends FrameHeader {
-  /** A place, or a key: then the frame ends at the nearest member. */
+  /** A node id, or a key. For a key, the frame ends at the nearest member. */
   readonly to: PeerId;
-  /** Who has sent it so far, its author first. */
+  /** The nodes that have sent it so far, starting with its author. */
   readonly path: readonly PeerId[];
-  /** Places that lead to `to`, where some are known. */
+  /** A source route to `to`, if one is known. */
   readonly route: readonly PeerId[];
 }
 
 /** A peer that is in a content's swarm. */
 export interface Holder {
   readonly nodeId: PeerId;
-  /** The member at which a guest is reached; a member's own place. */
+  /** The member through which a guest is reached; for a member, its own node id. */
   readonly via: PeerId;
   /** Its id in the swarm. */
   readonly peer: PeerId;
   readonly complete: boolean;
 }
 
-/** A file that a peer says it has. All of it is a stranger's word: show it as text. */
+/** A file that a peer claims to have. All fields are untrusted: display them as text, never as HTML. */
 export interface SearchHit {
-  /** Its path within its content, as people write it. */
+  /** Its path within its content, percent-decoded. */
   readonly name: string;
   readonly sizeBytes: number;
-  /** Where its origin has it, if the peer knows; an http:, https: or ipfs: URL. */
+  /** Its origin URL, if the peer knows it: http:, https: or ipfs:. */
   readonly url?: string | undefined;
-  /** The manifest that lists it, likewise. */
+  /** The URL of the manifest that lists it, if known. */
   readonly manifest?: string | undefined;
 }
 
 const PURPOSES = ["near", "far", "swarm"] as const;
-/** What a connection is for: a link to a neighbour on the ring, a shortcut across it, or the engine. */
+/** What a connection is for: a neighbour on the ring, a long-distance connection, or the engine. */
 export type Purpose = (typeof PURPOSES)[number];
 
 export type Message =
@@ -103,7 +103,7 @@ export type Routed<Type extends Message["type"] = Message["type"]> = Envelope &
 
 interface NeighboursFrame extends FrameHeader {
   readonly type: "neighbours";
-  /** The sender stands on the ring, and passes frames on. */
+  /** The sender is a ring member, and routes frames. */
   readonly member: boolean;
   readonly nodeIds: readonly PeerId[];
 }
@@ -263,7 +263,7 @@ function writeText(body: FrameWriter, text: string): void {
 function readText(body: FrameReader): string {
   const bytes = body.raw(atMost(MAX_TEXT_BYTES, body.uint(2)));
   const text = new TextDecoder().decode(bytes);
-  // What is no UTF-8 grows when it is passed on, and the next peer would blame us for its length.
+  // Invalid UTF-8 grows when it is re-encoded, and the next peer would blame us for its length.
   atMost(bytes.byteLength, textBytes(text));
   return text;
 }

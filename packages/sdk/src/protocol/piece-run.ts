@@ -1,4 +1,4 @@
-/** Neighbouring pieces of one content: `count` of them from `first` on. */
+/** A run of consecutive pieces: `count` of them, starting at `first`. */
 export interface PieceRun {
   readonly first: number;
   readonly count: number;

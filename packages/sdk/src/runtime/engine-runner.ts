@@ -7,22 +7,22 @@ import type { TrackerListener, TrackerStatus } from "../platform/tracker/pausabl
 import type { PeerConnections } from "./peer-connections.ts";
 import type { VerifiedPieces } from "./verified-pieces.ts";
 
-/** Browsers fire longer timers at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** Browsers fire longer timers immediately. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * A timer that is later than this shows that the page was busy. What came meanwhile, such as the tracker's welcome, may
- * still wait behind the timer, and no peer may be given up for that. So the tick is put off once, for as long as the
- * timer was late, up to `LONGEST_DELAY_MS`.
+ * A timer later than this shows that the page was busy. Messages that arrived meanwhile, such as the tracker's welcome,
+ * may still be queued behind it, and must not miss a timeout. So the tick is postponed once by the timer's lateness, up
+ * to `MAX_DELAY_MS`.
  */
 const LATE_MS = 10;
-const LONGEST_DELAY_MS = 50;
-/** A timer that is this late was held back by the browser, as in hidden pages; another one would be, too. */
+const MAX_DELAY_MS = 50;
+/** A timer this late was throttled by the browser, as in hidden pages. Another one would be too. */
 const THROTTLED_MS = 500;
 /** How long a page counts as busy after a late timer. */
 const BUSY_MS = second;
 
-/** For an engine in a worker: calls back once the page has had a turn, so that a timer is as late as the page is. */
+/** For an engine in a worker: calls back after a round trip to the page, so that a busy page delays the timer too. */
 export type AfterPage = (then: () => void) => void;
 
 /** Runs an engine: one input at a time, then its effects in order, and a tick whenever the engine asks for one. */
@@ -51,10 +51,12 @@ export class EngineRunner {
     this.#now = parts.now;
   }
 
-  /** Gives the engine an input: now, or, when an effect causes it, after all effects of the present one. */
+  /**
+   * Steps the engine with an input. An input caused by an effect waits for the remaining effects of the current step.
+   */
   readonly input = (input: Input): void => {
     if (this.#isStopped) return;
-    // The engine must know of a sleep before anything else, or it would take it for silence of the peers.
+    // The engine must learn of a sleep first, or it would time out its peers.
     if (input.type !== "woke" && this.#wakeWatch.hasSlept()) this.#queue.push({ type: "woke" });
     this.#queue.push(input);
     if (this.#isRunning) return;
@@ -73,7 +75,7 @@ export class EngineRunner {
     this.#schedule();
   };
 
-  /** True while the page has more to do than its processor can, as late timers show. */
+  /** True while the page's CPU is saturated, as late timers show. */
   get isBusy(): boolean {
     return this.#now() < this.#busyUntil;
   }
@@ -84,24 +86,24 @@ export class EngineRunner {
     clearTimeout(this.#timer);
   }
 
-  /** An earlier timer stays, and sets the next one when it fires: a new one for each input would cost too much. */
+  /** An earlier timer is kept, and sets the next one when it fires. A new timer for each input would cost too much. */
   #schedule(): void {
     const { wakeAt } = this.#engine;
     if (this.#isStopped || wakeAt >= this.#timerAt) return;
-    this.#setTimer(Math.min(LONGEST_TIMER_MS, Math.max(0, Math.ceil(wakeAt - this.#now()))), LATE_MS);
+    this.#setTimer(Math.min(MAX_TIMER_MS, Math.max(0, Math.ceil(wakeAt - this.#now()))), LATE_MS);
   }
 
-  /** `toleratedMs`: a timer that is later than this puts the tick off. */
+  /** If the timer is later than `toleratedMs`, the tick is postponed. */
   #setTimer(delayMs: number, toleratedMs: number): void {
     clearTimeout(this.#timer);
     this.#timerAt = this.#now() + delayMs;
     const onTime = () => {
-      // Stopped, or set again, while the page had its turn.
+      // Stopped or reset during the round trip to the page.
       if (this.#isStopped || timer !== this.#timer) return;
       const lateMs = this.#now() - this.#timerAt;
       if (lateMs > LATE_MS && lateMs < THROTTLED_MS) this.#busyUntil = this.#now() + BUSY_MS;
       if (lateMs > toleratedMs && lateMs < THROTTLED_MS)
-        return this.#setTimer(Math.min(lateMs, LONGEST_DELAY_MS), THROTTLED_MS);
+        return this.#setTimer(Math.min(lateMs, MAX_DELAY_MS), THROTTLED_MS);
       this.#timerAt = Number.POSITIVE_INFINITY;
       if (this.#engine.wakeAt <= this.#now()) this.input({ type: "tick" });
       else this.#schedule();
@@ -113,7 +115,7 @@ export class EngineRunner {
 
 type EffectOf<Type extends Effect["type"]> = Extract<Effect, { readonly type: Type }>;
 
-/** Bytes for a want. `parts`: the bytes themselves, where they were read ahead. */
+/** Bytes for a want. `parts` holds them if they were read ahead. */
 export type Delivery = EffectOf<"deliver"> & { readonly parts?: readonly Uint8Array[] };
 
 /** The effects that need the page, wherever the engine runs. */
@@ -130,14 +132,14 @@ export type PageEffect =
       | "event"
     >;
 
-/** What performs the effects that handle bytes, on the engine's own thread. */
+/** Performs the effects that handle bytes, on the engine's own thread. */
 interface BesideEngine {
   readonly input: (input: Input) => void;
   readonly verified: Pick<VerifiedPieces, "verify" | "keep" | "read">;
   readonly connections: PeerConnections;
 }
 
-/** What performs the others. */
+/** Performs the other effects, in the page. */
 interface InPage {
   /** Undefined where no content has an origin. */
   readonly origin?: {
@@ -151,7 +153,7 @@ interface InPage {
   readonly onEvent: (event: EngineEvent) => void;
 }
 
-/** Hands each effect to what performs it; results come back as inputs. */
+/** Dispatches each effect; results come back as inputs. */
 export function performEffects(performers: BesideEngine & InPage): (effect: Effect) => void {
   return performBesideEngine(performers, performInPage(performers));
 }
@@ -227,7 +229,7 @@ export function trackerInputs(parts: {
   readonly connections: Pick<PeerConnections, "dialFailed">;
   readonly onState: (state: TrackerStatus) => void;
   readonly onRefused: (error: RivuletError) => void;
-  /** How long the tracker may take to be reached before no peers are expected from it, ms. */
+  /** The discovery timeout for connecting to the tracker. */
   readonly timeoutMs: number;
 }): TrackerListener {
   const { input, connections, onState, onRefused, timeoutMs } = parts;
@@ -237,28 +239,28 @@ export function trackerInputs(parts: {
       if (state === "connecting") input({ type: "tracker", tracker: { state, timeoutMs } });
       else input({ type: "tracker", tracker: { state: state === "off" ? "down" : state } });
     },
-    // A page that may not wait for the tracker to be reached does not wait for its welcome either.
+    // A page that does not wait for the tracker's socket does not wait for its welcome either.
     onReached: () => timeoutMs > 0 && input({ type: "tracker", tracker: { state: "reached" } }),
     onPeers: (content, candidates, intervalMs) =>
       input({ type: "candidates", content, candidates, intervalMs }),
-    onIntroduction: (introduction) => input({ ...introduction, type: "introduced" }),
+    onIntroduction: (message) => input({ ...message, type: "introduced" }),
     onUnknownPeer: (peer, dial) => connections.dialFailed(peer, dial),
     onRefused,
   };
 }
 
-const LOOK_EVERY_MS = 1 * second;
-/** Timers of a hidden page come once a second, and those of a busy page late. */
+const CHECK_EVERY_MS = 1 * second;
+/** A hidden page's timers fire once a second, and a busy page's fire late. */
 const SLEPT_MS = 3 * second;
 
 /**
- * Notices that the machine has slept, or that the browser froze the page: the clock went on without any timer. A page
- * that is online again counts as well.
+ * Detects that the machine has slept or the browser has frozen the page: the clock advanced, but no timer fired. The
+ * `online` event counts too.
  */
 export class WakeWatch {
   readonly #onWake: () => void;
   readonly #timer: ReturnType<typeof setInterval>;
-  /** By the wall clock, since `performance.now` stands still on some machines that sleep. */
+  /** Wall-clock time, because `performance.now` stops during sleep on some machines. */
   #seenAt = Date.now();
 
   constructor(onWake: () => void) {
@@ -266,7 +268,7 @@ export class WakeWatch {
     if (typeof addEventListener === "function") addEventListener("online", onWake);
     this.#timer = setInterval(() => {
       if (this.hasSlept()) onWake();
-    }, LOOK_EVERY_MS);
+    }, CHECK_EVERY_MS);
     // Node's timer would keep a program running.
     if (typeof this.#timer === "object") this.#timer.unref();
   }

@@ -23,7 +23,7 @@ interface PeerConnectionsParts {
   readonly onChunk: (bytes: number) => void;
 }
 
-/** Performs what the engine decides about peers: dials them, takes their offers, sends frames, hangs up. */
+/** Performs the engine's peer effects: dials, accepts offers, sends frames and disconnects. */
 export class PeerConnections {
   readonly #parts: PeerConnectionsParts;
   readonly #peers = new Map<PeerId, PeerConnection>();
@@ -41,13 +41,13 @@ export class PeerConnections {
     this.#connect({ peer, content, dial, initiator: true });
   }
 
-  /** Takes the latest offer of a peer. */
+  /** Accepts a peer's latest offer. */
   accept(peer: PeerId): void {
     const offer = this.#offers.get(peer);
     this.#offers.delete(peer);
     if (!offer) return;
     const { content, dial, signal } = offer;
-    // Our own dial of the same peer, if there is one, gives way.
+    // This replaces our own dial of the same peer, if there is one.
     this.disconnect(peer);
     this.#connect({ peer, content, dial, initiator: false }).signal(signal);
   }
@@ -61,16 +61,16 @@ export class PeerConnections {
     this.#parts.input({ type: "signal", peer, content, dial, signal: { type: "refuse" } });
   }
 
-  /** A message that the tracker or a neighbour relayed: an offer, or news of a dial that is under way. */
-  introduced(introduction: ReceivedSignal): void {
-    const { from, dial, signal } = introduction;
+  /** Handles a relayed signaling message: a new offer, or part of a dial in progress. */
+  introduced(message: ReceivedSignal): void {
+    const { from, dial, signal } = message;
     const known = this.#peers.get(from);
     const type = "type" in signal ? signal.type : undefined;
     if (known?.dial === dial)
       return type === "refuse" ? this.dialFailed(from, dial) : known.connection.signal(signal);
     if (type !== "offer" || !this.#isAllowed) return;
-    this.#offers.set(from, introduction);
-    this.#parts.input({ type: "offered", peer: from, content: introduction.content, dial });
+    this.#offers.set(from, message);
+    this.#parts.input({ type: "offered", peer: from, content: message.content, dial });
   }
 
   /** The peer of this dial cannot be reached, or refused it. A connection that is open stays. */
@@ -84,11 +84,16 @@ export class PeerConnections {
   send(peer: PeerId, frame: Frame): void {
     const queue = this.#peers.get(peer)?.queue;
     if (!queue || queue.send(frame)) return;
-    if (queue.isOverfull) this.#parts.input({ type: "malformed", peer, error: violation("takes nothing") });
+    if (queue.isOverflowing)
+      this.#parts.input({
+        type: "malformed",
+        peer,
+        error: violation("it does not read from its connection"),
+      });
     else this.#parts.input({ type: "congested", peer, queuedBytes: this.queuedBytes });
   }
 
-  /** What was sent to all peers and has not left yet, bytes. */
+  /** The unsent bytes of all connections. */
   get queuedBytes(): number {
     let bytes = 0;
     for (const { queue } of this.#peers.values()) bytes += queue.queuedBytes;
@@ -101,13 +106,13 @@ export class PeerConnections {
     known?.connection.close();
   }
 
-  /** Whether there may be connections. While there may not, all peers are left, dials fail and offers are ignored. */
+  /** Enables or disables connections. While disabled, all are closed, dials fail and offers are ignored. */
   allow(isAllowed: boolean): void {
     this.#isAllowed = isAllowed;
     if (!isAllowed) this.leave();
   }
 
-  /** Says goodbye to all peers, so that they ask others at once; a peer that just vanishes costs them seconds. */
+  /** Sends `bye` to all peers, so that they switch sources immediately instead of waiting for a timeout. */
   leave(): void {
     for (const peer of [...this.#peers.keys()]) {
       this.send(peer, { type: "bye", handle: 0, request: 0, reason: "leaving" });
@@ -124,7 +129,7 @@ export class PeerConnections {
   }): PeerConnection["connection"] {
     const { peer, content, dial, initiator } = options;
     const { input, transport } = this.#parts;
-    /** Events of a connection that was given up for another one are ignored. */
+    /** Events of a replaced connection are ignored. */
     const isCurrent = (one: Connection) => this.#peers.get(peer)?.connection === one;
     const events: ConnectionEvents = {
       onOpen: (one) => {
@@ -165,27 +170,27 @@ export class PeerConnections {
   }
 }
 
-/** When more than this waits, the engine is asked to send no more chunks, until half of it has left. */
+/** The high watermark: above it the engine sends no more chunks, until half of it has drained. */
 const FULL_BYTES = 192 * KIB;
 
 /**
- * A peer for which more frames than this wait takes none: an engine sends some tens of small ones a second, which leave
- * before the chunks, and a few hundred at once.
+ * With more queued frames than this, the peer is not reading. An engine sends some tens of small frames a second, which
+ * overtake chunks, and bursts of a few hundred.
  */
-const MOST_FRAMES = 4096;
+const MAX_QUEUED_FRAMES = 4096;
 
-/** Frames that keep their place behind the chunks sent before them; all others overtake chunks. */
+/** Frames that stay behind earlier chunks; all others overtake chunks. */
 const IN_ORDER: ReadonlySet<Frame["type"]> = new Set(["chunk", "choke", "close"]);
 
 /**
- * Frames on their way to one peer. A channel takes 64 KiB at a time: Chromium puts on the wire at once what a channel
- * holds, and on a young connection the receiver's socket buffer loses the rest. Frames wait here without being encoded,
- * so that waiting costs no copy, and enough of them that the channel never waits for the store.
+ * The send queue of one peer. The data channel gets only 64 KiB at a time: Chromium sends a channel's whole buffer in a
+ * burst, which overflows the receiver's socket buffer on a new connection. Frames wait here unencoded, to avoid a copy,
+ * and in sufficient number that the channel never waits for the store.
  */
 export class SendQueue {
   readonly #connection: Pick<Connection, "bufferedBytes" | "send">;
   readonly #waiting: Frame[] = [];
-  /** The size of the chunks that wait; other frames are small. */
+  /** The size of the queued chunks; other frames are small. */
   #chunkBytes = 0;
   #isChannelFull = false;
 
@@ -193,29 +198,29 @@ export class SendQueue {
     this.#connection = connection;
   }
 
-  /** What has not left yet, bytes. */
+  /** Unsent bytes, here and in the channel. */
   get queuedBytes(): number {
     return this.#connection.bufferedBytes + this.#chunkBytes;
   }
 
-  /** True when so many frames wait that the peer cannot be taking any. */
-  get isOverfull(): boolean {
-    return this.#waiting.length > MOST_FRAMES;
+  /** True if so many frames are queued that the peer cannot be reading. */
+  get isOverflowing(): boolean {
+    return this.#waiting.length > MAX_QUEUED_FRAMES;
   }
 
-  /** Sends a frame after those that wait. False when enough wait, until `resume`, or when the queue `isOverfull`. */
+  /** Queues a frame. False above the high watermark, until `resume`, or if the queue `isOverflowing`. */
   send(frame: Frame): boolean {
-    // Nothing that waits is of use after a goodbye.
+    // Queued frames are useless after a `bye`.
     if (frame.type === "bye") return this.#connection.send(writeFrame(frame));
     let at = this.#waiting.length;
     if (!IN_ORDER.has(frame.type)) while (this.#waiting[at - 1]?.type === "chunk") at--;
     this.#waiting.splice(at, 0, frame);
     this.#chunkBytes += chunkBytesOf(frame);
     this.#fillChannel();
-    return this.#chunkBytes <= FULL_BYTES && !this.isOverfull;
+    return this.#chunkBytes <= FULL_BYTES && !this.isOverflowing;
   }
 
-  /** The channel takes frames again. True when so few bytes wait that the engine may send chunks again. */
+  /** The channel is writable again. True if the queue is below its low watermark. */
   resume(): boolean {
     this.#isChannelFull = false;
     this.#fillChannel();

@@ -12,8 +12,9 @@ import { PeerConnections } from "./peer-connections.ts";
 import { type SaveQueue, VerifiedPieces } from "./verified-pieces.ts";
 
 /**
- * The engine of one content, with all that handles its bytes: data channels, hashing and the store. It is in the page,
- * or in a worker (`worker/`). The page does the rest in both cases: the signaling server, the origin, and the answers.
+ * The engine of one content, with everything that handles its bytes: data channels, hashing and the store. It runs in
+ * the page or in the engine worker (`client/engine-worker/`). Signaling, origin requests and responses always stay in
+ * the page.
  */
 export interface RunningEngine {
   /** Adds the content, with what an earlier visit stored. */
@@ -22,17 +23,19 @@ export interface RunningEngine {
   readonly connections: Pick<PeerConnections, "dialFailed" | "allow" | "leave">;
   readonly pieces: Pick<VerifiedPieces, "read" | "readForPage" | "used">;
   readonly unsaved: Pick<SaveQueue, "pieces" | "pageWaits" | "flush">;
-  /** True while the page has more to do than its processor can. */
+  /** True while the page's CPU is saturated. */
   readonly isBusy: boolean;
-  /** Whether there are other viewers, connected or dialled; undefined while that is not known. */
+  /** Whether any peer is connected or being dialled; undefined while that is unknown. */
   readonly hasPeers: boolean | undefined;
   has(piece: number): boolean;
   peers(): readonly PeerReport[];
   /** The pieces that connected peers have, of a run or of all. */
   offered(run?: PieceRun): Promise<ReadonlySet<number>>;
-  /** Takes over these bytes; true when they are the piece, and it was new. Settles at the pace of the store. */
+  /**
+   * Takes ownership of the bytes, and imports them; true if they are the piece and it was new. Applies backpressure.
+   */
   adopt(piece: number, bytes: Uint8Array): Promise<boolean>;
-  /** Says goodbye to all peers; settles when the store has everything, or had its time. */
+  /** Sends `bye` to all peers. Resolves when the store has written everything, or after a timeout. */
   close(): Promise<void>;
 }
 
@@ -49,7 +52,7 @@ export interface EngineListener {
   onChunk(bytes: number): void;
 }
 
-/** Creates the engine where it was decided to run, with its store open. */
+/** Creates the engine in the page or the worker, with its store open. */
 export type CreateEngine = (settings: EngineSettings, listener: EngineListener) => RunningEngine;
 
 interface LocalEngineParts {
@@ -63,7 +66,7 @@ interface LocalEngineParts {
   readonly afterPage?: AfterPage;
 }
 
-/** The store that was opened, or for a live stream one in memory: nobody comes back to what it showed the last time. */
+/** The opened store or, for a live stream, one in memory: old live segments are never requested again. */
 export async function storeFor(
   geometry: Geometry,
   opening: Promise<PieceStore>,
@@ -74,7 +77,7 @@ export async function storeFor(
   return open("memory");
 }
 
-/** Looks what the store has of a content. `maxHeldBytes`: see `VerifiedPieces`. */
+/** Finds a content's stored pieces. For `maxHeldBytes`, see `VerifiedPieces`. */
 export async function openPieces(parts: {
   readonly geometry: Geometry;
   readonly store: PieceStore;
@@ -111,7 +114,7 @@ export class LocalEngine implements RunningEngine {
 
   readonly input = (input: Input): void => this.#runner.input(input);
 
-  /** Storage is cleared as a whole. Found one by one, each lost piece would cost the origin a request. */
+  /** Browsers clear storage as a whole. Detected one by one, each lost piece would cost an origin request. */
   async #findLost(lost: number): Promise<void> {
     const { content, geometry } = this.#parts;
     if (!geometry.has(lost)) return;
@@ -162,7 +165,7 @@ export class LocalEngine implements RunningEngine {
     const data = geometry.has(piece) && (await this.pieces.verify(piece, [bytes]));
     if (!data || this.has(piece)) return false;
     this.input({ type: "found", content, piece, data });
-    // A closed engine takes nothing more.
+    // A closed engine ignores inputs.
     if (!this.has(piece)) return false;
     await this.unsaved.room();
     return true;

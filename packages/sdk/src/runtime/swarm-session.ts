@@ -16,7 +16,7 @@ import type { VerifiedPieces } from "./verified-pieces.ts";
 export interface SwarmSessionParts {
   readonly self: Identity;
   readonly options?: Partial<EngineOptions>;
-  /** ms, never going back. */
+  /** Monotonic, in ms. */
   readonly now: () => number;
   readonly random: Random;
   readonly randomBytes: (length: number) => Uint8Array;
@@ -29,16 +29,16 @@ export interface SwarmSessionParts {
   readonly onRefused: (error: RivuletError) => void;
 }
 
-/** How long the tracker may take to be reached before no peers are expected from it. */
+/** The discovery timeout for connecting to the tracker. */
 const TRACKER_TIMEOUT_MS = 10 * second;
 
-/** Peers are the only source, so nothing is ever overdue. Such patience also opens the whole window at once. */
-const PATIENCE = { firstByteMs: 60 * 24 * 60 * minute, minBytesPerSecond: 1 };
+/** Peers are the only source, so nothing is ever due. Such a late deadline also opens the full read-ahead window. */
+const NO_DEADLINE = { firstByteMs: 60 * 24 * 60 * minute, minBytesPerSecond: 1 };
 
-/** An engine among peers alone, without an origin and without a page that plays: for shares and super peers. */
+/** An engine without an origin and without a player, for shares and super peers. */
 export class SwarmSession {
   readonly self: PeerId;
-  /** Settles when the tracker first answers an announce: from then on it hands this peer out to others. */
+  /** Resolves at the tracker's first announce response. From then on it lists this peer to others. */
   readonly announced: Promise<void>;
   readonly #engine: Engine;
   readonly #runner: EngineRunner;
@@ -83,10 +83,10 @@ export class SwarmSession {
 
   readonly input = (input: Input): void => this.#runner.input(input);
 
-  /** Gets bytes [start, end) of a resource, however long that takes. */
+  /** Downloads bytes [start, end) of a resource, without a deadline. */
   want(content: ContentId, resource: number, { start, end }: { start: number; end: number }): WantId {
     const want = this.#nextWant++;
-    this.input({ type: "wanted", want: { want, content, resource, start, end, deadline: PATIENCE } });
+    this.input({ type: "wanted", want: { want, content, resource, start, end, deadline: NO_DEADLINE } });
     return want;
   }
 
@@ -113,12 +113,12 @@ export class SwarmSession {
     return this.#signaling.state;
   }
 
-  /** Says goodbye to all peers, for when this program ends at once. */
+  /** Sends `bye` to all peers, for a process that is about to exit. */
   leave(): void {
     this.#connections.leave();
   }
 
-  /** Says goodbye to all peers and to the signaling server. */
+  /** Disconnects from all peers and the signaling server. */
   close(): void {
     this.#runner.stop();
     this.#connections.leave();

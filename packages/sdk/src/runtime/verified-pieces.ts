@@ -5,10 +5,10 @@ import type { Hasher, PieceStore } from "../engine/ports.ts";
 import { within } from "../platform/timers.ts";
 import type { Payload } from "../protocol/payload.ts";
 
-/** Pieces are also held as they came from the network, up to this size: the page takes these bytes without a copy. */
+/** Up to this many bytes are also kept as received from the network, so that the page gets them without a copy. */
 const MAX_RECEIVED_BYTES = 16 * MIB;
 
-/** How long `close` waits for the store to take what it does not have yet. */
+/** How long `close` waits for pending writes. */
 const LAST_WRITES_MS = 2 * second;
 
 /**
@@ -18,14 +18,14 @@ const LAST_WRITES_MS = 2 * second;
 export class VerifiedPieces {
   /** What the store has not confirmed yet. */
   readonly unsaved: SaveQueue;
-  /** A piece that the page was to get is gone. The page learns of that when this has settled. */
+  /** Called when a piece for the page is missing from the store. The read fails once this has resolved. */
   onLost: ((piece: number) => Promise<void>) | undefined;
   readonly #geometry: Geometry;
   readonly #store: PieceStore;
   readonly #hasher: Hasher;
   /** Pieces whose bytes in the store were hashed since this page began. */
   readonly #verified = new Set<number>();
-  /** Parts of verified pieces, as they came; the store has a copy, so nobody else reads these bytes. */
+  /** The received parts of verified pieces. The store has a copy, so nobody else reads these bytes. */
   readonly #received = new Map<number, readonly Uint8Array[]>();
   #receivedBytes = 0;
   readonly #names = new Map<number, string>();
@@ -34,7 +34,7 @@ export class VerifiedPieces {
     readonly geometry: Geometry;
     readonly store: PieceStore;
     readonly hasher: Hasher;
-    /** How many bytes are held in memory while a busy page waits for others; none when left out. */
+    /** How many bytes may stay unwritten while a busy page is loading. Default: 0. */
     readonly maxHeldBytes?: number;
   }) {
     this.#geometry = parts.geometry;
@@ -59,7 +59,7 @@ export class VerifiedPieces {
     return saved.filter((_, at) => !present.has(names[at] as string));
   }
 
-  /** Puts the parts of a piece together; undefined when they do not have the hash that the manifest gives. */
+  /** Joins the parts of a piece; undefined if they do not match the manifest's hash. */
   async verify(piece: number, parts: readonly Payload[]): Promise<Uint8Array | undefined> {
     const bytes = parts.filter((part): part is Uint8Array => part instanceof Uint8Array);
     const [only] = bytes;
@@ -71,7 +71,7 @@ export class VerifiedPieces {
     return whole;
   }
 
-  /** Stores a verified piece, which can be read at once. */
+  /** Stores a verified piece, which is readable immediately. */
   keep(piece: number, bytes: Uint8Array): void {
     this.#forgetOldPieces();
     this.#verified.add(piece);
@@ -112,7 +112,7 @@ export class VerifiedPieces {
       .filter(({ byteLength }) => byteLength > 0);
   }
 
-  /** Counts as a use of pieces that somebody else read from the store. */
+  /** Marks pieces as recently used that were read from the store elsewhere. */
   used(pieces: readonly number[]): void {
     this.#store.touch(pieces.map((piece) => this.#nameOf(piece)));
   }
@@ -145,7 +145,7 @@ export class VerifiedPieces {
     return parts;
   }
 
-  /** Drops what is known of pieces that a live content has no more; these are the lowest numbers, which came first. */
+  /** Drops the state of evicted live pieces. They have the lowest numbers, which were inserted first. */
   #forgetOldPieces(): void {
     const { first } = this.#geometry;
     for (const known of [this.#names, this.#verified])
@@ -155,7 +155,7 @@ export class VerifiedPieces {
       }
   }
 
-  /** The piece's name in the store: its hash in hex. Kept, since it is needed several times a piece. */
+  /** The piece's key in the store: its hash in hex. Cached, because each piece needs it several times. */
   #nameOf(piece: number): string {
     let name = this.#names.get(piece);
     if (name === undefined) {
@@ -170,14 +170,14 @@ function totalLength(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
 }
 
-/** How many bytes the store is given at once, and may be behind before `room` waits for it. */
+/** The size of a write batch, and the backlog at which `room` waits for the store. */
 const BATCH_BYTES = 8 * MIB;
-/** The batch of a page that ends: what is not in it may never be written. */
+/** The batch size when the page unloads: later batches may never be written. */
 const LAST_BATCH_BYTES = 32 * MIB;
-/** When this much more than may be held is unsaved, new pieces go to the store without a copy here. */
-const MOST_BEHIND_BYTES = 32 * MIB;
-/** A page that has all that it asked for may ask for the next file in a moment. */
-const LULL_MS = second / 4;
+/** With this much backlog beyond `maxHeldBytes`, new pieces go straight to the store without a copy here. */
+const MAX_BACKLOG_BYTES = 32 * MIB;
+/** A page whose requests are all complete may request the next file in a moment. */
+const IDLE_DELAY_MS = second / 4;
 
 interface Unsaved {
   readonly name: string;
@@ -185,19 +185,19 @@ interface Unsaved {
 }
 
 /**
- * Verified pieces on their way to the store, in the order in which they came. While the page waits for bytes and is
- * busy, they are held in memory, because writing them takes processor time that loading needs.
+ * The write-behind queue of verified pieces, in arrival order. While the page is loading and busy, they stay in memory,
+ * because writing them would take CPU time from loading.
  */
 export class SaveQueue {
   readonly #store: Pick<PieceStore, "put">;
   readonly #maxHeldBytes: number;
   readonly #pieces = new Map<number, Unsaved>();
   #bytes = 0;
-  /** Whether the page has more to do than its processor can; undefined while it waits for no bytes. */
+  /** Whether the page's CPU is saturated; undefined while it has no pending request. */
   #isBusy: (() => boolean) | undefined;
   #isWriting = false;
   #batch: Promise<unknown> = Promise.resolve();
-  #lullTimer: ReturnType<typeof setTimeout> | undefined;
+  #idleTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** `maxHeldBytes`: how much is held while a busy page waits; beyond it the oldest pieces are written. */
   constructor(store: Pick<PieceStore, "put">, maxHeldBytes: number) {
@@ -215,28 +215,30 @@ export class SaveQueue {
 
   add(piece: number, name: string, bytes: Uint8Array): void {
     this.#remove(piece);
-    if (this.#bytes > this.#maxHeldBytes + MOST_BEHIND_BYTES)
+    if (this.#bytes > this.#maxHeldBytes + MAX_BACKLOG_BYTES)
       return void this.#store.put(name, bytes).catch(() => undefined);
     this.#pieces.set(piece, { name, bytes });
     this.#bytes += bytes.byteLength;
     void this.#write(BATCH_BYTES);
   }
 
-  /** The page waits for bytes, and may be busy; undefined: it waits no more, and what is held is written soon. */
+  /**
+   * Call with `isBusy` while the page has pending requests. Call with undefined after that, to write the backlog soon.
+   */
   pageWaits(isBusy: (() => boolean) | undefined): void {
-    clearTimeout(this.#lullTimer);
+    clearTimeout(this.#idleTimer);
     if (isBusy) this.#isBusy = isBusy;
-    else if (this.#isBusy) this.#lullTimer = setTimeout(() => this.#writeAll(BATCH_BYTES), LULL_MS);
+    else if (this.#isBusy) this.#idleTimer = setTimeout(() => this.#writeAll(BATCH_BYTES), IDLE_DELAY_MS);
   }
 
-  /** Settles when more may be added: at the store's pace, unless it is to be held. */
+  /** Backpressure: resolves when more may be added. Bytes that are being held back do not count. */
   async room(): Promise<void> {
     while (this.#isWriting && this.#bytes >= Math.max(BATCH_BYTES, this.#heldBytes)) await this.#batch;
   }
 
-  /** Writes everything; settles when the store has confirmed it, or given it up. */
+  /** Writes everything. Resolves when the store has confirmed or dropped it. */
   async flush(): Promise<void> {
-    clearTimeout(this.#lullTimer);
+    clearTimeout(this.#idleTimer);
     this.#writeAll(LAST_BATCH_BYTES);
     while (this.#isWriting) await this.#batch;
   }

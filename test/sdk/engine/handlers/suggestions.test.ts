@@ -33,15 +33,15 @@ test("pieces that only a peer has who passes nothing on are suggested to others 
     for (const { read } of of(request(hoarder, 0), "read"))
       stage.input({ type: "read", read, data: { byteLength: CHUNK } });
   });
-  const hoarded = ALL.slice(0, 19);
-  stage.receives(hoarder, { type: "have", handle: 1, request: 0, pieces: hoarded });
+  const unforwarded = ALL.slice(0, 19);
+  stage.receives(hoarder, { type: "have", handle: 1, request: 0, pieces: unforwarded });
   // The uplink is in demand, so that no piece is offered a second time because it is idle.
   stage.meet(other, { wants: true });
   request(other, 19);
   stage.wait(100);
   const suggested = sent(stage.effects, "suggest", other).flatMap(({ pieces }) => pieces);
   assert.ok(
-    suggested.some((piece) => hoarded.includes(piece)),
+    suggested.some((piece) => unforwarded.includes(piece)),
     `${suggested}`,
   );
 });

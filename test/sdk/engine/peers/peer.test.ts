@@ -100,7 +100,7 @@ test("a have frame for a piece or handle that does not exist ends the connection
     const effects = stage.receives(A, frame);
     assert.deepEqual(byes(effects), ["violation"]);
     const said = of(effects, "event").map(({ event }) => ("reason" in event ? event.reason : ""));
-    assert.match(String(said), /^The peer broke the protocol: (no such piece|unknown handle)\.$/);
+    assert.match(String(said), /^The peer violated the protocol: (no such piece|unknown handle)\.$/);
   }
 });
 

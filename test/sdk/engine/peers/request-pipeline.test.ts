@@ -17,7 +17,7 @@ test("a peer that owes chunks and sends none is to be snubbed, and revived after
   const pipeline = asked(2, 1000);
   assert.equal(pipeline.wakeAt, 4000);
   pipeline.snub(4000);
-  assert.ok(pipeline.snubbed && pipeline.room(0) === 0);
+  assert.ok(pipeline.snubbed && pipeline.freeSlots(0) === 0);
   assert.equal(pipeline.revive(33_999), false);
   assert.equal(pipeline.revive(34_000), true);
   assert.equal(pipeline.snubbed, false);
@@ -66,18 +66,18 @@ test("a busy peer gets fewer requests, and more again as it delivers", () => {
   const pipeline = asked(8);
   for (let n = 4; n <= 8; n++) pipeline.refused(n, 10);
   pipeline.busy(10);
-  assert.ok(pipeline.room(10) <= 0);
+  assert.ok(pipeline.freeSlots(10) <= 0);
   for (let n = 9; n < 209; n++) {
     pipeline.add(n, { content, piece: n, offset: 0, length: CHUNK, at: 10 });
     pipeline.delivered(n, CHUNK, 11);
   }
-  assert.equal(pipeline.size + pipeline.room(1000), 64);
+  assert.equal(pipeline.size + pipeline.freeSlots(1000), 64);
 });
 
 test("each connection of a striped peer may owe three small chunks, until the stripes are gone", () => {
   const pipeline = new RequestPipeline(ENGINE_DEFAULTS);
   const owed = (): number => {
-    for (let n = pipeline.size + 1; pipeline.room(0) > 0; n++)
+    for (let n = pipeline.size + 1; pipeline.freeSlots(0) > 0; n++)
       pipeline.add(n, { content, piece: n, offset: 0, length: pipeline.chunkBytes, at: 0 });
     return pipeline.withdraw().length;
   };

@@ -11,7 +11,7 @@ function drive(
   uplink: UplinkEstimate,
   line: (now: number) => number,
   untilMs: number,
-  { stuck = (_now: number): number => 0, mostChunks = 16 } = {},
+  { stuck = (_now: number): number => 0, maxChunks = 16 } = {},
 ) {
   const bucket = new TokenBucket({ minBurst: CHUNK, maxBurst: 4 * CHUNK });
   let queue = 0;
@@ -20,7 +20,7 @@ function drive(
     queue = Math.max(0, queue - line(now) / 1000);
     bucket.limit(uplink.allowance, now);
     let sent = 0;
-    while (queue < mostChunks * CHUNK) {
+    while (queue < maxChunks * CHUNK) {
       if (bucket.waitMs(CHUNK, now) > 0) {
         uplink.limited();
         break;
@@ -66,7 +66,7 @@ test("the estimate follows a line that becomes slower or faster within seconds",
 
 test("a line that seemed slow while its connections began is in full use again within six seconds", () => {
   const line = (now: number) => (now < 4000 ? 60_000 : 2_000_000);
-  const { after } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 12_000, { mostChunks: 4 });
+  const { after } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 12_000, { maxChunks: 4 });
   const fastAt = after(4000).find(({ allowance }) => allowance > 1_500_000)?.now ?? Number.POSITIVE_INFINITY;
   assert.ok(fastAt < 10_000, `${fastAt}`);
 });
@@ -181,7 +181,7 @@ test("the estimate follows a fast line that becomes slow within seconds", () => 
 test("on a fast line, a peer that left with half a megabyte in its channel does not slow the others", () => {
   const options = { ...ENGINE_DEFAULTS, uplinkFreeBytesPerSecond: 1_000_000 };
   const stuck = (now: number) => (now > 5000 ? 8 * CHUNK : 0);
-  const { rate } = drive(new UplinkEstimate(options), () => 1_200_000, 20_000, { stuck, mostChunks: 4 });
+  const { rate } = drive(new UplinkEstimate(options), () => 1_200_000, 20_000, { stuck, maxChunks: 4 });
   assert.ok(rate(5000) > 1_100_000, `${rate(5000)}`);
 });
 
@@ -202,6 +202,6 @@ test("an uplink that is never full can be used for hours", () => {
 
 test("a fast line that hardly drains at first, as while a page loads, is used again within ten seconds", () => {
   const line = (now: number) => (now < 1500 ? 100_000 : 5_000_000);
-  const { rate } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 11_000, { mostChunks: 8 });
+  const { rate } = drive(new UplinkEstimate(ENGINE_DEFAULTS), line, 11_000, { maxChunks: 8 });
   assert.ok(rate(10_000) > 2_500_000, `${rate(10_000)}`);
 });

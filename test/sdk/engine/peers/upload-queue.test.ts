@@ -10,7 +10,15 @@ function servedPeer(pieces: readonly number[], rest: Partial<ServedPeer> = {}): 
   const uploads = new UploadQueue(64);
   for (const piece of pieces)
     uploads.push({ request: nextRequest++, content, piece, offset: 0, length: CHUNK, at: 0 });
-  return { uploads, congested: false, freeRider: false, aloof: false, lastReadAt: 0, lead: () => 0, ...rest };
+  return {
+    uploads,
+    congested: false,
+    freeRider: false,
+    nonReciprocating: false,
+    lastReadAt: 0,
+    piecesAhead: () => 0,
+    ...rest,
+  };
 }
 
 const scheduler = new ContributorsFirst({ maxReadsPerPeer: 2, uploadTurnMs: 500 });
@@ -67,17 +75,17 @@ test("equal peers take turns, and none waits long behind rarer pieces", () => {
 });
 
 test("a peer that is behind goes before one that asks for a rarer piece", () => {
-  const ahead = servedPeer([1], { lead: () => 30 });
-  const behind = servedPeer([3], { lead: () => 29 });
+  const ahead = servedPeer([1], { piecesAhead: () => 30 });
+  const behind = servedPeer([3], { piecesAhead: () => 29 });
   assert.equal(scheduler.next([ahead, behind], held, 0), behind);
 });
 
 test("a peer that has not begun to serve us comes last, but has its turn before it would snub us", () => {
-  const aloof = servedPeer([1], { aloof: true });
-  const contributor = servedPeer([9], { lastReadAt: 1900, lead: () => 1000 });
-  assert.equal(scheduler.next([aloof], held, 0), aloof);
-  assert.equal(scheduler.next([aloof, contributor], held, 1999), contributor);
-  assert.equal(scheduler.next([aloof, contributor], held, 2000), aloof);
+  const nonReciprocating = servedPeer([1], { nonReciprocating: true });
+  const contributor = servedPeer([9], { lastReadAt: 1900, piecesAhead: () => 1000 });
+  assert.equal(scheduler.next([nonReciprocating], held, 0), nonReciprocating);
+  assert.equal(scheduler.next([nonReciprocating, contributor], held, 1999), contributor);
+  assert.equal(scheduler.next([nonReciprocating, contributor], held, 2000), nonReciprocating);
 });
 
 test("reads for one peer are limited, and there are none for a full channel or an empty queue", () => {

@@ -11,7 +11,7 @@ test("peers are expected from an announce until it is answered or its grace is o
   announcer.add(content, 0);
   assert.deepEqual(announcer.due(0), [content]);
   assert.equal(announcer.timeoutAt(content), 500);
-  announcer.answered(content, 60_000, 100);
+  announcer.onResponse(content, 60_000, 100);
   assert.equal(announcer.timeoutAt(content), 0);
   assert.equal(announcer.wakeAt, 60_100);
 });
@@ -34,23 +34,23 @@ test("the tracker cannot make us announce more often than every five seconds, bu
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.due(0);
-  announcer.answered(content, 1, 0);
+  announcer.onResponse(content, 1, 0);
   assert.equal(announcer.wakeAt, 5000);
-  announcer.hurry(content, 1000);
+  announcer.announceBy(content, 1000);
   assert.deepEqual(announcer.due(1000), [content]);
 });
 
 test("`hurry` with `leastMs` announces no sooner than that after the last time", () => {
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
-  announcer.hurry(content, 0, 10_000);
+  announcer.announceBy(content, 0, 10_000);
   assert.deepEqual(announcer.due(0), [content]);
-  announcer.answered(content, 60_000, 100);
-  announcer.hurry(content, 2000, 10_000);
-  announcer.hurry(content, 3000, 10_000);
+  announcer.onResponse(content, 60_000, 100);
+  announcer.announceBy(content, 2000, 10_000);
+  announcer.announceBy(content, 3000, 10_000);
   assert.deepEqual(announcer.due(9999), []);
   assert.deepEqual(announcer.due(10_000), [content]);
-  announcer.hurry(content, 25_000, 10_000);
+  announcer.announceBy(content, 25_000, 10_000);
   assert.deepEqual(announcer.due(25_000), [content]);
 });
 

@@ -18,7 +18,7 @@ const RANKED = Array.from({ length: 60 }, (_, n) => peerNo(n + 1)).sort(
   (a, b) => rosterRank(b, content) - rosterRank(a, content),
 );
 
-function committee(): OriginFetchers {
+function fetchers(): OriginFetchers {
   return new OriginFetchers({ content, self: SELF });
 }
 
@@ -28,7 +28,7 @@ function hear(some: OriginFetchers, peers: readonly PeerId[], from: PeerId, now 
 
 test("a committee has the sixteen peers of highest rank, in whatever order they were reported", () => {
   for (const order of [RANKED, [...RANKED].reverse()]) {
-    const some = committee();
+    const some = fetchers();
     hear(some, order, A);
     assert.deepEqual(some.members(0), RANKED.slice(0, 16));
   }
@@ -46,7 +46,7 @@ test("the next in rank are known too: when a member leaves, all peers agree on w
 });
 
 test("a member expires twelve seconds after its last sign of life, and we are a member ourselves", () => {
-  const some = committee();
+  const some = fetchers();
   some.seen(RANKED[0] as PeerId, -2000, A, 0);
   some.enlist(0);
   assert.deepEqual(new Set(some.members(0)), new Set([RANKED[0], SELF]));
@@ -66,7 +66,7 @@ test("ages grow with each hop, so that an entry that travels in circles expires"
 });
 
 test("a member whose connection ended expires sooner, unless others have seen it since", () => {
-  const some = committee();
+  const some = fetchers();
   const [gone, alive] = RANKED as [PeerId, PeerId];
   hear(some, [gone, alive], A);
   some.lost(gone, 1000);
@@ -95,7 +95,7 @@ test("a withdrawal overrides older reports, and only a peer itself can withdraw"
 });
 
 test("invented members of high rank from one neighbour get half of the seats at most", () => {
-  const some = committee();
+  const some = fetchers();
   const [made, honest] = [RANKED.slice(0, 30), RANKED.slice(30)];
   hear(some, honest, B);
   for (let round = 0; round < 5; round++) hear(some, made, A);

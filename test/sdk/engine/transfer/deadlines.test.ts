@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Deadline } from "#sdk/engine/io.ts";
-import { duePieces, fallbackTimes, Pace } from "#sdk/engine/transfer/deadlines.ts";
+import { DeadlineSchedule, duePieces, fallbackTimes } from "#sdk/engine/transfer/deadlines.ts";
 import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 
 const { content, geometry } = CONTENT;
@@ -13,10 +13,10 @@ const MEASURED = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, 
 function fallbacks(given: Partial<Deadline>, { have = [] as number[], expected = [] as number[] } = {}) {
   const deadline = { ...FIXED, ...given };
   const want = { want: 1, content, resource: 0, start: 0, end: 5 * CHUNK, deadline };
-  const pace = new Pace(deadline, { now: 0, backlogBytes: 0 });
-  const due = duePieces(geometry, [{ want, since: 0, pace, cursor: 0, movedAt: 0, consumed: 0 }], {
+  const schedule = new DeadlineSchedule(deadline, { now: 0, backlogBytes: 0 });
+  const due = duePieces(geometry, [{ want, since: 0, schedule, cursor: 0, progressAt: 0, consumed: 0 }], {
     missing: (piece) => !have.includes(piece),
-    reach: () => want.end,
+    readAheadEnd: () => want.end,
   });
   const times = fallbackTimes(geometry, due, (at) => expected.includes(due[at]?.piece ?? -1));
   return times.map((ms) => ms / 1000);
@@ -41,21 +41,21 @@ test("the next piece is due within `stallMs`, however much time the whole has", 
 });
 
 test("everything is due at once until the origin is measured, and then at its bandwidth ÷ the slowdown", () => {
-  const pace = new Pace(MEASURED, { now: 0, backlogBytes: 0 });
-  assert.equal(pace.dueAt(1e9), 0);
-  pace.measured(2000, 300);
-  assert.equal(pace.dueAt(5000), 5000);
+  const schedule = new DeadlineSchedule(MEASURED, { now: 0, backlogBytes: 0 });
+  assert.equal(schedule.dueAt(1e9), 0);
+  schedule.measured(2000, 300);
+  assert.equal(schedule.dueAt(5000), 5000);
 });
 
 test("an origin that slows down in a long download moves the coming deadlines, not the past ones", () => {
-  const pace = new Pace(MEASURED, { now: 0, backlogBytes: 0 });
-  pace.measured(2000, 0);
-  pace.measured(1000, 101_000);
-  assert.deepEqual([pace.dueAt(100_000), pace.dueAt(101_000)], [100_000, 102_000]);
+  const schedule = new DeadlineSchedule(MEASURED, { now: 0, backlogBytes: 0 });
+  schedule.measured(2000, 0);
+  schedule.measured(1000, 101_000);
+  assert.deepEqual([schedule.dueAt(100_000), schedule.dueAt(101_000)], [100_000, 102_000]);
 });
 
 test("a fixed rate stays what it is", () => {
-  const pace = new Pace(FIXED, { now: 0, backlogBytes: CHUNK });
-  pace.measured(1e9, 0);
-  assert.equal(pace.dueAt(CHUNK), 3000);
+  const schedule = new DeadlineSchedule(FIXED, { now: 0, backlogBytes: CHUNK });
+  schedule.measured(1e9, 0);
+  assert.equal(schedule.dueAt(CHUNK), 3000);
 });

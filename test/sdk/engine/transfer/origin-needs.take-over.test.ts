@@ -14,12 +14,19 @@ const options = { ...ENGINE_DEFAULTS, assignmentBlockBytes: 4 * CHUNK };
  */
 function takenAt(
   piece: number,
-  around: { fronts?: [number, number][]; rank?: number; ownWork?: boolean; originBusy?: boolean } = {},
+  around: { heads?: [number, number][]; rank?: number; hasOwnBlocks?: boolean; originBusy?: boolean } = {},
 ): number {
-  const { fronts = [[0, 1000]], rank = 1, ownWork = false, originBusy = false } = around;
-  const outlook = { rank: () => rank };
+  const { heads = [[0, 1000]], rank = 1, hasOwnBlocks = false, originBusy = false } = around;
+  const sources = { rank: () => rank };
   const { geometry } = CONTENT;
-  const takeOver = new TakeOver({ geometry, options, outlook, fronts: new Map(fronts), ownWork, originBusy });
+  const takeOver = new TakeOver({
+    geometry,
+    options,
+    sources,
+    heads: new Map(heads),
+    hasOwnBlocks,
+    originBusy,
+  });
   return takeOver.time({ piece, discoveryTimeoutAt: 2500 });
 }
 
@@ -43,9 +50,9 @@ test("a last piece of one byte counts as a normal block, and does not cost a mil
     new TakeOver({
       geometry,
       options,
-      outlook: { rank: () => 1 },
-      fronts: counted,
-      ownWork: false,
+      sources: { rank: () => 1 },
+      heads: counted,
+      hasOwnBlocks: false,
       originBusy: false,
     });
   } finally {
@@ -55,21 +62,21 @@ test("a last piece of one byte counts as a normal block, and does not cost a mil
 });
 
 test("one file that makes no progress while others do waits four times as long", () => {
-  const fronts: [number, number][] = [
+  const heads: [number, number][] = [
     [0, 1000],
     [10, 50_000],
   ];
-  assert.equal(takenAt(0, { fronts }), 1000 + 4 * PATIENCE);
-  assert.equal(takenAt(0, { fronts: [fronts[0] as [number, number], [10, 2000]] }), 2000 + PATIENCE);
+  assert.equal(takenAt(0, { heads }), 1000 + 4 * PATIENCE);
+  assert.equal(takenAt(0, { heads: [heads[0] as [number, number], [10, 2000]] }), 2000 + PATIENCE);
 });
 
 test("a peer with pieces of its own to fetch does that first, unless the whole page makes no progress", () => {
-  const fronts: [number, number][] = [
+  const heads: [number, number][] = [
     [0, 1000],
     [10, 50_000],
   ];
-  assert.equal(takenAt(0, { fronts, ownWork: true }), 50_000 + PATIENCE);
-  assert.equal(takenAt(0, { ownWork: true }), 1000 + PATIENCE);
+  assert.equal(takenAt(0, { heads, hasOwnBlocks: true }), 50_000 + PATIENCE);
+  assert.equal(takenAt(0, { hasOwnBlocks: true }), 1000 + PATIENCE);
 });
 
 test("nothing is taken over while no further fetch can start", () => {
@@ -78,5 +85,5 @@ test("nothing is taken over while no further fetch can start", () => {
 
 test("the share of a peer that is not connected yet is ours once we stop waiting for it, after our own", () => {
   assert.equal(takenAt(7, { rank: 0 }), 2500);
-  assert.equal(takenAt(7, { rank: 0, ownWork: true }), NEVER);
+  assert.equal(takenAt(7, { rank: 0, hasOwnBlocks: true }), NEVER);
 });

@@ -67,9 +67,9 @@ test("a download knows which peers still owe it chunks", () => {
   download.request(1, A, 1);
   download.request(1, B, 2);
   download.receive(0, chunk, A);
-  assert.ok(download.owes(A) && download.owes(B) && download.pending);
+  assert.ok(download.hasRequestsTo(A) && download.hasRequestsTo(B) && download.pending);
   download.cancelRequests(A);
-  assert.ok(!download.owes(A) && download.pending);
+  assert.ok(!download.hasRequestsTo(A) && download.pending);
   download.cancelRequest(1, B);
   assert.ok(!download.pending);
 });
@@ -79,7 +79,7 @@ test("unverified bytes are counted from the first request to the verdict", () =>
   some.begin(0, CHUNK);
   some.begin(0, CHUNK);
   assert.equal(some.unverifiedBytes, 4 * CHUNK);
-  some.claim(0, new Set([A]));
+  some.beginVerification(0, new Set([A]));
   assert.equal(some.unverifiedBytes, 4 * CHUNK);
   some.accept(0);
   assert.equal(some.unverifiedBytes, 0);
@@ -91,29 +91,29 @@ test("unverified bytes are counted from the first request to the verdict", () =>
 
 test("a piece that is being verified is not missing, and is missing again when it was wrong", () => {
   const some = pieces();
-  some.claim(1, new Set());
+  some.beginVerification(1, new Set());
   assert.equal(some.missing(1), false);
-  assert.equal(some.deny(1)?.senders.size, 0);
+  assert.equal(some.reject(1)?.senders.size, 0);
   assert.equal(some.missing(1), true);
   assert.equal(some.accept(1), undefined);
 });
 
 test("only a wrong piece from several senders is restricted to one sender next", () => {
   const some = pieces();
-  some.claim(1, new Set([A]));
-  some.deny(1);
-  assert.equal(some.solo(1), false);
-  some.claim(1, new Set([A, B]));
-  some.deny(1);
-  assert.equal(some.solo(1), true);
-  some.claim(1, new Set([B]));
+  some.beginVerification(1, new Set([A]));
+  some.reject(1);
+  assert.equal(some.needsSingleSender(1), false);
+  some.beginVerification(1, new Set([A, B]));
+  some.reject(1);
+  assert.equal(some.needsSingleSender(1), true);
+  some.beginVerification(1, new Set([B]));
   assert.deepEqual(some.accept(1), { from: "peer", peer: B });
-  assert.equal(some.solo(1), false);
+  assert.equal(some.needsSingleSender(1), false);
 });
 
 test("a lost piece is missing, and its source is forgotten", () => {
   const some = pieces();
-  some.claim(1, new Set());
+  some.beginVerification(1, new Set());
   some.accept(1);
   assert.deepEqual(some.source(1), { from: "origin" });
   some.lose(1);
@@ -126,9 +126,9 @@ test("a piece counts as begun from its first request until it is missing again",
   for (const piece of [0, 1, 2, 3]) all.begin(piece, CHUNK).request(0, A, 0);
   all.receive(1, 0, chunk, A);
   for (const piece of [0, 1]) all.refused(piece, 0, A);
-  for (const piece of [2, 3]) all.claim(piece, new Set([A]));
+  for (const piece of [2, 3]) all.beginVerification(piece, new Set([A]));
   assert.deepEqual([...all.begun], [1, 2, 3]);
-  all.deny(2);
+  all.reject(2);
   all.accept(3);
   assert.deepEqual([...all.begun], [1, 3]);
   all.drop(1);

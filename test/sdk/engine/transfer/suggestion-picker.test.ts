@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PeerId } from "#sdk/base/ids.ts";
 import {
-  type Audience,
-  type OfferContext,
+  type Recipient,
+  type SuggestionContext,
   SuggestionPicker,
 } from "#sdk/engine/transfer/suggestion-picker.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
@@ -17,13 +17,15 @@ class Seeder {
   readonly picker = new SuggestionPicker(PIECES, 0);
   readonly has = new Map<PeerId, Set<number>>();
 
-  offers(peers: readonly PeerId[], context: Partial<OfferContext> = {}): Map<PeerId, number[]> {
-    const audience = peers.map((peer): Audience => ({ peer, lacks: (piece) => !this.of(peer).has(piece) }));
-    return this.picker.offers(audience, {
-      room: 4,
+  picks(peers: readonly PeerId[], context: Partial<SuggestionContext> = {}): Map<PeerId, number[]> {
+    const recipients = peers.map(
+      (peer): Recipient => ({ peer, lacks: (piece) => !this.of(peer).has(piece) }),
+    );
+    return this.picker.pick(recipients, {
+      budget: 4,
       availability: (piece) => [...this.has.values()].filter((has) => has.has(piece)).length,
       repeat: false,
-      offerMs: 1000,
+      ttlMs: 1000,
       now: 0,
       ...context,
     });
@@ -36,28 +38,28 @@ class Seeder {
   }
 }
 
-function all(offers: Map<PeerId, number[]>): number[] {
-  return [...offers.values()].flat().sort((a, b) => a - b);
+function all(picks: Map<PeerId, number[]>): number[] {
+  return [...picks.values()].flat().sort((a, b) => a - b);
 }
 
 test("each piece is offered to one peer, in turns, and no more at once than there is room for", () => {
   const seeder = new Seeder();
-  const offers = seeder.offers([A, B]);
-  assert.deepEqual(all(offers), [0, 1, 2, 3]);
-  assert.deepEqual([offers.get(A)?.length, offers.get(B)?.length], [2, 2]);
-  assert.deepEqual(all(seeder.offers([A, B])), [], "open offers are not repeated");
+  const picks = seeder.picks([A, B]);
+  assert.deepEqual(all(picks), [0, 1, 2, 3]);
+  assert.deepEqual([picks.get(A)?.length, picks.get(B)?.length], [2, 2]);
+  assert.deepEqual(all(seeder.picks([A, B])), [], "open offers are not repeated");
 });
 
 test("accepted offers make room, and pieces that nobody has come first until each was offered", () => {
   const seeder = new Seeder();
-  for (const [peer, pieces] of seeder.offers([A, B]))
+  for (const [peer, pieces] of seeder.picks([A, B]))
     for (const piece of pieces) seeder.picker.taken(peer, piece, 0);
-  for (const [peer, pieces] of seeder.offers([A, B])) {
+  for (const [peer, pieces] of seeder.picks([A, B])) {
     assert.ok(pieces.every((piece) => piece >= 4));
     for (const piece of pieces) seeder.picker.taken(peer, piece, 0);
   }
-  assert.deepEqual(all(seeder.offers([A, B])), [], "they get the rest from each other");
-  assert.equal(all(seeder.offers([A, B], { repeat: true })).length, 4, "unless there is capacity to spare");
+  assert.deepEqual(all(seeder.picks([A, B])), [], "they get the rest from each other");
+  assert.equal(all(seeder.picks([A, B], { repeat: true })).length, 4, "unless there is capacity to spare");
 });
 
 test("with spare capacity the rarest piece is offered first", () => {
@@ -67,38 +69,38 @@ test("with spare capacity the rarest piece is offered first", () => {
     seeder.of(B).add(piece);
   }
   for (let piece = 0; piece < 5; piece++) seeder.of(C).add(piece);
-  const offers = seeder.offers([A, B, C], { repeat: true, room: 1 });
-  assert.deepEqual([...offers], [[A, [5]]]);
+  const picks = seeder.picks([A, B, C], { repeat: true, budget: 1 });
+  assert.deepEqual([...picks], [[A, [5]]]);
 });
 
 test("an expired offer goes to another peer, and not to the same one soon", () => {
   const seeder = new Seeder();
-  const first = seeder.offers([A, B], { room: 1 });
+  const first = seeder.picks([A, B], { budget: 1 });
   assert.deepEqual([...first], [[A, [0]]]);
   for (let piece = 1; piece < PIECES; piece++) seeder.of(C).add(piece);
-  assert.deepEqual([...seeder.offers([A, B], { room: 1, now: 999 })], []);
-  assert.deepEqual([...seeder.offers([A, B], { room: 1, now: 1000 })], [[B, [0]]]);
-  assert.deepEqual([...seeder.offers([A], { room: 1, now: 2001 })], [], "A did not want it a moment ago");
+  assert.deepEqual([...seeder.picks([A, B], { budget: 1, now: 999 })], []);
+  assert.deepEqual([...seeder.picks([A, B], { budget: 1, now: 1000 })], [[B, [0]]]);
+  assert.deepEqual([...seeder.picks([A], { budget: 1, now: 2001 })], [], "A did not want it a moment ago");
 });
 
 test("when a peer leaves, its offers and the pieces that only it had are offered to others", () => {
   const seeder = new Seeder();
-  for (const [peer, pieces] of seeder.offers([A, B])) for (const piece of pieces) seeder.of(peer).add(piece);
-  seeder.offers([A, B]);
+  for (const [peer, pieces] of seeder.picks([A, B])) for (const piece of pieces) seeder.of(peer).add(piece);
+  seeder.picks([A, B]);
   seeder.has.delete(A);
-  assert.ok(all(seeder.offers([B, C], { room: 8 })).includes(0), "A had it");
+  assert.ok(all(seeder.picks([B, C], { budget: 8 })).includes(0), "A had it");
 });
 
 test("a piece that a peer chose itself is not offered to others", () => {
   const seeder = new Seeder();
   seeder.picker.taken(A, 0, 0);
-  assert.deepEqual(all(seeder.offers([A, B], { room: 8 })), [1, 2, 3, 4, 5, 6, 7]);
+  assert.deepEqual(all(seeder.picks([A, B], { budget: 8 })), [1, 2, 3, 4, 5, 6, 7]);
 });
 
 test("when requests leave no room, each peer still gets a first offer", () => {
   const seeder = new Seeder();
-  assert.deepEqual([...seeder.offers([A, B], { room: 0 }).keys()], [A, B]);
-  assert.deepEqual([...seeder.offers([A, B, C], { room: 0 }).keys()], [C]);
+  assert.deepEqual([...seeder.picks([A, B], { budget: 0 }).keys()], [A, B]);
+  assert.deepEqual([...seeder.picks([A, B, C], { budget: 0 }).keys()], [C]);
 });
 
 test("a piece that a busy peer rejects is not requested from a seeder that suggested others", () => {
@@ -194,8 +196,8 @@ test("a peer requests the suggested pieces, urgent ones, and others after a whil
 
 test("of equally rare pieces the first is sent again, wherever the seeder has come to", () => {
   const seeder = new Seeder();
-  assert.deepEqual(all(seeder.offers([A], { room: 5 })), [0, 1, 2, 3, 4]);
+  assert.deepEqual(all(seeder.picks([A], { budget: 5 })), [0, 1, 2, 3, 4]);
   for (let piece = 0; piece < PIECES; piece++) seeder.of(A).add(piece);
   seeder.of(C).add(0);
-  assert.deepEqual(all(seeder.offers([B], { room: 2, repeat: true })), [1, 2]);
+  assert.deepEqual(all(seeder.picks([B], { budget: 2, repeat: true })), [1, 2]);
 });

@@ -34,7 +34,7 @@ test("the first byte is due after `firstByteMs`, later pieces at the minimum rat
       [2, 3500],
     ],
   );
-  assert.deepEqual([...some.fronts()], [[0, 500]]);
+  assert.deepEqual([...some.heads()], [[0, 500]]);
 });
 
 test("a piece that two wants need is due when the earlier one needs it", () => {

@@ -9,16 +9,14 @@ import { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, newId, report, send } from "../state.ts";
 import { openContent } from "./contents.ts";
 
-/*
- * The life of a connection: hello, pings while it is silent, and its end, whoever wants it.
- */
+/* A connection's lifecycle: hello, keep-alive pings, and disconnecting from either side. */
 
 export function onConnected(state: EngineState, id: PeerId): void {
   state.replan = true;
   if (state.peers.has(id)) return;
   state.membership.connected(id);
-  state.trial.reset();
-  for (const { widening } of state.contents.values()) widening?.connected(state.now);
+  state.probe.reset();
+  for (const { dialRamp } of state.contents.values()) dialRamp?.connected(state.now);
   const peer = new Peer(id, state.options, state.now);
   state.peers.set(id, peer);
   checkConnectionsSoon(state);
@@ -30,7 +28,7 @@ export function onConnected(state: EngineState, id: PeerId): void {
     peer: state.self,
   });
   if (state.peers.size > state.options.maxConnections) {
-    disconnect(state, peer, "full", "over the connection cap");
+    disconnect(state, peer, "full", "connection limit reached");
     return;
   }
   report(state, { type: "peer-connected", peer: id });
@@ -38,15 +36,15 @@ export function onConnected(state: EngineState, id: PeerId): void {
 }
 
 export function onHello(state: EngineState, peer: Peer, frame: HelloFrame): void {
-  if (peer.greeted) throw violation("two hellos");
+  if (peer.hasHello) throw violation("duplicate hello");
   if (frame.version !== PROTOCOL_VERSION) {
     throw new RivuletError(
       "protocol-version",
-      `The peer speaks version ${frame.version}, we speak ${PROTOCOL_VERSION}.`,
+      `The peer uses protocol version ${frame.version}, not ${PROTOCOL_VERSION}.`,
     );
   }
-  if (frame.peer !== peer.id) throw violation("another peer id");
-  peer.greeted = true;
+  if (frame.peer !== peer.id) throw violation("wrong peer id");
+  peer.hasHello = true;
   peer.capabilities = frame.request;
   if (frame.request & CAN_CHAIN) report(state, { type: "chain", peer: peer.id });
 }
@@ -59,15 +57,15 @@ export function onBye(state: EngineState, peer: Peer, { reason }: ByeFrame): voi
 const SILENT = "silent";
 /** The peer closed its page. */
 const LEFT = "the peer said leaving";
-/** Ends that neither side wanted: such a connection is worth making again. */
+/** Disconnects that neither side intended. Such a peer is worth redialling. */
 const LOST: ReadonlySet<string> = new Set([SILENT, "the peer said silent", "the connection ended"]);
 
-/** A connection is over, whoever ended it: others are asked for what the peer still owed. */
+/** A connection has ended, from either side. The peer's pending requests go to others. */
 export function onDisconnected(state: EngineState, id: PeerId, why: string): void {
   const peer = state.peers.get(id);
   const left = why === LEFT;
   const lost = peer !== undefined && LOST.has(why);
-  // After a connection that had worked for long, the peer may be dialled again at once, unless it has left.
+  // The backoff counts from the connection's start, so a long-lived peer is redialled immediately, unless it left.
   state.membership.disconnected(id, { since: (!left && peer?.connectedAt) || state.now, lost });
   state.gossip.ended(id);
   state.replan = true;
@@ -84,32 +82,32 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
   if (lost && state.now < state.awakeUntil)
     for (const { content, have } of peer.remotes)
       state.membership.learn(content, [{ peer: id, complete: have.complete }]);
-  if (state.membership.engaged < state.options.targetConnections / 2) {
-    for (const content of state.contents.keys()) state.announcer.hurry(content, state.now + second);
+  if (state.membership.usedSlots < state.options.targetConnections / 2) {
+    for (const content of state.contents.keys()) state.announcer.announceBy(content, state.now + second);
   }
 }
 
-/** Ends a connection from our side. */
+/** Closes a connection from our side. */
 export function disconnect(state: EngineState, peer: Peer, reason: ByeReason, why: string): void {
   send(state, peer.id, { type: "bye", handle: 0, request: 0, reason });
   state.effects.push({ type: "disconnect", peer: peer.id, reason });
   onDisconnected(state, peer.id, why);
 }
 
-/** The peer broke the protocol, or speaks another version of it. */
+/** The peer violated the protocol, or uses another version of it. */
 export function onViolation(state: EngineState, id: PeerId, error: unknown): void {
   const peer = state.peers.get(id);
   const { code, message } = error as Partial<RivuletError>;
   if (peer) disconnect(state, peer, code === "protocol-version" ? "version" : "violation", `${message}`);
 }
 
-/** Counts an offence that could be a mistake; a peer with too many of them is banned. */
+/** Counts an offence that could be a mistake. `maxStrikes` of them lead to a ban. */
 export function strike(state: EngineState, peer: Peer, reason: string): void {
   peer.strikes++;
   if (peer.strikes >= state.options.maxStrikes) ban(state, peer.id, reason);
 }
 
-/** The peer is proved to lie: its connection ends, and it may not come back for `banMs`. */
+/** Disconnects a malicious peer, and refuses it for `banMs`. */
 export function ban(state: EngineState, id: PeerId, reason: string): void {
   state.membership.ban(id, state.now + state.options.banMs);
   report(state, { type: "peer-banned", peer: id, reason });
@@ -117,7 +115,7 @@ export function ban(state: EngineState, id: PeerId, reason: string): void {
   if (peer) disconnect(state, peer, "banned", reason);
 }
 
-/** Pings silent peers, hangs up on those that stay silent, and snubs those that owe us chunks and send none. */
+/** Pings idle peers, disconnects those that stay silent, and snubs those that do not respond to requests. */
 export function checkConnections(state: EngineState): void {
   if (state.now < state.checkConnectionsAt) return;
   const { pingAfterMs } = state.options;
@@ -145,7 +143,7 @@ export function checkConnections(state: EngineState): void {
     );
 }
 
-/** To be called when a connection is new or a peer was sent a request: either may go unanswered. */
+/** Call after a new connection or request, because either may time out. */
 export function checkConnectionsSoon(state: EngineState): void {
   const { snubAfterMs, pingAfterMs } = state.options;
   state.checkConnectionsAt = Math.min(
@@ -159,23 +157,23 @@ function ping(state: EngineState, peer: Peer): void {
   send(state, peer.id, { type: "ping", handle: 0, request: newId(state) });
 }
 
-/** After a sleep, peers that are still there answer within this time; people hardly notice it. */
-const ANSWER_MS = 1 * second;
+/** After a sleep, live peers respond to a ping within this time, which users hardly notice. */
+const PONG_TIMEOUT_MS = 1 * second;
 /** A network may take a moment to come back. */
 const AWAKE_MS = 20 * second;
 
-/** This machine has slept: peers that do not answer at once are gone, and the tracker may be gone too. */
+/** The machine has slept. Peers that do not respond promptly are gone, and the tracker may be too. */
 export function onWoke(state: EngineState): void {
   const { now, options } = state;
   state.effects.push({ type: "check-tracker" });
   // Browsers delay the timers of idle hidden pages by up to a minute. That must not cause an announce each time.
   if (state.peers.size === 0) return;
   state.awakeUntil = now + AWAKE_MS;
-  // Until the tracker has answered nobody is dialled by way of it: the offer would be lost, and waited for.
+  // Do not dial through the tracker until it responds: the offer would be lost, and the dial would have to time out.
   state.membership.tracker(false);
-  for (const content of state.contents.keys()) state.announcer.hurry(content, now);
+  for (const content of state.contents.keys()) state.announcer.announceBy(content, now);
   for (const peer of state.peers.values()) {
-    peer.lastFrameAt = now + ANSWER_MS - 2 * options.pingAfterMs;
+    peer.lastFrameAt = now + PONG_TIMEOUT_MS - 2 * options.pingAfterMs;
     peer.pipeline.woke(now);
     ping(state, peer);
   }

@@ -11,27 +11,25 @@ import { RarestFirst } from "../transfer/picker.ts";
 import { ContentTransfer } from "../transfer/transfer.ts";
 import { sendFetching, sendInterest } from "./updates.ts";
 
-/*
- * The contents that we have or want, and opening them on each connection: only what both sides opened is exchanged.
- */
+/* Adding and removing contents, and opening them on each connection. Peers exchange only what both have opened. */
 
 /**
- * A content may be added by its id alone, with an awaited geometry: then the engine looks for peers, and opens the
- * content when it is added again with what it consists of.
+ * A content may first be added by its id alone. The engine then discovers peers, and opens the content when it is added
+ * again with its real geometry.
  */
 export function onContentAdded(
   state: EngineState,
   { content, geometry, have, origin: isServed = true }: Extract<Input, { type: "content-added" }>,
 ): void {
-  if (state.contents.get(content)?.transfer.geometry.awaited === false) return;
+  if (state.contents.get(content)?.transfer.geometry.isIdOnly === false) return;
   const origin = isServed && state.options.maxOriginFetches > 0;
   const picker = new RarestFirst(state.random.below(2 ** 31), state.options.runPieces);
   const transfer = new ContentTransfer({ content, geometry, have, options: state.options, picker });
   state.contents.set(content, {
     transfer,
     origin,
-    unfit: false,
-    widening: origin ? undefined : new DialRamp(),
+    optedOut: false,
+    dialRamp: origin ? undefined : new DialRamp(),
     newPieces: [],
     haveAt: 0,
     sentWantsVersion: 0,
@@ -52,7 +50,7 @@ export function onContentAdded(
   state.replan = true;
 }
 
-/** A live content has new pieces; as many of the oldest are forgotten. */
+/** A live content has new pieces, and evicts as many of the oldest. */
 export function onContentGrew(state: EngineState, content: ContentId): void {
   const open = state.contents.get(content);
   if (!open) return;
@@ -80,15 +78,15 @@ export function onContentRemoved(state: EngineState, content: ContentId): void {
   }
 }
 
-/** Sends a peer which pieces of the content we have, and which we want. */
+/** Sends a peer our bitfield and our interest. */
 export function openContent(state: EngineState, peer: Peer, content: ContentId): void {
   const open = state.contents.get(content);
-  if (!open || open.transfer.geometry.awaited) return;
+  if (!open || open.transfer.geometry.isIdOnly) return;
   const all = open.transfer.pieces.have;
   // We may still want pieces of a live content that are older than a peer accepts in a bitfield.
   const have = all.growing ? all.tail(MAX_LIVE_PIECES) : all;
   const sliding = have.growing ? { first: have.first } : undefined;
-  // Without uploads we claim no pieces: the others would wait for them in vain.
+  // Without uploads we advertise no pieces, or peers would wait for them.
   const bits = (state.uploadAllowed ? have : new Bitfield(have.length, sliding)).toBytes();
   const handle = peer.open(content);
   send(state, peer.id, {
@@ -106,7 +104,7 @@ export function openContent(state: EngineState, peer: Peer, content: ContentId):
 export function onOpen(state: EngineState, peer: Peer, frame: OpenFrame): void {
   const remote = peer.remoteOpened(frame);
   const open = state.contents.get(remote.content);
-  if (open && !open.transfer.geometry.fits(remote.have)) throw violation("another piece count");
+  if (open && !open.transfer.geometry.fits(remote.have)) throw violation("wrong piece count");
   open?.transfer.availability.changeAll(remote.have, 1);
   if (open && open.sentFetching.length > 0) sendFetching(state, peer, open);
   state.replan = true;
@@ -117,7 +115,7 @@ export function onClose(state: EngineState, peer: Peer, handle: number): void {
   const closed = peer.remoteClosed(handle);
   if (closed) {
     const { content, have } = closed;
-    // No cancel frames: the peer knows that it will not answer.
+    // No cancel frames: the peer will not respond anyway.
     peer.pipeline.withdraw((chunk) => chunk.content === content);
     const transfer = state.contents.get(content)?.transfer;
     transfer?.cancelRequests(peer.id);

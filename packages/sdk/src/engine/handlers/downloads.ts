@@ -6,14 +6,14 @@ import type { Payload } from "../../protocol/payload.ts";
 import type { Input, OriginFailure, OriginFetchId, PieceSource, Want, WantId } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { cancelRequests, type EngineState, type OpenContent, planOriginNow, report } from "../state.ts";
-import type { Claim } from "../transfer/pieces.ts";
+import type { Verification } from "../transfer/pieces.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { ban, strike } from "./connections.ts";
 import { trustedBandwidth } from "./origin-speed.ts";
 
 /*
- * The way of a piece to the page: it is wanted, comes in chunks from peers or whole from the origin, and is verified.
- * What is requested from whom follows from the plan, which planning.ts carries out.
+ * The download path: a piece is wanted, arrives in chunks from peers or whole from the origin, and is verified.
+ * planning.ts decides what is requested from whom.
  */
 
 export function onWanted(state: EngineState, want: Want): void {
@@ -21,15 +21,18 @@ export function onWanted(state: EngineState, want: Want): void {
   if (!transfer) return;
   if (transfer.geometry.hasResource(want.resource)) {
     transfer.wants.add(want, state.now, trustedBandwidth(state));
-    transfer.origin.endPause(want.resource);
+    transfer.origin.resetBackoff(want.resource);
   } else {
-    const error = new RivuletError("unknown-resource", "The live stream has gone on; ask for what is newer.");
+    const error = new RivuletError(
+      "unknown-resource",
+      "The segment has left the live window. Request a newer one.",
+    );
     state.effects.push({ type: "want-failed", want: want.want, error });
   }
   state.replan = true;
 }
 
-/** The page has read up to this byte of a want, which lets the want's window reach further. */
+/** The page has read a want up to this byte, which advances its read-ahead window. */
 export function onConsumed(state: EngineState, want: WantId, position: number): void {
   for (const open of state.contents.values()) {
     if (!open.transfer.wants.consumed(want, position)) continue;
@@ -56,12 +59,12 @@ export function onPrefetch(
   state.replanSoon = true;
 }
 
-/** Cancels the downloads that no want covers any more. Fetches from the origin are cancelled by the next plan. */
+/** Cancels the downloads that no want covers any more. The next plan cancels the origin requests. */
 export function abandonUnwanted(state: EngineState, transfer: ContentTransfer): void {
   for (const piece of transfer.dropUnwanted()) cancelPiece(state, transfer.content, piece);
 }
 
-/** Nobody needs to send this piece any more. */
+/** Cancels all peer requests for this piece. */
 function cancelPiece(state: EngineState, content: ContentId, piece: number): void {
   for (const peer of state.peers.values()) {
     if (peer.pipeline.size > 0)
@@ -71,35 +74,35 @@ function cancelPiece(state: EngineState, content: ContentId, piece: number): voi
 
 export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame): void {
   const requested = peer.pipeline.delivered(frame.request, frame.data.byteLength, state.now);
-  if (!requested) return strike(state, peer, "chunks that nobody asked for");
+  if (!requested) return strike(state, peer, "sent unrequested chunks");
   if (peer.pipeline.isRunningDry) state.refill = true;
   else state.replanSoon = true;
   const { content, piece } = requested;
   const transfer = state.contents.get(content)?.transfer;
   if (!transfer) return;
   const { pieces } = transfer;
-  const isAsked = frame.piece === piece && frame.offset === requested.offset;
-  // A late chunk is welcome if it is still missing, even if its piece was given up meanwhile.
+  const isRequested = frame.piece === piece && frame.offset === requested.offset;
+  // Accept a late chunk that is still missing, even if its download was abandoned.
   if (
-    isAsked &&
+    isRequested &&
     !pieces.download(piece) &&
     pieces.missing(piece) &&
-    transfer.wants.takes(piece) &&
+    transfer.wants.coversOrPrefetches(piece) &&
     transfer.mayBegin(piece, usedByOthers(state, content).unverifiedBytes)
   )
     pieces.begin(piece, peer.pipeline.chunkBytes);
   const download = pieces.download(piece);
   const chunk = download?.chunkAt(requested);
   if (download && chunk !== undefined) {
-    const outcome = isAsked ? pieces.receive(piece, chunk, frame.data, peer.id) : "unneeded";
+    const outcome = isRequested ? pieces.receive(piece, chunk, frame.data, peer.id) : "unneeded";
     if (outcome === "complete")
       verify(state, transfer, { piece, parts: download.parts, senders: new Set(download.senders) });
     else if (outcome === "unneeded") download.cancelRequest(chunk, peer.id);
   }
-  if (!isAsked) strike(state, peer, "a chunk other than the one asked for");
+  if (!isRequested) strike(state, peer, "sent chunks that do not match their requests");
 }
 
-/** What the other contents use of the limits that all contents share. */
+/** The other contents' usage of the limits that all contents share. */
 export function usedByOthers(
   state: EngineState,
   content: ContentId,
@@ -115,7 +118,7 @@ export function usedByOthers(
 }
 
 export function onReject(state: EngineState, peer: Peer, frame: RejectFrame): void {
-  const isInFlight = peer.pipeline.owes(frame.request);
+  const isInFlight = peer.pipeline.isPending(frame.request);
   const requested = peer.pipeline.refused(frame.request, state.now);
   if (!requested) return;
   const { content, piece } = requested;
@@ -142,13 +145,13 @@ export function onUnchoke(state: EngineState, peer: Peer): void {
   state.replan = true;
 }
 
-/** All bytes of a piece are here: its hash is checked. Without senders it came from the origin. */
+/** Starts the hash check of a complete piece. Without senders it came from the origin. */
 function verify(
   state: EngineState,
   transfer: ContentTransfer,
   { piece, parts, senders }: { piece: number; parts: readonly Payload[]; senders: ReadonlySet<PeerId> },
 ): void {
-  transfer.pieces.claim(piece, senders);
+  transfer.pieces.beginVerification(piece, senders);
   cancelPiece(state, transfer.content, piece);
   state.effects.push({ type: "verify", content: transfer.content, piece, parts });
 }
@@ -159,7 +162,7 @@ export function onVerified(state: EngineState, content: ContentId, piece: number
   if (open && source) addPiece(state, open, { piece, data, source });
 }
 
-/** A piece that is verified already came some other way; `data` is absent when it need not be stored. */
+/** A verified piece was obtained outside the engine. `data` is absent if it need not be stored. */
 export function onFound(state: EngineState, content: ContentId, piece: number, data?: Payload): void {
   const open = state.contents.get(content);
   if (!open?.transfer.geometry.has(piece) || !open.transfer.pieces.found(piece)) return;
@@ -180,30 +183,30 @@ function addPiece(
   if (data) state.effects.push({ type: "store", content, piece, data });
   const { resource, length } = transfer.geometry.locate(piece);
   report(state, { type: "piece", content, piece, resource, bytes: length, source });
-  if (transfer.complete) state.announcer.hurry(content, state.now);
+  if (transfer.complete) state.announcer.announceBy(content, state.now);
 }
 
-/** A piece has the wrong hash. If it came from one peer, the peer lied; if from the origin, the manifest is old. */
+/** A piece failed its hash check. From one peer, that peer is malicious; from the origin, the manifest is stale. */
 export function onCorrupt(state: EngineState, content: ContentId, piece: number): void {
   const transfer = state.contents.get(content)?.transfer;
-  const claim = transfer?.pieces.deny(piece);
-  if (!transfer || !claim) return;
+  const verification = transfer?.pieces.reject(piece);
+  if (!transfer || !verification) return;
   transfer.wants.invalidate();
   state.replan = true;
-  const culprit = culpritOf(claim);
+  const culprit = culpritOf(verification);
   report(state, { type: "corrupt-piece", content, piece, source: culprit });
-  if (culprit.from === "peer") return ban(state, culprit.peer, "sent a wrong piece");
+  if (culprit.from === "peer") return ban(state, culprit.peer, "sent a corrupt piece");
   if (culprit.from === "several") return;
   const { resource } = transfer.geometry.locate(piece);
   const { path } = transfer.geometry.resource(resource);
-  const error = staleManifest(path, "a piece has another hash");
+  const error = staleManifest(path, "a piece failed its hash check");
   originFailed(state, transfer, resource, { kind: "changed", error });
   for (const { fetch, resource: other } of transfer.origin.active)
     if (other === resource) cancelFetch(state, transfer, fetch);
 }
 
-/** With several senders any of them may have lied: the piece is then fetched again from one peer alone. */
-function culpritOf({ senders }: Claim): PieceSource | { readonly from: "several" } {
+/** With several senders any of them may be at fault, so the piece is refetched from a single peer. */
+function culpritOf({ senders }: Verification): PieceSource | { readonly from: "several" } {
   const [sender, another] = senders;
   if (!sender) return { from: "origin" };
   return another ? { from: "several" } : { from: "peer", peer: sender };
@@ -234,7 +237,7 @@ export function onOriginWhole(state: EngineState, id: OriginFetchId): void {
   const fetch = transfer?.origin.get(id);
   if (!transfer || !fetch) return;
   transfer.origin.becameWhole(fetch);
-  // Each other range of the same resource would bring all of it again.
+  // Any other range request for the resource would also return all of it.
   for (const other of transfer.origin.active) {
     if (other.resource === fetch.resource && other.fetch !== id) cancelFetch(state, transfer, other.fetch);
   }
@@ -246,7 +249,7 @@ export function onOriginEnded(state: EngineState, id: OriginFetchId, failure?: O
   const open = contentOfFetch(state, id);
   if (!open) return;
   const fetch = open.transfer.origin.end(id);
-  // Another fetch may take its place at once.
+  // Another request can start immediately.
   planOriginNow(open);
   state.replan = true;
   if (fetch && failure) originFailed(state, open.transfer, fetch.resource, failure);
@@ -259,7 +262,7 @@ function originFailed(
   failure: OriginFailure,
 ): void {
   const { content, origin } = transfer;
-  const wasStale = origin.view(resource).stale;
+  const wasStale = origin.status(resource).stale;
   origin.failed(resource, failure, state.now);
   if (failure.kind === "changed" && !wasStale)
     report(state, { type: "stale-resource", content, resource, error: failure.error });

@@ -12,24 +12,24 @@ import { onSuggest } from "./suggestions.ts";
 import { onFetching, onHave, onInterested } from "./updates.ts";
 import { onRequest } from "./uploads.ts";
 
-/** Takes a frame from a peer, and hangs up on one that breaks the protocol. */
+/** Handles a frame, and disconnects a peer that violates the protocol. */
 export function onFrame(state: EngineState, id: PeerId, frame: Frame): void {
   const peer = state.peers.get(id);
   if (!peer) return;
   try {
-    // A peer that was silent altogether could not answer: that is no reason to snub it.
+    // A peer that sent nothing at all was unable to respond rather than unwilling, so lift its snub.
     const wasSilent = state.now >= peer.lastFrameAt + state.options.snubAfterMs;
     if (wasSilent && peer.pipeline.forgive()) state.replan = true;
     peer.lastFrameAt = state.now;
     peer.pinged = false;
-    if (!peer.greeted && frame.type !== "hello" && frame.type !== "bye") throw violation("no hello");
+    if (!peer.hasHello && frame.type !== "hello" && frame.type !== "bye") throw violation("no hello");
     handle(state, peer, frame);
   } catch (error) {
     onViolation(state, id, error);
   }
 }
 
-/** What each frame does. Handlers throw when a frame breaks the protocol. */
+/** Handlers throw if a frame violates the protocol. */
 function handle(state: EngineState, peer: Peer, frame: Frame): void {
   switch (frame.type) {
     // the connection

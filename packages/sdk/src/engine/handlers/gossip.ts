@@ -9,10 +9,7 @@ import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { strike } from "./connections.ts";
 
-/*
- * What neighbours tell each other of the rest of the swarm: whom they are connected to (peers), and who shares the
- * origin's work (roster).
- */
+/* Gossip about the rest of the swarm: peer exchange (`peers` frames) and the origin fetchers (`roster` frames). */
 
 /** Sends the neighbours what is due. Returns when something will be due next. */
 export function sendGossip(state: EngineState): number {
@@ -21,15 +18,16 @@ export function sendGossip(state: EngineState): number {
   if (!options.gossip) return gossip.exchangeAt;
   for (const [content, open] of state.contents) updateMembership(state, content, open);
   sendRosters(state);
-  // Alone there is nobody to send anything to.
   if (state.peers.size === 0) return Number.POSITIVE_INFINITY;
-  return Math.min(gossip.exchangeAt, gossip.rosterAt, gossip.promptAt);
+  return Math.min(gossip.exchangeAt, gossip.rosterAt, gossip.deltaAt);
 }
 
-/** A newcomer sends no peers frame until it has had time to connect: the next one is a minute away. */
+/**
+ * A newcomer delays its first `peers` frame until it has had time to connect, because the next one is a minute away.
+ */
 const SETTLING_MS = 5 * second;
 
-/** Sends each neighbour whose minute is over how our other connections have changed (BEP 11). */
+/** Peer exchange (BEP 11): sends each neighbour, once per interval, how our other connections have changed. */
 function exchangePeers(state: EngineState): void {
   const { gossip, now } = state;
   gossip.exchangeAt = Number.POSITIVE_INFINITY;
@@ -53,7 +51,7 @@ function exchangePeers(state: EngineState): void {
   }
 }
 
-/** Our own connections that opened the content and are not silent. What we only know from others is not passed on. */
+/** Our responsive connections that have opened the content. Peers known only from gossip are not forwarded. */
 function livePeers(state: EngineState, content: ContentId, except: Peer): ExchangedPeer[] {
   const live: ExchangedPeer[] = [];
   for (const peer of state.peers.values()) {
@@ -68,34 +66,34 @@ function livePeers(state: EngineState, content: ContentId, except: Peer): Exchan
 export function onPeers(state: EngineState, peer: Peer, frame: PeersFrame): void {
   const { content } = peer.byHandle(frame.handle);
   const neighbour = state.gossip.of(peer.id, state.now);
-  if (!neighbour.mayExchange(content, state.now)) return strike(state, peer, "gossips too often");
+  if (!neighbour.mayExchange(content, state.now))
+    return strike(state, peer, "exceeded the gossip rate limit");
   neighbour.receive(content, frame);
   if (!state.contents.has(content)) return;
-  // This adds candidates, or removes those that the same neighbour had added, and does nothing else.
+  // Gossip can only add candidates, or remove those that the same neighbour added.
   state.membership.learn(content, frame.added, peer.id);
   state.membership.dropped(content, frame.dropped, peer.id);
 }
 
-/** Puts us on the committee of a content, renews our place there, or withdraws us. */
+/** Joins a content's origin fetchers, refreshes our entry, or withdraws it. */
 function updateMembership(state: EngineState, content: ContentId, open: OpenContent): void {
   const { gossip, now, roster } = state;
   const { transfer } = open;
   const isDue = now >= gossip.rosterAt;
-  if (isDue) open.unfit = isUnfit(state, open);
+  if (isDue) open.optedOut = shouldOptOut(state, open);
   const isAble = state.uploadAllowed && !transfer.complete;
-  // Without a want, or when others are fitter, we stay a member until our last sign of life expires: then all peers
-  // forget us at the same time.
+  // Without a want, or after opting out, we let our entry expire, so that all peers drop it at the same time.
   if (isAble && transfer.wants.size > 0) {
-    if ((isDue || !roster.enlisted(content)) && !open.unfit) roster.enlist(content, now);
+    if ((isDue || !roster.enlisted(content)) && !open.optedOut) roster.enlist(content, now);
   } else if (!isAble && roster.enlisted(content) && roster.withdraw(content, now))
     sendRoster(state, content, () => roster.withdrawal());
 }
 
-/** A member must be able to upload a block in this time, if others can, ms. */
+/** An origin fetcher must be able to upload a block in this time, if enough others can. */
 const BLOCK_UPLOAD_MS = 1.5 * second;
 
-/** True when others are better fit to share the origin's work. */
-function isUnfit(state: EngineState, { transfer }: OpenContent): boolean {
+/** True if other peers are better suited as origin fetchers. */
+function shouldOptOut(state: EngineState, { transfer }: OpenContent): boolean {
   const { uplink, options, roster, now } = state;
   const isSlow = uplink.allowance * BLOCK_UPLOAD_MS < options.assignmentBlockBytes * second;
   const isFull = roster.members(transfer.content, now).length >= OriginFetchers.size;
@@ -106,8 +104,8 @@ function isUnfit(state: EngineState, { transfer }: OpenContent): boolean {
 const TAIL_SHARE = 1 / 4;
 
 /**
- * True when most neighbours have most of the end of our window, and theirs reach further: what they need next lies
- * beyond ours. When all windows end at the same piece nobody lags: all wait for one that is missing everywhere.
+ * True if we are behind the swarm: most neighbours have most of our window's tail, and their windows extend beyond
+ * ours. If all windows end at the same piece, nobody is behind: all are waiting for a piece that nobody has.
  */
 function lags({ peers, options }: EngineState, { content, geometry, wants }: ContentTransfer): boolean {
   const tail = Math.ceil((options.windowBytes * TAIL_SHARE) / geometry.pieceBytes);
@@ -127,25 +125,25 @@ function lags({ peers, options }: EngineState, { content, geometry, wants }: Con
   });
 }
 
-/** New members of a committee are sent after this time, several together … */
-const PROMPT_MS = 150;
-/** … and at most this often. */
-const PROMPT_EVERY_MS = 1 * second;
+/** New origin fetchers are batched for this time before they are gossiped. */
+const DELTA_DELAY_MS = 150;
+/** The minimum interval of these batches. */
+const DELTA_EVERY_MS = 1 * second;
 
 /** Sends the whole roster every few seconds, and new members sooner. */
 function sendRosters(state: EngineState): void {
   const { gossip, now, roster, options } = state;
-  if (now >= gossip.rosterAt || now >= gossip.promptAt) {
+  if (now >= gossip.rosterAt || now >= gossip.deltaAt) {
     const isWhole = now >= gossip.rosterAt;
     for (const content of state.contents.keys())
       sendRoster(state, content, (to) => roster.entries(content, to, now, !isWhole));
     roster.markSent();
-    // Peers that started together spread out.
+    // Jitter, so that peers that started together spread out.
     if (isWhole) gossip.rosterAt = now + options.rosterEveryMs * (0.75 + state.random.next() / 2);
-    gossip.promptedAt = now;
-    gossip.promptAt = Number.POSITIVE_INFINITY;
-  } else if (gossip.promptAt === Number.POSITIVE_INFINITY && roster.fresh)
-    gossip.promptAt = Math.max(now + PROMPT_MS, gossip.promptedAt + PROMPT_EVERY_MS);
+    gossip.deltaSentAt = now;
+    gossip.deltaAt = Number.POSITIVE_INFINITY;
+  } else if (gossip.deltaAt === Number.POSITIVE_INFINITY && roster.fresh)
+    gossip.deltaAt = Math.max(now + DELTA_DELAY_MS, gossip.deltaSentAt + DELTA_EVERY_MS);
 }
 
 function sendRoster(state: EngineState, content: ContentId, entriesFor: (to: PeerId) => RosterEntry[]): void {
@@ -159,9 +157,9 @@ function sendRoster(state: EngineState, content: ContentId, entriesFor: (to: Pee
 
 export function onRoster(state: EngineState, peer: Peer, frame: RosterFrame): void {
   const { content } = peer.byHandle(frame.handle);
-  // A busy connection delivers several rosters at once. Those above the limit are ignored; only a flood is an offence.
+  // A congested connection delivers rosters in bursts. Those over the limit are ignored; only a flood is an offence.
   const allowed = state.gossip.of(peer.id, state.now).mayRoster(state.now);
-  if (allowed === "flood") return strike(state, peer, "gossips too often");
+  if (allowed === "flood") return strike(state, peer, "exceeded the gossip rate limit");
   if (allowed === "yes" && state.options.gossip)
     state.roster.receive(content, frame.entries, peer.id, state.now);
 }

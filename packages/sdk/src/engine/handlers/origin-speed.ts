@@ -1,7 +1,7 @@
 import type { OriginSpeed } from "../io.ts";
 import type { EngineState } from "../state.ts";
 
-/* The deadlines of files follow the origin's measured speed, for as long as the measurement is trusted. */
+/* File deadlines follow the origin's measured throughput, for as long as the measurement is trusted. */
 
 export function onOriginMeasured(state: EngineState, speed: OriginSpeed): void {
   state.originSpeed = speed;
@@ -9,7 +9,7 @@ export function onOriginMeasured(state: EngineState, speed: OriginSpeed): void {
   moveDeadlines(state);
 }
 
-/** Ends the trust in an old measurement. Returns when that is due, if anything is wanted. */
+/** Expires an old measurement. Returns when that is next due, if anything is wanted. */
 export function expireOriginSpeed(state: EngineState): number {
   const { originTrustedUntil: until = Number.POSITIVE_INFINITY } = state;
   if (state.now >= until) {

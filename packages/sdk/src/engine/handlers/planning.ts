@@ -13,8 +13,8 @@ import { checkConnectionsSoon } from "./connections.ts";
 import { abandonUnwanted, usedByOthers } from "./downloads.ts";
 
 /*
- * Makes the plan of one content and carries it out: which chunks to request from which peers, and what to fetch from
- * the origin. A `ContentTransfer` decides; this file gives it what it has to know of the peers and the swarm.
+ * Runs one content's plan: chunk requests to peers, and range requests to the origin. `ContentTransfer` decides; this
+ * file gives it its view of the peers and the swarm, and emits the effects.
  */
 
 /** Plans what to request from peers, and what to fetch from the origin when that is due too. */
@@ -23,29 +23,29 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
   const { content } = transfer;
   open.planPeersAt = Number.POSITIVE_INFINITY;
   retrySnubbed(state, open);
-  if (open.origin) noteDownlinkDelay(state);
+  if (open.origin) updateDownlinkDelay(state);
   if (!withOrigin && transfer.complete) return;
-  if (!withOrigin && !peersHaveRoom(state)) return planWhenPaced(state, open);
+  if (!withOrigin && !peersHaveFreeSlots(state)) return planWhenPaced(state, open);
   const suppliers = suppliersOf(state, transfer);
   const plan = transfer.plan({
     now: state.now,
     self: state.self,
     suppliers,
     maxFetchers: OriginFetchers.size,
-    committee: withOrigin ? fetchersOf(state, transfer) : [],
+    fetchers: withOrigin ? fetchersOf(state, transfer) : [],
     hasOrigin: open.origin,
     originSpeed: state.originSpeed,
     otherContents: usedByOthers(state, content),
     withOrigin,
-    ...(withOrigin ? expectedPeers(state, transfer) : NO_EXPECTED_PEERS),
+    ...(withOrigin ? discoveryState(state, transfer) : NO_DISCOVERY),
   });
   if (withOrigin) {
     open.replanOrigin = false;
     open.originPlannedAt = state.now;
     open.planAt = plan.wakeAt;
   }
-  for (const fetch of plan.stop) state.effects.push({ type: "cancel-origin", fetch });
-  // If no suggestions come, we choose for ourselves after a while.
+  for (const fetch of plan.cancel) state.effects.push({ type: "cancel-origin", fetch });
+  // If no suggestions come, we pick for ourselves after `idleAfterMs`.
   const isIdle = plan.requests.length === 0 && !transfer.wants.isEmpty;
   if (isIdle && suppliers.some(({ serving, suggested }) => serving && suggested))
     open.planPeersAt = state.now + state.options.idleAfterMs;
@@ -67,25 +67,25 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
       reason,
     });
   }
-  for (const { want, error } of plan.lost) state.effects.push({ type: "want-failed", want, error });
-  if (plan.lost.length > 0) abandonUnwanted(state, transfer);
+  for (const { want, error } of plan.failed) state.effects.push({ type: "want-failed", want, error });
+  if (plan.failed.length > 0) abandonUnwanted(state, transfer);
 }
 
-/** Ranges from the origin arrive in bursts, and the peers' responses wait behind them for about this long. */
+/** Origin ranges arrive in bursts, and delay the peers' responses by about this long. */
 const BEHIND_ORIGIN_MS = 45;
 
-function noteDownlinkDelay({ contents, peers, now }: EngineState): void {
+function updateDownlinkDelay({ contents, peers, now }: EngineState): void {
   const isShared = [...contents.values()].some(({ transfer }) => transfer.origin.isInUse(now));
   for (const { pipeline } of peers.values()) pipeline.downlinkDelayMs = isShared ? BEHIND_ORIGIN_MS : 0;
 }
 
-/** Requests that only pacing holds back are planned as soon as it lets them out. */
+/** Replans as soon as pacing allows the next request. */
 function planWhenPaced({ peers, now }: EngineState, open: OpenContent): void {
   for (const { pipeline } of peers.values())
     open.planPeersAt = Math.min(open.planPeersAt, pipeline.pacedAt(now));
 }
 
-/** Where no origin helps and nothing is on its way, peers that were too slow once are the only hope. */
+/** If the origin cannot help and nothing is in flight, snubbed peers are the only source, so they are retried early. */
 function retrySnubbed(state: EngineState, { origin, transfer }: OpenContent): void {
   if (transfer.wants.size === 0 || transfer.pieces.anyPending) return;
   for (const peer of state.peers.values()) {
@@ -122,73 +122,72 @@ export function deliver(state: EngineState, { transfer }: OpenContent): void {
   }
 }
 
-/** The peers that share the origin's work, as far as we know. */
+/** The origin fetchers that take part in this content's origin assignment. */
 function fetchersOf(state: EngineState, { content, geometry, wants }: ContentTransfer): readonly PeerId[] {
-  // Viewers of a film are at different places of it: a member may not come to ours for an hour.
+  // VOD viewers are at different playback positions: an origin fetcher may not reach ours for an hour.
   if (!state.options.gossip || (wants.playing && !geometry.live)) return [];
   const members = state.roster.members(content, state.now);
-  // Viewers of a live stream are at the same place, but a few of them need no committee: the first one to fetch a
-  // segment tells the others.
+  // Live viewers are at the same position, but a few of them need no assignment: the first to fetch a segment
+  // advertises that in a `fetching` frame.
   return wants.playing && members.length < OriginFetchers.size ? [] : members;
 }
 
-const NO_EXPECTED_PEERS = {
-  expected: [],
+const NO_DISCOVERY = {
+  pendingPeers: [],
   isDiscovering: false,
   discoveryTimeoutAt: Number.POSITIVE_INFINITY,
 };
 
 /**
- * Peers of this content that are being dialled, or are connected and have not sent yet what they want; and whether
- * others may still turn up.
+ * The content's pending peers, which are being dialled or have not sent their interest yet, and whether discovery is
+ * still in progress.
  */
-export function expectedPeers(
+export function discoveryState(
   state: EngineState,
   { content, wants }: ContentTransfer,
-): Pick<PlanContext, "expected" | "isDiscovering" | "discoveryTimeoutAt"> {
-  const inVain = arePeersUnreachable(state, wants);
-  const expected = inVain ? [] : state.membership.dialling(content);
+): Pick<PlanContext, "pendingPeers" | "isDiscovering" | "discoveryTimeoutAt"> {
+  const isUnreachable = arePeersUnreachable(state, wants);
+  const pendingPeers = isUnreachable ? [] : state.membership.dialling(content);
   for (const peer of state.peers.values())
-    if (state.now < interestTimeoutAt(peer, content)) expected.push(peer.id);
-  // Peers that the tracker may yet bring would have to be dialled, too.
-  const mayBring = !inVain && state.now < state.announcer.timeoutAt(content);
+    if (state.now < interestTimeoutAt(peer, content)) pendingPeers.push(peer.id);
+  // Peers from a pending announce would have to be dialled too.
+  const isAnnouncing = !isUnreachable && state.now < state.announcer.timeoutAt(content);
   return {
-    expected,
-    isDiscovering: expected.length > 0 || mayBring,
-    discoveryTimeoutAt: state.trial.timeoutAt,
+    pendingPeers,
+    isDiscovering: pendingPeers.length > 0 || isAnnouncing,
+    discoveryTimeoutAt: state.probe.timeoutAt,
   };
 }
 
-/** How long the peer of a new connection may take to open a content and to send what it wants of it. */
+/** How long a newly connected peer may take to open a content and send its interest. */
 const INTEREST_TIMEOUT_MS = 1 * second;
 
-/** Until when the peer may yet send what it wants of this content; in the past once it has. */
+/** Until when the peer's interest in this content is waited for; 0 once it has arrived. */
 export function interestTimeoutAt(peer: Peer, content: ContentId): number {
-  // What it has is not enough: its share of the origin's work depends on what it wants.
+  // Its bitfield is not enough: origin assignment depends on what it wants.
   return peer.remote(content)?.interest ? 0 : peer.connectedAt + INTEREST_TIMEOUT_MS;
 }
 
-/** If connections come about at all, they do within this time, even on a very busy machine. */
+/** If connections can be made at all, they open within this time, even on a very busy machine. */
 const MIN_PLAYBACK_PROBE_MS = 5 * second;
 
 /**
- * A firewall may let no connection through. Files then wait no longer than for connections that succeed. A player's
- * wait costs nothing while its buffer is full, so only segments that it requests after a wait in vain do without
- * dialled peers.
+ * True if a firewall seems to block all connections. Files then wait no longer than a successful dial takes. Waiting
+ * costs a player nothing while its buffer is full, so only segments requested after a longer timeout skip discovery.
  */
-function arePeersUnreachable({ trial }: EngineState, { newest, playing }: Wants): boolean {
-  if (!newest || !playing) return trial.hasFailed;
+function arePeersUnreachable({ probe }: EngineState, { newest, playing }: Wants): boolean {
+  if (!newest || !playing) return probe.hasFailed;
   const { firstByteMs, discoveryTimeoutMs = firstByteMs } = newest.want.deadline;
-  return newest.since >= trial.since + Math.max(discoveryTimeoutMs, MIN_PLAYBACK_PROBE_MS);
+  return newest.since >= probe.since + Math.max(discoveryTimeoutMs, MIN_PLAYBACK_PROBE_MS);
 }
 
-function peersHaveRoom(state: EngineState): boolean {
+function peersHaveFreeSlots(state: EngineState): boolean {
   for (const { choked, pipeline } of state.peers.values())
-    if (!choked && pipeline.room(state.now) > 0) return true;
+    if (!choked && pipeline.freeSlots(state.now) > 0) return true;
   return false;
 }
 
-/** The connected peers that opened the content, as its transfer sees them. */
+/** The connected peers that have opened the content. */
 function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] {
   const suppliers: Supplier[] = [];
   const { now, options } = state;
@@ -202,11 +201,11 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
 
 class ConnectedSupplier implements Supplier {
   readonly serving: boolean;
-  readonly room: number;
+  readonly freeSlots: number;
   readonly #peer: Peer;
   readonly #remote: PeerContent;
   readonly #now: number;
-  /** What a peer gets from the origin counts if it made progress since then. */
+  /** A peer's origin request counts only if it has made progress since this time. */
   readonly #fetchingSince: number;
   #bytesPerSecond: number | undefined;
 
@@ -221,8 +220,8 @@ class ConnectedSupplier implements Supplier {
     this.#remote = remote;
     this.#now = now;
     this.#fetchingSince = now - parts.backupAfterMs;
-    this.serving = this.promising && !peer.choked && peer.handle(remote.content) !== undefined;
-    this.room = this.serving ? peer.pipeline.room(now) : 0;
+    this.serving = this.responsive && !peer.choked && peer.handle(remote.content) !== undefined;
+    this.freeSlots = this.serving ? peer.pipeline.freeSlots(now) : 0;
   }
 
   get peer(): PeerId {
@@ -233,7 +232,7 @@ class ConnectedSupplier implements Supplier {
     return this.#remote.have;
   }
 
-  get promising(): boolean {
+  get responsive(): boolean {
     return !this.#peer.pipeline.snubbed;
   }
 
@@ -264,7 +263,7 @@ class ConnectedSupplier implements Supplier {
     return fetching.runs.some((run) => inRun(run, piece));
   }
 
-  /** A peer that does not serve us would not pass on what it gets. A new one may not have got round to unchoking us. */
+  /** A peer that chokes us would not forward its pieces. A new one may not have unchoked us yet. */
   get #isReliable(): boolean {
     return this.serving || this.#now < this.#peer.connectedAt + INTEREST_TIMEOUT_MS;
   }

@@ -9,11 +9,11 @@ import { SuggestionPicker } from "../transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /*
- * A seeder that serves several peers suggests each piece to one of them, so that the piece leaves its uplink about once
- * and the peers get the rest from each other.
+ * Super-seeding: a seeder that serves several peers suggests each piece to one of them. It then uploads each piece
+ * about once, and the peers exchange the rest.
  */
 
-/** Suggests pieces of each content that we have all of, when that is due. Returns when to look again. */
+/** Suggests pieces of each complete content, if due. Returns when to run again. */
 export function suggestPieces(state: EngineState): number {
   let wakeAt = Number.POSITIVE_INFINITY;
   for (const open of state.contents.values()) {
@@ -28,7 +28,7 @@ export function suggestPieces(state: EngineState): number {
   return wakeAt;
 }
 
-/** When nobody has requested anything for this long, the uplink has capacity to spare. */
+/** After this long without a request, the uplink has spare capacity. */
 const SPARE_AFTER_MS = second / 2;
 
 function suggest(state: EngineState, { transfer, suggestions }: OpenContent): void {
@@ -37,45 +37,45 @@ function suggest(state: EngineState, { transfer, suggestions }: OpenContent): vo
   suggestions.doneAt = now;
   const served = [...state.peers.values()].filter((peer) => isServed(peer, transfer, now));
   if (served.length < 2 || [...state.peers.values()].some((peer) => peer.remote(content)?.have.complete)) {
-    // A single peer need not care which pieces it takes from us. And beside a complete peer no piece is new to
-    // the swarm: those that are not connected to that one would wait for suggestions in vain.
+    // A single peer needs no suggestions. And beside another seeder no piece is new to the swarm, so peers that are not
+    // connected to that one would wait for suggestions that never come.
     if (suggestions.picker) for (const peer of served) sendSuggestions(state, peer, transfer, []);
     suggestions.picker = undefined;
     suggestions.dueAt = Number.POSITIVE_INFINITY;
     return;
   }
   suggestions.picker ??= new SuggestionPicker(geometry.pieceCount, identityOf(state.self, content) >>> 0);
-  // Pieces that others wait for are not entrusted to peers that keep them to themselves.
+  // Pieces that others wait for do not go to peers that fail to forward them.
   const isTrusted = (peer: Peer) => !peer.freeRider && state.freeRiders.trusts(peer);
   const trusted = served.filter(isTrusted);
-  // What only they have is as new to the swarm as what nobody has.
-  const hoarded = [...state.peers.values()].flatMap((peer) =>
+  // A piece that only such peers have counts as unsent.
+  const unforwarded = [...state.peers.values()].flatMap((peer) =>
     trusted.length === 0 || isTrusted(peer) ? [] : (peer.remote(content)?.have ?? []),
   );
-  const audience = (trusted.length > 0 ? trusted : served).map((peer) => ({
+  const recipients = (trusted.length > 0 ? trusted : served).map((peer) => ({
     peer: peer.id,
     lacks: (piece: number) => peer.wants(content, piece, true),
   }));
-  const offers = suggestions.picker.offers(audience, {
-    room: roomForOffers(state, served, geometry.length(0)),
+  const picks = suggestions.picker.pick(recipients, {
+    budget: suggestionBudget(state, served, geometry.length(0)),
     availability: (piece) =>
-      hoarded.reduce((copies, have) => copies - Number(have.has(piece)), availability.of(piece)),
-    // Beside free riders fewer uplinks pass pieces on, so ours helps before it is idle. New pieces still come first.
+      unforwarded.reduce((copies, have) => copies - Number(have.has(piece)), availability.of(piece)),
+    // With free riders fewer uplinks forward pieces, so ours repeats them before it is idle. New pieces still go first.
     repeat: now >= state.requestedAt + SPARE_AFTER_MS || served.some(({ freeRider }) => freeRider),
-    offerMs: options.suggestionMs,
+    ttlMs: options.suggestionMs,
     now,
   });
   for (const peer of served) {
-    const pieces = offers.get(peer.id);
+    const pieces = picks.get(peer.id);
     if (pieces) sendSuggestions(state, peer, transfer, pieces);
   }
   suggestions.dueAt = now + Math.min(SPARE_AFTER_MS, options.suggestionMs);
 }
 
-/** A peer whose channel stays full for this long may be gone: even slow peers take a chunk in a few hundred ms. */
+/** A peer whose channel stays congested this long may be gone: even slow peers receive a chunk in a few hundred ms. */
 const GONE_AFTER_MS = second;
 
-/** True when we serve the peer, and it lacks a part of the content that it wants. */
+/** True if the peer is unchoked, and wants pieces of the content that it lacks. */
 function isServed(peer: Peer, { content, geometry }: ContentTransfer, now: number): boolean {
   const remote = peer.remote(content);
   // Others would wait for the pieces that are suggested to a peer that is gone.
@@ -84,23 +84,26 @@ function isServed(peer: Peer, { content, geometry }: ContentTransfer, now: numbe
   return geometry.fits(remote.have) && !remote.have.complete;
 }
 
-/** Pieces on offer at once to all peers together are never fewer, so that the uplink does not idle. */
-const LEAST_OFFERS = 3;
+/** The minimum of open suggestions to all peers together, so that the uplink does not idle. */
+const MIN_SUGGESTIONS = 3;
 
-/** How many pieces may be on offer: as many as the uplink carries in `offersMs`, less those that were requested. */
-function roomForOffers({ now, options, uplink }: EngineState, served: Peer[], pieceBytes: number): number {
+/**
+ * How many suggestions may be open: as many pieces as we can upload in `suggestAheadMs`, less those already requested.
+ */
+function suggestionBudget({ now, options, uplink }: EngineState, served: Peer[], pieceBytes: number): number {
   let bytesPerSecond = 0;
   let queuedBytes = 0;
   for (const peer of served) {
     bytesPerSecond += peer.sent.rate(now);
     queuedBytes += peer.uploads.waitingBytes;
   }
-  // From what it sends alone, a seeder would not learn that it could send more.
+  // Its current upload rate alone would never show a seeder that it could send more.
   const possible = Math.min(uplink.allowance, options.uplinkFreeBytesPerSecond);
   bytesPerSecond = Math.max(bytesPerSecond, possible);
   const flowing = Math.ceil((bytesPerSecond * options.suggestAheadMs) / second / pieceBytes);
   return (
-    Math.min(MAX_SUGGESTED_PIECES, Math.max(LEAST_OFFERS, flowing + 1)) - Math.floor(queuedBytes / pieceBytes)
+    Math.min(MAX_SUGGESTED_PIECES, Math.max(MIN_SUGGESTIONS, flowing + 1)) -
+    Math.floor(queuedBytes / pieceBytes)
   );
 }
 

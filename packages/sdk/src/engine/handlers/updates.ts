@@ -15,8 +15,8 @@ import { type EngineState, type OpenContent, planOriginNow, send } from "../stat
 import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /*
- * What connected peers know of each other in a content that both opened: which pieces each has (have), wants
- * (interested), and is getting from the origin (fetching).
+ * State updates between peers that have opened the same content: which pieces each has (`have`), wants (`interested`),
+ * and is fetching from the origin (`fetching`).
  */
 
 /** Sends what changed since the last updates to all peers that opened the content. */
@@ -41,8 +41,8 @@ function sendHavesAndInterest(state: EngineState, open: OpenContent): void {
   for (const peer of state.peers.values()) {
     const handle = peer.handle(content);
     if (handle === undefined) continue;
-    // A peer that has a piece need not know who else has it: in a busy swarm that is half of all haves. A seeder does
-    // need to know, because it gives rare pieces, and gives them to peers that pass them on.
+    // HAVE suppression: skip peers that have the piece, which halves the traffic in a busy swarm. Seeders still need
+    // them, to pick rare pieces and to see which peers forward them.
     const theirs = peer.remote(content)?.have;
     const isSpared = theirs && !theirs.complete && !state.options.sendHavesToHolders;
     const unknown = isSpared ? newPieces.filter((piece) => !theirs.has(piece)) : newPieces;
@@ -68,15 +68,15 @@ export function onHave(state: EngineState, peer: Peer, frame: HaveFrame): void {
     creditRelay(state, peer, remote.content, piece);
     if (remote.fetching) remote.fetching.at = state.now;
     state.suggestSoon = true;
-    // If somebody else is sending the piece already, one more peer that has it changes little.
+    // If the piece is already being downloaded, another holder changes little.
     if (!transfer || transfer.pieces.begun.has(piece)) continue;
-    // A peer that owes all that it may is asked for more when it answers.
-    if (open?.origin || peer.pipeline.size === 0 || peer.pipeline.room(state.now) > 0)
+    // A peer whose request window is full gets new requests when it responds.
+    if (open?.origin || peer.pipeline.size === 0 || peer.pipeline.freeSlots(state.now) > 0)
       state.replanSoon = true;
   }
 }
 
-/** Extends a peer's bitfield of a live content to this piece; the pieces that it thereby forgets count no more. */
+/** Extends a peer's live bitfield to this piece. Pieces that slide out no longer count towards availability. */
 function growBitfield({ have }: PeerContent, piece: number, transfer: ContentTransfer | undefined): void {
   const forgets = piece + 1 - have.first > MAX_LIVE_PIECES;
   if (forgets) transfer?.availability.changeAll(have, -1);
@@ -84,7 +84,7 @@ function growBitfield({ have }: PeerContent, piece: number, transfer: ContentTra
   if (forgets) transfer?.availability.changeAll(have, 1);
 }
 
-/** A peer has a piece that we gave to one other peer alone: the other one passed it on, and is no free rider. */
+/** A peer has a piece that we sent to only one other peer. That one must have forwarded it, so it gets the credit. */
 function creditRelay(state: EngineState, peer: Peer, content: ContentId, piece: number): void {
   const relay = state.relayed.announced(content, piece, peer.id);
   const giver = relay && state.peers.get(relay);
@@ -97,14 +97,14 @@ export function sendInterest(state: EngineState, peer: Peer, content: ContentId)
   const open = state.contents.get(content);
   if (handle === undefined || !open) return;
   const interest = open.transfer.wants.interest(MAX_INTEREST_RUNS / 2);
-  peer.wasAsked ||= interest.runs.length > 0;
+  peer.sentInterest ||= interest.runs.length > 0;
   send(state, peer.id, { type: "interested", handle, request: 0, ...interest });
 }
 
 export function onInterested(state: EngineState, peer: Peer, frame: InterestedFrame): void {
   const remote = peer.byHandle(frame.handle);
   const open = state.contents.get(remote.content);
-  // From now on it shares the origin's work with us.
+  // From now on it takes part in origin assignment.
   if (open && !remote.interest?.any) planOriginNow(open);
   remote.interest = new Interest(frame);
   state.suggestSoon = true;
@@ -113,10 +113,10 @@ export function onInterested(state: EngineState, peer: Peer, frame: InterestedFr
 }
 
 /*
- * Players ask for the same segment at almost the same time. The first one to fetch it from the origin sends `fetching`.
- * The others wait for it until the piece is due, or until it has made no progress for `backupAfterMs`. Taking turns by
- * rank is no use here: the first player would wait for the last. Files go by rank, but a peer may have begun a block
- * before the one on duty was connected, or wanted it.
+ * Players request the same segment at almost the same time. The first to fetch it from the origin sends `fetching`. The
+ * others wait until the piece is due, or until that peer has stalled for `backupAfterMs`. Assignment by rank would make
+ * the first player wait for the last. Files do go by rank, but a peer may start a block before the assigned peer is
+ * connected or interested.
  */
 
 export function sendFetching(state: EngineState, peer: Peer, open: OpenContent): void {
@@ -131,13 +131,13 @@ export function onFetching(state: EngineState, peer: Peer, { handle, runs }: Fet
 }
 
 /**
- * What we are getting from the origin. Runs stay in the list until the peers were sent that we have them, since in
- * between they would fetch them too.
+ * The runs that we are fetching from the origin. A run stays listed until its `have` is sent, or peers would fetch it
+ * in between.
  */
 function fetchingRuns({ transfer, sentFetching, newPieces }: OpenContent): readonly PieceRun[] {
   const { pieces, origin } = transfer;
   const settling = sentFetching.filter(
-    (run) => pieces.checking(run) || newPieces.some((piece) => inRun(run, piece)),
+    (run) => pieces.isVerifying(run) || newPieces.some((piece) => inRun(run, piece)),
   );
   return mergedRuns([...origin.active, ...settling]).slice(0, MAX_FETCHING_RUNS);
 }

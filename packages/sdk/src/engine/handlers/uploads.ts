@@ -10,8 +10,8 @@ import { strike } from "./connections.ts";
 import { onLost } from "./downloads.ts";
 
 /*
- * Uploads: a request waits in its peer's queue, is read from the store when its turn comes, and is sent. Which peers
- * may request anything is decided by choking them, at the end of this file.
+ * Uploads: a request waits in its peer's queue, is read from the store in its turn, and is sent. Choking, at the end of
+ * this file, decides which peers may request anything.
  */
 
 export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): void {
@@ -22,11 +22,11 @@ export function onRequest(state: EngineState, peer: Peer, frame: RequestFrame): 
   const request: UploadRequest = { content, at: state.now, ...frame };
   if (!open) return reject(state, peer, request, "not-had");
   const { geometry, pieces } = open.transfer;
-  // An honest peer may request pieces of a live content that we have forgotten, or do not know yet.
+  // An honest peer may request live pieces that we have evicted, or do not know yet.
   if (geometry.live && !geometry.has(frame.piece)) return reject(state, peer, request, "not-had");
   if (!geometry.has(frame.piece) || frame.offset + frame.length > geometry.length(frame.piece)) {
     reject(state, peer, request, "not-had");
-    return strike(state, peer, "requests past a piece's end");
+    return strike(state, peer, "requested bytes past the end of a piece");
   }
   if (peer.choking) return reject(state, peer, request, "choked");
   if (!pieces.have.has(frame.piece)) return reject(state, peer, request, "not-had");
@@ -40,10 +40,10 @@ function reject(state: EngineState, peer: Peer, request: UploadRequest, reason: 
   send(state, peer.id, { type: "reject", handle, request: request.request, reason });
 }
 
-/** Timers go off at whole multiples of this. */
+/** Timer resolution. */
 const TIMER_MS = 1;
 
-/** Reads the next requests from the store as far as the bucket has tokens. Returns when it has more. */
+/** Reads the next requests from the store while the token bucket allows. Returns when it allows more. */
 export function serveUploads(state: EngineState): number {
   const { now, options, waiting, bucket, uplink } = state;
   if (waiting.size === 0) return Number.POSITIVE_INFINITY;
@@ -64,14 +64,14 @@ export function serveUploads(state: EngineState): number {
       // This chokes all peers, in a step of its own.
       return now;
     }
-    const yieldsUntil = peer.aloof && !freeRider ? aloofWaitsUntil(state, peer) : 0;
+    const yieldsUntil = peer.nonReciprocating && !freeRider ? nonReciprocatingWaitsUntil(state, peer) : 0;
     if (yieldsUntil > now) return yieldsUntil;
     const waitMs = freeRider ? freeRiderWaitMs(state) : bucket.waitMs(bytes, now);
-    // Timers cannot wait for less, and a bucket that is full meanwhile loses tokens. The next upload pays for it.
+    // Timers cannot wait for less, and a full bucket would lose tokens meanwhile. The next upload pays off the debt.
     if (waitMs >= TIMER_MS) {
       if (!freeRider && uplink.allowance < options.uploadBytesPerSecond) uplink.limited();
       const at = Math.floor(now + waitMs);
-      // A contributor that requests something while a free rider waits does not have to wait as long.
+      // A contributor's request must not inherit a free rider's longer wait.
       if (!freeRider) state.serveAt = at;
       return at;
     }
@@ -90,30 +90,31 @@ export function serveUploads(state: EngineState): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** Rejects requests that have waited too long behind rarer pieces: other peers have theirs by now, and may be idle. */
+/** Load shedding: rejects requests that have waited too long behind rarer pieces. Idle peers may have them by now. */
 function shedOldRequests(state: EngineState): void {
   let waiting = 0;
   for (const peer of state.waiting) waiting += peer.uploads.waiting;
   if (waiting <= 2) return;
   const before = state.now - state.options.shedAfterMs;
-  // What we suggest, nobody else has.
+  // Nobody else has the pieces that we suggest.
   const isElsewhere = (content: ContentId) => !state.contents.get(content)?.suggestions.picker;
   for (const peer of state.waiting)
     for (const request of peer.uploads.shed(before, isElsewhere)) reject(state, peer, request, "busy");
 }
 
 /**
- * Contributors keep few requests waiting, so an empty queue does not show that they are done. An aloof peer waits until
- * none was served for a turn, or until its own turn has come.
+ * Contributors keep few requests queued, so an empty queue does not mean that they are done. A non-reciprocating peer
+ * waits until none was served for `uploadTurnMs`, or until it has waited that long itself.
  */
-function aloofWaitsUntil({ peers, options }: EngineState, aloof: Peer): number {
+function nonReciprocatingWaitsUntil({ peers, options }: EngineState, nonReciprocating: Peer): number {
   let servedAt = Number.NEGATIVE_INFINITY;
   for (const peer of peers.values())
-    if (!peer.aloof && !peer.freeRider && peer.sent.total > 0) servedAt = Math.max(servedAt, peer.lastReadAt);
-  return Math.min(servedAt, aloof.lastReadAt) + options.uploadTurnMs;
+    if (!peer.nonReciprocating && !peer.freeRider && peer.sent.total > 0)
+      servedAt = Math.max(servedAt, peer.lastReadAt);
+  return Math.min(servedAt, nonReciprocating.lastReadAt) + options.uploadTurnMs;
 }
 
-/** A contributor that was served less than this ago will soon request more, ms. */
+/** A contributor that was served within this time will soon request more. */
 const CONTRIBUTOR_PAUSE_MS = 1.5 * second;
 
 /**
@@ -128,7 +129,7 @@ function freeRiderWaitMs({ bucket, peers, uplink, now }: EngineState): number {
   return Math.max(bucket.waitMs(Number.POSITIVE_INFINITY, now), servedAt + CONTRIBUTOR_PAUSE_MS - now);
 }
 
-/** The store has read what a peer requested; without `data`, it no longer has the piece. */
+/** A store read for an upload has finished. Without `data`, the piece is gone. */
 export function onRead(
   state: EngineState,
   { read, data, queuedBytes }: Extract<Input, { type: "read" }>,
@@ -149,8 +150,8 @@ export function onRead(
     const bytes = data.byteLength;
     send(state, peer.id, { type: "chunk", handle, request: request.request, piece, offset, data });
     peer.sent.add(bytes, state.now);
-    const isOnly = hearsAllHaves(state, content) && state.relayed.sent(content, piece, peer.id);
-    // Nobody can pass on what no other peer wants, such as an earlier viewer's part of a video.
+    const isOnly = receivesAllHaves(state, content) && state.relayed.sent(content, piece, peer.id);
+    // Nobody can forward what no other peer wants, such as an earlier part of a video.
     if (isOnly && [...state.peers.values()].some((other) => other !== peer && other.wants(content, piece)))
       peer.exclusiveBytes += bytes;
     state.uplink.sent(bytes);
@@ -158,12 +159,14 @@ export function onRead(
   }
 }
 
-/** Peers do not tell us of pieces that we have, unless we have all. Without that nobody is seen to pass a piece on. */
-function hearsAllHaves({ contents, options }: EngineState, content: ContentId): boolean {
+/**
+ * Peers suppress `have` for pieces that we have, unless we are a seeder. Without those frames we cannot see forwarding.
+ */
+function receivesAllHaves({ contents, options }: EngineState, content: ContentId): boolean {
   return options.sendHavesToHolders || (contents.get(content)?.transfer.complete ?? false);
 }
 
-/** A peer's channel is full, or has room again. */
+/** A peer's channel is congested, or writable again. */
 export function onChannelChanged(
   state: EngineState,
   input: Extract<Input, { type: "congested" | "writable" }>,
@@ -173,7 +176,7 @@ export function onChannelChanged(
   if (peer) peer.congested = input.type === "congested";
 }
 
-/** Lets the pace of uploads follow the queue of all channels together, if that is known. */
+/** Adapts the upload rate to the total send queue, if that is known. */
 function adjustUploadRate(state: EngineState, queuedBytes: number | undefined): void {
   const { now, bucket, uplink } = state;
   const { uploadBytesPerSecond } = state.options;
@@ -184,7 +187,7 @@ function adjustUploadRate(state: EngineState, queuedBytes: number | undefined): 
   state.serveAt = 0;
 }
 
-/** Uploads were allowed or forbidden. Peers are sent which pieces they may request, or are choked. */
+/** Uploads were enabled or disabled. Peers are sent our pieces, or are choked. */
 export function allowUploads(state: EngineState, isAllowed: boolean): void {
   const allowed = isAllowed && state.uploadLeftBytes > 0;
   if (allowed && !state.uploadAllowed) {
@@ -194,10 +197,10 @@ export function allowUploads(state: EngineState, isAllowed: boolean): void {
   state.rechoke = true;
 }
 
-/** How often free riders are identified, and upload slots that nobody uses are given to others, ms. */
+/** How often free riders are identified, and unused upload slots are reassigned. */
 const FILL_EVERY_MS = 2 * second;
 
-/** Chooses which peers are served, when that is due. Returns when to choose again. */
+/** Chooses which peers to unchoke, if due. Returns when to run again. */
 export function rechoke(state: EngineState): number {
   const { now, options } = state;
   const isRound = now >= state.chokeAt;
@@ -209,31 +212,33 @@ export function rechoke(state: EngineState): number {
   }
   if (isFill || state.rechoke) {
     state.rechoke = false;
-    giveOutSlots(state, isRound);
+    assignSlots(state, isRound);
   }
-  // While any request waits, free riders have to be known, even if there are slots for all.
+  // While any request is queued, free riders must be known, even if there are slots for all.
   const again = state.waiting.size > 0 || state.peers.size > options.uploadSlots;
   return again ? Math.min(state.chokeAt, state.fillAt) : Number.POSITIVE_INFINITY;
 }
 
-/** In a round all slots are given out anew. Between rounds only free ones and those of aloof peers are. */
-function giveOutSlots(state: EngineState, isRound: boolean): void {
+/** A choke round reassigns all slots. Between rounds, only free ones and those of non-reciprocating peers change. */
+function assignSlots(state: EngineState, isRound: boolean): void {
   const { now, options } = state;
   const interestedPeers = [...state.peers.values()].filter((peer) => peer.interestedIn(state.contents));
   const interested = interestedPeers.map((peer) => ({
     peer: peer.id,
-    givesBytesPerSecond: peer.pipeline.meter.rate(now),
-    takesBytesPerSecond: peer.sent.rate(now),
+    downloadBytesPerSecond: peer.pipeline.meter.rate(now),
+    uploadBytesPerSecond: peer.sent.rate(now),
     connectedAt: peer.connectedAt,
     served: !peer.choking,
     newcomer: peer.sent.total < options.newcomerBytes,
     freeRider: peer.freeRider,
-    aloof: peer.aloof,
+    nonReciprocating: peer.nonReciprocating,
   }));
-  // A served peer that has all that we have requests nothing. It must not keep a slot from peers that would.
+  // An unchoked peer that has all our pieces requests nothing. It must not block a slot.
   const idle = interestedPeers.filter((peer) => isIdle(peer, now)).length;
   const slots = state.uploadAllowed ? options.uploadSlots + idle : 0;
-  const kept = isRound ? [] : interested.filter(({ served, aloof }) => served && !aloof).slice(0, slots);
+  const kept = isRound
+    ? []
+    : interested.filter(({ served, nonReciprocating }) => served && !nonReciprocating).slice(0, slots);
   const others = interested.filter((one) => !kept.includes(one));
   const chosen = new Set(state.choker.choose(others, slots - kept.length, now));
   for (const { peer } of kept) chosen.add(peer);
@@ -246,7 +251,7 @@ function giveOutSlots(state: EngineState, isRound: boolean): void {
   }
 }
 
-/** True when the peer has been served for a while, took nothing lately, and has no request waiting. */
+/** True if the peer has been unchoked for a while, but has no recent or queued request. */
 function isIdle({ choking, servedSince, sent, uploads }: Peer, now: number): boolean {
   if (choking || servedSince === undefined || now < servedSince + FILL_EVERY_MS) return false;
   return uploads.waiting + uploads.reading === 0 && sent.rate(now) === 0;
@@ -267,14 +272,14 @@ function identifyFreeRiders(state: EngineState): void {
   const seeding = [...state.contents.values()].every(({ transfer }) => transfer.complete);
   for (const peer of state.peers.values()) {
     const { pipeline, servedSince, sent } = peer;
-    // Once we need nothing, what the peer did when we last needed something still counts.
+    // Once we are seeding, the peer's earlier behaviour still counts.
     if (!seeding) peer.withholds = (peer.choked || pipeline.snubbed) && hasWhatWeNeed(state, peer);
-    // A single peer takes nobody's turn, and has nobody to pass pieces on to.
+    // A single peer delays nobody, and has nobody to forward pieces to.
     peer.freeRider =
       state.peers.size > 1 &&
       state.freeRiders.isFreeRider({
-        givenBytes: sent.total,
-        receivedBytes: pipeline.meter.total,
+        uploadedBytes: sent.total,
+        downloadedBytes: pipeline.meter.total,
         servedForMs: servedSince === undefined ? 0 : state.now - servedSince,
         withholds: peer.withholds,
         seeding,

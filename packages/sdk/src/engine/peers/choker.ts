@@ -1,7 +1,7 @@
 import type { PeerId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 
-/** Decides which interested peers are served. */
+/** Decides which interested peers are unchoked. */
 export interface Choker {
   choose(interested: readonly InterestedPeer[], slots: number, now: number): ReadonlySet<PeerId>;
 }
@@ -9,30 +9,30 @@ export interface Choker {
 /** An interested peer that may get an upload slot. */
 export interface InterestedPeer {
   readonly peer: PeerId;
-  /** What it delivers to us. */
-  readonly givesBytesPerSecond: number;
-  /** What we deliver to it. */
-  readonly takesBytesPerSecond: number;
+  /** Our download rate from it. */
+  readonly downloadBytesPerSecond: number;
+  /** Our upload rate to it. */
+  readonly uploadBytesPerSecond: number;
   readonly connectedAt: number;
-  /** It has a slot now. */
+  /** It is unchoked now. */
   readonly served: boolean;
   /** It has received next to nothing from us so far. */
   readonly newcomer: boolean;
-  /** It takes but does not give. */
+  /** It downloads but does not upload. */
   readonly freeRider: boolean;
-  /** It has not begun to serve us. */
-  readonly aloof: boolean;
+  /** It chokes us, and has never sent us data. */
+  readonly nonReciprocating: boolean;
 }
 
-/** A newcomer has nothing to give yet, so it is this many times more likely to get the optimistic slot (BEP 3). */
+/** A newcomer has nothing to upload yet, so it is this many times more likely to get the optimistic unchoke (BEP 3). */
 const NEWCOMER_WEIGHT = 3;
-/** A served peer keeps its slot until another gives this many times as much: each change interrupts uploads. */
+/** An unchoked peer keeps its slot until another uploads this many times as much: each change interrupts uploads. */
 const HYSTERESIS = 1.25;
 
 /**
- * Tit for tat (Cohen 2003, BEP 3): all slots but one go to the peers that give us most. The last slot is optimistic and
- * moves on, so that newcomers get their first pieces and we find better partners. A seeder gets nothing back, so it
- * ranks peers by how much they take. Free riders come last, and are served while there are free slots.
+ * Tit for tat (Cohen 2003, BEP 3): all slots but one go to the peers that upload most to us. The last is the rotating
+ * optimistic unchoke, which gives newcomers their first pieces and finds better partners. A seeder downloads nothing,
+ * so it ranks peers by its upload rate to them. Free riders come last, and are served while slots are free.
  */
 export class TitForTat implements Choker {
   readonly #optimisticEveryMs: number;
@@ -51,9 +51,9 @@ export class TitForTat implements Choker {
     const ranked = [...interested].sort(
       (a, b) =>
         Number(a.freeRider) - Number(b.freeRider) ||
-        Number(a.aloof) - Number(b.aloof) ||
-        b.givesBytesPerSecond * weight(b) - a.givesBytesPerSecond * weight(a) ||
-        b.takesBytesPerSecond - a.takesBytesPerSecond ||
+        Number(a.nonReciprocating) - Number(b.nonReciprocating) ||
+        b.downloadBytesPerSecond * weight(b) - a.downloadBytesPerSecond * weight(a) ||
+        b.uploadBytesPerSecond - a.uploadBytesPerSecond ||
         Number(b.served) - Number(a.served) ||
         a.connectedAt - b.connectedAt,
     );

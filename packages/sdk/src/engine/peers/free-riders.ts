@@ -1,40 +1,41 @@
 import type { ContentId, PeerId } from "../../base/ids.ts";
 
-/** Decides which peers take but do not give. */
+/** Decides which peers download but do not upload. */
 export interface FreeRiderPolicy {
-  isFreeRider(account: Account): boolean;
-  /** True when the peer may get pieces that no other peer has: it passed on most of those it got before, or got few. */
-  trusts(account: Pick<Account, "exclusiveBytes" | "forwardedBytes">): boolean;
+  isFreeRider(ledger: Ledger): boolean;
+  /** True if the peer may get pieces that no other peer has: it forwarded enough of the earlier ones, or got few. */
+  trusts(ledger: Pick<Ledger, "exclusiveBytes" | "forwardedBytes">): boolean;
 }
 
 /** What a peer and we have exchanged. */
-export interface Account {
-  readonly givenBytes: number;
-  readonly receivedBytes: number;
-  /** How long ago the peer was first served. */
+export interface Ledger {
+  readonly uploadedBytes: number;
+  readonly downloadedBytes: number;
+  /** Time since the peer was first unchoked. */
   readonly servedForMs: number;
   /** The peer has pieces that we need, or that we needed last, and chokes us or sends nothing. */
   readonly withholds: boolean;
-  /** We need nothing, so the peer cannot give us anything. */
+  /** We need nothing, so the peer cannot reciprocate. */
   readonly seeding: boolean;
-  /** Bytes that we sent to this peer alone, as far as we know, and how many of them other peers have received since. */
+  /** Bytes that we sent to only this peer, as far as we know, and how many of them other peers have received since. */
   readonly exclusiveBytes: number;
   readonly forwardedBytes: number;
 }
 
-/** A peer that returns this share of what it takes is no free rider: it may have a slow uplink and give all it can. */
-const LEAST_RETURN = 1 / 32;
-/** The share of entrusted bytes that a peer has to pass on. It is low because we see only some of that, and late. */
-const LEAST_PASSED_ON = 1 / 8;
-/** A peer may hold this many times a newcomer's allowance in bytes that it has not passed on yet. */
-const TRUST = 4;
-/** A seeder can judge only by what is passed on, so it waits for this many times the bytes. */
-const SEEDER_TIMES = 4;
+/** A peer that returns this share of its downloads is no free rider: it may just have a slow uplink. */
+const MIN_RETURN_SHARE = 1 / 32;
+/** The share of exclusive bytes that a peer must forward. It is low because we see only some forwarding, and late. */
+const MIN_FORWARDED_SHARE = 1 / 8;
+/** A peer may have this many times `newcomerBytes` that it has not forwarded yet. */
+const CREDIT_FACTOR = 4;
+/** A seeder can judge only by forwarding, so it waits for this many times `newcomerBytes`. */
+const SEEDER_FACTOR = 4;
 
 /**
- * Reciprocity with credit. A newcomer has nothing to give yet, so each peer has an allowance in bytes and time. Nobody
- * can give anything back to a seeder; it looks whether what it sent turns up at other peers, as in super-seeding (BEP
- * 16). The verdict can be wrong, so a free rider loses its turn and not its connection, and is cleared once it gives.
+ * Reciprocity with initial credit. A newcomer has nothing to upload yet, so each peer has an allowance of bytes and
+ * time. Nobody can upload to a seeder, so it checks whether its pieces appear at other peers, as in super-seeding (BEP
+ * 16). The classification can be wrong, so a free rider loses priority but not its connection, and is cleared once it
+ * uploads.
  */
 export class CreditThenReciprocity implements FreeRiderPolicy {
   readonly #bytes: number;
@@ -45,24 +46,26 @@ export class CreditThenReciprocity implements FreeRiderPolicy {
     this.#ms = options.newcomerMs;
   }
 
-  isFreeRider(account: Account): boolean {
-    const { givenBytes, receivedBytes, exclusiveBytes, forwardedBytes } = account;
-    if (givenBytes < this.#bytes || account.servedForMs < this.#ms) return false;
-    if (receivedBytes >= givenBytes * LEAST_RETURN) return false;
-    const passesOn = forwardedBytes > 0 && forwardedBytes >= exclusiveBytes * LEAST_PASSED_ON;
-    if (account.withholds || !account.seeding) return account.withholds && !(account.seeding && passesOn);
-    return exclusiveBytes >= SEEDER_TIMES * this.#bytes && forwardedBytes < exclusiveBytes * LEAST_PASSED_ON;
+  isFreeRider(ledger: Ledger): boolean {
+    const { uploadedBytes, downloadedBytes, exclusiveBytes, forwardedBytes } = ledger;
+    if (uploadedBytes < this.#bytes || ledger.servedForMs < this.#ms) return false;
+    if (downloadedBytes >= uploadedBytes * MIN_RETURN_SHARE) return false;
+    const forwards = forwardedBytes > 0 && forwardedBytes >= exclusiveBytes * MIN_FORWARDED_SHARE;
+    if (ledger.withholds || !ledger.seeding) return ledger.withholds && !(ledger.seeding && forwards);
+    return (
+      exclusiveBytes >= SEEDER_FACTOR * this.#bytes && forwardedBytes < exclusiveBytes * MIN_FORWARDED_SHARE
+    );
   }
 
-  trusts({ exclusiveBytes, forwardedBytes }: Pick<Account, "exclusiveBytes" | "forwardedBytes">): boolean {
-    return exclusiveBytes - TRUST * this.#bytes <= forwardedBytes / LEAST_PASSED_ON;
+  trusts({ exclusiveBytes, forwardedBytes }: Pick<Ledger, "exclusiveBytes" | "forwardedBytes">): boolean {
+    return exclusiveBytes - CREDIT_FACTOR * this.#bytes <= forwardedBytes / MIN_FORWARDED_SHARE;
   }
 }
 
 /**
- * Follows the pieces that we sent to one peer only. When another peer announces such a piece later, the first one must
- * have passed it on, directly or not, unless there is a source that we do not know of. So a peer that gives is never
- * accused, but one that does not may be spared.
+ * Tracks the pieces that we sent to only one peer. If another peer later has such a piece, the first must have
+ * forwarded it, unless there is a source that we do not know. So a contributor is never misjudged, but a free rider may
+ * be missed.
  */
 export class RelayedPieces {
   /** The only peer that was sent the piece; null: several were, or another peer had it. */
@@ -81,7 +84,7 @@ export class RelayedPieces {
     return only === undefined || only === peer;
   }
 
-  /** A peer announced the piece. Returns the peer that must have passed it on, once for each piece. */
+  /** A peer sent `have` for the piece. Returns the peer that must have forwarded it, once per piece. */
   announced(content: ContentId, piece: number, peer: PeerId): PeerId | undefined {
     const only = this.#only.get(content)?.get(piece);
     if (!only || only === peer) return undefined;

@@ -22,8 +22,8 @@ export class Peer {
   readonly sent = new RateMeter();
 
   /** The peer's hello frame has arrived. */
-  greeted = false;
-  /** The bits of its hello; see protocol/capabilities.ts. */
+  hasHello = false;
+  /** The capability bits of its hello; see protocol/capabilities.ts. */
   capabilities = 0;
   /** When the last frame arrived. */
   lastFrameAt: number;
@@ -32,24 +32,24 @@ export class Peer {
   /** Offences that may have been mistakes. */
   strikes = 0;
 
-  /** The peer does not serve us. */
+  /** The peer chokes us. */
   choked = true;
-  /** We do not serve the peer. */
+  /** We choke the peer. */
   choking = true;
-  /** When we first served the peer; undefined: never. */
+  /** When we first unchoked the peer; undefined if never. */
   servedSince: number | undefined;
   /** When something was last read for the peer, or when it began to wait. */
   lastReadAt = 0;
   /** The channel is above its high watermark: nothing is read for the peer until it drains. */
   congested = false;
 
-  /** We have told the peer that we want something. */
-  wasAsked = false;
-  /** The peer takes but does not give, as of the last choke round. */
+  /** We have sent the peer a non-empty interest. */
+  sentInterest = false;
+  /** The peer downloads but does not upload, as of the last choke round. */
   freeRider = false;
   /** The peer had pieces that we needed and did not send them, as of the last choke round in which we needed any. */
   withholds = false;
-  /** Bytes that we sent to this peer alone, and how many of them other peers have received since. */
+  /** Bytes that we sent to only this peer, and how many of them other peers have received since. */
   exclusiveBytes = 0;
   forwardedBytes = 0;
 
@@ -58,7 +58,7 @@ export class Peer {
   readonly #localHandles = new Map<ContentId, number>();
   readonly #remotes = new Map<number, PeerContent>();
   #nextHandle = 1;
-  /** What was looked up last, and nearly always is next: each plan looks up all peers. */
+  /** A cache of the last lookup, which is nearly always the next too: each plan looks up all peers. */
   #lastRemote: PeerContent | undefined;
   #lastContent: ContentId | undefined;
   #lastHandle: number | undefined;
@@ -72,9 +72,11 @@ export class Peer {
     this.uploads = new UploadQueue(options.maxQueuedUploads);
   }
 
-  /** The peer was asked, chokes us, and has never sent anything. A newcomer has free slots, and unchokes at once. */
-  get aloof(): boolean {
-    return this.choked && this.wasAsked && this.pipeline.meter.total === 0;
+  /**
+   * The peer chokes us although we are interested, and has never sent data. An honest newcomer unchokes immediately.
+   */
+  get nonReciprocating(): boolean {
+    return this.choked && this.sentInterest && this.pipeline.meter.total === 0;
   }
 
   /** Assigns our handle for a content on this connection. */
@@ -151,8 +153,8 @@ export class Peer {
     throw violation("unknown handle");
   }
 
-  /** How many pieces of a content the peer is known to have. We hear only of those that it had before us. */
-  lead(content: ContentId): number {
+  /** How many pieces of a content the peer is known to have. It reports only those that it got before us. */
+  piecesAhead(content: ContentId): number {
     return this.remote(content)?.have.count ?? 0;
   }
 
@@ -176,9 +178,9 @@ export interface PeerContent {
   readonly have: Bitfield;
   /** Undefined until the peer has sent it, which it does right after `open`. */
   interest: Interest | undefined;
-  /** What the peer is fetching from the origin, and when it last reported that or received a part of it. */
+  /** The peer's origin requests, and when it last reported them or progress on them. */
   fetching: { readonly runs: readonly PieceRun[]; at: number } | undefined;
-  /** The pieces that the peer prefers to send us; undefined when it has no preference. */
+  /** The pieces that the peer suggests; undefined if it is not super-seeding. */
   suggested: Set<number> | undefined;
 }
 

@@ -21,15 +21,15 @@ interface Flight {
   readonly deliveredSince: number;
 }
 
-/** A snub lasts this many times `snubAfterMs`, unless the peer delivers before … */
+/** A snub lasts this many times `snubAfterMs`, unless the peer delivers first. */
 const SNUB_PAUSES = 10;
-/** … or this share of it, where there is no other source. */
+/** Without another source, a snub lasts only this share of `snubAfterMs`. */
 const SHORT_PAUSE_SHARE = 1 / 6;
-/** A slow peer is not a dead one: it may take this many times its usual time between two answers … */
+/** A slow peer is not dead: it may take this many times its usual gap between responses. */
 const SNUB_GAPS = 3;
-/** … but no longer than this many times `snubAfterMs`. */
+/** The upper limit of that, as a multiple of `snubAfterMs`. */
 const SNUB_STRETCH = 4;
-/** Cancelled requests that are remembered, because their answers may already be on the way. */
+/** How many cancelled requests are remembered, because their responses may already be in flight. */
 const WITHDRAWN_LIMIT = 512;
 
 /** The requests in flight to one peer: which they are, how many more there may be, and whether the peer still responds. */
@@ -40,15 +40,15 @@ export class RequestPipeline {
   readonly #window: RequestWindow;
   readonly #requests = new Map<number, Flight>();
   readonly #withdrawn = new Map<number, Flight>();
-  /** The length of all `#requests`. */
-  #owedBytes = 0;
+  /** The total length of `#requests`. */
+  #pendingBytes = 0;
   /** The most requests that the peer queues for us, as far as its `busy` rejections show. */
   #queueLimit: number;
   #pausedUntil = 0;
-  #answeredAt = 0;
+  #respondedAt = 0;
   /** When the chunk that came last was requested, or the first one after a pause. */
   #deliveredSince = 0;
-  /** Time between two answers, smoothed. */
+  /** Smoothed time between two responses. */
   #gapMs = 0;
   /** When the current snub ends; undefined: the peer is not snubbed. */
   #reviveAt: number | undefined;
@@ -76,25 +76,25 @@ export class RequestPipeline {
   }
 
   /** How many more chunks may be requested now; none during a snub. */
-  room(now: number): number {
+  freeSlots(now: number): number {
     if (this.snubbed || now < this.#pausedUntil) return 0;
-    return Math.min(this.#windowRoom, Math.ceil(this.#window.pacedBytes(now) / this.chunkBytes));
+    return Math.min(this.#windowSlots, Math.ceil(this.#window.pacedBytes(now) / this.chunkBytes));
   }
 
-  /** When there is room again without a response; `Infinity` unless pacing alone holds requests back now. */
+  /** When pacing allows the next request; `Infinity` unless pacing is the only limit now. */
   pacedAt(now: number): number {
-    const isPaced = !this.snubbed && this.#windowRoom > 0 && this.#window.pacedBytes(now) <= 0;
+    const isPaced = !this.snubbed && this.#windowSlots > 0 && this.#window.pacedBytes(now) <= 0;
     return isPaced ? this.#window.pacedAt : Number.POSITIVE_INFINITY;
   }
 
   /** So much of the window is free that the peer will run out of requests unless it gets more now. */
   get isRunningDry(): boolean {
-    return this.size <= 1 || this.#window.bytes - this.#owedBytes >= this.#window.slackBytes / 2;
+    return this.size <= 1 || this.#window.bytes - this.#pendingBytes >= this.#window.slackBytes / 2;
   }
 
-  /** How long the peer is expected to take for this many bytes after those that it owes. */
+  /** The expected time for the peer to send this many bytes after its pending requests. */
   deliveryMs(bytes: number, now: number): number {
-    return this.#window.deliveryMs(this.#owedBytes + bytes, now);
+    return this.#window.deliveryMs(this.#pendingBytes + bytes, now);
   }
 
   setStripes(stripes: number): void {
@@ -102,24 +102,24 @@ export class RequestPipeline {
   }
 
   add(request: number, chunk: RequestedChunk): void {
-    if (this.#requests.size === 0) [this.#answeredAt, this.#deliveredSince] = [chunk.at, chunk.at];
+    if (this.#requests.size === 0) [this.#respondedAt, this.#deliveredSince] = [chunk.at, chunk.at];
     this.#requests.set(request, {
       chunk,
       deliveredBytes: this.meter.total,
       deliveredSince: this.#deliveredSince,
     });
-    this.#owedBytes += chunk.length;
+    this.#pendingBytes += chunk.length;
     this.#window.requested(chunk.length, chunk.at);
   }
 
-  /** True while the request is neither answered nor cancelled. */
-  owes(request: number): boolean {
+  /** True while the request has no response and is not cancelled. */
+  isPending(request: number): boolean {
     return this.#requests.has(request);
   }
 
   /** A chunk arrived. Returns what was requested, even if it was cancelled since; undefined for an unknown request. */
   delivered(request: number, bytes: number, now: number): RequestedChunk | undefined {
-    const flight = this.#answered(request, now);
+    const flight = this.#complete(request, now);
     if (!flight) return undefined;
     this.meter.add(bytes, now);
     const deliveredBytes = this.meter.total - flight.deliveredBytes;
@@ -137,7 +137,7 @@ export class RequestPipeline {
 
   /** The peer rejected a request. Returns the same as `delivered`. */
   refused(request: number, now: number): RequestedChunk | undefined {
-    return this.#answered(request, now)?.chunk;
+    return this.#complete(request, now)?.chunk;
   }
 
   /** The peer rejected a request because its queue is full with what is in flight now. */
@@ -152,7 +152,7 @@ export class RequestPipeline {
     for (const [request, flight] of this.#requests) {
       if (!chosen(flight.chunk)) continue;
       requests.push(request);
-      this.#owedBytes -= flight.chunk.length;
+      this.#pendingBytes -= flight.chunk.length;
       this.#withdrawn.set(request, flight);
     }
     for (const request of requests) this.#requests.delete(request);
@@ -167,28 +167,28 @@ export class RequestPipeline {
     return this.#reviveAt !== undefined;
   }
 
-  /** When the peer is to be snubbed unless it answers before, or when its snub ends. */
+  /** When the peer is snubbed unless it responds first, or when its snub ends. */
   get wakeAt(): number {
     if (this.#reviveAt !== undefined) return this.#reviveAt;
     if (this.#requests.size === 0) return Number.POSITIVE_INFINITY;
     const { snubAfterMs } = this.#options;
     return (
-      this.#answeredAt + Math.min(SNUB_STRETCH * snubAfterMs, Math.max(snubAfterMs, SNUB_GAPS * this.#gapMs))
+      this.#respondedAt + Math.min(SNUB_STRETCH * snubAfterMs, Math.max(snubAfterMs, SNUB_GAPS * this.#gapMs))
     );
   }
 
-  /** Requests nothing more from the peer until it delivers after all, or the snub ends. */
+  /** Stops requesting from the peer until it delivers a chunk or the snub ends. */
   snub(now: number): void {
     this.#reviveAt = now + SNUB_PAUSES * this.#options.snubAfterMs;
   }
 
-  /** Nobody else can send what the peer has, so nothing is gained by leaving it alone for long. */
+  /** For when no other source has the peer's pieces, so that a long snub gains nothing. */
   shortenSnub(now: number): void {
     if (this.#reviveAt !== undefined)
       this.#reviveAt = Math.min(this.#reviveAt, now + SHORT_PAUSE_SHARE * this.#options.snubAfterMs);
   }
 
-  /** Ends the snub when its time is over; true when that is now. */
+  /** Ends an expired snub; true if it did. */
   revive(now: number): boolean {
     if (this.#reviveAt === undefined || now < this.#reviveAt) return false;
     this.#reviveAt = undefined;
@@ -196,8 +196,8 @@ export class RequestPipeline {
   }
 
   /**
-   * A peer that had been completely silent sends again, so it was unable to answer, not unwilling. True when that ends
-   * a snub, which it does once until the peer delivers.
+   * A completely silent peer is sending again, so it was unable to respond rather than unwilling. True if that ends a
+   * snub, which happens only once until the peer delivers.
    */
   forgive(): boolean {
     if (this.#reviveAt === undefined || !this.#mayForgive) return false;
@@ -206,23 +206,23 @@ export class RequestPipeline {
     return true;
   }
 
-  /** This machine has slept: the silence meanwhile does not count. */
+  /** The machine has slept, so the time since the last response does not count. */
   woke(now: number): void {
-    this.#answeredAt = now;
+    this.#respondedAt = now;
   }
 
-  get #windowRoom(): number {
-    const free = Math.ceil((this.#window.bytes - this.#owedBytes) / this.chunkBytes);
+  get #windowSlots(): number {
+    const free = Math.ceil((this.#window.bytes - this.#pendingBytes) / this.chunkBytes);
     return Math.min(free, Math.floor(this.#queueLimit) - this.#requests.size);
   }
 
-  #answered(request: number, now: number): Flight | undefined {
+  #complete(request: number, now: number): Flight | undefined {
     const flight = this.#requests.get(request) ?? this.#withdrawn.get(request);
     if (!flight) return undefined;
-    if (this.#requests.delete(request)) this.#owedBytes -= flight.chunk.length;
+    if (this.#requests.delete(request)) this.#pendingBytes -= flight.chunk.length;
     this.#withdrawn.delete(request);
-    this.#gapMs += (now - this.#answeredAt - this.#gapMs) / 2;
-    this.#answeredAt = now;
+    this.#gapMs += (now - this.#respondedAt - this.#gapMs) / 2;
+    this.#respondedAt = now;
     return flight;
   }
 }

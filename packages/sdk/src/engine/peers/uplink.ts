@@ -10,70 +10,74 @@ interface UplinkOptions {
 }
 
 /*
- * An epoch is the time from one verdict to the next. Without a queue, a verdict needs SAMPLES and EPOCH_MS, or
- * LONG_EPOCH_MS; in slow start START_EPOCH_MS.
+ * An epoch is the time between two updates of the estimate. Without a queue, an update needs SAMPLES and EPOCH_MS, or
+ * LONG_EPOCH_MS; in slow start, START_EPOCH_MS.
  */
 const SAMPLES = 4;
 const EPOCH_MS = second / 4;
 const START_EPOCH_MS = second / 50;
 const LONG_EPOCH_MS = 2 * second;
-/** With a queue it comes sooner, but a rate can only be measured from this many drained bytes. */
+/** With a queue the update comes sooner, but a rate can be measured only from this many drained bytes. */
 const CONGESTED_EPOCH_MS = second / 20;
 const MEASURABLE_BYTES = 128 * KIB;
 
 /**
- * The uplink is full when the queue takes longer than this to drain; the bounds are most of a chunk, and a few chunks.
+ * The uplink is full if the queue takes longer than this to drain. The bounds are most of a chunk, and a few chunks.
  */
 const QUEUE_MS = second / 10;
-const LEAST_QUEUE_BYTES = 48 * KIB;
-const MOST_QUEUE_BYTES = 256 * KIB;
+const MIN_QUEUE_BYTES = 48 * KIB;
+const MAX_QUEUE_BYTES = 256 * KIB;
 /** With its header, and a few small frames. */
 const ONE_CHUNK_BYTES = CHUNK_BYTES + 2 * KIB;
 /** The queue is measured from its lowest level in this many epochs. */
 const FLOOR_EPOCHS = 4;
 
 /**
- * In slow start the connections themselves may be starting slowly. The uplink is not full yet while it drains this
- * share of what was tried, and this many times as much as at the last verdict.
+ * In slow start the connections may be in their own slow start. The uplink is not full yet while it drains this share
+ * of the tried rate, and `GAIN` times as much as at the last update.
  */
-const PROMISING = 0.25;
+const MIN_DRAINED_SHARE = 0.25;
 const GAIN = 1.25;
 /** The estimate grows by PROBE in the first epoch without a queue, and by half as much again in each that follows. */
 const PROBE = 0.01;
 const PROBE_GROWTH = 1.5;
-const MOST_PROBE = 1;
-/** Uploads also wait while a queue drains, which shows no need for more: no probe goes beyond this many times what drained. */
-const MOST_OVER_MEASURED = 5;
-/** After a verdict that rests on little, growth continues as if after this many epochs without a queue. */
+const MAX_PROBE = 1;
+/**
+ * Uploads also wait while a queue drains, which shows no demand. So no probe exceeds this many times the drain rate.
+ */
+const MAX_OVER_MEASURED = 5;
+/** After a decrease on weak evidence, growth resumes as if after this many epochs without a queue. */
 const RECOVERY_EPOCHS = 8;
-/** Its epochs need fewer samples: at a wrongly low rate each takes a second. */
+/** Recovery epochs need fewer samples: at a wrongly low rate, each sample takes a second. */
 const RECOVERY_SAMPLES = 2;
-/** The cause of one bad epoch may be a peer, so the estimate never falls below this share at once. */
-const LEAST_KEPT = 0.7;
-const LEAST_BYTES_PER_SECOND = 32 * KIB;
+/** One bad epoch may be a peer's fault, so one decrease keeps at least this share of the estimate. */
+const MIN_KEPT_SHARE = 0.7;
+const MIN_BYTES_PER_SECOND = 32 * KIB;
 
 /** A page whose timers fire this late is busy. */
 const LATE_MS = 30;
 /** The share of the measured lateness that is kept from one epoch to the next. */
-const LATE_FADES = 0.8;
+const LATENESS_DECAY = 0.8;
 
 /**
- * Estimates what the uplink carries from how fast the channels drain, and how much of it uploads may take. They must
- * not fill it, or everything else that the visitor does waits behind them.
+ * Estimates the uplink's bandwidth from how fast the send buffers drain, and paces uploads below it. A full uplink
+ * would cause bufferbloat for all the visitor's other traffic.
  *
- * We see the queue itself, so its length stands for the delay that LEDBAT measures (RFC 6817). A slow start ends when a
- * queue grows. From then on uploads take a share of what drained meanwhile, and probe upwards while no queue grows, as
- * BBR does (Cardwell et al. 2016). A peer that is slow to receive holds a queue too, but a constant one, so only what
- * exceeds the recent minimum counts. A busy page sees its queues late: they may have drained and filled again since.
- * There a queue counts only if it was never shorter for a whole epoch, as in CoDel (RFC 8289). So does a single chunk
- * anywhere, because a channel reports it until a moment after its last byte has left.
+ * We see the queue itself, so its length stands for the delay that LEDBAT measures (RFC 6817). Slow start ends when a
+ * queue builds up. From then on uploads use a share of the drain rate, and probe upwards while there is no queue, as
+ * BBR does (Cardwell et al. 2016). A slow receiver has a queue too, but a constant one, so only the excess over the
+ * recent minimum counts.
+ *
+ * A busy page sees its queues late: they may have drained and refilled since. There, a queue counts only if it persists
+ * for a whole epoch, as in CoDel (RFC 8289). The same holds for a single chunk on any page, because a channel reports
+ * it until just after its last byte has left.
  */
 export class UplinkEstimate {
   readonly #options: UplinkOptions;
   #starting = true;
-  /** What the uplink carries; in slow start, what it is being tried with. Bytes per second. */
+  /** The estimated bandwidth; in slow start, the rate being tried. Bytes per second. */
   #capacity: number;
-  /** What all channels held at the last sample, and what they were given since, bytes. */
+  /** The total send queue at the last sample, and the bytes added since. */
   #queuedBytes = 0;
   #sentBytes = 0;
   /** When this epoch began. */
@@ -83,14 +87,14 @@ export class UplinkEstimate {
   /** The shortest queue of this epoch, with the one at its start and without. */
   #floor = 0;
   #lowest = Number.POSITIVE_INFINITY;
-  /** `#floor` of the last epochs, and the least one of all. */
+  /** `#floor` of the last epochs, and its all-time minimum. */
   readonly #floors: number[] = [];
-  #leastFloor = Number.POSITIVE_INFINITY;
+  #minFloor = Number.POSITIVE_INFINITY;
   /** More would have been sent in this epoch, had it been allowed. */
   #limited = false;
   /** No epoch was without a queue since slow start ended. */
   #isFirstQueue = true;
-  /** Epochs without a queue in a row. */
+  /** Consecutive epochs without a queue. */
   #cleanEpochs = 0;
   /** What drained in the last epoch with a queue, bytes per second. */
   #congestedRate = 0;
@@ -102,9 +106,9 @@ export class UplinkEstimate {
     this.#capacity = options.uplinkStartBytesPerSecond;
   }
 
-  /** What uploads may use, bytes per second; `Infinity` when it is so fast that the channels' own limits are enough. */
+  /** The upload rate limit in bytes per second; `Infinity` if the uplink is so fast that backpressure is enough. */
   get allowance(): number {
-    if (this.#isFree) return Number.POSITIVE_INFINITY;
+    if (this.#isUnpaced) return Number.POSITIVE_INFINITY;
     return this.#starting ? this.#capacity : this.#capacity * this.#options.uplinkShare;
   }
 
@@ -123,9 +127,7 @@ export class UplinkEstimate {
     this.#sentBytes += bytes;
   }
 
-  /**
-   * All channels together hold this many bytes. Returns how many of them have to drain before anything else is sent.
-   */
+  /** Samples the total send queue. Returns how many bytes must drain before anything else is sent. */
   queued(bytes: number, now: number): number {
     this.#drainedBytes += Math.max(0, this.#queuedBytes + this.#sentBytes - bytes);
     // Small chunks must not shorten the epochs: a queue that grows slowly would then pass for a constant one.
@@ -138,17 +140,20 @@ export class UplinkEstimate {
     this.#lowest = Math.min(this.#lowest, bytes);
     const busy = this.#lateMs > LATE_MS;
     // Slow start is over before a peer can turn out to be slow, so any queue in it is of our making: all epochs count.
-    const floor = Math.min(this.#floor, this.#starting ? this.#leastFloor : Math.min(...this.#floors));
+    const floor = Math.min(this.#floor, this.#starting ? this.#minFloor : Math.min(...this.#floors));
     const mustLast = busy || (!this.#starting && bytes - floor <= ONE_CHUNK_BYTES);
     const above = (mustLast ? this.#lowest : bytes) - floor;
     const limit = Math.min(
-      this.#starting ? MOST_QUEUE_BYTES / 2 : MOST_QUEUE_BYTES,
-      Math.max(LEAST_QUEUE_BYTES, (this.#capacity * QUEUE_MS) / second),
+      this.#starting ? MAX_QUEUE_BYTES / 2 : MAX_QUEUE_BYTES,
+      Math.max(MIN_QUEUE_BYTES, (this.#capacity * QUEUE_MS) / second),
     );
     if (above > limit) {
-      if (elapsedMs < this.#verdictMs(busy) || (this.#drainedBytes < MEASURABLE_BYTES && elapsedMs < second))
-        return this.#starting && !this.#isFree ? above : 0;
-      // No uplink is that slow: the peer that it was sent to is gone.
+      if (
+        elapsedMs < this.#congestedAfterMs(busy) ||
+        (this.#drainedBytes < MEASURABLE_BYTES && elapsedMs < second)
+      )
+        return this.#starting && !this.#isUnpaced ? above : 0;
+      // No uplink is that slow, so the receiver is gone.
       return this.#drainedBytes === 0 ? this.#startEpoch(now) : this.#congested(above, elapsedMs, now);
     }
     const samples = this.#cleanEpochs >= RECOVERY_EPOCHS ? RECOVERY_SAMPLES : SAMPLES;
@@ -162,43 +167,41 @@ export class UplinkEstimate {
     return this.#startEpoch(now);
   }
 
-  get #isFree(): boolean {
+  get #isUnpaced(): boolean {
     return this.#capacity >= this.#options.uplinkFreeBytesPerSecond;
   }
 
   /** How long a queue has to last before the uplink counts as full. */
-  #verdictMs(busy: boolean): number {
+  #congestedAfterMs(busy: boolean): number {
     // Even on a fast uplink, connections pause for a second or more after lost packets.
-    if (this.#isFree) return LONG_EPOCH_MS;
+    if (this.#isUnpaced) return LONG_EPOCH_MS;
     return busy ? EPOCH_MS : CONGESTED_EPOCH_MS;
   }
 
   #congested(above: number, elapsedMs: number, now: number): number {
     const measured = (this.#drainedBytes * second) / elapsedMs;
-    const gained = measured > GAIN * this.#congestedRate && measured > PROMISING * this.#capacity;
+    const gained = measured > GAIN * this.#congestedRate && measured > MIN_DRAINED_SHARE * this.#capacity;
     this.#congestedRate = measured;
-    const fell = measured < LEAST_KEPT * this.#capacity;
+    const fell = measured < MIN_KEPT_SHARE * this.#capacity;
     if (this.#starting && gained) return this.#startEpoch(now);
     this.#capacity = Math.max(
-      LEAST_BYTES_PER_SECOND,
+      MIN_BYTES_PER_SECOND,
       measured,
-      this.#starting || this.#isFree ? 0 : this.#capacity * LEAST_KEPT,
+      this.#starting || this.#isUnpaced ? 0 : this.#capacity * MIN_KEPT_SHARE,
     );
-    // The first queue says little, and one slow peer may cause a deep fall: recover in large steps from both.
+    // The first queue is weak evidence, and one slow peer may cause a deep drop. Recover quickly from both.
     this.#cleanEpochs = this.#isFirstQueue || fell ? RECOVERY_EPOCHS : 0;
     this.#starting = false;
     this.#startEpoch(now);
     // A chunk counts until its last byte has left, so half of one is gone already. And a wrong measurement must not stop
     // uploads for longer than it takes to make a better one.
-    return this.#isFree ? 0 : Math.max(0, Math.min(above - CHUNK_BYTES / 2, this.#capacity));
+    return this.#isUnpaced ? 0 : Math.max(0, Math.min(above - CHUNK_BYTES / 2, this.#capacity));
   }
 
   #probe(measured: number): void {
-    const step = this.#starting
-      ? MOST_PROBE
-      : Math.min(MOST_PROBE, PROBE * PROBE_GROWTH ** this.#cleanEpochs);
+    const step = this.#starting ? MAX_PROBE : Math.min(MAX_PROBE, PROBE * PROBE_GROWTH ** this.#cleanEpochs);
     const capacity = this.#capacity;
-    this.#capacity = Math.min(capacity * (1 + step), Math.max(capacity, MOST_OVER_MEASURED * measured));
+    this.#capacity = Math.min(capacity * (1 + step), Math.max(capacity, MAX_OVER_MEASURED * measured));
     this.#cleanEpochs++;
   }
 
@@ -206,10 +209,10 @@ export class UplinkEstimate {
   #startEpoch(now: number): number {
     this.#floors.push(this.#floor);
     if (this.#floors.length > FLOOR_EPOCHS) this.#floors.shift();
-    this.#leastFloor = Math.min(this.#leastFloor, this.#floor);
+    this.#minFloor = Math.min(this.#minFloor, this.#floor);
     this.#floor = this.#queuedBytes;
     this.#lowest = Number.POSITIVE_INFINITY;
-    this.#lateMs *= LATE_FADES;
+    this.#lateMs *= LATENESS_DECAY;
     this.#epochAt = now;
     this.#drainedBytes = 0;
     this.#samples = 0;

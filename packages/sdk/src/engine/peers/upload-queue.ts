@@ -69,8 +69,8 @@ export class UploadQueue {
   }
 
   /**
-   * Moves the rarest piece to the front and returns how many peers have it; undefined when nothing waits. A piece that
-   * was started stays in front, because the peer can pass on only whole ones.
+   * Moves the rarest piece to the front, and returns how many peers have it; undefined if the queue is empty. A started
+   * piece stays in front, because the peer can forward only whole pieces.
    */
   rarest(availability: Availability): number | undefined {
     const [front] = this.#pieces;
@@ -127,7 +127,7 @@ export class UploadQueue {
     return old;
   }
 
-  /** Removes all requests for a content. They need no answer: the peer is notified that the content is closed. */
+  /** Removes all requests for a content. They need no response, because the peer is sent `close`. */
   drop(content: ContentId): void {
     this.#keep((waiting) => waiting.content !== content);
     for (const [request, reading] of this.#reading) {
@@ -168,20 +168,20 @@ export interface ServedPeer {
   readonly uploads: UploadQueue;
   /** The channel is above its high watermark. */
   readonly congested: boolean;
-  /** The peer takes but does not give. */
+  /** The peer downloads but does not upload. */
   readonly freeRider: boolean;
-  /** The peer has not begun to serve us. */
-  readonly aloof: boolean;
+  /** The peer chokes us, and has never sent us data. */
+  readonly nonReciprocating: boolean;
   /** When something was last read for the peer, or when it began to wait. */
   readonly lastReadAt: number;
   /** How many pieces of a content the peer had before us. */
-  lead(content: ContentId): number;
+  piecesAhead(content: ContentId): number;
 }
 
 /**
- * Contributors come first; free riders get what no contributor waits for. Among contributors those that are behind go
- * first, because their uplinks have least to pass on, and the rarest piece, because most others lack it; equals take
- * turns. A peer that has waited for `uploadTurnMs` goes before all of them, or it would take us for dead.
+ * Contributors come first, and free riders get only spare capacity. Among contributors, those furthest behind go first,
+ * because they have the fewest pieces to forward; then the rarest piece; then round-robin. A peer that has waited for
+ * `uploadTurnMs` precedes them all, or it would snub us.
  */
 export class ContributorsFirst implements UploadScheduler {
   readonly #readsPerPeer: number;
@@ -206,7 +206,8 @@ export class ContributorsFirst implements UploadScheduler {
       contributorsWait ||= !one.freeRider;
       if (one.congested || one.uploads.reading >= this.#readsPerPeer) continue;
       if (contributorsWait && one.freeRider) continue;
-      const overdue = now - one.lastReadAt >= this.#turnMs * (one.aloof ? ALOOF_TURNS : 1);
+      const overdue =
+        now - one.lastReadAt >= this.#turnMs * (one.nonReciprocating ? NON_RECIPROCATING_TURNS : 1);
       const rank = overdue ? -1 : rankOf(one, availability);
       const sooner = best && (rank - bestRank || one.lastReadAt - best.lastReadAt) < 0;
       if (best && one.freeRider === best.freeRider && !sooner) continue;
@@ -220,16 +221,16 @@ export class ContributorsFirst implements UploadScheduler {
   }
 }
 
-/** An aloof peer comes after all other contributors. Its turn comes this many times later, before it would snub us. */
-const ALOOF_RANK = 1e9;
-const ALOOF_TURNS = 4;
-/** Each piece that a peer had before us weighs as much as this many more copies of the piece that it requested. */
-const LEAD_WEIGHT = 3;
+/** A non-reciprocating peer ranks last among contributors. It may wait this many turns, just short of snubbing us. */
+const NON_RECIPROCATING_RANK = 1e9;
+const NON_RECIPROCATING_TURNS = 4;
+/** In the rank, being one piece ahead of us counts like this many more replicas of the requested piece. */
+const AHEAD_WEIGHT = 3;
 
 /** The peer of lowest rank is served first. Moves its rarest piece to the front. */
 function rankOf(peer: ServedPeer, availability: Availability): number {
   const copies = peer.uploads.rarest(availability) ?? 0;
   const { front } = peer.uploads;
-  const lead = front ? peer.lead(front.content) : 0;
-  return (peer.aloof ? ALOOF_RANK : 0) + copies + LEAD_WEIGHT * lead;
+  const piecesAhead = front ? peer.piecesAhead(front.content) : 0;
+  return (peer.nonReciprocating ? NON_RECIPROCATING_RANK : 0) + copies + AHEAD_WEIGHT * piecesAhead;
 }

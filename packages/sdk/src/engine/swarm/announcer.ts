@@ -8,16 +8,16 @@ interface AnnounceTimes {
   dueAt: number;
   /** When it was last announced. */
   doneAt: number;
-  /** The same, while the tracker has not answered. */
-  askedAt: number | undefined;
+  /** The same, while the response is pending. */
+  pendingSince: number | undefined;
 }
 
-/** The shortest interval that a tracker can ask for. */
+/** The shortest interval that a tracker can set. */
 const SHORTEST_INTERVAL_MS = 5 * second;
-/** An announce without an answer is repeated after this time. */
-const UNANSWERED_MS = 60 * second;
+/** An announce without a response is retried after this time. */
+const RETRY_MS = 60 * second;
 
-/** Decides when to announce each content, and whether the tracker may still bring peers for it. */
+/** Schedules each content's announces, and keeps the discovery timeout for the tracker's response. */
 export class Announcer {
   readonly #timeoutMs: number;
   readonly #announcements = new Map<ContentId, AnnounceTimes>();
@@ -33,25 +33,29 @@ export class Announcer {
     if (tracker.state === "connecting") this.#connectTimeoutAt = now + tracker.timeoutMs;
     if (tracker.state === "reached") this.#connectTimeoutAt = now + this.#timeoutMs;
     if (tracker.state !== "up") return;
-    // The tracker's client repeats the announces that were made while it was disconnected: they are sent only now.
+    // The tracker client resends the announces made while it was disconnected, so their timeouts start now.
     for (const announcement of this.#announcements.values()) {
-      if (announcement.askedAt !== undefined) announcement.askedAt = now;
+      if (announcement.pendingSince !== undefined) announcement.pendingSince = now;
     }
   }
 
   add(content: ContentId, now: number): void {
-    this.#announcements.set(content, { dueAt: now, doneAt: Number.NEGATIVE_INFINITY, askedAt: undefined });
+    this.#announcements.set(content, {
+      dueAt: now,
+      doneAt: Number.NEGATIVE_INFINITY,
+      pendingSince: undefined,
+    });
   }
 
   remove(content: ContentId): void {
     this.#announcements.delete(content);
   }
 
-  /** Announces at `at` if the next announce is later, but no sooner than `leastMs` after the last one. */
-  hurry(content: ContentId, at: number, leastMs = 0): void {
+  /** Moves the next announce forward to `at`, but no sooner than `minIntervalMs` after the last one. */
+  announceBy(content: ContentId, at: number, minIntervalMs = 0): void {
     const announcement = this.#announcements.get(content);
     if (announcement) {
-      announcement.dueAt = Math.min(announcement.dueAt, Math.max(at, announcement.doneAt + leastMs));
+      announcement.dueAt = Math.min(announcement.dueAt, Math.max(at, announcement.doneAt + minIntervalMs));
     }
   }
 
@@ -61,26 +65,26 @@ export class Announcer {
     for (const [content, announcement] of this.#announcements) {
       if (announcement.dueAt > now) continue;
       due.push(content);
-      announcement.dueAt = now + UNANSWERED_MS;
-      announcement.askedAt = now;
+      announcement.dueAt = now + RETRY_MS;
+      announcement.pendingSince = now;
       announcement.doneAt = now;
     }
     return due;
   }
 
-  answered(content: ContentId, intervalMs: number, now: number): void {
+  onResponse(content: ContentId, intervalMs: number, now: number): void {
     const announcement = this.#announcements.get(content);
     if (!announcement) return;
-    announcement.askedAt = undefined;
+    announcement.pendingSince = undefined;
     announcement.dueAt = now + Math.max(SHORTEST_INTERVAL_MS, intervalMs);
   }
 
-  /** Until when the tracker may bring peers for this content; in the past when nothing is expected from it. */
+  /** Until when the tracker may list peers for this content; in the past if no response is pending. */
   timeoutAt(content: ContentId): number {
     if (this.#state === "down") return 0;
     if (this.#state !== "up") return this.#connectTimeoutAt;
-    const askedAt = this.#announcements.get(content)?.askedAt;
-    return askedAt === undefined ? 0 : askedAt + this.#timeoutMs;
+    const pendingSince = this.#announcements.get(content)?.pendingSince;
+    return pendingSince === undefined ? 0 : pendingSince + this.#timeoutMs;
   }
 
   get wakeAt(): number {

@@ -1,33 +1,28 @@
 import { second } from "../../base/time.ts";
 
-/** A page that is still open answers an offer within this time, even on a busy machine. */
-const ANSWER_MS = 1 * second;
+/** An open page answers an SDP offer within this time, even on a busy machine. */
+const ANSWER_TIMEOUT_MS = 1 * second;
 /**
- * After the answer, connecting takes about 2.5 times as long as the answer took: an answer is two round trips by way of
- * the signaling server; ICE, DTLS and SCTP take five with the peer itself.
+ * Connecting takes about 2.5 times as long as the SDP answer did. The answer is two round trips through the signaling
+ * server; ICE, DTLS and SCTP take five with the peer itself.
  */
 const CONNECT_PER_ANSWER = 3;
-const MOST_CONNECT_MS = 1 * second;
+const MAX_CONNECT_MS = 1 * second;
 
 /**
- * Finds out whether connections can be made at all. Behind a strict firewall dials stay in progress until they time
- * out. Files must not wait for them longer than a successful dial takes.
+ * Finds out whether any peer connection can be made. Behind a strict firewall, dials hang until `dialTimeoutMs`. Files
+ * must not wait for them longer than a successful dial takes.
  */
 export class ConnectivityProbe {
-  /**
-   * Since when peers have been dialled without any connection; `Infinity`: none is being dialled, or one is connected.
-   */
+  /** When dialling started without any connection; `Infinity` while nothing is dialled or a peer is connected. */
   since = Number.POSITIVE_INFINITY;
-  /**
-   * Until when files wait for the peers being dialled. For as long again, we fetch our own share from the origin before
-   * theirs.
-   */
+  /** The discovery timeout for dialled peers. For as long again after it, we fetch our own blocks before theirs. */
   timeoutAt = Number.POSITIVE_INFINITY;
   #isAnswered = false;
   #hasFailed: boolean;
   readonly #minConnectTimeoutMs: number;
 
-  /** `hasFailed`: an earlier engine in this browser could not connect to anybody, and nobody has connected since. */
+  /** `hasFailed`: an earlier page in this browser reached no peer, and none has since. */
   constructor({
     hasFailed,
     minConnectTimeoutMs,
@@ -37,12 +32,12 @@ export class ConnectivityProbe {
     if (hasFailed) this.since = Number.NEGATIVE_INFINITY;
   }
 
-  /** No connection can be made, as far as we know: peers that are being dialled no longer count. */
+  /** True if peers seem unreachable, so that dialled peers are not waited for. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
 
-  /** When the trial will fail; `Infinity` when it has failed already or none is under way. */
+  /** When the probe will fail; `Infinity` if it has failed already or is not running. */
   get wakeAt(): number {
     return this.#hasFailed || this.since === Number.POSITIVE_INFINITY
       ? Number.POSITIVE_INFINITY
@@ -52,15 +47,15 @@ export class ConnectivityProbe {
   dialled(now: number): void {
     if (this.since <= now) return;
     this.since = now;
-    this.timeoutAt = now + ANSWER_MS;
+    this.timeoutAt = now + ANSWER_TIMEOUT_MS;
   }
 
-  /** A dialled peer has answered, so it exists. Only the connection itself is still missing. */
+  /** A dialled peer sent its SDP answer, so only the connection itself is missing. */
   answered(now: number): void {
     if (this.#isAnswered || this.#hasFailed || this.since > now) return;
     this.#isAnswered = true;
     const connectMs = CONNECT_PER_ANSWER * (now - this.since);
-    this.timeoutAt = now + Math.max(this.#minConnectTimeoutMs, Math.min(MOST_CONNECT_MS, connectMs));
+    this.timeoutAt = now + Math.max(this.#minConnectTimeoutMs, Math.min(MAX_CONNECT_MS, connectMs));
   }
 
   /** A connection was made, or all dialled peers declined. */
@@ -71,10 +66,10 @@ export class ConnectivityProbe {
     this.#hasFailed = false;
   }
 
-  /** True once, when the trial fails. `underWay`: a peer is being dialled. */
-  fails(now: number, underWay: boolean): boolean {
+  /** True once, when the probe fails. `inFlight`: a dial is in progress. */
+  fails(now: number, inFlight: boolean): boolean {
     if (this.#hasFailed) return false;
-    if (!underWay) this.reset();
+    if (!inFlight) this.reset();
     this.#hasFailed = now >= this.wakeAt;
     return this.#hasFailed;
   }

@@ -3,37 +3,37 @@ import type { Candidate } from "../io.ts";
 
 /** The connections of the first round. Each further round doubles them. */
 const FIRST_CONNECTIONS = 2;
-/** The last ones are for a peer that was refused by all that it knew. */
+/** The last rounds are for a peer that all its candidates refused. */
 const ROUNDS = 5;
-/** A round lasts this many times as long as the first connection took, but no longer than `MOST_ROUND_MS`. */
+/** A round lasts this many times the first connection's setup time, up to `MAX_ROUND_MS`. */
 const ROUND_PER_DIAL = 8;
-const MOST_ROUND_MS = second / 2;
-/** With this many complete peers in an answer the swarm is not new. */
+const MAX_ROUND_MS = second / 2;
+/** With this many seeders in a response, the swarm is established and needs no ramp. */
 const SETTLED_SEEDERS = 2;
 
 /**
- * Spreads a newcomer's dials over a few rounds, each with a fresh answer of the tracker. If all of a crowd dial their
- * whole target at once, the first fill each other's places, and the later ones find only those who came just before
- * them: the swarm becomes a long chain of cliques, and each piece has to pass all of them.
+ * Ramps up a newcomer's dials over a few rounds, each with a new announce. If everyone in a flash crowd dialled its
+ * whole target immediately, early arrivals would fill each other's slots, and later ones would find only their
+ * predecessors. The swarm would become a long chain of cliques, and each piece would have to cross all of them.
  */
 export class DialRamp {
-  /** The most connections that are dialled for the content now. */
+  /** The current limit on connections dialled for the content. */
   limit = Number.POSITIVE_INFINITY;
   /** When the round ends. */
   wakeAt = Number.POSITIVE_INFINITY;
-  /** How many peers the last announce asked for. */
-  asked = 0;
+  /** How many peers the last announce requested. */
+  wantedPeers = 0;
   #round = 0;
   #startedAt = 0;
-  #roundMs = MOST_ROUND_MS;
-  /** The tracker knows more peers than it named. */
+  #roundMs = MAX_ROUND_MS;
+  /** The tracker knows more peers than it listed. */
   #isCrowd = false;
-  /** The next round begins with the tracker's answer. */
-  #isAsking = true;
+  /** The next round starts with the tracker's response. */
+  #isAnnouncing = true;
 
-  answered(candidates: readonly Candidate[], now: number): void {
-    if (!this.#isAsking) return;
-    this.#isCrowd = candidates.length >= this.asked;
+  onResponse(candidates: readonly Candidate[], now: number): void {
+    if (!this.#isAnnouncing) return;
+    this.#isCrowd = candidates.length >= this.wantedPeers;
     if (this.#round === 0) this.#startedAt = now;
     if (candidates.filter(({ complete }) => complete).length >= SETTLED_SEEDERS) this.#end();
     else this.#nextRound(now);
@@ -45,26 +45,26 @@ export class DialRamp {
     this.wakeAt = Math.min(this.wakeAt, this.#startedAt + this.#roundMs);
   }
 
-  /** Ends the round. True when the tracker is to be asked for the next one. `lacks`: the target is not reached. */
+  /** Ends the round. True if the next one needs an announce. `lacks`: the target is not reached. */
   endRound(lacks: boolean, now: number): boolean {
-    if (!lacks || !this.#isCrowd || this.#isAsking || this.#round >= ROUNDS) {
+    if (!lacks || !this.#isCrowd || this.#isAnnouncing || this.#round >= ROUNDS) {
       this.#end();
       return false;
     }
-    this.#isAsking = true;
-    // Without an answer the peers that are known have to do.
-    this.wakeAt = now + MOST_ROUND_MS;
+    this.#isAnnouncing = true;
+    // Without a response, the known candidates must do.
+    this.wakeAt = now + MAX_ROUND_MS;
     return true;
   }
 
   #nextRound(now: number): void {
-    this.#isAsking = false;
+    this.#isAnnouncing = false;
     this.limit = FIRST_CONNECTIONS << this.#round++;
     this.wakeAt = now + this.#roundMs;
   }
 
   #end(): void {
-    this.#isAsking = false;
+    this.#isAnnouncing = false;
     this.limit = Number.POSITIVE_INFINITY;
     this.wakeAt = Number.POSITIVE_INFINITY;
   }

@@ -6,21 +6,21 @@ import type { ExchangedPeer, PeersFrame } from "../../protocol/frames/peers.ts";
 import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
 import type { EngineOptions } from "../options.ts";
 
-/** The least time between two connections that are given up for newcomers, so that nobody can replace all of them. */
-const DISPLACE_EVERY_MS = 2 * second;
+/** The minimum interval between two evictions, so that an attacker cannot replace all our connections. */
+const EVICT_EVERY_MS = 2 * second;
 
-/** When to send gossip to the neighbours, and how much each of them may send. It never sends anything itself. */
+/** The schedule of outgoing gossip, and the rate limits of incoming gossip. It never sends anything itself. */
 export class Gossip {
   readonly #options: EngineOptions;
   readonly #neighbours = new Map<PeerId, GossipPeer>();
-  #displacedAt = Number.NEGATIVE_INFINITY;
+  #evictedAt = Number.NEGATIVE_INFINITY;
   /** When the next `peers` frame may be due. */
   exchangeAt = Number.POSITIVE_INFINITY;
   /** When the whole roster is sent next. */
   rosterAt = 0;
-  /** When new members of the roster are sent next, and when they or the whole roster were sent last. */
-  promptAt = Number.POSITIVE_INFINITY;
-  promptedAt = Number.NEGATIVE_INFINITY;
+  /** When new roster members are next sent, and when they or the whole roster were last sent. */
+  deltaAt = Number.POSITIVE_INFINITY;
+  deltaSentAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: EngineOptions) {
     this.#options = options;
@@ -37,18 +37,18 @@ export class Gossip {
     return this.#neighbours.get(peer)?.degree ?? 0;
   }
 
-  mayIntroduce(peer: PeerId, bytes: number, now: number): Verdict {
+  mayIntroduce(peer: PeerId, bytes: number, now: number): RateLimitResult {
     return this.of(peer, now).mayIntroduce(bytes, now);
   }
 
-  /** True when a connection may be given up for a newcomer now. */
-  mayDisplace(now: number): boolean {
-    if (now < this.#displacedAt + DISPLACE_EVERY_MS) return false;
-    this.#displacedAt = now;
+  /** True if a connection may be evicted for a newcomer now. */
+  mayEvict(now: number): boolean {
+    if (now < this.#evictedAt + EVICT_EVERY_MS) return false;
+    this.#evictedAt = now;
     return true;
   }
 
-  /** A neighbour opened a content: it gets the list of peers at once. */
+  /** A neighbour opened a content, so its peer exchange is due immediately. */
   opened(): void {
     this.exchangeAt = Number.NEGATIVE_INFINITY;
   }
@@ -58,13 +58,13 @@ export class Gossip {
   }
 }
 
-/** Whether a message is within its limit. What exceeds it is ignored, and only a flood is an offence. */
-type Verdict = "yes" | "no" | "flood";
+/** Whether a message is within its rate limit. Excess is ignored, and only a flood is an offence. */
+type RateLimitResult = "yes" | "no" | "flood";
 
 /** A peer with this many connections has enough, so further ones are not counted. */
 const MAX_DEGREE = 50;
 
-/** What a neighbour and we have sent each other about the peers of one content. */
+/** The peer exchange state of one neighbour and one content. */
 interface Exchange {
   /** The peers that we sent, and whether each was complete. */
   readonly sent: Map<PeerId, boolean>;
@@ -74,7 +74,7 @@ interface Exchange {
   readonly limit: TokenBucket;
 }
 
-/** One neighbour: what we sent it, and how much it may still send. */
+/** One neighbour: what we sent it, and its rate limits. */
 class GossipPeer {
   readonly #everyMs: number;
   readonly #exchanges = new Map<ContentId, Exchange>();
@@ -85,7 +85,7 @@ class GossipPeer {
 
   constructor(options: { readonly exchangeEveryMs: number }, now: number) {
     this.#everyMs = options.exchangeEveryMs;
-    // A dial takes about a dozen messages of 200 bytes and an offer of 2,000; a newcomer makes six dials at once.
+    // A dial takes about a dozen messages of 200 bytes and an offer of 2,000. A newcomer makes six dials concurrently.
     this.#messages = limiter(200, second / 20, now);
     this.#bytes = limiter(256 * KIB, second / (16 * KIB), now);
     this.#rosters = limiter(20, second / 4, now);
@@ -98,11 +98,11 @@ class GossipPeer {
     return most;
   }
 
-  mayIntroduce(bytes: number, now: number): Verdict {
+  mayIntroduce(bytes: number, now: number): RateLimitResult {
     return tryTake(this.#messages, 1, now) && tryTake(this.#bytes, bytes, now) ? "yes" : this.#excess(now);
   }
 
-  mayRoster(now: number): Verdict {
+  mayRoster(now: number): RateLimitResult {
     return tryTake(this.#rosters, 1, now) ? "yes" : this.#excess(now);
   }
 
@@ -144,7 +144,7 @@ class GossipPeer {
   #exchange(content: ContentId, now: number): Exchange {
     let exchange = this.#exchanges.get(content);
     if (!exchange) {
-      // Two at once may arrive after congestion. The clocks of honest peers differ by less than a fifth.
+      // Two may arrive together after congestion. The clocks of honest peers differ by less than a fifth.
       const limit = limiter(2, Math.min(this.#everyMs, minute) * 0.8, now);
       exchange = { sent: new Map(), sentAt: Number.NEGATIVE_INFINITY, others: new Set(), limit };
       this.#exchanges.set(content, exchange);
@@ -152,7 +152,7 @@ class GossipPeer {
     return exchange;
   }
 
-  #excess(now: number): Verdict {
+  #excess(now: number): RateLimitResult {
     return tryTake(this.#floods, 1, now) ? "no" : "flood";
   }
 }

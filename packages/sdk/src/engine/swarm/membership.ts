@@ -5,15 +5,15 @@ import type { Candidate } from "../io.ts";
 import type { EngineOptions } from "../options.ts";
 import type { OfferClaims } from "../signals.ts";
 
-/** A connection that is being made. */
+/** A connection attempt in progress. */
 interface Dial {
   readonly since: number;
   readonly content: ContentId;
   /** We made the offer, not the peer. */
   readonly ours: boolean;
-  /** It has one of the slots for near peers. */
+  /** It uses one of the slots for nearby peers. */
   readonly near: boolean;
-  /** The neighbour that introduces us; undefined: the tracker, or not known yet. */
+  /** The neighbour that relays its signaling; undefined for the tracker, or if not known yet. */
   via: PeerId | undefined;
 }
 
@@ -21,30 +21,30 @@ interface Dial {
 interface OfferSource extends OfferClaims {
   readonly peer: PeerId;
   readonly content: ContentId;
-  /** The neighbour that relayed the offer; undefined: the tracker did. */
+  /** The neighbour that relayed the offer; undefined for the tracker. */
   readonly via?: PeerId | undefined;
 }
 
-/** The share of the allowed connections that is reserved for newcomers and near peers: two of twelve. */
-const GUEST_SHARE = 1 / 6;
+/** The share of connection slots that is reserved for newcomers and nearby peers: two of twelve. */
+const RESERVED_SHARE = 1 / 6;
 /** A peer with fewer connections than this is a newcomer. */
 const NEWCOMER_DEGREE = 2;
 
 /**
- * Near peers are preferred for this share of the connections: three of eight that are dialled, four of twelve in all.
- * With more, each network would become a clique, and one whose hosts cannot reach each other would hold up all dials.
+ * Nearby peers are preferred for this share of the connections: three of the eight dialled, and four of all twelve.
+ * With more, each network would become a clique, and one whose hosts cannot reach each other would block all dials.
  */
 const NEAR_SHARE = 1 / 3;
 
-/** Candidates of a content for each connection allowed (HyParView: 6). */
+/** Candidates kept per content for each connection slot (HyParView: 6). */
 const PASSIVE_PER_ACTIVE = 6;
 
-/** The first pause after a working connection was lost. */
-const REGAIN_MS = 1 * second;
+/** The first backoff after a working connection was lost. */
+const FIRST_BACKOFF_MS = 1 * second;
 
 /**
- * Decides which peers to connect to: the active view of HyParView and, for each content, the passive one. Keeps
- * candidates, dials in progress, back-offs and bans. It never sends anything.
+ * Peer selection: HyParView's active view and, for each content, its passive view. Keeps candidates, dials in progress,
+ * backoffs and bans. It never sends anything.
  */
 export class Membership {
   readonly bans = new BanList();
@@ -53,12 +53,12 @@ export class Membership {
   readonly #random: Random;
   readonly #candidates = new Map<ContentId, PassiveView>();
   readonly #dials = new Map<PeerId, Dial>();
-  /** Each connected peer, with the dial that it came by. */
+  /** Each connected peer, with the dial that connected it. */
   readonly #connected = new Map<PeerId, Dial | undefined>();
-  readonly #backOffs = new BanList();
-  /** How long to leave a peer alone after its next failure, ms, if that is less than `redialAfterMs`. */
-  readonly #pauses = new Map<PeerId, number>();
-  /** The tracker can introduce us. That is assumed until it reports its state. */
+  readonly #backoffs = new BanList();
+  /** Each peer's backoff after its next failure, if shorter than `redialAfterMs`. */
+  readonly #nextBackoffMs = new Map<PeerId, number>();
+  /** The tracker can relay signaling. Assumed until it reports its state. */
   #trackerUp = true;
   /** Contents without a peer to dial, and when there may be one again. */
   readonly #nobodyUntil = new Map<ContentId, number>();
@@ -70,7 +70,7 @@ export class Membership {
   }
 
   /** Connections and dials together. */
-  get engaged(): number {
+  get usedSlots(): number {
     return this.#connected.size + this.#dials.size;
   }
 
@@ -79,7 +79,7 @@ export class Membership {
     this.#nobodyUntil.clear();
   }
 
-  /** The tracker handed out these candidates or, with `via`, that neighbour is connected to them. */
+  /** Adds candidates from the tracker or, with `via`, from that neighbour's peer exchange. */
   learn(content: ContentId, candidates: readonly Candidate[], via?: PeerId): void {
     const limit = PASSIVE_PER_ACTIVE * this.#options.maxConnections;
     const known = this.#candidates.get(content) ?? new PassiveView(limit, this.#random);
@@ -98,19 +98,19 @@ export class Membership {
   }
 
   /**
-   * Chooses candidates to dial, up to `target` connections: some near ones first, then complete ones. Chance decides
-   * among equals, not the tracker's order, or all would dial the same few. They count as being dialled.
+   * Starts dials, up to `target` connections: some nearby candidates first, then seeders. Ties are random, because in
+   * the tracker's order all peers would dial the same few.
    */
   dial(content: ContentId, now: number, target = this.#options.targetConnections): PeerId[] {
-    const room = Math.min(target - this.engaged, this.#options.maxDials - this.#dials.size);
-    if (room <= 0 || now < (this.#nobodyUntil.get(content) ?? 0)) return [];
+    const freeSlots = Math.min(target - this.usedSlots, this.#options.maxDials - this.#dials.size);
+    if (freeSlots <= 0 || now < (this.#nobodyUntil.get(content) ?? 0)) return [];
     const able = [...(this.#candidates.get(content)?.values() ?? [])].filter((known) =>
       this.#reachable(known, now),
     );
-    if (able.length === 0) this.#nobodyUntil.set(content, this.#nextBackOffEnd(content, now));
+    if (able.length === 0) this.#nobodyUntil.set(content, this.#nextBackoffEnd(content, now));
     const byWorth = shuffle(able, this.#random).sort((a, b) => Number(b.complete) - Number(a.complete));
-    const near = byWorth.filter((known) => known.near).slice(0, this.#nearRoom(target));
-    const chosen = [...new Set([...near, ...byWorth])].slice(0, room);
+    const near = byWorth.filter((known) => known.near).slice(0, this.#freeNearSlots(target));
+    const chosen = [...new Set([...near, ...byWorth])].slice(0, freeSlots);
     return chosen.map((known) => {
       this.#dials.set(known.peer, {
         since: now,
@@ -123,7 +123,7 @@ export class Membership {
     });
   }
 
-  /** The connection or dial is preferred for its nearness: it is not given up for another. */
+  /** True if the connection or dial has a slot for nearby peers, and is therefore never evicted. */
   isNear(peer: PeerId): boolean {
     return (this.#dials.get(peer) ?? this.#connected.get(peer))?.near ?? false;
   }
@@ -136,32 +136,32 @@ export class Membership {
     );
   }
 
-  /** The neighbour that can introduce us to a peer; undefined: the tracker is to do it, `nobody`: nobody can. */
-  introducer(content: ContentId, peer: PeerId): PeerId | "nobody" | undefined {
+  /** The neighbour that can relay signaling to a peer. Undefined: use the tracker. `nobody`: there is no route. */
+  signalingRelay(content: ContentId, peer: PeerId): PeerId | "nobody" | undefined {
     const known = this.#candidates.get(content)?.get(peer);
     const via = this.#connectedVia(known);
     if (this.#trackerUp && (known?.tracked !== false || !via)) return undefined;
     return via ?? "nobody";
   }
 
-  /** Notes who introduces us in a dial of ours. */
+  /** Records the relay of one of our dials. */
   dialsVia(peer: PeerId, via: PeerId | undefined): void {
     const dial = this.#dials.get(peer);
     if (dial?.ours) dial.via = via;
   }
 
-  /** A peer offers a connection. `yes`: take it; `full`: take it only if another connection is given up for it. */
+  /** Decides on a peer's offer. `full`: accept it only if another connection is evicted. */
   offered(offer: OfferSource, now: number): "yes" | "no" | "full" {
     const { peer, content, via, degree } = offer;
     if (this.#banned(peer, via, now) || this.#connected.has(peer)) return "no";
     const dial = this.#dials.get(peer);
-    // When two peers dial each other, both must drop the same dial: the offer of the lower id stands.
+    // Glare: when two peers dial each other, both must drop the same dial. The offer of the lower id wins.
     if (dial?.ours && this.#self < peer) return "no";
     const { maxConnections } = this.#options;
-    const near = dial?.near || (this.#comesFromNear(offer) && this.#nearRoom(maxConnections) > 0);
-    const isGuest = near || (degree !== undefined && degree < NEWCOMER_DEGREE);
-    const places = maxConnections - (isGuest ? 0 : Math.floor(maxConnections * GUEST_SHARE));
-    if (!dial && this.engaged >= places) return isGuest ? "full" : "no";
+    const near = dial?.near || (this.#comesFromNear(offer) && this.#freeNearSlots(maxConnections) > 0);
+    const mayUseReserved = near || (degree !== undefined && degree < NEWCOMER_DEGREE);
+    const slots = maxConnections - (mayUseReserved ? 0 : Math.floor(maxConnections * RESERVED_SHARE));
+    if (!dial && this.usedSlots >= slots) return mayUseReserved ? "full" : "no";
     this.#dials.set(peer, { since: now, content, ours: false, near, via });
     return "yes";
   }
@@ -178,28 +178,28 @@ export class Membership {
   }
 
   /**
-   * A connection ended, or was never made. The back-off counts from `since`: from the start of a connection, so that
-   * one that worked for long may be made again at once. `lost`: it worked, and neither side wanted to end it.
+   * A connection ended, or a dial failed. The backoff counts from `since`; for a connection that is its start, so that
+   * a long-lived one is redialled immediately. `lost`: it worked, and neither side closed it.
    */
   disconnected(
     peer: PeerId,
     { since, lost = false }: { readonly since: number; readonly lost?: boolean },
   ): void {
     this.#dials.delete(peer);
-    this.#backOffs.add(peer, since + this.#pause(peer, lost));
+    this.#backoffs.add(peer, since + this.#backoffMs(peer, lost));
     for (const candidates of this.#candidates.values()) candidates.delete(peer);
     this.#nobodyUntil.clear();
     this.#connected.delete(peer);
   }
 
   ban(peer: PeerId, until: number): void {
-    // The neighbour that introduced the peer may have lied about its id. So the ban applies to that id by way of that
-    // neighbour, and nobody can get another peer banned by pretending to be it.
+    // The relay may have spoofed the peer's id. So the ban applies only to that id through that relay, and nobody can
+    // get another peer banned by impersonating it.
     const via = this.#connected.get(peer)?.via;
     this.bans.add(via ? `${via}>${peer}` : peer, until);
   }
 
-  /** Ends the dials that took too long, and returns their peers. */
+  /** Ends the dials that have timed out, and returns their peers. */
   overdue(now: number): PeerId[] {
     const late: PeerId[] = [];
     for (const [peer, dial] of this.#dials)
@@ -208,41 +208,41 @@ export class Membership {
     return late;
   }
 
-  /** When the next dial is overdue. */
+  /** When the next dial times out. */
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
     for (const dial of this.#dials.values()) at = Math.min(at, dial.since);
     return at + this.#options.dialTimeoutMs;
   }
 
-  /** How many more near peers are preferred, of so many connections. */
-  #nearRoom(connections: number): number {
+  /** How many slots for nearby peers are free, out of this many connections. */
+  #freeNearSlots(connections: number): number {
     const near = [...this.#dials.values(), ...this.#connected.values()].filter((dial) => dial?.near);
     return Math.max(0, Math.ceil(connections * NEAR_SHARE) - near.length);
   }
 
   /**
-   * A seeder asks the tracker for nobody, so it takes the offer's word. A liar gains no more than by posing as a
-   * newcomer without other connections. A relayed offer never counts: its relay may invent any number of ids.
+   * A seeder requests no candidates, so it trusts the offer's claim. A false claim gains no more than posing as a
+   * newcomer. A relayed offer never counts, because its relay can invent any number of ids.
    */
   #comesFromNear({ peer, content, via, near }: OfferSource): boolean {
     return !via && !!(near || this.#candidates.get(content)?.get(peer)?.near);
   }
 
-  /** A peer whose connection was lost is dialled again soon; each further failure doubles the pause. */
-  #pause(peer: PeerId, lost: boolean): number {
+  /** A peer whose connection was lost is redialled soon; each further failure doubles the backoff. */
+  #backoffMs(peer: PeerId, lost: boolean): number {
     const { redialAfterMs } = this.#options;
-    const pause = this.#pauses.get(peer) ?? (lost ? REGAIN_MS : redialAfterMs);
-    this.#pauses.delete(peer);
-    if (2 * pause < redialAfterMs) this.#pauses.set(peer, 2 * pause);
-    dropOldest(this.#pauses, BanList.limit);
-    return Math.min(pause, redialAfterMs);
+    const backoffMs = this.#nextBackoffMs.get(peer) ?? (lost ? FIRST_BACKOFF_MS : redialAfterMs);
+    this.#nextBackoffMs.delete(peer);
+    if (2 * backoffMs < redialAfterMs) this.#nextBackoffMs.set(peer, 2 * backoffMs);
+    dropOldest(this.#nextBackoffMs, BanList.limit);
+    return Math.min(backoffMs, redialAfterMs);
   }
 
-  #nextBackOffEnd(content: ContentId, now: number): number {
+  #nextBackoffEnd(content: ContentId, now: number): number {
     let at = Number.POSITIVE_INFINITY;
     for (const { peer } of this.#candidates.get(content)?.values() ?? []) {
-      const until = this.#backOffs.until(peer);
+      const until = this.#backoffs.until(peer);
       if (until > now) at = Math.min(at, until);
     }
     return at;
@@ -253,7 +253,7 @@ export class Membership {
     if (this.#connected.has(peer) || this.#dials.has(peer)) return false;
     const via = this.#connectedVia(known);
     if (!via && !(tracked && this.#trackerUp)) return false;
-    return !this.#banned(peer, via, now) && !this.#backOffs.has(peer, now);
+    return !this.#banned(peer, via, now) && !this.#backoffs.has(peer, now);
   }
 
   #connectedVia(known: Known | undefined): PeerId | undefined {
@@ -267,19 +267,19 @@ export class Membership {
 
 /** A peer that may be dialled. */
 interface Known extends Candidate {
-  /** The tracker handed it out. */
+  /** The tracker listed it. */
   readonly tracked: boolean;
-  /** The neighbours that say they are connected to it. Any of them can introduce us. */
+  /** The neighbours that report a connection to it. Any of them can relay signaling. */
   readonly vias: ReadonlySet<PeerId>;
 }
 
-/** Neighbours that are remembered for one candidate: one introduces us, the others are for when that one is gone. */
+/** Relays remembered per candidate: one is used, and the others are fallbacks. */
 const MAX_VIAS = 4;
 
 /**
- * The passive view of one content (HyParView, Leitão, Pereira and Rodrigues 2007): peers to turn to when a neighbour
- * fails. It is bounded, and entries are replaced at random. A neighbour may invent ids, so those that it alone reports
- * take at most a third of the places: a flood of them costs some dials, but never the whole view.
+ * The passive view of one content (HyParView, Leitão, Pereira and Rodrigues 2007): the candidates that replace failed
+ * neighbours. It is bounded, with random replacement. A neighbour can invent ids, so those that only it reports fill at
+ * most a third of the view. A flood of them costs some dials, but never the whole view.
  */
 class PassiveView {
   readonly #limit: number;
@@ -299,13 +299,13 @@ class PassiveView {
     return this.#known.values();
   }
 
-  /** `via` is the neighbour that reports the peer; undefined: the tracker does. */
+  /** `via` is the neighbour that reports the peer; undefined for the tracker. */
   learn({ peer, complete, near }: Candidate, via: PeerId | undefined): void {
     const before = this.#known.get(peer);
     const vias = new Set(before?.vias);
     if (via) vias.add(via);
     dropOldest(vias, MAX_VIAS);
-    if (!before) this.#makeRoom(via);
+    if (!before) this.#evictIfFull(via);
     const tracked = !via || (before?.tracked ?? false);
     this.#known.set(peer, {
       peer,
@@ -331,7 +331,7 @@ class PassiveView {
     this.#known.delete(peer);
   }
 
-  #makeRoom(via: PeerId | undefined): void {
+  #evictIfFull(via: PeerId | undefined): void {
     const own = via
       ? [...this.#known.values()].filter(({ tracked, vias }) => !tracked && vias.size === 1 && vias.has(via))
       : [];
@@ -347,8 +347,8 @@ class PassiveView {
 }
 
 /**
- * Peers to avoid for a while, because they lied or could not be reached. A name is a peer's id, or the ids of its
- * introducer and the peer. The list is bounded: a forgotten name costs one more proof or dial.
+ * Peers to avoid for a while, because they were malicious or unreachable. A name is a peer's id, or the ids of its
+ * relay and the peer. The list is bounded: a dropped entry costs one more corrupt piece or dial.
  */
 export class BanList {
   static readonly limit = 1024;
@@ -373,14 +373,14 @@ export class BanList {
   }
 }
 
-/** How the signals of one dial travel: by the tracker, or relayed by a neighbour. */
+/** The route of a dial's signals: through the tracker or through a neighbour. */
 export type Route = { readonly by: "tracker" } | { readonly by: "neighbour"; readonly via: PeerId };
 
 const MAX_ROUTES = 256;
 
 /**
- * The route of each dial, and what its offer claimed. Entries are keyed by peer and dial,
- * so that nobody can redirect another peer's dial to itself. The list is bounded: a forgotten entry costs one dial.
+ * The route of each dial, and its offer's claims. Keys are peer and dial id, so that nobody can redirect another peer's
+ * dial. The list is bounded: a dropped entry costs one dial.
  */
 export class Routes {
   readonly #routes = new Map<string, { readonly route: Route; readonly claims: OfferClaims | undefined }>();

@@ -10,39 +10,39 @@ const AGE_UNIT_MS = 250;
 /** The age with which a peer withdraws. */
 const WITHDRAWN = 255;
 
-/** The origin committees of all contents, and their form in roster frames. It never sends anything. */
+/** The origin fetchers of all contents, and their encoding in `roster` frames. It never sends anything. */
 export class OriginRoster {
   readonly #self: PeerId;
-  readonly #committees = new Map<ContentId, OriginFetchers>();
+  readonly #fetcherSets = new Map<ContentId, OriginFetchers>();
 
   constructor(self: PeerId) {
     this.#self = self;
   }
 
   add(content: ContentId): void {
-    this.#committees.set(content, new OriginFetchers({ content, self: this.#self }));
+    this.#fetcherSets.set(content, new OriginFetchers({ content, self: this.#self }));
   }
 
   remove(content: ContentId): void {
-    this.#committees.delete(content);
+    this.#fetcherSets.delete(content);
   }
 
   /** See `OriginFetchers.members`. This peer is among them when it is enlisted. */
   members(content: ContentId, now: number): readonly PeerId[] {
-    return this.#committees.get(content)?.members(now) ?? [];
+    return this.#fetcherSets.get(content)?.members(now) ?? [];
   }
 
   enlist(content: ContentId, now: number): void {
-    this.#committees.get(content)?.enlist(now);
+    this.#fetcherSets.get(content)?.enlist(now);
   }
 
   enlisted(content: ContentId): boolean {
-    return this.#committees.get(content)?.has(this.#self) ?? false;
+    return this.#fetcherSets.get(content)?.has(this.#self) ?? false;
   }
 
   /** Removes this peer. True when it was enlisted: then the neighbours have to be sent `withdrawal`. */
   withdraw(content: ContentId, now: number): boolean {
-    return this.#committees.get(content)?.withdraw(this.#self, now) ?? false;
+    return this.#fetcherSets.get(content)?.withdraw(this.#self, now) ?? false;
   }
 
   withdrawal(): RosterEntry[] {
@@ -51,60 +51,60 @@ export class OriginRoster {
 
   /** A neighbour sent a roster. */
   receive(content: ContentId, entries: readonly RosterEntry[], from: PeerId, now: number): void {
-    const committee = this.#committees.get(content);
+    const fetchers = this.#fetcherSets.get(content);
     for (const { peer, age } of entries) {
-      if (age < WITHDRAWN) committee?.seen(peer, now - age * AGE_UNIT_MS, from, now);
+      if (age < WITHDRAWN) fetchers?.seen(peer, now - age * AGE_UNIT_MS, from, now);
       // A peer can withdraw only itself.
-      else if (peer === from) committee?.withdraw(peer, now);
+      else if (peer === from) fetchers?.withdraw(peer, now);
     }
   }
 
-  /** A connection ended; `left`: the peer said that it leaves. */
+  /** A connection ended. `left`: the peer said that it is leaving. */
   lost(peer: PeerId, left: boolean, now: number): void {
-    for (const committee of this.#committees.values()) {
-      if (left) committee.withdraw(peer, now);
-      else committee.lost(peer, now);
+    for (const fetchers of this.#fetcherSets.values()) {
+      if (left) fetchers.withdraw(peer, now);
+      else fetchers.lost(peer, now);
     }
   }
 
   /** What to send to a neighbour: all members or, with `freshOnly`, the new ones. */
   entries(content: ContentId, to: PeerId, now: number, freshOnly: boolean): RosterEntry[] {
-    const news = this.#committees.get(content)?.news(to, now, freshOnly) ?? [];
+    const news = this.#fetcherSets.get(content)?.news(to, now, freshOnly) ?? [];
     return news.map(({ peer, aliveAt }) => ({
       peer,
-      // Each hop adds one, so that an entry that travels in circles expires too.
+      // Each hop adds one, so that an entry in a gossip loop still expires.
       age: Math.min(WITHDRAWN - 1, Math.ceil((now - aliveAt) / AGE_UNIT_MS) + (peer === this.#self ? 0 : 1)),
     }));
   }
 
-  /** True when a committee has new members that were not sent yet. */
+  /** True if any content has new members that were not gossiped yet. */
   get fresh(): boolean {
-    for (const committee of this.#committees.values()) if (committee.fresh) return true;
+    for (const fetchers of this.#fetcherSets.values()) if (fetchers.fresh) return true;
     return false;
   }
 
   /** All new members were sent to the neighbours. */
   markSent(): void {
-    for (const committee of this.#committees.values()) committee.sent();
+    for (const fetchers of this.#fetcherSets.values()) fetchers.sent();
   }
 }
 
 interface Member {
   readonly peer: PeerId;
   readonly rank: number;
-  /** Its last known sign of life. */
+  /** Its last known heartbeat. */
   readonly aliveAt: number;
   /** When it expires. */
   readonly until: number;
-  /** When our connection to it ended. Only a later sign of life counts. */
+  /** When our connection to it ended. Only a later heartbeat counts. */
   readonly lostAt: number | undefined;
   /** It was not sent to the neighbours yet. */
   fresh: boolean;
-  /** Up to two neighbours that reported it: the first and another one. A peer may report itself. */
-  vouchers: readonly PeerId[];
+  /** The first two neighbours that reported it. A peer may report itself. */
+  reporters: readonly PeerId[];
 }
 
-/** A member expires this long after its last sign of life. */
+/** A member expires this long after its last heartbeat. */
 export const ROSTER_EXPIRY_MS = 12 * second;
 /** A member expires this long after our connection to it ended, unless others have seen it since. */
 const LOST_EXPIRY_MS = 3 * second;
@@ -112,18 +112,18 @@ const LOST_EXPIRY_MS = 3 * second;
 const MAX_WITHDRAWN = 64;
 
 /**
- * The peers that share the origin's work on one content. Gossip spreads them with the time of their last sign of life,
- * and those of highest rank are on duty. The rank is a rendezvous hash (Thaler and Ravishankar 1998), so all peers that
- * know the same members agree.
+ * The origin fetchers of one content: the peers that fetch from the origin for the whole swarm. Gossip spreads the
+ * candidates with their last heartbeat, and the highest-ranked are active. The rank is a rendezvous hash (Thaler and
+ * Ravishankar 1998), so peers that know the same candidates agree.
  *
- * Nothing here is proved: a peer can enlist itself or invented peers, and search for ids of high rank. Then others wait
- * until a backup steps in, as for any member that does nothing. And members that only one neighbour reports have at
- * most half of the seats as soon as another neighbour reports any.
+ * Nothing is authenticated: a peer can enlist itself or invented peers, and grind ids for a high rank. Others then wait
+ * until a backup takes over, as for any idle member. Members that only one neighbour reports get at most half of the
+ * active set, as soon as another neighbour reports any.
  */
 export class OriginFetchers {
-  /** Members on duty. */
+  /** Active members. */
   static readonly size = 16;
-  /** Members that are known. With more than `size`, all peers agree on who replaces a member that leaves. */
+  /** Tracked members. With more than `size`, all peers agree on who replaces a member that leaves. */
   static readonly listed = MAX_ROSTER_ENTRIES;
   readonly #content: ContentId;
   readonly #self: PeerId;
@@ -145,7 +145,7 @@ export class OriginFetchers {
     this.#self = parts.self;
   }
 
-  /** The members on duty, highest rank first. The array is the same until a member is added or removed. */
+  /** The active members, highest rank first. The array is the same until a member is added or removed. */
   members(now: number): readonly PeerId[] {
     this.#expire(now);
     this.#order ??= [...this.#members.values()]
@@ -159,7 +159,7 @@ export class OriginFetchers {
     return this.#members.has(peer);
   }
 
-  /** This peer is a member, and alive. */
+  /** Adds this peer, or refreshes its heartbeat. */
   enlist(now: number): void {
     const before = this.#members.get(this.#self);
     if (before) this.#members.set(this.#self, { ...before, aliveAt: now, until: now + ROSTER_EXPIRY_MS });
@@ -177,15 +177,15 @@ export class OriginFetchers {
     if (withdrawnAt !== undefined && aliveAt <= withdrawnAt) return;
     const before = this.#members.get(peer);
     if (!before) return this.#admit(peer, aliveAt, from, now);
-    const vouchers = before.vouchers.includes(from)
-      ? before.vouchers
-      : [...before.vouchers, from].slice(0, 2);
+    const reporters = before.reporters.includes(from)
+      ? before.reporters
+      : [...before.reporters, from].slice(0, 2);
     const newer = aliveAt > Math.max(before.aliveAt, before.lostAt ?? 0);
     const times = newer ? { aliveAt, until: aliveAt + ROSTER_EXPIRY_MS, lostAt: undefined } : {};
-    this.#members.set(peer, { ...before, ...times, vouchers });
+    this.#members.set(peer, { ...before, ...times, reporters });
   }
 
-  /** A peer is no longer a member, as it says itself. True when it was one. */
+  /** A peer has withdrawn itself. True if it was a member. */
   withdraw(peer: PeerId, now: number): boolean {
     this.#withdrawn.delete(peer);
     this.#withdrawn.set(peer, now);
@@ -207,8 +207,8 @@ export class OriginFetchers {
   news(to: PeerId, now: number, freshOnly: boolean): { readonly peer: PeerId; readonly aliveAt: number }[] {
     this.#expire(now);
     return [...this.#members.values()].filter(
-      ({ peer, lostAt, vouchers, fresh }) =>
-        peer !== to && lostAt === undefined && (!freshOnly || (fresh && !vouchers.includes(to))),
+      ({ peer, lostAt, reporters, fresh }) =>
+        peer !== to && lostAt === undefined && (!freshOnly || (fresh && !reporters.includes(to))),
     );
   }
 
@@ -221,13 +221,13 @@ export class OriginFetchers {
   #admit(peer: PeerId, aliveAt: number, from: PeerId, now: number): void {
     const rank = rosterRank(peer, this.#content);
     const until = aliveAt + ROSTER_EXPIRY_MS;
-    const member = { peer, rank, aliveAt, until, lostAt: undefined, fresh: true, vouchers: [from] };
+    const member = { peer, rank, aliveAt, until, lostAt: undefined, fresh: true, reporters: [from] };
     this.#expire(now);
     const full = this.#members.size >= OriginFetchers.listed;
     const out = full ? this.#lowest(() => true) : undefined;
     if (out && byRank(out, member) < 0) return;
     // A neighbour that reports many peers replaces only those that it alone has reported.
-    const alone = ({ vouchers }: Member) => peer !== from && vouchers.length === 1 && vouchers[0] === from;
+    const alone = ({ reporters }: Member) => peer !== from && reporters.length === 1 && reporters[0] === from;
     const share = [...this.#members.values()].filter(alone).length;
     let victim = out;
     if (this.#hasOtherSource(from, now) && peer !== from && share >= OriginFetchers.size / 2) {

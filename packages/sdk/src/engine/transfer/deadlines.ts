@@ -3,22 +3,20 @@ import type { Geometry } from "../../content/geometry.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { Deadline, Want } from "../io.ts";
 
-/*
- * Turns what a want says about time (`Deadline`, chosen in client/deadlines.ts) into a deadline for each missing piece.
- */
+/* Turns a want's `Deadline`, chosen in client/deadlines.ts, into a deadline for each missing piece. */
 
-/** A new measurement also corrects the deadlines of this much of the past, and no more. */
-const REVISED_MS = 1 * second;
+/** A new origin measurement applies retroactively for at most this long. */
+const RETROACTIVE_MS = 1 * second;
 
-/** When each byte of a want is due: the first after `firstByteMs`, the others at a fixed or a measured rate. */
-export class Pace {
+/** When each byte of a want is due: the first after `firstByteMs`, and the rest at a fixed or measured rate. */
+export class DeadlineSchedule {
   bytesPerSecond: number;
   readonly #slowdown: number | undefined;
   /** One point of the schedule: the byte at `#offset` of the want is due at `#at`. */
   #at: number;
   #offset: number;
 
-  /** `backlogBytes` of other wants are due first. */
+  /** `backlogBytes` of earlier wants are due first. */
   constructor(deadline: Deadline, { now, backlogBytes }: { now: number; backlogBytes: number }) {
     this.bytesPerSecond = deadline.minBytesPerSecond;
     this.#slowdown = deadline.slowdown;
@@ -34,10 +32,10 @@ export class Pace {
     return this.#at + ((offset - this.#offset) * second) / this.bytesPerSecond;
   }
 
-  /** `Infinity`: it is not known, and everything is due. */
+  /** Applies a new origin throughput. `Infinity` means unknown, and makes everything due. */
   measured(originBytesPerSecond: number, now: number): void {
     if (this.#slowdown === undefined) return;
-    const settledMs = now - REVISED_MS - this.#at;
+    const settledMs = now - RETROACTIVE_MS - this.#at;
     if (settledMs > 0 && Number.isFinite(this.bytesPerSecond)) {
       this.#offset += (settledMs * this.bytesPerSecond) / second;
       this.#at += settledMs;
@@ -46,37 +44,37 @@ export class Pace {
   }
 }
 
-/** A want and how far it has come. Positions are bytes of the resource. */
+/** A want and its progress. Positions are byte offsets in the resource. */
 export interface ActiveWant {
   readonly want: Want;
   readonly since: number;
-  readonly pace: Pace;
-  /** The first byte that is not delivered yet, and since when that is so. */
+  readonly schedule: DeadlineSchedule;
+  /** The first undelivered byte, and when it last advanced. */
   cursor: number;
-  movedAt: number;
+  progressAt: number;
   /** The first byte that the page has not read yet. */
   consumed: number;
 }
 
-/** The times that all pieces in the window of one want share. */
+/** The timing shared by all pieces in one want's read-ahead window. */
 export interface DueWindow {
   /** When its last byte is due, at `bytesPerSecond`. */
   readonly endsAt: number;
   readonly bytesPerSecond: number;
-  /** Its times follow the origin, and count from when that would respond. */
+  /** Its deadlines follow the origin's measured throughput, and already include the origin's response time. */
   readonly isMeasured: boolean;
   /** When its want was added. */
   readonly since: number;
-  /** `prefetch`: nobody waits for it yet, and the origin is never asked. */
+  /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
 }
 
-/** A missing piece, and when it is needed. */
+/** A missing piece and its deadlines. */
 export interface DuePiece {
   readonly piece: number;
-  /** When its first wanted byte is due if all pieces come in order. */
+  /** Its deadline if all pieces arrive in order. */
   readonly dueAt: number;
-  /** When it is due if other pieces of its window come first. */
+  /** Its deadline if other pieces of its window arrive first. */
   readonly latestAt: number;
   /** Until when to wait for peers that are not connected yet. */
   readonly discoveryTimeoutAt: number;
@@ -85,19 +83,19 @@ export interface DuePiece {
 
 interface DueParts {
   readonly missing: (piece: number) => boolean;
-  /** Where the window of a want ends, bytes of the resource. */
-  readonly reach: (active: ActiveWant) => number;
+  /** The end of a want's read-ahead window, as a byte offset in the resource. */
+  readonly readAheadEnd: (active: ActiveWant) => number;
   readonly prefetch?: readonly PieceRun[];
 }
 
 /** Later than any want, and finite, so that the order of prefetched runs survives. */
 const PREFETCH_AT = 1e12;
 
-/** The missing pieces of all windows, each once, the earliest due first; then those to prefetch. */
+/** The missing pieces of all windows without duplicates, earliest deadline first, followed by those to prefetch. */
 export function duePieces(
   geometry: Geometry,
   wants: Iterable<ActiveWant>,
-  { missing, reach, prefetch = [] }: DueParts,
+  { missing, readAheadEnd, prefetch = [] }: DueParts,
 ): DuePiece[] {
   const earliest = new Map<number, DuePiece>();
   const add = (one: DuePiece) => {
@@ -105,7 +103,7 @@ export function duePieces(
       earliest.set(one.piece, one);
   };
   for (const active of wants) {
-    const { want, since, pace, cursor, movedAt } = active;
+    const { want, since, schedule, cursor, progressAt } = active;
     const {
       firstByteMs,
       discoveryTimeoutMs = firstByteMs,
@@ -113,18 +111,18 @@ export function duePieces(
       stallMs,
       hasFixedStart,
     } = want.deadline;
-    const end = reach(active);
+    const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
     const { pieceBytes } = geometry.resource(want.resource);
     const { first } = geometry.piecesOf(want.resource);
-    const endsAt = pace.dueAt(end - want.start);
-    const { bytesPerSecond, isMeasured } = pace;
+    const endsAt = schedule.dueAt(end - want.start);
+    const { bytesPerSecond, isMeasured } = schedule;
     const kind = want.playing ? "playing" : "file";
     const window: DueWindow = { endsAt, bytesPerSecond, isMeasured, since, kind };
     for (let piece = run.first; piece < run.first + run.count; piece++) {
       if (!missing(piece)) continue;
-      const dueAt = pace.dueAt(Math.max(0, (piece - first) * pieceBytes - want.start));
-      const stalledAt = piece === run.first && stallMs ? movedAt + stallMs : Number.POSITIVE_INFINITY;
+      const dueAt = schedule.dueAt(Math.max(0, (piece - first) * pieceBytes - want.start));
+      const stalledAt = piece === run.first && stallMs ? progressAt + stallMs : Number.POSITIVE_INFINITY;
       const latestAt = Math.min(endsAt, dueAt + reorderMs, stalledAt);
       const one = { piece, dueAt, latestAt, discoveryTimeoutAt: since + discoveryTimeoutMs, window };
       const isFirm = hasFixedStart && piece === run.first && cursor === want.start;
@@ -148,9 +146,9 @@ export function duePieces(
 }
 
 /**
- * The last moment at which the origin can begin each piece, so that its window is still complete in time if peers send
- * nothing more. Each piece that a peer brings moves the others back. `isExpected`: a peer is working on the piece, so
- * the origin leaves it for last.
+ * For each piece, the latest start of an origin request that still completes its window in time if peers send nothing
+ * more. Each piece from a peer postpones the others. `isExpected`: a peer is working on the piece, so the origin would
+ * fetch it last.
  */
 export function fallbackTimes(
   geometry: Geometry,

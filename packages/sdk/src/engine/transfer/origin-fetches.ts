@@ -3,7 +3,7 @@ import { second } from "../../base/time.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { OriginFailure, OriginFetchId, OriginSpeed } from "../io.ts";
 
-/** A run of pieces of one resource that the origin is sending. */
+/** An origin request in flight, for a run of pieces of one resource. */
 export interface OriginFetch {
   readonly fetch: OriginFetchId;
   readonly resource: number;
@@ -11,9 +11,11 @@ export interface OriginFetch {
   readonly whole: boolean;
   /** When it was requested. */
   readonly at: number;
-  /** Another peer was on duty for it. */
+  /** It was assigned to another peer. */
   readonly takenOver: boolean;
-  /** The pieces that are counted on. Of a long request these are only the next few, so that peers can take the rest. */
+  /**
+   * The pieces that the plan commits to. For a long request only the next few, so that peers can take over the rest.
+   */
   first: number;
   count: number;
   /** The piece after the last one that was requested. */
@@ -22,17 +24,17 @@ export interface OriginFetch {
   next: number;
 }
 
-/** How the origin behaves for one resource. */
-interface ResourceView {
-  /** It answers range requests with the whole resource. */
+/** What is known about the origin's handling of one resource. */
+interface ResourceStatus {
+  /** It ignores `Range`, and always sends the whole resource. */
   wholeOnly: boolean;
   /** It has sent a piece, so `wholeOnly` is known. */
   hasSent: boolean;
   /** Its bytes differ from the manifest. */
   stale: boolean;
-  /** Failures in a row. */
+  /** Consecutive failures. */
   failures: number;
-  /** It is not asked again before this. */
+  /** The end of the retry backoff. */
   retryAt: number;
   lastError: RivuletError | undefined;
 }
@@ -43,17 +45,17 @@ const UNMEASURED_BYTES_PER_SECOND = 12_500_000;
 const BETWEEN_RANGES_MS = second / 4;
 
 const RETRY_FIRST_MS = 2 * second;
-const RETRY_MOST_MS = 60 * second;
+const RETRY_MAX_MS = 60 * second;
 
-/** The fetches from the origin that are running for one content, and how the origin behaved so far. */
+/** The origin requests in flight for one content, and the origin's status for each resource. */
 export class OriginFetches {
   readonly #geometry: Geometry;
   readonly #active = new Map<OriginFetchId, OriginFetch>();
-  readonly #views = new Map<number, ResourceView>();
+  readonly #statuses = new Map<number, ResourceStatus>();
   #firstPieceMs: number | undefined;
-  /** When a piece last arrived, or the origin was asked after a pause. */
-  #movedAt = Number.NEGATIVE_INFINITY;
-  /** The last fetch that had no other before it. Only its first piece shows the response time. */
+  /** When a piece last arrived, or a request started while none was in flight. */
+  #progressAt = Number.NEGATIVE_INFINITY;
+  /** The last request that started while none was in flight. Only its first piece measures the response time. */
   #unqueued: OriginFetchId | undefined;
 
   constructor(geometry: Geometry) {
@@ -72,7 +74,7 @@ export class OriginFetches {
     return this.#active.get(fetch);
   }
 
-  /** The fetch that will bring this piece, if any. */
+  /** The request that is committed to this piece, if any. */
   covering(piece: number): OriginFetch | undefined {
     for (const fetch of this.#active.values()) {
       if (piece >= fetch.next && piece < fetch.first + fetch.count) return fetch;
@@ -80,24 +82,24 @@ export class OriginFetches {
     return undefined;
   }
 
-  /** What the running fetches have still to bring, about. */
-  get owedBytes(): number {
+  /** Approximately how many committed bytes have yet to arrive. */
+  get pendingBytes(): number {
     let bytes = 0;
-    for (const fetch of this.#active.values()) bytes += this.owedBytesOf(fetch);
+    for (const fetch of this.#active.values()) bytes += this.pendingBytesOf(fetch);
     return bytes;
   }
 
-  owedBytesOf({ first, count, next }: OriginFetch): number {
+  pendingBytesOf({ first, count, next }: OriginFetch): number {
     return (first + count - next) * this.#geometry.length(first);
   }
 
-  /** The first piece of all fetches; `Infinity`: there are none. */
+  /** The lowest piece of all requests; `Infinity` without any. */
   get firstPiece(): number {
     return Math.min(...Array.from(this.#active.values(), ({ first }) => first));
   }
 
   start(fetch: OriginFetch): void {
-    if (this.#active.size === 0) [this.#movedAt, this.#unqueued] = [fetch.at, fetch.fetch];
+    if (this.#active.size === 0) [this.#progressAt, this.#unqueued] = [fetch.at, fetch.fetch];
     this.#active.set(fetch.fetch, fetch);
   }
 
@@ -107,7 +109,7 @@ export class OriginFetches {
     return ended;
   }
 
-  /** A piece has arrived, so the origin works. */
+  /** A piece has arrived, which also clears the resource's errors. */
   arrived(fetch: OriginFetch, piece: number, now: number): void {
     if (fetch.next === fetch.first && fetch.fetch === this.#unqueued) {
       const ms = now - fetch.at;
@@ -115,35 +117,38 @@ export class OriginFetches {
     }
     fetch.next = Math.max(fetch.next, piece + 1);
     fetch.count = Math.max(fetch.count, fetch.next - fetch.first);
-    this.#movedAt = now;
-    const view = this.view(fetch.resource);
-    view.hasSent = true;
-    view.failures = 0;
-    view.lastError = undefined;
+    this.#progressAt = now;
+    const status = this.status(fetch.resource);
+    status.hasSent = true;
+    status.failures = 0;
+    status.lastError = undefined;
   }
 
-  /** The time from a request to its first piece, ms, smoothed; undefined before the first one. */
+  /** Smoothed time from a request to its first piece; undefined until one has arrived. */
   get firstPieceMs(): number | undefined {
     return this.#firstPieceMs;
   }
 
-  /** True while it sends, and between two ranges. */
+  /** True during a request, and in the short gap between two. */
   isInUse(now: number): boolean {
-    return this.#active.size > 0 || now < this.#movedAt + BETWEEN_RANGES_MS;
+    return this.#active.size > 0 || now < this.#progressAt + BETWEEN_RANGES_MS;
   }
 
-  /** How long the origin is expected to take for this many more bytes: no less than it has been silent. */
+  /**
+   * The expected time for the origin to send this many bytes. A stalled origin needs at least as long as it has
+   * stalled.
+   */
   deliveryMs(
     bytes: number,
     { now, originSpeed }: { readonly now: number; readonly originSpeed: OriginSpeed | undefined },
   ): number {
     const bytesPerSecond = originSpeed?.bytesPerSecond ?? UNMEASURED_BYTES_PER_SECOND;
-    return Math.max((bytes * second) / bytesPerSecond, this.#active.size > 0 ? now - this.#movedAt : 0);
+    return Math.max((bytes * second) / bytesPerSecond, this.#active.size > 0 ? now - this.#progressAt : 0);
   }
 
-  /** The origin sends the whole resource, whatever was requested. */
+  /** The origin ignored `Range`, and is sending the whole resource. */
   becameWhole(fetch: OriginFetch): void {
-    this.view(fetch.resource).wholeOnly = true;
+    this.status(fetch.resource).wholeOnly = true;
     const { first, count } = this.#geometry.piecesOf(fetch.resource);
     fetch.first = first;
     fetch.next = first;
@@ -152,30 +157,30 @@ export class OriginFetches {
   }
 
   failed(resource: number, failure: OriginFailure, now: number): void {
-    const view = this.view(resource);
-    view.failures++;
-    view.lastError = failure.error;
-    const backOff = Math.min(RETRY_MOST_MS, RETRY_FIRST_MS * 2 ** (view.failures - 1));
-    view.retryAt = now + (failure.kind === "unreachable" ? backOff : RETRY_MOST_MS);
-    if (failure.kind === "changed") view.stale = true;
+    const status = this.status(resource);
+    status.failures++;
+    status.lastError = failure.error;
+    const backoffMs = Math.min(RETRY_MAX_MS, RETRY_FIRST_MS * 2 ** (status.failures - 1));
+    status.retryAt = now + (failure.kind === "unreachable" ? backoffMs : RETRY_MAX_MS);
+    if (failure.kind === "changed") status.stale = true;
   }
 
-  /** The page requests the resource again. Its own policy has decided that, so the origin is asked without a pause. */
-  endPause(resource: number): void {
-    const view = this.#views.get(resource);
-    if (view) view.retryAt = 0;
+  /** The page requested the resource again. It has its own retry policy, so ours does not delay it. */
+  resetBackoff(resource: number): void {
+    const status = this.#statuses.get(resource);
+    if (status) status.retryAt = 0;
   }
 
-  /** True while the last fetch of any resource failed. */
-  get troubled(): boolean {
-    for (const { lastError } of this.#views.values()) if (lastError) return true;
+  /** True while any resource's last request has failed. */
+  get hasErrors(): boolean {
+    for (const { lastError } of this.#statuses.values()) if (lastError) return true;
     return false;
   }
 
-  view(resource: number): ResourceView {
-    let view = this.#views.get(resource);
-    if (!view) {
-      view = {
+  status(resource: number): ResourceStatus {
+    let status = this.#statuses.get(resource);
+    if (!status) {
+      status = {
         wholeOnly: false,
         hasSent: false,
         stale: false,
@@ -183,14 +188,14 @@ export class OriginFetches {
         retryAt: 0,
         lastError: undefined,
       };
-      this.#views.set(resource, view);
+      this.#statuses.set(resource, status);
     }
-    return view;
+    return status;
   }
 
-  /** Deletes what is known of resources that a live content has forgotten. */
+  /** Drops the status of resources that a live content has evicted. */
   forget(): void {
-    for (const resource of this.#views.keys())
-      if (!this.#geometry.hasResource(resource)) this.#views.delete(resource);
+    for (const resource of this.#statuses.keys())
+      if (!this.#geometry.hasResource(resource)) this.#statuses.delete(resource);
   }
 }

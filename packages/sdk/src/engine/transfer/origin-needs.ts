@@ -11,59 +11,62 @@ import {
 } from "./piece-sources.ts";
 import type { Wants } from "./wants.ts";
 
-/* Which pieces the origin is needed for: those that no peer may send, and those that would be late otherwise. */
+/* Origin fallback: finds the pieces that no peer can send, or that would otherwise miss their deadline. */
 
 export interface OriginPlanInput {
   readonly transfer: TransferState;
   readonly context: PlanContext;
-  readonly outlook: PieceSources;
-  /** The earliest due first. */
+  readonly sources: PieceSources;
+  /** Earliest deadline first. */
   readonly due: readonly DuePiece[];
-  /** Since when nothing is on its way and nothing is left to request from peers; undefined while that is not so. */
+  /** Since when nothing is in flight and nothing is left to request from peers; undefined while busy. */
   readonly idleSince: number | undefined;
 }
 
 export interface OriginNeeds {
-  /** The missing pieces that the origin is needed for. */
+  /** The missing pieces to request from the origin. */
   readonly needs: ReadonlyMap<number, Need>;
-  /** Those among them that another peer is on duty for. */
+  /** Those of them that are assigned to another peer. */
   readonly takenOver: ReadonlySet<number>;
-  /** Those among them that peers could send, given more time. */
-  readonly shared: ReadonlySet<number>;
-  /** Pieces of running fetches that peers will send. */
-  readonly spared: ReadonlySet<number>;
+  /** Due pieces that a known peer could send, given more time. */
+  readonly withPeerSource: ReadonlySet<number>;
+  /** Pieces of running origin requests that peers will send instead. */
+  readonly cancellable: ReadonlySet<number>;
   readonly wakeAt: number;
 }
 
 /**
- * How a needed piece is requested. `now`: at once, as it holds the next byte of a want. `next`: after the ones before
- * it. `along`: only as part of a range that is requested anyway, as it is not late yet.
+ * How to request a piece. `immediate`: it holds the next byte of a want. `queued`: after the pieces before it.
+ * `coalesced`: not late yet, so only as part of a range that is requested anyway.
  */
-type Need = "now" | "next" | "along";
+type Need = "immediate" | "queued" | "coalesced";
 
-/** A range takes along the pieces that would be late within this time. */
+/** A range request also includes adjacent pieces that would fall back within this time. */
 export const COALESCE_MS = 2 * second;
-/** The time that the origin takes to send a piece is allowed for up to this. */
+/** The maximum lead, however slow the origin is. */
 export const MAX_LEAD_MS = 1 * second;
 const LATE_PEER_MS = 1 * second;
 
-/** How long before a deadline the origin is asked. Measured deadlines allow for its response time themselves. */
+/**
+ * The lead: how long before a deadline the origin request starts. Measured deadlines already include the response time.
+ */
 export function originLeadMs({ options, origin }: TransferState, window?: DueWindow): number {
   const responseMs = window?.isMeasured ? 0 : (origin.firstPieceMs ?? 0);
   return Math.min(MAX_LEAD_MS, Math.max(options.originLeadMs, responseMs));
 }
 
 export function originNeeds(input: OriginPlanInput): OriginNeeds {
-  const { transfer, context, outlook } = input;
+  const { transfer, context, sources } = input;
   const { geometry, origin, options, pieces, wants } = transfer;
   const { now } = context;
   const needs = new Map<number, Need>();
   const takenOver = new Set<number>();
-  const shared = new Set<number>();
-  const spared = new Set<number>();
-  const fronts = wants.fronts();
+  const withPeerSource = new Set<number>();
+  const cancellable = new Set<number>();
+  const heads = wants.heads();
   const leadMs = originLeadMs(transfer);
-  // Peers only have to be connected by then, so this deadline needs no lead: the one that is subtracted below is added.
+  // A timeout needs no lead, as peers only have to be connected by then. This cancels the lead that is subtracted
+  // below.
   const discoveryTimeoutAt = context.discoveryTimeoutAt + leadMs;
   const due = input.due.map((one) =>
     one.discoveryTimeoutAt > discoveryTimeoutAt && one.window.kind === "file"
@@ -72,160 +75,164 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   );
   const isSmall = (piece: number) =>
     geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
-  const prospects = due.map(({ piece }) => (isSmall(piece) ? "none" : outlook.prospect(piece)));
+  const dueSources = due.map(({ piece }) => (isSmall(piece) ? "origin-only" : sources.sourceOf(piece)));
   const times = fallbackTimes(
     geometry,
     due,
-    (at) => prospects[at] === "coming" || prospects[at] === "fetched",
+    (at) => dueSources[at] === "downloading" || dueSources[at] === "peer-fetching",
   );
   const unclaimed = new Set(
     due.flatMap(({ piece, window }, at) =>
-      prospects[at] === "coming" || origin.covering(piece) ? [] : window,
+      dueSources[at] === "downloading" || origin.covering(piece) ? [] : window,
     ),
   );
-  /** When a piece would arrive if the origin were asked for it now. */
+  /** When a piece would arrive if it were requested from the origin now. */
   const originAt =
-    now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.owedBytes, context);
-  /** Pieces that other peers are to fetch, now or once they are connected. */
+    now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.pendingBytes, context);
+  /** Pieces that are assigned to other peers, connected or not yet. */
   const others: DuePiece[] = [];
-  let ownWork = false;
+  let hasOwnBlocks = false;
   let wakeAt = Number.POSITIVE_INFINITY;
   let aheadBytes = 0;
-  const peerRate = outlook.bytesPerSecond;
+  const peerRate = sources.bytesPerSecond;
   for (const [at, one] of due.entries()) {
     const { piece } = one;
-    const [dueAt, prospect] = [times[at] as number, prospects[at] as ExpectedSource];
+    const [dueAt, source] = [times[at] as number, dueSources[at] as ExpectedSource];
     const { resource, length } = geometry.locate(piece);
-    const { retryAt, stale } = origin.view(resource);
-    const lead = originLeadMs(transfer, one.window);
-    const fallbackAt = releaseTime(input, { one, dueAt, prospect }) - lead;
-    let releaseAt = fallbackAt;
+    const { retryAt, stale } = origin.status(resource);
+    const windowLeadMs = originLeadMs(transfer, one.window);
+    const fallbackAt = waitUntil(input, { one, dueAt, source }) - windowLeadMs;
+    let requestAt = fallbackAt;
     const expectedAt = pieces.download(piece)?.expectedAt ?? Number.POSITIVE_INFINITY;
-    if (prospect === "coming") {
-      // A peer is waited for beyond the deadline while the origin has other pieces of the file to send, or is slower.
+    if (source === "downloading") {
+      // Wait for the peer past the deadline if the origin has other pieces of the file to send, or would be slower.
       if (one.window.isMeasured && unclaimed.has(one.window))
-        releaseAt = Math.max(fallbackAt, expectedAt + LATE_PEER_MS);
-      else if (expectedAt <= originAt) releaseAt = Math.max(fallbackAt, expectedAt);
-    } else if (prospect === "held" && one.window.isMeasured) {
-      // No peer is asked for what it cannot deliver in time, so nothing is gained by waiting.
-      if (!outlook.deliversWithin(piece, one.latestAt - lead - now)) releaseAt = now;
+        requestAt = Math.max(fallbackAt, expectedAt + LATE_PEER_MS);
+      else if (expectedAt <= originAt) requestAt = Math.max(fallbackAt, expectedAt);
+    } else if (source === "on-peer" && one.window.isMeasured) {
+      // Pieces are not requested from peers that would be late, so waiting would gain nothing.
+      if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
-    const soon = releaseAt - COALESCE_MS <= now;
+    const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;
     const running = origin.covering(piece);
-    if (isKnownPeer(prospect)) shared.add(piece);
+    if (isKnownPeer(source)) withPeerSource.add(piece);
     if (running) {
       const certain =
-        (prospect === "duty" && !running.takenOver && !wants.playing) ||
-        (!late && (prospect === "held" || prospect === "coming"));
-      // When two peers have just started the same fetch, one of them stops while that costs nothing.
-      const yields = prospect === "fetched" && releaseAt > now && outlook.yields(piece);
+        (source === "peer-assigned" && !running.takenOver && !wants.playing) ||
+        (!late && (source === "on-peer" || source === "downloading"));
+      // If two peers have just started the same origin request, one cancels while that costs nothing.
+      const yields = source === "peer-fetching" && requestAt > now && sources.yields(piece);
       if (!yields && (!certain || soon)) continue;
-      spared.add(piece);
+      cancellable.add(piece);
     } else if (stale) {
       continue;
     } else if (retryAt > now) {
       wakeAt = Math.min(wakeAt, retryAt);
-    } else if (prospect === "none" || releaseAt <= now) {
-      needs.set(piece, isSmall(piece) || fronts.has(piece) ? "now" : "next");
-      if (prospect === "duty") takenOver.add(piece);
-      ownWork ||= (prospect === "none" || prospect === "unknown") && !isSmall(piece);
+    } else if (source === "origin-only" || requestAt <= now) {
+      needs.set(piece, isSmall(piece) || heads.has(piece) ? "immediate" : "queued");
+      if (source === "peer-assigned") takenOver.add(piece);
+      hasOwnBlocks ||= (source === "origin-only" || source === "undiscovered") && !isSmall(piece);
     } else {
-      if (prospect === "duty" || prospect === "unknown") others.push(one);
-      if ((late || one.window.isMeasured) && soon && prospect !== "unknown" && prospect !== "coming")
-        needs.set(piece, "along");
-      // By then the peer that fetches it may have stopped making progress.
-      wakeAt = Math.min(wakeAt, releaseAt, prospect === "fetched" ? now + options.backupAfterMs : releaseAt);
+      if (source === "peer-assigned" || source === "undiscovered") others.push(one);
+      if ((late || one.window.isMeasured) && soon && source !== "undiscovered" && source !== "downloading")
+        needs.set(piece, "coalesced");
+      // The peer that is fetching it may have stalled by then.
+      wakeAt = Math.min(
+        wakeAt,
+        requestAt,
+        source === "peer-fetching" ? now + options.backupAfterMs : requestAt,
+      );
     }
     aheadBytes += length;
   }
-  if (others.length === 0) return { needs, takenOver, shared, spared, wakeAt };
+  if (others.length === 0) return { needs, takenOver, withPeerSource, cancellable, wakeAt };
   const originBusy = origin.count + context.otherContents.originFetches >= options.maxOriginFetches;
-  const takeOver = new TakeOver({ geometry, options, outlook, fronts, ownWork, originBusy });
+  const takeOver = new TakeOver({ geometry, options, sources, heads, hasOwnBlocks, originBusy });
   for (const one of others) {
     const at = takeOver.time(one) - leadMs;
     if (at > now) wakeAt = Math.min(wakeAt, at);
     else {
-      needs.set(one.piece, fronts.has(one.piece) ? "now" : "next");
-      if (outlook.rank(one.piece) > 0) takenOver.add(one.piece);
+      needs.set(one.piece, heads.has(one.piece) ? "immediate" : "queued");
+      if (sources.rank(one.piece) > 0) takenOver.add(one.piece);
     }
   }
-  return { needs, takenOver, shared, spared, wakeAt };
+  return { needs, takenOver, withPeerSource, cancellable, wakeAt };
 }
 
 /** The first backup takes over at most this long before the deadline. */
 const BACKUP_LEAD_MS = 2 * second;
 
 /**
- * Until when to wait for peers to send a piece. For connected or expected peers that is its deadline; for unknown ones
- * it is no later than the deadline of the want's first byte. When another peer is on duty, its backups take over one
- * after the other: the first well before the deadline, each further one after half of the remaining time, and all of
- * them sooner when they have nothing else to do.
+ * Until when a piece waits for peers, before the origin's lead is subtracted. For connected or pending peers that is
+ * its deadline; for undiscovered ones, at most the discovery timeout. If it is assigned to another peer, the backups
+ * take over in rank order: the first well before the deadline, and each further one after half of the remaining time.
+ * Idle backups take over sooner.
  */
-function releaseTime(
-  { transfer, outlook, idleSince }: OriginPlanInput,
-  { one, dueAt, prospect }: { one: DuePiece; dueAt: number; prospect: ExpectedSource },
+function waitUntil(
+  { transfer, sources, idleSince }: OriginPlanInput,
+  { one, dueAt, source }: { one: DuePiece; dueAt: number; source: ExpectedSource },
 ): number {
   const { wants, options } = transfer;
-  if (prospect === "unknown")
-    return outlook.expects(one.piece) && !wants.playing ? dueAt : Math.min(dueAt, one.discoveryTimeoutAt);
-  if (prospect !== "duty") return dueAt;
-  const rank = outlook.rank(one.piece);
-  const lead = Math.min(BACKUP_LEAD_MS, (dueAt - one.window.since) / 2) / 2 ** (rank - 1);
+  if (source === "undiscovered")
+    return sources.expects(one.piece) && !wants.playing ? dueAt : Math.min(dueAt, one.discoveryTimeoutAt);
+  if (source !== "peer-assigned") return dueAt;
+  const rank = sources.rank(one.piece);
+  const backupLeadMs = Math.min(BACKUP_LEAD_MS, (dueAt - one.window.since) / 2) / 2 ** (rank - 1);
   const idleUntil = (idleSince ?? Number.POSITIVE_INFINITY) + rank * options.backupAfterMs;
-  return Math.min(dueAt - lead, idleUntil);
+  return Math.min(dueAt - backupLeadMs, idleUntil);
 }
 
-/** While a page's other files make progress, one that makes none waits this many times longer. */
-const PATIENCE_WITH_ONE = 4;
+/** If one file stalls while the page's others progress, it waits this many times longer before a takeover. */
+const SINGLE_STALL_FACTOR = 4;
 
 /**
- * Decides when to fetch pieces that are other peers' duty before they are late: when the page cannot read on without
- * them, and by rank. A peer that has pieces of its own to fetch does that first: that keeps it as busy, and the swarm
- * gets two different blocks instead of the same one twice.
+ * Decides when to take over, ahead of their deadline, pieces that are assigned to other peers: by rank, once the page
+ * is stalled on them. A peer fetches its own blocks first, so that the swarm gains two blocks instead of one block
+ * twice.
  */
 export class TakeOver {
-  readonly #outlook: Pick<PieceSources, "rank">;
-  readonly #ownWork: boolean;
+  readonly #sources: Pick<PieceSources, "rank">;
+  readonly #hasOwnBlocks: boolean;
   readonly #backupAfterMs: number;
-  /** For the pieces of blocks that a want cannot read on without: since when. */
+  /** For each piece of a block that a want is stalled on: since when. */
   readonly #stuckSince = new Map<number, number>();
   /** When any want last made progress. */
-  readonly #pageMovedAt: number;
+  readonly #pageProgressAt: number;
 
   constructor(parts: {
     readonly geometry: Geometry;
     readonly options: EngineOptions;
-    readonly outlook: Pick<PieceSources, "rank">;
-    readonly fronts: ReturnType<Wants["fronts"]>;
-    /** There are pieces to fetch that are no other peer's duty. */
-    readonly ownWork: boolean;
-    /** No further fetch can start now, so taking over gains nothing. */
+    readonly sources: Pick<PieceSources, "rank">;
+    readonly heads: ReturnType<Wants["heads"]>;
+    /** We have pieces to fetch that are not assigned to another peer. */
+    readonly hasOwnBlocks: boolean;
+    /** No further origin request can start now, so a takeover gains nothing. */
     readonly originBusy: boolean;
   }) {
-    const { geometry, options, fronts } = parts;
-    this.#outlook = parts.outlook;
-    this.#ownWork = parts.ownWork;
+    const { geometry, options, heads } = parts;
+    this.#sources = parts.sources;
+    this.#hasOwnBlocks = parts.hasOwnBlocks;
     this.#backupAfterMs = options.backupAfterMs;
-    this.#pageMovedAt = Math.max(...fronts.values());
+    this.#pageProgressAt = Math.max(...heads.values());
     if (parts.originBusy) return;
-    for (const [front, since] of fronts) {
-      // Not the length of the front piece itself: the last piece of a resource may have a single byte.
-      const { pieceBytes } = geometry.resource(geometry.resourceOf(front));
-      const end = front + Math.max(1, options.assignmentBlockBytes / pieceBytes);
-      for (let piece = front; piece < end; piece++)
+    for (const [head, since] of heads) {
+      // Not the length of the head piece itself: the last piece of a resource may have a single byte.
+      const { pieceBytes } = geometry.resource(geometry.resourceOf(head));
+      const end = head + Math.max(1, options.assignmentBlockBytes / pieceBytes);
+      for (let piece = head; piece < end; piece++)
         this.#stuckSince.set(piece, Math.min(since, this.#stuckSince.get(piece) ?? since));
     }
   }
 
-  /** When to fetch the piece; `Infinity`: not before its deadline. */
+  /** When to take the piece over; `Infinity` if not before its deadline. */
   time({ piece, discoveryTimeoutAt }: Pick<DuePiece, "piece" | "discoveryTimeoutAt">): number {
-    const rank = this.#outlook.rank(piece);
-    // The peer whose duty it may be is not connected yet.
-    if (rank === 0) return this.#ownWork ? Number.POSITIVE_INFINITY : discoveryTimeoutAt;
+    const rank = this.#sources.rank(piece);
+    // It may be assigned to a peer that is not connected yet.
+    if (rank === 0) return this.#hasOwnBlocks ? Number.POSITIVE_INFINITY : discoveryTimeoutAt;
     const since = this.#stuckSince.get(piece) ?? Number.POSITIVE_INFINITY;
     const waitMs = rank * this.#backupAfterMs;
-    const alone = this.#ownWork ? Number.POSITIVE_INFINITY : since + waitMs * PATIENCE_WITH_ONE;
-    return Math.min(Math.max(since, this.#pageMovedAt) + waitMs, alone);
+    const alone = this.#hasOwnBlocks ? Number.POSITIVE_INFINITY : since + waitMs * SINGLE_STALL_FACTOR;
+    return Math.min(Math.max(since, this.#pageProgressAt) + waitMs, alone);
   }
 }

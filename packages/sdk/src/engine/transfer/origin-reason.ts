@@ -7,19 +7,19 @@ export function originReason(
   input: OriginPlanInput,
   { piece, window }: Pick<DuePiece, "piece" | "window">,
 ): OriginReason {
-  const { transfer, context, outlook } = input;
+  const { transfer, context, sources } = input;
   const { geometry, options } = transfer;
   if (geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes) return "small";
-  switch (outlook.prospect(piece)) {
-    case "none":
+  switch (sources.sourceOf(piece)) {
+    case "origin-only":
       return context.suppliers.length === 0 ? "no-peers" : "not-on-peers";
-    case "unknown":
+    case "undiscovered":
       return "not-connected-yet";
-    case "duty":
-    case "fetched":
+    case "peer-assigned":
+    case "peer-fetching":
       return "takeover";
-    case "held":
-    case "coming":
+    case "on-peer":
+    case "downloading":
       return window.isMeasured && !context.originSpeed ? "unmeasured" : "deadline";
   }
 }

@@ -9,7 +9,7 @@ import type { Availability, Picker } from "./picker.ts";
 import type { Pieces } from "./pieces.ts";
 import type { Wants } from "./wants.ts";
 
-/** The transfer of one content, as its plans see it. */
+/** One content's transfer, as seen by the planners. */
 export interface TransferState {
   readonly content: ContentId;
   readonly geometry: Geometry;
@@ -23,184 +23,200 @@ export interface TransferState {
   mayBegin(piece: number, otherBytes: number): boolean;
 }
 
-/** What a plan depends on beside the transfer itself. */
+/** The planners' inputs from outside the transfer. */
 export interface PlanContext {
   readonly now: number;
   readonly self: PeerId;
   readonly suppliers: readonly Supplier[];
   /**
-   * The peers that fetch from the origin for the whole swarm, as far as gossip has spread them. If each peer shared the
-   * work only with those that it is connected to, a large swarm would need dozens of copies.
+   * The origin fetchers: the peers that fetch from the origin for the whole swarm, as known from gossip. If each peer
+   * split the work only with its neighbours, a large swarm would fetch dozens of copies.
    */
-  readonly committee: readonly PeerId[];
-  /** The number of members in a full committee. */
+  readonly fetchers: readonly PeerId[];
+  /** The size of a full set of origin fetchers. */
   readonly maxFetchers: number;
-  /** False: plan only what to request from peers. */
+  /** If false, plan only the requests to peers. */
   readonly withOrigin: boolean;
-  /** Peers that are about to connect, or to send what they have and want. */
-  readonly expected: readonly PeerId[];
-  /** True while unknown peers may turn up too: a dial, a handshake or an announce is in progress. */
+  /** Peers that are being dialled, or are connected and have not sent their interest yet. */
+  readonly pendingPeers: readonly PeerId[];
+  /** True while new peers may appear: a dial, a handshake or an announce is in progress. */
   readonly isDiscovering: boolean;
-  /** Until when files wait for these peers at most. */
+  /** When files stop waiting for them. */
   readonly discoveryTimeoutAt: number;
   readonly hasOrigin: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
-  /** What the other contents use of the limits that all contents share. */
+  /** The other contents' usage of the limits that all contents share. */
   readonly otherContents: { readonly originFetches: number; readonly unverifiedBytes: number };
 }
 
-/** A connected peer that has the content open: what it has, and how much may be requested from it now. */
+/** A connected peer that has opened the content, as seen by the planners. */
 export interface Supplier {
   readonly peer: PeerId;
   readonly have: Bitfield;
-  /** It serves us and answers: it neither chokes us nor is snubbed. */
+  /** We can request from it: it has unchoked us, and is not snubbed. */
   readonly serving: boolean;
-  /** It may serve us, now or later: it is not snubbed. */
-  readonly promising: boolean;
+  /** It is not snubbed, so it may serve us now or later. */
+  readonly responsive: boolean;
   /** How many more chunks may be requested from it now. */
-  readonly room: number;
+  readonly freeSlots: number;
   readonly chunkBytes: number;
-  /** What it delivers to us; 0 before anything was measured. */
+  /** Its measured throughput to us; 0 until measured. */
   readonly bytesPerSecond: number;
-  /** The pieces that it prefers to send us, if it has a preference: other peers get the rest, and pass it on to us. */
+  /** The pieces that it suggests, if it is super-seeding. The rest is meant to reach us through other peers. */
   readonly suggested: ReadonlySet<number> | undefined;
-  /** How long it is expected to take for this many bytes after those that it owes. */
+  /** The expected time for it to send this many bytes after its pending requests. */
   deliveryMs(bytes: number): number;
-  /** True when it wants the piece itself, and may pass it on to us afterwards. */
+  /** True if it wants the piece too, and may forward it to us later. */
   wants(piece: number): boolean;
-  /** True when it is fetching the piece from the origin, and will pass it on to us. */
+  /** True if it is fetching the piece from the origin, and will forward it to us. */
   fetches(piece: number): boolean;
 }
 
 /**
- * Where a missing piece may come from. `coming`: a peer is sending it. `held`: a peer has it. `fetched`: a peer is
- * fetching it from the origin. `duty`: another peer is on duty to do so. `unknown`: a peer that is not connected yet
- * may have it. `none`: only the origin.
+ * Where a missing piece is expected to come from:
+ *
+ * - `downloading`: it is already requested from a peer.
+ * - `on-peer`: a connected peer has it.
+ * - `peer-fetching`: a peer is fetching it from the origin.
+ * - `peer-assigned`: another peer is assigned to fetch it from the origin.
+ * - `undiscovered`: a peer that is not connected yet may have it.
+ * - `origin-only`: there is no other source.
  */
-export type ExpectedSource = "coming" | "held" | "fetched" | "duty" | "unknown" | "none";
+export type ExpectedSource =
+  | "downloading"
+  | "on-peer"
+  | "peer-fetching"
+  | "peer-assigned"
+  | "undiscovered"
+  | "origin-only";
 
-/** True when a known peer may send the piece. */
-export function isKnownPeer(prospect: ExpectedSource): boolean {
-  return prospect !== "none" && prospect !== "unknown";
+/** True if a known peer may send the piece. */
+export function isKnownPeer(source: ExpectedSource): boolean {
+  return source !== "origin-only" && source !== "undiscovered";
 }
 
-/** Tells whether it is worth waiting for peers to send a missing piece. */
+/** Finds the expected source of each missing piece, which decides whether it waits for peers. */
 export class PieceSources {
   readonly #transfer: TransferState;
   readonly #context: PlanContext;
-  readonly #promising: readonly Supplier[];
+  readonly #responsive: readonly Supplier[];
   #cachedAssignment: OriginAssignment | undefined;
 
   constructor(transfer: TransferState, context: PlanContext) {
     this.#transfer = transfer;
     this.#context = context;
-    this.#promising = context.suppliers.filter((supplier) => supplier.promising);
+    this.#responsive = context.suppliers.filter((supplier) => supplier.responsive);
   }
 
-  prospect(piece: number): ExpectedSource {
-    if (this.#transfer.pieces.download(piece)?.pending) return "coming";
-    if (this.#held(piece)) return "held";
-    if (this.#promising.some((supplier) => supplier.fetches(piece))) return "fetched";
-    if (this.rank(piece) > 0) return "duty";
-    return this.#context.isDiscovering ? "unknown" : "none";
+  sourceOf(piece: number): ExpectedSource {
+    if (this.#transfer.pieces.download(piece)?.pending) return "downloading";
+    if (this.#isOnPeer(piece)) return "on-peer";
+    if (this.#responsive.some((supplier) => supplier.fetches(piece))) return "peer-fetching";
+    if (this.rank(piece) > 0) return "peer-assigned";
+    return this.#context.isDiscovering ? "undiscovered" : "origin-only";
   }
 
-  /** True when a peer that has the piece is expected to deliver it within this time. */
+  /** True if a peer that has the piece is expected to deliver it within this time. */
   deliversWithin(piece: number, ms: number): boolean {
     const bytes = this.#transfer.geometry.length(piece);
-    return this.#promising.some((supplier) => supplier.have.has(piece) && supplier.deliveryMs(bytes) <= ms);
+    return this.#responsive.some((supplier) => supplier.have.has(piece) && supplier.deliveryMs(bytes) <= ms);
   }
 
-  /** How many peers are on duty for the piece before us; 0: it is ours to fetch. */
+  /** Our rank in the piece's origin assignment: how many peers come before us. At 0 it is ours to fetch. */
   rank(piece: number): number {
-    return this.#promising.length === 0 ? 0 : this.#duty.rank(piece);
+    return this.#responsive.length === 0 ? 0 : this.#assignment.rank(piece);
   }
 
-  /** True when an expected peer will be on duty for the piece before us. */
+  /** True if a pending peer will outrank us for the piece. */
   expects(piece: number): boolean {
-    return this.#context.expected.length > 0 && this.#duty.expects(piece);
+    return this.#context.pendingPeers.length > 0 && this.#assignment.expects(piece);
   }
 
-  /** True when a peer that is fetching the same piece now is to continue, and we are to stop. */
+  /** True if a peer that is fetching the same piece outranks us, so that we should cancel. */
   yields(piece: number): boolean {
-    return this.#duty.outranked(piece);
+    return this.#assignment.outranked(piece);
   }
 
-  /** What all peers together deliver to us; undefined before anything was measured. */
+  /** The total throughput from all peers; undefined until measured. */
   get bytesPerSecond(): number | undefined {
     let sum = 0;
-    for (const { bytesPerSecond } of this.#promising) sum += bytesPerSecond;
+    for (const { bytesPerSecond } of this.#responsive) sum += bytesPerSecond;
     return sum > 0 ? sum : undefined;
   }
 
-  get #duty(): OriginAssignment {
-    this.#cachedAssignment ??= new OriginAssignment(this.#transfer, this.#context, this.#promising);
+  get #assignment(): OriginAssignment {
+    this.#cachedAssignment ??= new OriginAssignment(this.#transfer, this.#context, this.#responsive);
     return this.#cachedAssignment;
   }
 
-  #held(piece: number): boolean {
+  #isOnPeer(piece: number): boolean {
     if (this.#transfer.availability.of(piece) === 0) return false;
-    // The count includes snubbed peers: only if there are any, each peer has to be looked at.
-    if (this.#promising.length === this.#context.suppliers.length) return true;
-    return this.#promising.some(({ have }) => have.has(piece));
+    // Availability includes snubbed peers, so check each peer only if any is snubbed.
+    if (this.#responsive.length === this.#context.suppliers.length) return true;
+    return this.#responsive.some(({ have }) => have.has(piece));
   }
 }
 
 /**
- * Who fetches a piece from the origin when no peer has it: rendezvous hashing (Thaler and Ravishankar 1998). Every peer
- * computes the same weight for each peer and block of pieces. The peer of the highest weight is on duty, and the next
- * ones are its backups, in that order. This needs no messages, and a peer that leaves affects only its own blocks.
+ * Origin assignment: which peer fetches a piece that no peer has. It uses rendezvous hashing (Thaler and Ravishankar
+ * 1998): every peer computes the same weight for each peer and block. The heaviest peer is assigned, and the next ones
+ * are its backups. This needs no messages, and a peer that leaves affects only its own blocks.
  */
 class OriginAssignment {
   readonly #transfer: TransferState;
   readonly #identity: number;
-  /** False when a full committee does the work without us: then we come after all its members. */
+  /** False if the set of origin fetchers is full without us. We then rank below all of them. */
   readonly #isMember: boolean;
   readonly #suppliers: readonly Supplier[];
-  /** Those of them that share the work. */
-  readonly #rivals: readonly { readonly supplier: Supplier; readonly identity: number }[];
-  /** The identities of committee members that we are not connected to. */
-  readonly #distant: readonly number[];
-  /** The identities of peers that are about to connect. */
-  readonly #expected: readonly number[];
-  /** For each block that was looked up: which connected peers, and how many distant ones, come before us. */
-  readonly #blocks = new Map<number, { readonly near: readonly Supplier[]; readonly far: number }>();
+  readonly #connectedFetchers: readonly { readonly supplier: Supplier; readonly identity: number }[];
+  /** The identities of the origin fetchers that we are not connected to. */
+  readonly #unconnectedFetchers: readonly number[];
+  /** The identities of pending peers. */
+  readonly #pendingPeers: readonly number[];
+  /** Cache by block: the connected peers that outrank us, and the number of unconnected ones. */
+  readonly #blocks = new Map<
+    number,
+    { readonly connected: readonly Supplier[]; readonly unconnected: number }
+  >();
 
   constructor(transfer: TransferState, context: PlanContext, suppliers: readonly Supplier[]) {
     const { content } = transfer;
-    const { self, committee } = context;
+    const { self, fetchers } = context;
     this.#transfer = transfer;
     this.#identity = identityOf(self, content);
     this.#suppliers = suppliers;
-    const members = new Set(committee);
-    // Until the committee is full, all peers that want the content are members.
+    const members = new Set(fetchers);
+    // Until the set is full, every peer that wants the content is an origin fetcher.
     const full = members.size >= context.maxFetchers;
     this.#isMember = !full || members.has(self);
-    const rivals = suppliers.filter(({ peer }) => !full || members.has(peer));
-    this.#rivals = rivals.map((supplier) => ({ supplier, identity: identityOf(supplier.peer, content) }));
+    const connectedFetchers = suppliers.filter(({ peer }) => !full || members.has(peer));
+    this.#connectedFetchers = connectedFetchers.map((supplier) => ({
+      supplier,
+      identity: identityOf(supplier.peer, content),
+    }));
     for (const { peer } of context.suppliers) members.delete(peer);
     members.delete(self);
-    this.#distant = Array.from(members, (peer) => identityOf(peer, content));
-    this.#expected = context.expected.map((peer) => identityOf(peer, content));
+    this.#unconnectedFetchers = Array.from(members, (peer) => identityOf(peer, content));
+    this.#pendingPeers = context.pendingPeers.map((peer) => identityOf(peer, content));
   }
 
-  /** How many peers come before us. */
+  /** How many peers outrank us. */
   rank(piece: number): number {
-    const { near, far } = this.#before(this.#blockOf(piece));
-    let rank = far;
-    for (const supplier of near) if (supplier.wants(piece)) rank++;
+    const { connected, unconnected } = this.#before(this.#blockOf(piece));
+    let rank = unconnected;
+    for (const supplier of connected) if (supplier.wants(piece)) rank++;
     return rank;
   }
 
-  /** True when a peer that is about to connect will come before us. */
+  /** True if a pending peer will outrank us. */
   expects(piece: number): boolean {
     const block = this.#blockOf(piece);
     const own = assignmentWeight(this.#identity, block);
-    return this.#expected.some((identity) => assignmentWeight(identity, block) > own);
+    return this.#pendingPeers.some((identity) => assignmentWeight(identity, block) > own);
   }
 
-  /** True when a connected peer that is fetching the piece comes before us, whether or not it is a member. */
+  /** True if a connected peer that is fetching the piece outranks us, whether or not it is an origin fetcher. */
   outranked(piece: number): boolean {
     const block = this.#blockOf(piece);
     const own = assignmentWeight(this.#identity, block);
@@ -221,14 +237,16 @@ class OriginAssignment {
     return first + Math.floor((piece - first) / perBlock) * perBlock;
   }
 
-  #before(block: number): { readonly near: readonly Supplier[]; readonly far: number } {
+  #before(block: number): { readonly connected: readonly Supplier[]; readonly unconnected: number } {
     let before = this.#blocks.get(block);
     if (!before) {
       const own = this.#isMember ? assignmentWeight(this.#identity, block) : -1;
       const heavier = (identity: number) => assignmentWeight(identity, block) > own;
       before = {
-        near: this.#rivals.filter(({ identity }) => heavier(identity)).map(({ supplier }) => supplier),
-        far: this.#distant.filter(heavier).length,
+        connected: this.#connectedFetchers
+          .filter(({ identity }) => heavier(identity))
+          .map(({ supplier }) => supplier),
+        unconnected: this.#unconnectedFetchers.filter(heavier).length,
       };
       this.#blocks.set(block, before);
     }
@@ -237,8 +255,8 @@ class OriginAssignment {
 }
 
 /**
- * The weight of a peer for a block: the same number on every peer, and unrelated for neighbouring blocks. Two peers of
- * the same weight have the same identity, and are both on duty.
+ * A peer's weight for a block: the same on every peer, and uncorrelated between adjacent blocks. Two peers of equal
+ * weight have the same identity, and are both assigned.
  */
 export function assignmentWeight(identity: number, block: number): number {
   return scramble(Math.imul(identity ^ block, 0x9e3779b1));

@@ -12,10 +12,10 @@ export class Pieces {
   readonly begun: Bitfield;
   readonly #geometry: Geometry;
   readonly #downloads = new Map<number, Download>();
-  readonly #claims = new Map<number, Claim>();
+  readonly #verifications = new Map<number, Verification>();
   readonly #sources = new Map<number, PieceSource>();
-  /** Pieces that were wrong and had several senders. The next attempt has one, which is then certainly the culprit. */
-  readonly #solo = new Set<number>();
+  /** Pieces that were corrupt and had several senders. The retry uses one, so that a failure identifies it. */
+  readonly #needsSingleSender = new Set<number>();
   #unverifiedBytes = 0;
 
   constructor(geometry: Geometry, have: Bitfield) {
@@ -31,18 +31,18 @@ export class Pieces {
 
   /** True while the piece is to be fetched: it is neither available nor being verified. */
   missing(piece: number): boolean {
-    return !this.have.has(piece) && !this.#claims.has(piece);
+    return !this.have.has(piece) && !this.#verifications.has(piece);
   }
 
   /** True while a piece of the run is being verified. */
-  checking(run: PieceRun): boolean {
-    for (const piece of this.#claims.keys()) if (inRun(run, piece)) return true;
+  isVerifying(run: PieceRun): boolean {
+    for (const piece of this.#verifications.keys()) if (inRun(run, piece)) return true;
     return false;
   }
 
-  /** True when only one peer may send the piece. */
-  solo(piece: number): boolean {
-    return this.#solo.has(piece);
+  /** True if the piece must come from a single peer. */
+  needsSingleSender(piece: number): boolean {
+    return this.#needsSingleSender.has(piece);
   }
 
   /** Where an available piece came from. */
@@ -54,7 +54,7 @@ export class Pieces {
     return this.#downloads;
   }
 
-  /** True while any chunk is on its way from a peer. */
+  /** True while any chunk request is pending. */
   get anyPending(): boolean {
     for (const download of this.#downloads.values()) if (download.pending) return true;
     return false;
@@ -77,7 +77,7 @@ export class Pieces {
     return download;
   }
 
-  /** A peer sent a chunk. `complete`: it was the last one that the piece lacked. */
+  /** Stores a chunk from a peer. `complete`: it was the piece's last missing chunk. */
   receive(piece: number, chunk: number, data: Payload, from: PeerId): "unneeded" | "kept" | "complete" {
     const download = this.#downloads.get(piece);
     if (!download || !this.missing(piece) || !download.receive(chunk, data, from)) return "unneeded";
@@ -85,8 +85,8 @@ export class Pieces {
   }
 
   /**
-   * A peer will not send a chunk. A piece of which nothing has come or is expected is chosen anew: as a begun one it
-   * would be requested from the first peer that has it, even from a seeder that has suggested others.
+   * A peer rejected a chunk request. A piece with no data and no other request is ranked again. If it stayed started,
+   * it would go to the first peer that has it, even to a seeder that suggested others.
    */
   refused(piece: number, chunk: number, by: PeerId): void {
     const download = this.#downloads.get(piece);
@@ -94,7 +94,7 @@ export class Pieces {
     if (download?.senders.size === 0 && !download.pending) this.drop(piece);
   }
 
-  /** Ends a download without a result, and discards its chunks. */
+  /** Abandons a download, and discards its chunks. */
   drop(piece: number): void {
     const download = this.#downloads.get(piece);
     if (!download) return;
@@ -104,44 +104,44 @@ export class Pieces {
   }
 
   /** All bytes of the piece have arrived and are being verified. `senders` is empty for the origin. */
-  claim(piece: number, senders: Claim["senders"]): void {
+  beginVerification(piece: number, senders: Verification["senders"]): void {
     this.drop(piece);
     const bytes = this.#geometry.locate(piece).length;
-    this.#claims.set(piece, { senders, bytes });
+    this.#verifications.set(piece, { senders, bytes });
     this.begun.add(piece);
     this.#unverifiedBytes += bytes;
   }
 
-  /** The bytes were right. Returns where they came from; undefined when the piece was available already. */
+  /** The hash matched. Returns the piece's source; undefined if it was already available. */
   accept(piece: number): PieceSource | undefined {
-    const claim = this.#endClaim(piece);
-    if (!claim || this.have.has(piece)) return undefined;
-    const [sender] = claim.senders;
+    const verification = this.#endVerification(piece);
+    if (!verification || this.have.has(piece)) return undefined;
+    const [sender] = verification.senders;
     const source: PieceSource = sender ? { from: "peer", peer: sender } : { from: "origin" };
     this.have.add(piece);
     this.begun.add(piece);
     this.#sources.set(piece, source);
-    this.#solo.delete(piece);
+    this.#needsSingleSender.delete(piece);
     return source;
   }
 
-  /** The bytes were wrong, and the piece is missing again. */
-  deny(piece: number): Claim | undefined {
-    const claim = this.#endClaim(piece);
-    if (claim && claim.senders.size > 1) this.#solo.add(piece);
-    return claim;
+  /** The hash did not match, so the piece is missing again. */
+  reject(piece: number): Verification | undefined {
+    const verification = this.#endVerification(piece);
+    if (verification && verification.senders.size > 1) this.#needsSingleSender.add(piece);
+    return verification;
   }
 
   /**
-   * The verified piece was obtained in another way. False when it was available already. Bytes that are being verified
-   * still get their verdict, because it shows whether their sender lied.
+   * The verified piece was obtained outside the engine. False if it was already available. A verification in progress
+   * still completes, because it shows whether its sender is malicious.
    */
   found(piece: number): boolean {
     if (this.have.has(piece)) return false;
     this.drop(piece);
     this.have.add(piece);
     this.begun.add(piece);
-    this.#solo.delete(piece);
+    this.#needsSingleSender.delete(piece);
     return true;
   }
 
@@ -152,27 +152,27 @@ export class Pieces {
     this.#sources.delete(piece);
   }
 
-  /** The first piece that is being downloaded or verified; `Infinity`: none is. */
-  get firstInWork(): number {
-    return Math.min(...this.#downloads.keys(), ...this.#claims.keys());
+  /** The lowest piece that is being downloaded or verified; `Infinity` without any. */
+  get firstInProgress(): number {
+    return Math.min(...this.#downloads.keys(), ...this.#verifications.keys());
   }
 
-  /** The geometry of a live content has moved on. */
+  /** The window of a live content has moved. */
   slide(): void {
     const { first, end } = this.#geometry;
     this.have.slide(first, end);
     this.begun.slide(first, end);
     for (const piece of this.#sources.keys()) if (piece < first) this.#sources.delete(piece);
-    for (const piece of this.#solo) if (piece < first) this.#solo.delete(piece);
+    for (const piece of this.#needsSingleSender) if (piece < first) this.#needsSingleSender.delete(piece);
   }
 
-  #endClaim(piece: number): Claim | undefined {
-    const claim = this.#claims.get(piece);
-    if (!claim) return undefined;
-    this.#claims.delete(piece);
-    this.#unverifiedBytes -= claim.bytes;
+  #endVerification(piece: number): Verification | undefined {
+    const verification = this.#verifications.get(piece);
+    if (!verification) return undefined;
+    this.#verifications.delete(piece);
+    this.#unverifiedBytes -= verification.bytes;
     this.#update(piece);
-    return claim;
+    return verification;
   }
 
   #update(piece: number): void {
@@ -181,13 +181,13 @@ export class Pieces {
 }
 
 /** A piece that is being verified. */
-export interface Claim {
-  /** The peers that sent it; none: the origin did. */
+export interface Verification {
+  /** The peers that sent it; empty for the origin. */
   readonly senders: ReadonlySet<PeerId>;
   readonly bytes: number;
 }
 
-/** A request for a chunk that was not answered yet. */
+/** A chunk request without a response yet. */
 interface PendingRequest {
   readonly peer: PeerId;
   readonly at: number;
@@ -195,13 +195,13 @@ interface PendingRequest {
 
 const NO_REQUESTS: readonly PendingRequest[] = [];
 
-/** A piece on its way from peers: its chunks, and the requests for them. */
+/** A piece that is being downloaded from peers: its chunks, and the requests for them. */
 export class Download {
   readonly length: number;
   readonly chunkCount: number;
-  /** The peers that sent chunks; usually one, so that a wrong piece has one culprit. */
+  /** The peers that sent chunks. Usually one, so that a corrupt piece identifies its sender. */
   readonly senders = new Set<PeerId>();
-  /** When the peer that was asked last is expected to have sent all of it. */
+  /** When the peer of the latest request is expected to have sent all of it. */
   expectedAt = Number.POSITIVE_INFINITY;
   readonly #chunkBytes: number;
   readonly #chunks: (Payload | undefined)[] = [];
@@ -210,8 +210,8 @@ export class Download {
   #left: number;
   /** Chunks that have neither arrived nor been requested. */
   #open: number;
-  /** Requests that were not answered yet. */
-  #owed = 0;
+  /** Pending requests. */
+  #pendingCount = 0;
 
   constructor(length: number, chunkBytes: number) {
     this.length = length;
@@ -244,7 +244,7 @@ export class Download {
     return Number.isInteger(chunk) && this.chunkLength(chunk) === length ? chunk : undefined;
   }
 
-  /** Bytes that have neither arrived nor been requested, about. */
+  /** Approximately how many bytes have neither arrived nor been requested. */
   get openBytes(): number {
     return Math.min(this.length, this.#open * this.#chunkBytes);
   }
@@ -253,7 +253,7 @@ export class Download {
     return this.#chunks[chunk] !== undefined;
   }
 
-  /** The requests for a chunk that were not answered yet. */
+  /** The pending requests for a chunk. */
   requests(chunk: number): readonly PendingRequest[] {
     return this.#requests[chunk] ?? NO_REQUESTS;
   }
@@ -261,16 +261,16 @@ export class Download {
   request(chunk: number, peer: PeerId, at: number): void {
     const pending = this.requests(chunk);
     if (pending.length === 0) this.#open--;
-    this.#owed++;
+    this.#pendingCount++;
     this.#requests[chunk] = [...pending, { peer, at }];
   }
 
-  /** The peer will not answer the request any more. */
+  /** The peer will not respond to the request. */
   cancelRequest(chunk: number, peer: PeerId): void {
     const pending = this.#requests[chunk];
     if (!pending || pending.length === 0) return;
     const left = pending.filter((one) => one.peer !== peer);
-    this.#owed -= pending.length - left.length;
+    this.#pendingCount -= pending.length - left.length;
     if (left.length === 0 && !this.has(chunk)) this.#open++;
     this.#requests[chunk] = left;
   }
@@ -279,7 +279,7 @@ export class Download {
     for (let chunk = 0; chunk < this.chunkCount; chunk++) this.cancelRequest(chunk, peer);
   }
 
-  /** Takes a chunk. False when it has the wrong length or was there already. */
+  /** Stores a chunk. False if it has the wrong length or is a duplicate. */
   receive(chunk: number, data: Payload, from: PeerId): boolean {
     if (chunk < 0 || chunk >= this.chunkCount || this.has(chunk)) return false;
     if (data.byteLength !== this.chunkLength(chunk)) return false;
@@ -293,11 +293,11 @@ export class Download {
 
   /** True while any peer is expected to send a chunk. */
   get pending(): boolean {
-    return this.#owed > 0;
+    return this.#pendingCount > 0;
   }
 
   /** True while this peer is expected to send a chunk. */
-  owes(peer: PeerId): boolean {
+  hasRequestsTo(peer: PeerId): boolean {
     return this.pending && this.#requests.some((requests) => requests.some((one) => one.peer === peer));
   }
 
@@ -307,8 +307,8 @@ export class Download {
   }
 
   /**
-   * True when another peer sends the piece or is expected to, counting only the chosen ones. A peer that has sent
-   * chunks itself may continue even if others have too, or each of them would wait for the others.
+   * True if another of the chosen peers has sent chunks or has a pending request. A peer that has sent chunks itself
+   * may continue even if others have too; otherwise each would wait for the others.
    */
   takenByAnother(peer: PeerId, chosen: (other: PeerId) => boolean): boolean {
     if (!this.senders.has(peer)) for (const sender of this.senders) if (chosen(sender)) return true;

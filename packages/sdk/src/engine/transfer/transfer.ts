@@ -19,35 +19,30 @@ import { Wants } from "./wants.ts";
 interface TransferPlan {
   /** Chunks to request from peers. */
   readonly requests: readonly ChunkRequest[];
-  /** Ranges to request from the origin, and fetches to cancel. */
+  /** Ranges to request from the origin, and origin requests to cancel. */
   readonly runs: readonly OriginRun[];
-  readonly stop: readonly OriginFetchId[];
-  /** Wants that can no longer be served. */
-  readonly lost: readonly { readonly want: WantId; readonly error: RivuletError }[];
-  /**
-   * When to make a plan with the origin again if nothing happens before. It means nothing in a plan without the origin.
-   */
+  readonly cancel: readonly OriginFetchId[];
+  /** Wants that no source can complete. */
+  readonly failed: readonly { readonly want: WantId; readonly error: RivuletError }[];
+  /** When the next origin plan is due. Meaningless in a plan without the origin. */
   readonly wakeAt: number;
 }
 
 const NOTHING: TransferPlan = {
   runs: [],
   requests: [],
-  stop: [],
-  lost: [],
+  cancel: [],
+  failed: [],
   wakeAt: Number.POSITIVE_INFINITY,
 };
 
-/** An origin that stalls causes no input. So often peers are considered again for what was left to it. */
+/** A stalled origin causes no input, so pieces that were left to it are reconsidered for peers at this interval. */
 const CHECK_ORIGIN_MS = second / 4;
 
-/** After this time a silent peer no longer counts as a source. It has had its pause and a second chance by then. */
+/** After this time a snubbed peer no longer counts as a source. By then its snub has ended, and it was retried. */
 const SILENT_SOURCE_MS = minute;
 
-/**
- * One content on its way to the page: its pieces, what is wanted of it, and the fetches from the origin. It never sends
- * anything.
- */
+/** The transfer of one content: its pieces, its wants and its origin requests. It plans, but never sends anything. */
 export class ContentTransfer implements TransferState {
   readonly content: ContentId;
   readonly geometry: Geometry;
@@ -57,9 +52,9 @@ export class ContentTransfer implements TransferState {
   readonly wants: Wants;
   readonly origin: OriginFetches;
   readonly availability: Availability;
-  /** Since when nothing is on its way and nothing is left to request from peers. */
+  /** Since when nothing is in flight and nothing is left to request from peers. */
   #idleSince: number | undefined;
-  /** When something was last on its way from peers, or was wanted first. */
+  /** When a peer request was last pending, or the first want was added. */
   #busyAt: number | undefined;
   readonly #missing = (piece: number): boolean => this.pieces.missing(piece);
 
@@ -94,47 +89,47 @@ export class ContentTransfer implements TransferState {
     const windowed = wants.edges().length > 0;
     const peerPlan = (due: readonly DuePiece[], starting: readonly OriginRun[] = []) => {
       const requests = planPeers({ transfer: this, context, due, starting, idle, windowed });
-      // They may be answered before the next plan sees them.
+      // The responses may arrive before the next plan sees these requests.
       if (requests.length > 0) this.#busyAt = now;
       return requests;
     };
     if (!context.withOrigin) return { ...NOTHING, requests: peerPlan(wants.roughlyDue(this.#missing)) };
-    // Other plans do not know whether peers may come.
+    // Only origin plans know whether discovery is in progress.
     wants.alone = context.suppliers.length === 0 && !context.isDiscovering;
     const all = wants.due(this.#missing);
     const due = all.filter(({ window }) => window.kind !== "prefetch");
-    const outlook = new PieceSources(this, context);
-    const originPlan = planOrigin({ transfer: this, context, outlook, due, idleSince: this.#idleSince });
+    const sources = new PieceSources(this, context);
+    const originPlan = planOrigin({ transfer: this, context, sources, due, idleSince: this.#idleSince });
     const requests = peerPlan(all, originPlan.runs);
-    this.#noteIdle(requests.length + originPlan.runs.length > 0, now);
+    this.#updateIdle(requests.length + originPlan.runs.length > 0, now);
     const backupAt =
       this.#idleSince === undefined ? Number.POSITIVE_INFINITY : now + this.options.backupAfterMs;
-    const hasRivals = origin.count + originPlan.runs.length > 0 && context.suppliers.length > 0;
-    const checkAt = hasRivals ? now + CHECK_ORIGIN_MS : Number.POSITIVE_INFINITY;
-    const lost = this.#endLostWants(due, outlook, now);
-    return { ...originPlan, requests, lost, wakeAt: Math.min(originPlan.wakeAt, backupAt, checkAt) };
+    const hasSuppliers = origin.count + originPlan.runs.length > 0 && context.suppliers.length > 0;
+    const checkAt = hasSuppliers ? now + CHECK_ORIGIN_MS : Number.POSITIVE_INFINITY;
+    const failed = this.#failWants(due, sources, now);
+    return { ...originPlan, requests, failed, wakeAt: Math.min(originPlan.wakeAt, backupAt, checkAt) };
   }
 
-  /** The next pieces of wants, where the origin has refused them and silent peers are not given up yet. */
+  /** The head pieces of wants for which the origin has failed, and snubbed peers still count as sources. */
   refusedPieces(now: number): number[] {
     const { geometry, origin, wants } = this;
-    return [...wants.fronts()].flatMap(([piece, since]) =>
-      origin.view(geometry.resourceOf(piece)).lastError && now < since + SILENT_SOURCE_MS ? [piece] : [],
+    return [...wants.heads()].flatMap(([piece, since]) =>
+      origin.status(geometry.resourceOf(piece)).lastError && now < since + SILENT_SOURCE_MS ? [piece] : [],
     );
   }
 
-  /** The peer will send nothing more of what was requested: it choked us, was snubbed, or left. */
+  /** Releases our pending requests to a peer that choked us, was snubbed, or left. */
   cancelRequests(peer: PeerId): void {
     for (const [piece, download] of this.pieces.downloads) {
-      if (!download.owes(peer)) continue;
+      if (!download.hasRequestsTo(peer)) continue;
       download.cancelRequests(peer);
       // A piece that must have one sender cannot be finished by another.
-      const useless = download.parts.length === 0 || this.pieces.solo(piece);
+      const useless = download.parts.length === 0 || this.pieces.needsSingleSender(piece);
       if (!download.pending && useless) this.pieces.drop(piece);
     }
   }
 
-  /** True while there is room for the piece among the unverified bytes of this content and of all others. */
+  /** True if the piece fits within `maxUnverifiedBytes`, which all contents share. */
   mayBegin(piece: number, otherBytes: number): boolean {
     const held = this.pieces.unverifiedBytes + otherBytes;
     return held + this.geometry.length(piece) <= this.options.maxUnverifiedBytes;
@@ -142,15 +137,17 @@ export class ContentTransfer implements TransferState {
 
   /** Ends the downloads that are no longer wanted, and returns their pieces. */
   dropUnwanted(): number[] {
-    const unwanted = [...this.pieces.downloads.keys()].filter((piece) => !this.wants.takes(piece));
+    const unwanted = [...this.pieces.downloads.keys()].filter(
+      (piece) => !this.wants.coversOrPrefetches(piece),
+    );
     for (const piece of unwanted) this.pieces.drop(piece);
     return unwanted;
   }
 
-  /** The geometry of a live content has grown. Forgets old pieces that are not needed, or that are too many. */
+  /** A live content has grown. Evicts the pieces beyond `MAX_LIVE_PIECES`, unless they are still needed. */
   grew(haves: readonly Bitfield[]): void {
     const { geometry, pieces, origin } = this;
-    const needed = Math.min(this.wants.firstPiece, pieces.firstInWork, origin.firstPiece);
+    const needed = Math.min(this.wants.firstPiece, pieces.firstInProgress, origin.firstPiece);
     geometry.forget(Math.min(needed, geometry.end - MAX_LIVE_PIECES));
     pieces.slide();
     origin.forget();
@@ -158,46 +155,46 @@ export class ContentTransfer implements TransferState {
     this.wants.invalidate();
   }
 
-  /** True when nothing has been on its way from peers for a while. */
+  /** True if no peer request has been pending for `idleAfterMs`. */
   #isIdle(now: number): boolean {
     this.#busyAt ??= now;
     if (this.pieces.anyPending) this.#busyAt = now;
     return now >= this.#busyAt + this.options.idleAfterMs;
   }
 
-  /** Updates `#idleSince`. A peer that only waits for others takes over their duty after a while. */
-  #noteIdle(busy: boolean, now: number): void {
+  /** Updates `#idleSince`. A peer that only waits for others takes over their blocks after a while. */
+  #updateIdle(busy: boolean, now: number): void {
     const waiting = this.wants.size > 0 && !busy && this.origin.count === 0;
     if (!waiting || this.pieces.anyPending) this.#idleSince = undefined;
     else this.#idleSince ??= now;
   }
 
-  /** Ends the wants for which the origin failed, unless peers may send what is missing. */
-  #endLostWants(due: readonly DuePiece[], outlook: PieceSources, now: number): TransferPlan["lost"] {
-    const lost = new Map<WantId, RivuletError>();
-    if (!this.origin.troubled) return [];
+  /** Fails the wants for which the origin has failed, unless peers may send what is missing. */
+  #failWants(due: readonly DuePiece[], sources: PieceSources, now: number): TransferPlan["failed"] {
+    const failed = new Map<WantId, RivuletError>();
+    if (!this.origin.hasErrors) return [];
     for (const { piece, window } of due) {
       const resource = this.geometry.resourceOf(piece);
-      const { lastError: error, stale, retryAt } = this.origin.view(resource);
-      // Once its pause is over, the origin is asked again.
+      const { lastError: error, stale, retryAt } = this.origin.status(resource);
+      // After its backoff, the origin is retried.
       if (!error || this.origin.covering(piece) || (!stale && retryAt <= now)) continue;
-      const prospect = outlook.prospect(piece);
-      // A peer on duty would ask the same origin.
-      const mayCome = prospect !== "none" && prospect !== "duty";
+      const source = sources.sourceOf(piece);
+      // An assigned peer would use the same failing origin.
+      const mayCome = source !== "origin-only" && source !== "peer-assigned";
       const isWithSilentPeer = this.availability.of(piece) > 0 && now < window.since + SILENT_SOURCE_MS;
       for (const { want, cursor } of this.wants.ofResource(resource)) {
-        // Before its first byte a request can get the origin's own response, and only a file that may wait for
-        // new peers is held back by a dial. After it only peers can complete it.
+        // Before its first byte, a request can still get the origin's own response, so only a file with a discovery
+        // timeout waits for a dial. After the first byte, only peers can complete it.
         const { firstByteMs, discoveryTimeoutMs = firstByteMs } = want.deadline;
-        const isWaitedFor = prospect !== "unknown" || (discoveryTimeoutMs > 0 && !want.playing);
+        const isWaitedFor = source !== "undiscovered" || (discoveryTimeoutMs > 0 && !want.playing);
         const hasBegun = cursor > want.start;
         const waits = hasBegun
           ? mayCome || (isWithSilentPeer && !want.playing)
           : mayCome && isWaitedFor && !stale;
-        if (!waits) lost.set(want.want, error);
+        if (!waits) failed.set(want.want, error);
       }
     }
-    for (const want of lost.keys()) this.wants.remove(want);
-    return Array.from(lost, ([want, error]) => ({ want, error }));
+    for (const want of failed.keys()) this.wants.remove(want);
+    return Array.from(failed, ([want, error]) => ({ want, error }));
   }
 }

@@ -4,22 +4,22 @@ import type { Geometry } from "../../content/geometry.ts";
 import { inRun, mergedRuns, type PieceRun } from "../../protocol/piece-run.ts";
 import type { Want, WantId } from "../io.ts";
 import type { EngineOptions } from "../options.ts";
-import { type ActiveWant, type DuePiece, duePieces, Pace } from "./deadlines.ts";
+import { type ActiveWant, DeadlineSchedule, type DuePiece, duePieces } from "./deadlines.ts";
 
-/** `roughlyDue` brings its list up to date at least once in this many calls. */
-const ROUGH_LOOKS = 16;
+/** `roughlyDue` refreshes its list at least once in this many calls. */
+const MAX_STALE_CALLS = 16;
 
-/** What the page waits for in one content: which pieces are due when, and what can be delivered, in order. */
+/** The page's wants for one content: which pieces are due when, and what can be delivered, in order. */
 export class Wants {
   readonly #geometry: Geometry;
   readonly #options: WindowOptions;
   readonly #wants = new Map<WantId, ActiveWant>();
-  /** Grows whenever the result of `interest` may have changed. */
+  /** Increases whenever the result of `interest` may have changed. */
   version = 0;
   #due: readonly DuePiece[] = [];
   #dueIsStale = false;
-  /** Calls of `roughlyDue` since `#due` was brought up to date. */
-  #looks = 0;
+  /** Calls of `roughlyDue` since `#due` was refreshed. */
+  #staleCalls = 0;
   #alone = false;
   #playing = 0;
   #prefetch: readonly PieceRun[] = [];
@@ -38,7 +38,7 @@ export class Wants {
     return this.size === 0 && (this.#prefetch.length === 0 || (!this.#dueIsStale && this.#due.length === 0));
   }
 
-  /** Peers are not told of these pieces: they would leave it to us to fetch them from the origin. */
+  /** These are not part of our interest, or peers would assign them to us to fetch from the origin. */
   set prefetch(runs: readonly PieceRun[]) {
     this.#prefetch = runs;
     this.invalidate();
@@ -54,13 +54,13 @@ export class Wants {
     return [...this.#wants.values()].at(-1);
   }
 
-  /** The first piece of the resources that are wanted; `Infinity`: there are none. */
+  /** The first piece of all wanted resources; `Infinity` without any. */
   get firstPiece(): number {
     const first = ({ want }: ActiveWant) => this.#geometry.piecesOf(want.resource).first;
     return Math.min(...Array.from(this.#wants.values(), first));
   }
 
-  /** There are no peers whose uplinks have to be spared, so windows are as wide as possible. */
+  /** There are no peers whose uplinks could be wasted, so read-ahead is at its maximum. */
   get alone(): boolean {
     return this.#alone;
   }
@@ -74,14 +74,14 @@ export class Wants {
 
   add(want: Want, now: number, originBytesPerSecond?: number): void {
     const { start, end, deadline } = want;
-    // Concurrent responses of an origin share its bandwidth, so a large file delays a small one by its size only.
-    const mostBytes = deadline.slowdown === undefined ? Number.POSITIVE_INFINITY : end - start;
+    // Concurrent origin responses share the bandwidth, so a large file delays a small one only by the small one's size.
+    const maxBytes = deadline.slowdown === undefined ? Number.POSITIVE_INFINITY : end - start;
     let backlogBytes = 0;
     for (const other of this.#wants.values())
-      backlogBytes += Math.min(mostBytes, other.want.end - other.cursor);
-    const pace = new Pace(deadline, { now, backlogBytes });
-    if (originBytesPerSecond !== undefined) pace.measured(originBytesPerSecond, now);
-    const active = { want, since: now, pace, cursor: start, movedAt: now, consumed: start };
+      backlogBytes += Math.min(maxBytes, other.want.end - other.cursor);
+    const schedule = new DeadlineSchedule(deadline, { now, backlogBytes });
+    if (originBytesPerSecond !== undefined) schedule.measured(originBytesPerSecond, now);
+    const active = { want, since: now, schedule, cursor: start, progressAt: now, consumed: start };
     this.#wants.set(want.want, active);
     if (want.playing) this.#playing++;
     this.version++;
@@ -98,7 +98,7 @@ export class Wants {
   }
 
   measured(originBytesPerSecond: number, now: number): void {
-    for (const { pace } of this.#wants.values()) pace.measured(originBytesPerSecond, now);
+    for (const { schedule } of this.#wants.values()) schedule.measured(originBytesPerSecond, now);
     this.invalidate();
   }
 
@@ -106,11 +106,11 @@ export class Wants {
   consumed(id: WantId, position: number): boolean {
     const active = this.#wants.get(id);
     if (!active) return false;
-    const before = this.#reach(active);
+    const before = this.#readAheadEnd(active);
     active.consumed = Math.max(active.consumed, position);
-    const reach = this.#reach(active);
-    if (reach === before) return false;
-    if (reportedEnd(active, reach) !== reportedEnd(active, before)) this.version++;
+    const readAheadEnd = this.#readAheadEnd(active);
+    if (readAheadEnd === before) return false;
+    if (reportedEnd(active, readAheadEnd) !== reportedEnd(active, before)) this.version++;
     this.invalidate();
     return true;
   }
@@ -119,12 +119,12 @@ export class Wants {
     return [...this.#wants.values()].filter(({ want }) => want.resource === resource);
   }
 
-  /** The piece after the last one that the origin may be asked for in one request that begins with this piece. */
+  /** The exclusive end of the longest origin request that may start at this piece. */
   requestEnd(piece: number): number {
     let end = piece;
     for (const active of this.ofResource(this.#geometry.resourceOf(piece))) {
       const { resource, start, end: wantEnd, isStreamed } = active.want;
-      const run = this.#geometry.piecesIn(resource, start, isStreamed ? this.#reach(active) : wantEnd);
+      const run = this.#geometry.piecesIn(resource, start, isStreamed ? this.#readAheadEnd(active) : wantEnd);
       if (inRun(run, piece)) end = Math.max(end, run.first + run.count);
     }
     return end;
@@ -137,8 +137,7 @@ export class Wants {
     return false;
   }
 
-  /** True when the piece is worth having from a peer. */
-  takes(piece: number): boolean {
+  coversOrPrefetches(piece: number): boolean {
     return this.covers(piece) || this.#prefetch.some((run) => inRun(run, piece));
   }
 
@@ -147,23 +146,23 @@ export class Wants {
    * missing again, `invalidate` has to be called first.
    */
   due(missing: (piece: number) => boolean): readonly DuePiece[] {
-    this.#looks = 0;
+    this.#staleCalls = 0;
     if (this.#dueIsStale) {
       this.#dueIsStale = false;
-      const reach = (active: ActiveWant) => this.#reach(active);
+      const readAheadEnd = (active: ActiveWant) => this.#readAheadEnd(active);
       this.#due = duePieces(this.#geometry, this.#wants.values(), {
         missing,
-        reach,
+        readAheadEnd,
         prefetch: this.#prefetch,
       });
     } else this.#due = this.#due.filter(({ piece }) => missing(piece));
     return this.#due;
   }
 
-  /** The same, but cheaper: some pieces may be missing no longer. */
+  /** Like `due`, but cheaper: some of the pieces may no longer be missing. */
   roughlyDue(missing: (piece: number) => boolean): readonly DuePiece[] {
-    this.#looks++;
-    if (this.#dueIsStale || this.#looks >= ROUGH_LOOKS) this.due(missing);
+    this.#staleCalls++;
+    if (this.#dueIsStale || this.#staleCalls >= MAX_STALE_CALLS) this.due(missing);
     return this.#due;
   }
 
@@ -172,31 +171,34 @@ export class Wants {
     return this.#due.length;
   }
 
-  /** A piece that we had, or were checking, is missing again. */
+  /** Call when a piece that was available or being verified is missing again. */
   invalidate(): void {
     this.#dueIsStale = true;
   }
 
-  /** The end of each window that does not reach to the end of its want. */
-  edges(): Edge[] {
-    const edges: Edge[] = [];
+  /** The end of each read-ahead window that ends before its want. */
+  edges(): WindowEdge[] {
+    const edges: WindowEdge[] = [];
     for (const active of this.#wants.values()) {
       const { want } = active;
-      const reach = this.#reach(active);
+      const readAheadEnd = this.#readAheadEnd(active);
       const after = (end: number) =>
         end < want.end ? this.#geometry.piecesIn(want.resource, end, want.end).first : undefined;
-      const piece = after(reach);
+      const piece = after(readAheadEnd);
       if (piece !== undefined)
-        edges.push({ piece, nextStep: after(Math.ceil(reach / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES) });
+        edges.push({
+          piece,
+          nextStep: after(Math.ceil(readAheadEnd / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES),
+        });
     }
     return edges;
   }
 
-  /** The pieces with the next byte of each want, and since when that is the next one. */
-  fronts(): ReadonlyMap<number, number> {
+  /** The head of each want, which is the piece with its next byte, and since when it is the head. */
+  heads(): ReadonlyMap<number, number> {
     const first = ({ want, cursor }: ActiveWant) =>
       this.#geometry.piecesIn(want.resource, cursor, want.end).first;
-    return new Map(Array.from(this.#wants.values(), (active) => [first(active), active.movedAt]));
+    return new Map(Array.from(this.#wants.values(), (active) => [first(active), active.progressAt]));
   }
 
   /** Takes the ranges that can be delivered now, in order. A want ends with its last byte. */
@@ -206,13 +208,13 @@ export class Wants {
       const { want } = active;
       const { first } = this.#geometry.piecesOf(want.resource);
       const { pieceBytes } = this.#geometry.resource(want.resource);
-      while (active.cursor < this.#reach(active)) {
+      while (active.cursor < this.#readAheadEnd(active)) {
         const index = Math.floor(active.cursor / pieceBytes);
         if (!have(first + index)) break;
         const end = Math.min(want.end, (index + 1) * pieceBytes);
         ranges.push({ want: want.want, piece: first + index, start: active.cursor, end });
         active.cursor = end;
-        active.movedAt = now;
+        active.progressAt = now;
         if (want.deadline.stallMs) this.invalidate();
       }
       if (active.cursor >= want.end) this.remove(want.want);
@@ -220,7 +222,9 @@ export class Wants {
     return ranges;
   }
 
-  /** What peers are sent: the pieces in all windows, then all that are wanted, at most `limit` runs of each. */
+  /**
+   * The body of an `interested` frame: the pieces in all windows, then all wanted pieces, at most `limit` runs each.
+   */
   interest(limit: number): { readonly now: number; readonly runs: readonly PieceRun[] } {
     const upTo = (end: (active: ActiveWant) => number) =>
       mergedRuns(
@@ -228,11 +232,11 @@ export class Wants {
           this.#geometry.piecesIn(active.want.resource, active.want.start, end(active)),
         ),
       ).slice(0, limit);
-    const now = upTo((active) => reportedEnd(active, this.#reach(active)));
+    const now = upTo((active) => reportedEnd(active, this.#readAheadEnd(active)));
     return { now: now.length, runs: [...now, ...upTo(({ want }) => want.end)] };
   }
 
-  #reach(active: ActiveWant): number {
+  #readAheadEnd(active: ActiveWant): number {
     return windowEnd(active, this.#options, this.#alone);
   }
 }
@@ -247,29 +251,29 @@ interface ReadyRange {
 
 type WindowOptions = Pick<EngineOptions, "firstWindowBytes" | "windowBytes">;
 
-/** A want whose first byte may take this long has its whole window at once. */
-const PATIENT_MS = 60 * second;
+/** A want whose first byte is due this late starts with the full read-ahead window. */
+const FULL_WINDOW_DEADLINE_MS = 60 * second;
 
-/** Where the window of a want ends, bytes of the resource. */
+/** The end of a want's read-ahead window, as a byte offset in the resource. */
 function windowEnd({ want, consumed }: ActiveWant, options: WindowOptions, alone: boolean): number {
   const { firstWindowBytes, windowBytes } = options;
-  const patient = (Math.max(0, want.deadline.firstByteMs) / PATIENT_MS) * windowBytes;
-  const open = firstWindowBytes + patient + consumed - want.start;
+  const extraBytes = (Math.max(0, want.deadline.firstByteMs) / FULL_WINDOW_DEADLINE_MS) * windowBytes;
+  const open = firstWindowBytes + extraBytes + consumed - want.start;
   return Math.min(want.end, consumed + (alone ? windowBytes : Math.min(windowBytes, open)));
 }
 
-/** The window moves with each piece that the page reads. Peers hear of it in steps of this size. */
+/** The window moves with each piece that the page reads, but is reported to peers in steps of this size. */
 const REPORTED_STEP_BYTES = 1 * MIB;
 
-/** Rounded down: a seeder's suggestions beyond the window would not be taken, and keep others from being made. */
+/** Rounded down: suggestions beyond the window would go unused, and block others. */
 function reportedEnd({ want, consumed }: ActiveWant, end: number): number {
   const step = Math.floor(end / REPORTED_STEP_BYTES) * REPORTED_STEP_BYTES;
   return end >= want.end || step <= consumed ? end : step;
 }
 
-interface Edge {
+interface WindowEdge {
   /** The first piece beyond the window. */
   readonly piece: number;
-  /** The first piece of the next step that peers would hear of; undefined when the want ends before. */
+  /** The first piece of the next reported step; undefined if the want ends before that. */
   readonly nextStep: number | undefined;
 }

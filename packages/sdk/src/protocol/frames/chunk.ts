@@ -8,7 +8,7 @@ import { type FrameCodec, type FrameHeader, malformed } from "./wire.ts";
  *   | piece (u32)     | offset (u32)    | data, 1 to 65,536 B   |
  *   +--------+--------+--------+--------+--------   …   --------+
  *
- * Answers the request whose number the frame repeats.
+ * The response to the request with the same number.
  */
 export interface ChunkFrame extends FrameHeader {
   readonly type: "chunk";

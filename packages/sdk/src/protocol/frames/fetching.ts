@@ -8,8 +8,8 @@ import { type FrameCodec, type FrameHeader, readRuns, writeRuns } from "./wire.t
  *   | first piece (u32)                 | count (u32)                       | …   none to 16 runs
  *   +--------+--------+--------+--------+--------+--------+--------+--------+----
  *
- * What the sender is getting from the origin at this moment; replaces its last such frame. Neighbours that want the
- * same pieces, and can wait, leave them to the sender.
+ * What the sender is fetching from the origin now; replaces its last such frame. Neighbours that want the same
+ * pieces, and can wait, leave them to the sender.
  */
 export interface FetchingFrame extends FrameHeader {
   readonly type: "fetching";

@@ -6,8 +6,8 @@ import type { FrameCodec, FrameHeader } from "./wire.ts";
  *   close    0x03  handle             the sender no longer holds this content open
  *   choke    0x06                     the sender stops serving this connection, and rejects what is queued
  *   unchoke  0x07                     the sender will serve requests
- *   cancel   0x09  handle, request    the sender no longer needs the answer to its request
- *   ping     0x0c  request            to be answered with a pong that repeats the request
+ *   cancel   0x09  handle, request    the sender no longer needs the response to its request
+ *   ping     0x0c  request            requests a pong with the same request number
  *   pong     0x0d  request
  */
 export interface HeaderOnlyFrame<Type extends string = string> extends FrameHeader {

@@ -7,7 +7,7 @@ import type { FrameCodec, FrameHeader } from "./wire.ts";
  *   | version (u16)   | peer id                        |
  *   +--------+--------+--------+--------   …   --------+
  *
- * The first frame that each side sends. The other side hangs up on a version that it does not speak. The header's
+ * The first frame that each side sends. The other side disconnects if it does not support the version. The header's
  * `request` holds the sender's capabilities; see capabilities.ts.
  */
 export interface HelloFrame extends FrameHeader {

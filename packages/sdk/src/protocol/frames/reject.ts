@@ -6,7 +6,7 @@ import { type FrameCodec, type FrameHeader, readOneOf, writeOneOf } from "./wire
  *   | reason |    1 choked   2 not had, or no longer   3 busy: too many requests are queued
  *   +--------+
  *
- * The request whose number the frame repeats will not be answered with a chunk.
+ * The request with the same number will get no chunk.
  */
 export interface RejectFrame extends FrameHeader {
   readonly type: "reject";

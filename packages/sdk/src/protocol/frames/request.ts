@@ -7,8 +7,8 @@ import { type FrameCodec, type FrameHeader, malformed } from "./wire.ts";
  *   | piece (u32)     | offset (u32)    | length (u32)    |
  *   +--------+--------+--------+--------+--------+--------+
  *
- * Asks for bytes [offset, offset + length) of a piece, 64 KiB at most. A chunk or reject frame with the same request
- * number answers it.
+ * Requests bytes [offset, offset + length) of a piece, 64 KiB at most. The response is a chunk or reject frame with
+ * the same request number.
  */
 export interface RequestFrame extends FrameHeader {
   readonly type: "request";

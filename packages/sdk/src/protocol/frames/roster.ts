@@ -8,8 +8,8 @@ import { type FrameCodec, type FrameHeader, malformed } from "./wire.ts";
  *   | peer id                        | age    | …      one to 24 entries
  *   +--------+--------   …   --------+--------+----
  *
- * The members of the content's origin committee, and the next in rank, as far as the sender knows. The age is the time
- * since a member's last sign of life, in units of 250 ms, rounded up, with one more for each hop. An age of 255 about
+ * The content's origin fetchers, and the next in rank, as far as the sender knows. The age is the time
+ * since a member's last heartbeat, in units of 250 ms, rounded up, with one more for each hop. An age of 255 about
  * the sender itself withdraws it.
  */
 export interface RosterFrame extends FrameHeader {

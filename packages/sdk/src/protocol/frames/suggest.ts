@@ -7,8 +7,8 @@ import type { FrameCodec, FrameHeader } from "./wire.ts";
  *   | piece (u32)                       | …      none to 256 pieces
  *   +--------+--------+--------+--------+----
  *
- * Pieces that the sender prefers to give to this peer; it suggests others to others (BEP 6: Suggest Piece). They add to
- * those of earlier frames. None: it no longer has a preference.
+ * Pieces that the sender prefers to upload to this peer (BEP 6: Suggest Piece), in addition to those of earlier frames.
+ * An empty list withdraws all suggestions.
  */
 export interface SuggestFrame extends FrameHeader {
   readonly type: "suggest";

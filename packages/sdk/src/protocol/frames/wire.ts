@@ -12,7 +12,7 @@ import type { PieceRun } from "../piece-run.ts";
  *   +--------+--------+--------+--------+--------+--------+--------+--------+----
  *
  * handle   which content the frame is about, as its sender numbered it in an open frame; 0: the connection itself
- * request  names a request, and is repeated in everything that answers it; 0 where nothing is asked
+ * request  identifies a request, and is repeated in its response; otherwise 0
  */
 export interface FrameHeader {
   readonly handle: number;
@@ -29,7 +29,7 @@ export interface FrameCodec<Frame extends FrameHeader & { readonly type: string 
   read(body: FrameReader): Omit<Frame, "type" | keyof FrameHeader>;
 }
 
-/** All frames are written here: new memory for each would cost more than all other work of sending it. */
+/** A scratch buffer for all frames: allocating one per frame would cost more than the rest of sending it. */
 const SCRATCH = new Uint8Array(MAX_FRAME_BYTES);
 
 /** Writes the header, then the body in order. */

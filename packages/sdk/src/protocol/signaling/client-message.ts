@@ -10,7 +10,7 @@ import { decodePingMessage, type PingMessage } from "./ping.ts";
 /** Everything that a peer sends to a signaling server. */
 export type ClientMessage = HelloMessage | AnnounceMessage | LeaveMessage | IntroduceMessage | PingMessage;
 
-/** @throws RivuletError `message-too-large` for an introduction whose signal no server would accept. */
+/** @throws RivuletError `message-too-large` for an `introduce` whose signal no server would accept. */
 export function encodeClientMessage(message: ClientMessage): string {
   if (message.type === "introduce") checkSignalSize(message.signal);
   return JSON.stringify(message);
@@ -35,6 +35,6 @@ export function decodeClientMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
     case "ping":
       return decodePingMessage(fields);
     default:
-      throw new RivuletError("message-unknown-type", `A peer sends no message of type "${type}".`);
+      throw new RivuletError("message-unknown-type", `Unknown message type "${type}".`);
   }
 }

@@ -19,9 +19,9 @@ import { MAX_ERROR_TEXT_LENGTH } from "./limits.ts";
  */
 export interface ErrorMessage {
   readonly type: "error";
-  /** A `SignalErrorCode`, or an unknown one of a later server: an error must not cause another. */
+  /** A `SignalErrorCode`, or an unknown code from a later server, which must not cause another error. */
   readonly code: string;
-  /** For people, in English. Programs go by the code. */
+  /** For people, in English. Programs should check the code. */
   readonly message: string;
   readonly about?: ErrorSubject;
 }
@@ -49,7 +49,7 @@ export const SIGNAL_ERROR_CODES = [
   "token-invalid",
   "token-expired",
   "token-unverifiable",
-  // what it asked for
+  // its request
   "content-not-allowed",
   "unknown-peer",
   "not-a-member",

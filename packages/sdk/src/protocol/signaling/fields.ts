@@ -19,9 +19,9 @@ export class Fields {
 
   /** Reads a whole message. Its size is checked before it is parsed. */
   static parse(text: string, maxBytes: number): Fields {
-    // One UTF-16 unit takes three bytes at most, so a short text need not be measured.
+    // One UTF-16 unit takes at most three bytes, so a short string need not be measured.
     if (text.length > maxBytes || (text.length * 3 > maxBytes && utf8Bytes(text) > maxBytes)) {
-      throw new RivuletError("message-too-large", `A message is at most ${maxBytes} bytes.`);
+      throw new RivuletError("message-too-large", `A message must be at most ${maxBytes} bytes.`);
     }
     return new Fields(parseJson(text));
   }
@@ -51,25 +51,25 @@ export class Fields {
   text(name: string, maxLength: number): string {
     const value = this.raw(name);
     if (typeof value === "string" && value.length <= maxLength) return value;
-    throw malformed(`"${name}" is a string of at most ${maxLength} characters.`);
+    throw malformed(`"${name}" must be a string of at most ${maxLength} characters.`);
   }
 
   flag(name: string): boolean {
     const value = this.raw(name);
     if (typeof value === "boolean") return value;
-    throw malformed(`"${name}" is true or false.`);
+    throw malformed(`"${name}" must be true or false.`);
   }
 
-  whole(name: string, min: number, max: number): number {
+  integer(name: string, min: number, max: number): number {
     const value = Number.isInteger(this.raw(name)) ? Number(this.raw(name)) : Number.NaN;
     if (value >= min && value <= max) return value;
-    throw malformed(`"${name}" is a whole number from ${min} to ${max}.`);
+    throw malformed(`"${name}" must be an integer from ${min} to ${max}.`);
   }
 
   list<Item>(name: string, maxLength: number, read: (item: unknown) => Item): Item[] {
     const value = this.raw(name);
     if (Array.isArray(value) && value.length <= maxLength) return value.map((item) => read(item));
-    throw malformed(`"${name}" is a list of at most ${maxLength}.`);
+    throw malformed(`"${name}" must be an array of at most ${maxLength} items.`);
   }
 }
 
@@ -77,7 +77,7 @@ export function isRecord(value: unknown): value is JsonRecord {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The length of a text in UTF-8; an unpaired surrogate counts as the three bytes of its replacement. */
+/** The length of a string in UTF-8. An unpaired surrogate counts as the three bytes of its replacement. */
 export function utf8Bytes(text: string): number {
   return new TextEncoder().encode(text).byteLength;
 }

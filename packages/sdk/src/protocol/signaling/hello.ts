@@ -6,13 +6,13 @@ import { type Fields, malformed } from "./fields.ts";
  *
  *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits> }
  *
- * peer     the first 16 bytes of SHA-256(the secret's 32 bytes) secret   known to this peer alone, and sent to the
- * server only. It proves that the id is the sender's own, so a peer that
- *          reconnects replaces its dead connection at once, and nobody can take another peer's id.
+ * peer     the first 16 bytes of SHA-256(the secret's 32 bytes)
+ * secret   known only to this peer, and sent only to the server. It proves that the id is the sender's own, so a peer
+ *          that reconnects replaces its dead connection immediately, and nobody can take another peer's id.
  */
 export interface HelloMessage {
   readonly type: "hello";
-  /** A server that does not speak this version answers with the error `version`. */
+  /** A server that does not support this version responds with the error `version`. */
   readonly version: number;
   readonly peer: PeerId;
   readonly secret: string;
@@ -24,7 +24,7 @@ const MAX_VERSION = 0xffff;
 export function decodeHelloMessage(fields: Fields): HelloMessage {
   return {
     type: "hello",
-    version: fields.whole("version", 0, MAX_VERSION),
+    version: fields.integer("version", 0, MAX_VERSION),
     peer: parsePeerId(fields.raw("peer")),
     secret: parseSecret(fields.raw("secret")),
   };
@@ -33,6 +33,6 @@ export function decodeHelloMessage(fields: Fields): HelloMessage {
 function parseSecret(value: unknown): string {
   // The error does not quote the value: a secret with a typo must not end up in a log.
   if (typeof value !== "string" || !SECRET.test(value))
-    throw malformed(`"secret" is 64 lower-case hex digits.`);
+    throw malformed(`"secret" must be 64 lower-case hex digits.`);
   return value;
 }

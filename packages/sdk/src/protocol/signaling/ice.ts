@@ -19,7 +19,7 @@ export interface IceHandout {
   readonly servers: readonly IceServer[];
   /** How long the credentials are valid for new connections, in milliseconds; absent when there are none. */
   readonly expiresInMs?: number;
-  /** The signaling server serves STUN on this UDP port, under the host name that the peer dialled. */
+  /** The signaling server serves STUN on this UDP port, at the host name that the peer connected to. */
   readonly stunPort?: number;
 }
 
@@ -38,8 +38,8 @@ export function decodeIceHandout(value: unknown): IceHandout {
   const fields = new Fields(value);
   return {
     servers: fields.list("servers", MAX_ICE_SERVERS, decodeServer),
-    ...fields.maybe("expiresInMs", () => fields.whole("expiresInMs", 1, MAX_DURATION_MS)),
-    ...fields.maybe("stunPort", () => fields.whole("stunPort", 1, 0xffff)),
+    ...fields.maybe("expiresInMs", () => fields.integer("expiresInMs", 1, MAX_DURATION_MS)),
+    ...fields.maybe("stunPort", () => fields.integer("stunPort", 1, 0xffff)),
   };
 }
 

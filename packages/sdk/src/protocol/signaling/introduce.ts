@@ -31,7 +31,7 @@ export interface IntroduceMessage {
   readonly signal: SignalData;
 }
 
-/** An introduction as its receiver gets it. */
+/** An `introduce` message as relayed to its recipient. */
 export interface IntroducedMessage {
   readonly type: "introduce";
   readonly from: PeerId;
@@ -40,7 +40,7 @@ export interface IntroducedMessage {
   readonly signal: SignalData;
 }
 
-/** What two WebRTC stacks exchange. Its size and shape are checked here, and not its meaning. */
+/** An SDP offer, answer or ICE candidate. Only its size and shape are checked here. */
 export type SignalData = Readonly<Record<string, unknown>>;
 
 export function decodeIntroduceMessage(fields: Fields): IntroduceMessage {
@@ -73,14 +73,17 @@ function readSignal(value: unknown): SignalData {
 
 /** Reads a `signal` as its receiver does, which only copies the fields that it knows; throws `message-malformed`. */
 function readRelayedSignal(value: unknown): SignalData {
-  if (!isRecord(value)) throw malformed(`"signal" is a JSON object.`);
+  if (!isRecord(value)) throw malformed(`"signal" must be a JSON object.`);
   return value;
 }
 
 /** Measures the signal as it will be sent: numbers and escapes may get longer when they are serialized again. */
 export function checkSignalSize(signal: SignalData): void {
   if (utf8Bytes(JSON.stringify(signal)) > MAX_SIGNAL_BYTES) {
-    throw new RivuletError("message-too-large", `A "signal" is at most ${MAX_SIGNAL_BYTES} bytes of JSON.`);
+    throw new RivuletError(
+      "message-too-large",
+      `A "signal" must be at most ${MAX_SIGNAL_BYTES} bytes of JSON.`,
+    );
   }
 }
 
@@ -89,9 +92,9 @@ const POISONED = /* @__PURE__ */ new Set(["__proto__", "constructor", "prototype
 
 function checkShape(value: unknown, depthLeft: number): void {
   if (typeof value !== "object" || value === null) return;
-  if (depthLeft === 0) throw malformed(`A "signal" is at most ${MAX_SIGNAL_DEPTH} levels deep.`);
+  if (depthLeft === 0) throw malformed(`A "signal" must be at most ${MAX_SIGNAL_DEPTH} levels deep.`);
   for (const [key, child] of Object.entries(value)) {
-    if (POISONED.has(key)) throw malformed(`A "signal" has no field named "${key}".`);
+    if (POISONED.has(key)) throw malformed(`A "signal" must not have a field named "${key}".`);
     checkShape(child, depthLeft - 1);
   }
 }

@@ -2,7 +2,7 @@ import { type ContentId, parseContentId } from "../../base/ids.ts";
 import type { Fields } from "./fields.ts";
 
 /*
- * peer -> server; not answered, even when the peer was not a member
+ * peer -> server; no response, even if the peer was not a member
  *
  *   { "type": "leave", "content": <64 hex digits> }
  *

@@ -5,11 +5,11 @@ export const SIGNAL_VERSION = 1;
 
 /** One message in UTF-8. Longer ones are refused unparsed; a server may be configured for less or more. */
 export const MAX_SIGNAL_MESSAGE_BYTES = 64 * KIB;
-/** The `signal` of an introduction as JSON; leaves room for the rest of the message. */
+/** The `signal` of an `introduce` message as JSON. It leaves room for the rest of the message. */
 export const MAX_SIGNAL_BYTES = 48 * KIB;
 /** Nested objects and arrays in a `signal`. WebRTC needs three levels; many more could overflow a reader's stack. */
 export const MAX_SIGNAL_DEPTH = 8;
-/** Peers that an announce may ask for, and that a peers message may list. */
+/** Peers that an announce may request, and that a peers message may list. */
 export const MAX_PEERS_PER_REPLY = 50;
 /** Characters of an error's message. */
 export const MAX_ERROR_TEXT_LENGTH = 1024;
@@ -19,5 +19,5 @@ export const MAX_ICE_SERVERS = 8;
 export const MAX_ICE_TEXT_LENGTH = 512;
 /** The highest `free` of an announce. */
 export const MAX_FREE_CONNECTIONS = 255;
-/** The longest duration in a message. Browsers fire timers beyond 2^31 - 1 ms at once, so a client would spin. */
+/** The longest duration in a message. Browsers fire timers beyond 2^31 - 1 ms immediately, so a client would spin. */
 export const MAX_DURATION_MS = 24 * 60 * 60 * 1000;

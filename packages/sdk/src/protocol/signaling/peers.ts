@@ -3,7 +3,7 @@ import { Fields } from "./fields.ts";
 import { MAX_DURATION_MS, MAX_PEERS_PER_REPLY } from "./limits.ts";
 
 /*
- * server -> peer, the answer to announce
+ * server -> peer, the response to announce
  *
  *   { "type": "peers", "content": <64 hex digits>,
  *     "peers": [{ "peer": <32 hex digits>, "complete": true | false, "near"?: true }, …],
@@ -13,11 +13,11 @@ export interface PeersMessage {
   readonly type: "peers";
   readonly content: ContentId;
   /**
-   * At most as many as were wanted, never the one that asks. The server ranks them by how useful they are to it, and
-   * draws a share of them (30 % by default) at random.
+   * At most `want` peers, never including the requester. The server ranks them by their usefulness to it, and picks a
+   * share of them (30 % by default) at random.
    */
   readonly peers: readonly PeerListing[];
-  /** How many peers are in the swarm, the one that asks included. */
+  /** The size of the swarm, including the requester. */
   readonly members: number;
   /** When to announce again, in milliseconds from now. */
   readonly intervalMs: number;
@@ -26,7 +26,7 @@ export interface PeersMessage {
 export interface PeerListing {
   readonly peer: PeerId;
   readonly complete: boolean;
-  /** It is in the same network or region as the one that asks. Servers up to 0.2.0 never say so. */
+  /** It is in the requester's network or region. Servers up to 0.2.0 never set this. */
   readonly near?: boolean;
 }
 
@@ -35,8 +35,8 @@ export function decodePeersMessage(fields: Fields): PeersMessage {
     type: "peers",
     content: parseContentId(fields.raw("content")),
     peers: fields.list("peers", MAX_PEERS_PER_REPLY, decodeListing),
-    members: fields.whole("members", 0, Number.MAX_SAFE_INTEGER),
-    intervalMs: fields.whole("intervalMs", 1, MAX_DURATION_MS),
+    members: fields.integer("members", 0, Number.MAX_SAFE_INTEGER),
+    intervalMs: fields.integer("intervalMs", 1, MAX_DURATION_MS),
   };
 }
 

@@ -4,7 +4,7 @@ import type { Fields } from "./fields.ts";
  * peer -> server   { "type": "ping", "unreachable"?: <cause> }
  * server -> peer   { "type": "pong" }
  *
- * Scripts in a browser do not see WebSocket pings, so a peer sends this to find out whether its server still answers.
+ * Scripts in a browser do not see WebSocket pings, so a peer sends this to find out whether its server still responds.
  * Allowed before hello.
  */
 export interface PingMessage {

@@ -42,9 +42,6 @@ export function decodeServerMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
     case "error":
       return decodeErrorMessage(fields);
     default:
-      throw new RivuletError(
-        "message-unknown-type",
-        `A signaling server sends no message of type "${type}".`,
-      );
+      throw new RivuletError("message-unknown-type", `Unknown server message type "${type}".`);
   }
 }

@@ -3,7 +3,7 @@ import { decodeIceHandout, type IceHandout } from "./ice.ts";
 import { MAX_DURATION_MS } from "./limits.ts";
 
 /*
- * server -> peer, the answer to hello
+ * server -> peer, the response to hello
  *
  *   { "type": "welcome", "version": 1, "heartbeatMs": 25000, "ice"?: { … } }
  */
@@ -19,8 +19,8 @@ export interface WelcomeMessage {
 export function decodeWelcomeMessage(fields: Fields): WelcomeMessage {
   return {
     type: "welcome",
-    version: fields.whole("version", 0, 0xffff),
-    heartbeatMs: fields.whole("heartbeatMs", 1, MAX_DURATION_MS),
+    version: fields.integer("version", 0, 0xffff),
+    heartbeatMs: fields.integer("heartbeatMs", 1, MAX_DURATION_MS),
     ...fields.maybe("ice", decodeIceHandout),
   };
 }

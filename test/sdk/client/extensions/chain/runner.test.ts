@@ -101,7 +101,7 @@ for (const [why, change] of Object.entries<(frame: Uint8Array) => Uint8Array>({
     };
     await publish("1.ts");
     await play("2.ts");
-    assert.equal(ends().sort()[0], `The peer broke the protocol: ${why}.`);
+    assert.equal(ends().sort()[0], `The peer violated the protocol: ${why}.`);
     assert.deepEqual(problems(), []);
   });
 
