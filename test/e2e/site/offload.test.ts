@@ -24,7 +24,9 @@ describe("offload", () => {
     it("viewers 2 and 3 take at least 95 % of their bytes from peers; the origin sends at most 1.05 copies", async (t) => {
       const first = await stage.open();
       assertRight(stage, await fetchAll(first, NAMES));
-      const later = await Promise.all([stage.open(), stage.open()]);
+      // On a busy machine a deadline of 2.5 s passes, and viewers rightly fall back to the origin. Only `--full` has it.
+      const path = isFull ? "/page.html" : "/bench.html";
+      const later = await Promise.all([stage.open(path), stage.open(path)]);
       for (const got of await Promise.all(later.map((viewer) => fetchAll(viewer, NAMES))))
         assertRight(stage, got);
       const results = await Promise.all(later.map(stats));
