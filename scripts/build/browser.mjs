@@ -1,11 +1,25 @@
-// Bundles Rivulet for browsers. simple-peer comes cut down: simple-peer.mjs.
+// Bundles Rivulet for browsers.
+import { join } from "node:path";
 import { transform } from "@swc/core";
 import { build } from "esbuild";
 import { root } from "../root.mjs";
-import { slimSimplePeer } from "./simple-peer.mjs";
 
 /** The oldest versions that the scripts run in, by MDN's names. Tests hold their syntax and their APIs to these. */
 export const OLDEST_BROWSERS = { chrome: 100, firefox: 100, safari: 15.4, safari_ios: 15.4 };
+
+/**
+ * Resolves each dependency of simple-peer to the stand-in of the same name, instead of to Node polyfills. A dependency
+ * without a stand-in fails the build.
+ */
+const simplePeerStandIns = {
+  name: "simple-peer-stand-ins",
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^[\w-]+$/ }, ({ path, importer }) =>
+      /[\\/]node_modules[\\/]simple-peer[\\/]/.test(importer)
+        ? { path: join(root, "packages/sdk/src/platform/webrtc/stand-ins", `${path}.cts`) }
+        : undefined,
+    ),
+};
 
 /** What every bundle for browsers shares; spread it into esbuild's options. */
 export function browserOptions() {
@@ -19,7 +33,7 @@ export function browserOptions() {
     ],
     conditions: ["rivulet-source"],
     define: { global: "globalThis", "process.env.NODE_ENV": '"production"' },
-    plugins: [slimSimplePeer()],
+    plugins: [simplePeerStandIns],
     legalComments: "none",
     logLevel: "silent",
   };

@@ -111,6 +111,10 @@ const theLab = {
       iceTransportPolicy: "all",
       connectTimeoutMs,
       ...CONTRACT_LIMITS,
+      // In Node, node-lab.ts has made these globals.
+      ...(typeof document === "undefined" && {
+        wrtc: { RTCPeerConnection, RTCSessionDescription, RTCIceCandidate },
+      }),
     });
     maxBufferedBytes = 0;
     const events: ConnectionEvent[] = [];

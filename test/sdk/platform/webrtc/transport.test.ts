@@ -56,7 +56,9 @@ test("the answering side's first message is not lost", { timeout: 60_000 }, asyn
   await pair.dispose();
 });
 
-test("a connection fails at once where the browser may name no address", { timeout: 60_000 }, async () => {
+test("a connection fails immediately where the browser gathers no ICE candidates", {
+  timeout: 60_000,
+}, async () => {
   const policy = "disable_non_proxied_udp";
   const args = ["webrtc-ip-handling-policy", "force-webrtc-ip-handling-policy"];
   const careful = await launchChromium({ args: args.map((name) => `--${name}=${policy}`) });
@@ -69,6 +71,57 @@ test("a connection fails at once where the browser may name no address", { timeo
   } finally {
     await careful.close();
   }
+});
+
+test("a connection opens without getStats, polling, a separate createOffer or a default STUN server", async () => {
+  const page = await chromium.browser.newPage();
+  const contents = `import { createSimplePeer } from "#sdk/platform/webrtc/simple-peer.ts";
+    globalThis.observe = async () => {
+      const calls = [];
+      for (const name of ["getStats", "createOffer", "createAnswer"]) {
+        const method = RTCPeerConnection.prototype[name];
+        RTCPeerConnection.prototype[name] = function () {
+          calls.push(name);
+          return method.call(this);
+        };
+      }
+      const intervals = new Set();
+      globalThis.setInterval = (callback) => intervals.add(callback) && callback;
+      globalThis.clearInterval = (callback) => intervals.delete(callback);
+      const peers = [true, false].map((initiator) => createSimplePeer({ initiator, config: { iceServers: [] } }));
+      peers.forEach((peer, index) => peer.on("signal", (signal) => peers[1 - index].signal(signal)));
+      await Promise.all(peers.map((peer) => new Promise((resolve, reject) => {
+        peer.on("connect", resolve);
+        peer.on("error", reject);
+      })));
+      return { calls, intervals: intervals.size, iceServers: peers[0]._pc.getConfiguration().iceServers };
+    };`;
+  await page.evaluate(await bundleForBrowser({ contents }));
+  assert.deepEqual(await page.evaluate("observe()"), { calls: [], intervals: 0, iceServers: [] });
+  await page.close();
+});
+
+test("a rejected mDNS candidate is ignored without a warning, and a rejected IP address ends the connection", async () => {
+  const page = await chromium.browser.newPage();
+  const contents = `import { createSimplePeer } from "#sdk/platform/webrtc/simple-peer.ts";
+    globalThis.reject = async (address) => {
+      const events = [];
+      console.warn = () => events.push("warning");
+      RTCPeerConnection.prototype.addIceCandidate = () => Promise.reject(new Error("Rejected."));
+      const [dialler, answerer] = [true, false].map((initiator) => createSimplePeer({ initiator, config: { iceServers: [] } }));
+      answerer.signal({ type: "candidate", candidate: { candidate: "candidate:1 1 udp 1 " + address + " 9 typ host", sdpMid: "0" } });
+      dialler.on("signal", (signal) => signal.type === "offer" && answerer.signal(signal));
+      await new Promise((resolve) => {
+        answerer.on("signal", ({ type }) => resolve(events.push(type)));
+        answerer.on("error", () => resolve(events.push("error")));
+      });
+      for (const peer of [dialler, answerer]) peer.destroy();
+      return events;
+    };`;
+  await page.evaluate(await bundleForBrowser({ contents }));
+  assert.deepEqual(await page.evaluate(`reject("peer.local")`), ["answer"]);
+  assert.deepEqual(await page.evaluate(`reject("127.0.0.1")`), ["error"]);
+  await page.close();
 });
 
 /**

@@ -1,11 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RtcConfig } from "node-datachannel";
 import type { RTCPeerConnection as PolyfillConnection } from "node-datachannel/polyfill";
-import SimplePeer from "simple-peer";
 import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import type { Wrtc } from "../webrtc/transport.ts";
+import type { Wrtc } from "../webrtc/simple-peer.ts";
 import { type IsGone, localAddressFor } from "./networks.ts";
 import { type NativeConnection, withOrderedMessages } from "./ordered-messages.ts";
 import { LOOPBACK, RelayedPath } from "./relayed-path.ts";
@@ -49,7 +48,6 @@ export async function loadWebRtc(load = importBinding): Promise<NodeWebRtc> {
     const [polyfill, { setSctpSettings, PeerConnection }] = await load();
     const { RTCSessionDescription, RTCIceCandidate } = polyfill;
     setSctpSettings({ sendBufferSize: SEND_BUFFER_BYTES });
-    stopWaitingForCandidates();
     const shared: Shared = { open: new Set(), relayFailure: undefined };
     const wrtcWith = (makeNative: MakeNative): Wrtc => {
       const RTCPeerConnection = standardConnection(polyfill.RTCPeerConnection, makeNative, shared);
@@ -82,14 +80,6 @@ export async function loadWebRtc(load = importBinding): Promise<NodeWebRtc> {
 
 function importBinding() {
   return Promise.all([import("node-datachannel/polyfill"), import("node-datachannel")]);
-}
-
-/**
- * As published, simple-peer starts a timer of five seconds with the first candidate and never stops it, which would
- * delay the program's end. The timer has no use where candidates are sent one by one.
- */
-function stopWaitingForCandidates(): void {
-  Object.assign(SimplePeer.prototype, { _startIceCompleteTimeout: () => {} });
 }
 
 function firstLine(cause: unknown): string {

@@ -1,14 +1,13 @@
-import SimplePeer from "simple-peer";
+import type SimplePeer from "simple-peer";
 import { SimplePeerConnection } from "../webrtc/peer-connection.ts";
 import { type PeerSignal, readPeerSignal } from "../webrtc/signal.ts";
-import { type ConnectOptions, DEFAULT_LIMITS, type Wrtc } from "../webrtc/transport.ts";
+import { createSimplePeer, type PeerOptions } from "../webrtc/simple-peer.ts";
+import { type ConnectOptions, DEFAULT_LIMITS } from "../webrtc/transport.ts";
 
 /** Returns what is used of a signal, if anything. The `RivuletError` that it throws ends the connection. */
 type Screen = (signal: PeerSignal) => PeerSignal | undefined;
 
-interface ScreenedOptions extends ConnectOptions {
-  readonly config: RTCConfiguration;
-  readonly wrtc?: Wrtc;
+interface ScreenedOptions extends ConnectOptions, PeerOptions {
   readonly screen: Screen;
 }
 
@@ -18,7 +17,7 @@ export class ScreenedConnection extends SimplePeerConnection {
   readonly #screen: Screen;
 
   constructor({ peer, initiator, events, screen, ...options }: ScreenedOptions) {
-    const simplePeer = new SimplePeer({ ...options, initiator, objectMode: true });
+    const simplePeer = createSimplePeer({ ...options, initiator });
     super({ peer, initiator, events, simplePeer, limits: DEFAULT_LIMITS });
     this.simplePeer = simplePeer;
     this.#screen = screen;

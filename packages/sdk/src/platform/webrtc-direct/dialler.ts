@@ -6,7 +6,7 @@ import type { Dialler, NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
 import { countConnection } from "../webrtc/connection-limit.ts";
 import { connectionOf } from "../webrtc/peer-connection.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
-import { type ConnectOptions, endWithoutAddress, type SimplePeerOptions } from "../webrtc/transport.ts";
+import type { ConnectOptions, SimplePeerOptions } from "../webrtc/transport.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { answerFrom, readDescription } from "./description.ts";
 
@@ -27,7 +27,7 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
   });
   const connect = (options: ConnectOptions): ScreenedConnection => {
     countConnection();
-    const connection = new ScreenedConnection({
+    return new ScreenedConnection({
       ...options,
       config: { iceServers: iceServers(), iceTransportPolicy, certificates },
       screen(signal) {
@@ -35,8 +35,6 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
         return signal;
       },
     });
-    endWithoutAddress(connection.simplePeer);
-    return connection;
   };
 
   const dial = (address: SuperPeerAddress, events: ConnectionEvents): Connection => {

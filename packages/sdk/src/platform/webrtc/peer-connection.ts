@@ -170,7 +170,7 @@ export class SimplePeerConnection implements Connection {
   }
 
   #receive(data: unknown): void {
-    // As published, which is what Node runs, simple-peer may emit `connect` later than the first frame.
+    // The first frame opens the answering side: see SETTLE_MS.
     this.#open();
     if (this.#state.state !== "open") return;
     const { maxFrameBytes } = this.#limits;
@@ -201,7 +201,7 @@ export class SimplePeerConnection implements Connection {
   }
 }
 
-/** In simple-peer a second channel would replace the first one and, as published, leave a timer running for ever. */
+/** In simple-peer a second channel would replace the first one and leave a timer running for ever. */
 export function refuseMoreChannels(peer: PeerLink, initiator: boolean): void {
   const connection = connectionOf(peer);
   let expected = initiator ? 0 : 1;
@@ -224,15 +224,15 @@ function tooLarge(bytes: number, limit: number): RivuletError {
 }
 
 /**
- * The two private fields of simple-peer 9.11.1 that are read, here only. Its public API lacks what they are needed for:
- * `send` reports no back-pressure, the threshold of `bufferedamountlow` is fixed at 64 KiB, and a second channel from
- * the other side replaces the first one.
+ * The private fields of simple-peer 9.11.1 that Rivulet reads. Its public API is not enough: `send` reports no
+ * backpressure, the threshold of `bufferedamountlow` is fixed at 64 KiB, and a second channel replaces the first one.
  */
 interface Internals {
   /** Null before there is one, and after the peer was destroyed. */
   readonly _channel: RTCDataChannel | null;
   /** Null after the peer was destroyed, undefined when the browser refused to create one. */
   readonly _pc: RTCPeerConnection | null | undefined;
+  readonly _closingInterval: Timer | null;
 }
 
 export function channelOf(peer: PeerLink): RTCDataChannel | undefined {

@@ -1,11 +1,12 @@
-import SimplePeer from "simple-peer";
+import type SimplePeer from "simple-peer";
 import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { Transport } from "../../engine/ports.ts";
 import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 import { countConnection } from "./connection-limit.ts";
-import { type ConnectionLimits, connectionOf, SimplePeerConnection } from "./peer-connection.ts";
+import { type ConnectionLimits, SimplePeerConnection } from "./peer-connection.ts";
+import { createSimplePeer, type Wrtc } from "./simple-peer.ts";
 
 export interface SimplePeerOptions extends Partial<ConnectionLimits> {
   /**
@@ -15,13 +16,6 @@ export interface SimplePeerOptions extends Partial<ConnectionLimits> {
   readonly iceServers: () => RTCIceServer[];
   readonly iceTransportPolicy: RTCIceTransportPolicy;
   readonly wrtc?: Wrtc;
-}
-
-/** A WebRTC implementation that replaces the browser's own: Node has none. */
-export interface Wrtc {
-  readonly RTCPeerConnection: typeof RTCPeerConnection;
-  readonly RTCSessionDescription: typeof RTCSessionDescription;
-  readonly RTCIceCandidate: typeof RTCIceCandidate;
 }
 
 export const DEFAULT_LIMITS: ConnectionLimits = {
@@ -56,32 +50,11 @@ export class SimplePeerTransport implements Transport {
   createPeer(initiator: boolean): SimplePeer.Instance {
     const { iceServers, iceTransportPolicy, wrtc } = this.#options;
     countConnection();
-    const simplePeer = new SimplePeer({
-      initiator,
-      trickle: true,
-      objectMode: true,
-      channelConfig: { ordered: true },
-      // Given even when empty, because simple-peer's default is two public STUN servers.
-      config: { iceServers: iceServers(), iceTransportPolicy },
-      ...(wrtc && { wrtc }),
-    });
-    if (!wrtc) endWithoutAddress(simplePeer);
-    return simplePeer;
+    return createSimplePeer({ initiator, config: { iceServers: iceServers(), iceTransportPolicy }, wrtc });
   }
 }
 
 /** False in workers, and in browsers in which WebRTC is turned off. */
 export function webRtcSupported(): boolean {
   return typeof RTCPeerConnection === "function" && typeof RTCDataChannel === "function";
-}
-
-/** A setting or an extension may keep the browser from using any address of its own. No peer can be reached then. */
-export function endWithoutAddress(simplePeer: SimplePeer.Instance): void {
-  let hasAddress = false;
-  connectionOf(simplePeer)?.addEventListener("icecandidate", ({ candidate }) => {
-    hasAddress ||= Boolean(candidate?.candidate);
-    // An event without a candidate follows the last one.
-    if (candidate || hasAddress) return;
-    simplePeer.destroy(new RivuletError("connection-failed", "The browser names no address for WebRTC."));
-  });
 }

@@ -1,0 +1,2 @@
+// simple-peer's debug log stays off.
+module.exports = () => (): void => {};

@@ -1,0 +1,1 @@
+module.exports = (task: () => void): void => queueMicrotask(task);
