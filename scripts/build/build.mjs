@@ -1,5 +1,5 @@
 // npm run build [-- --quiet] [-- --record]: packages/*/dist and the demo's scripts. `--quiet` prints nothing but errors.
-// Sizes are printed beside those in sizes.json. `--record` writes that file anew, so that a commit shows larger scripts.
+// Sizes are printed beside those in sizes.json. `--record` rewrites that file, so that a commit shows larger scripts.
 import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -77,7 +77,7 @@ async function printSizes(sizes) {
     console.log([file.padEnd(width), ...figures.map((figure) => figure.padStart(10))].join(" "));
 }
 
-/** Chunks have a hash in their names, which is another each time: they count with the files that load them. */
+/** Chunks have a hash in their names, which changes with their contents: they count with the files that load them. */
 async function recordSizes(sizes) {
   const named = Object.entries(sizes).filter(([file]) => !file.includes("chunks/"));
   const gzip = Object.fromEntries(named.map(([file, size]) => [file, size.gzip]));

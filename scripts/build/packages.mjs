@@ -35,13 +35,13 @@ const ROOM_SCRIPTS = {
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
 const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` };
 
-/** What `rivulet.js` loads when somebody asks for it. */
+/** What `rivulet.js` loads on demand. */
 const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 
-/** What the engine asks `rivulet.js` for, with its folder; see client/extensions/index.ts. */
+/** The extensions that `rivulet.js` loads for the engine, with their folders; see client/extensions/index.ts. */
 const EXTENSIONS = { chain: "chain", ipfs: "ipfs", network: "overlay" };
 
-/** A plugin that puts another file in the place of that one. */
+/** A plugin that replaces client/extensions/index.ts with this file. */
 function extensionsFrom(file) {
   return {
     name: "extensions",

@@ -44,7 +44,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "calls have their own stated versions",
   ],
   [
-    /^RTCPeerConnection\.(on)?connectionState(change)? in (platform\/direct\/dialler|node_modules\/simple-peer)/i,
+    /^RTCPeerConnection\.(on)?connectionState(change)? in (platform\/webrtc-direct\/dialler|node_modules\/simple-peer)/i,
     "only compared with failed; the ICE state and a timeout end the connection too",
   ],
   [/^RTCIceCandidate\.address in node_modules\/simple-peer/, "without it a refused candidate is ignored"],

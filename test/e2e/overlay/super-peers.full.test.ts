@@ -95,7 +95,7 @@ describe("super peers, and no signaling server", { timeout: 300_000, concurrency
       await assertLoads(viewer, "video.bin", "originBytes");
       assert.equal(
         await onlyProblem(viewer),
-        `connection-failed: The super peer at ${OWN_HOST}:${forwarder.port} does not answer: it is not running, its address has changed, or UDP is blocked on the way.`,
+        `connection-failed: The super peer at ${OWN_HOST}:${forwarder.port} does not respond: it is not running, its address has changed, or UDP is blocked.`,
       );
     });
 

@@ -27,7 +27,7 @@ test("it prints an address that a restart keeps, and a second one is told that t
   await first.said(/Ctrl-C/);
   const second = await seed(...args).ended;
   assert.equal(second.status, 1);
-  assert.match(second.stderr, /UDP port \d+ cannot be opened: another program has it/);
+  assert.match(second.stderr, /UDP port \d+ cannot be opened: another program is using it/);
   const { status, stdout, stderr } = await first.stop("SIGTERM");
   assert.equal(status, 0);
   const address = stdout.trim();

@@ -120,7 +120,7 @@ test("an unknown name is refused with the nearest known one, or with all of them
   );
   assert.match(
     messageOf(() => check({ turbo: undefined })),
-    /`turbo`\. There are: signal, manifest, manifestKey,/,
+    /`turbo`\. Valid options: signal, manifest, manifestKey,/,
   );
 });
 

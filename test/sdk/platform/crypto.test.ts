@@ -24,7 +24,7 @@ test("SHA-256 takes bytes in shared memory", async () => {
   assert.equal(toHex(await webCryptoSha256()(shared)), ABC);
 });
 
-test("a page without Web Crypto is told at once to come over https", () => {
+test("a page without Web Crypto gets an error that advises https", () => {
   assert.throws(
     () => webCryptoSha256({}),
     (error) =>

@@ -1,7 +1,7 @@
-/** What a page must do without. `no-peers` forbids uploads too. */
+/** How far a page's sharing is limited. `no-peers` forbids uploads too. */
 export type SharingLimit = "none" | "no-uploads" | "no-peers";
 
-/** What the site's owner wants under which conditions. */
+/** The site's policy for each condition of the visitor's device. */
 export interface ConditionPolicy {
   readonly globalPrivacyControl: "no-peers" | "relay" | "ignore";
   readonly saveData: "no-uploads" | "no-peers" | "ignore";
@@ -11,7 +11,7 @@ export interface ConditionPolicy {
 
 /** What this visitor and this device allow. */
 export interface Conditions {
-  /** As of now. */
+  /** The current limit. */
   readonly sharingLimit: SharingLimit;
   /** The conditions that cause the sharing limit. */
   readonly because: readonly (keyof ConditionPolicy)[];

@@ -1,19 +1,19 @@
 import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 
-/** Shows the site's owner on the console what is wrong. */
+/** Logs an error to the console, for the site's owner. */
 export function warnInConsole(error: unknown): void {
   console.error(`[rivulet] ${error instanceof RivuletError ? `${error.code}: ${error.message}` : error}`);
 }
 
 const otherVersions = new Set<string>();
 
-/** Says once for each script that it is of another release than this one. Those of 0.1.0 name no version. */
+/** Warns once per script that it is from another release. The scripts of 0.1.0 report no version. */
 export function warnOfOtherVersion(script: string, version = "0.1.0"): void {
   if (version === VERSION || otherVersions.has(script)) return;
   otherVersions.add(script);
   warnInConsole(
-    `This page mixes Rivulet ${VERSION} with ${script} of ${version}. Serve all scripts from one release; if you do, this browser has kept an older one.`,
+    `This page mixes Rivulet ${VERSION} with ${script} of ${version}. Serve all scripts from one release; if you already do, this browser has cached an older script.`,
   );
 }
 

@@ -5,8 +5,8 @@ import type { Random } from "../base/random.ts";
 import type { Hasher } from "../engine/ports.ts";
 
 /**
- * SHA-256 by Web Crypto, which works outside the calling thread.
- * @throws RivuletError `insecure-context` at once when there is no Web Crypto: browsers withhold it from pages that
+ * SHA-256 by Web Crypto, which hashes off the calling thread.
+ * @throws RivuletError `insecure-context` synchronously when there is no Web Crypto: browsers withhold it from pages that
  * were loaded over plain http, except from localhost.
  */
 export function webCryptoSha256(

@@ -3,19 +3,19 @@ import { RivuletError } from "../base/errors.ts";
 import { nearestName } from "../base/names.ts";
 import { parseUrl } from "./urls.ts";
 
-/** What the option of a name must be. */
+/** An option's name, its check, and the valid values in words for the error message. */
 export type OptionRule<Name extends string = string> = readonly [
   name: Name,
   holds: (given: unknown) => boolean,
   what: string,
 ];
 
-/** Half a chunk a second: slower uploads only keep others waiting. */
+/** Half a chunk per second: slower uploads only keep others waiting. */
 export const LEAST_UPLOAD_BYTES_PER_SECOND = 32 * KIB;
 
-/** The options on connections, which shares have too. */
+/** The connection options, common to `Rivulet`, shares and rooms. */
 export const CONNECTION_RULES = [
-  ["token", (given) => ["string", "function"].includes(typeof given), "a text or a function"],
+  ["token", (given) => ["string", "function"].includes(typeof given), "a string or a function"],
   [
     "iceServers",
     // A wrong one would otherwise show only when the first peer is dialled, as a connection that fails.
@@ -45,7 +45,7 @@ export function checkNames(given: object, known: readonly string[]): void {
   for (const name of Object.keys(given)) {
     if (known.includes(name)) continue;
     const nearest = nearestName(name, known);
-    const hint = nearest ? `Did you mean \`${nearest}\`?` : `There are: ${known.join(", ")}.`;
+    const hint = nearest ? `Did you mean \`${nearest}\`?` : `Valid options: ${known.join(", ")}.`;
     throw badOption(`There is no option \`${name}\`. ${hint}`);
   }
 }
@@ -77,7 +77,7 @@ export function checkUrl(
   pageUrl: string,
   [name, scheme, what]: readonly [name: string, scheme: RegExp, what: string],
 ): string {
-  // An empty text would give the page's own URL.
+  // An empty string would resolve to the page's own URL.
   const { href = "" } = (typeof given === "string" && given !== "" && parseUrl(given, pageUrl)) || {};
   if (scheme.test(href)) return href;
   throw badOption(`\`${name}\` must be ${what}, not ${show(given)}.`);

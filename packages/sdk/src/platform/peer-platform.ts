@@ -5,20 +5,20 @@ import { TrackerClient, type TrackerClientOptions } from "./tracker/client.ts";
 import { assignedIceServers } from "./tracker/ice-servers.ts";
 import { SimplePeerTransport } from "./webrtc/transport.ts";
 
-/** What a share or a room needs from its platform to meet peers. */
+/** What a share or a room needs from its platform to connect to peers. */
 export interface PeerPlatform {
   /** A monotonic clock, ms. */
   readonly now: () => number;
   readonly random: Random;
   readonly randomBytes: (length: number) => Uint8Array;
   readonly hasher: Hasher;
-  /** Its connections also use the ICE servers that the signaling server names. */
+  /** Its connections also use the ICE servers that the signaling server sends. */
   transport(options: {
     readonly iceServers: readonly RTCIceServer[];
     readonly iceTransportPolicy: "all" | "relay";
   }): Transport;
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
-  /** Those that the signaling server named last. */
+  /** The ICE servers that the signaling server sent last. */
   assignedIceServers?(): RTCIceServer[];
 }
 

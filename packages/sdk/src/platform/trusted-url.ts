@@ -2,7 +2,7 @@ let policy: TrustedTypePolicy | undefined;
 let isRefused = false;
 
 /**
- * The URL of a worker's script, in the form that pages with Trusted Types require. It stays plain text where
+ * The URL of a worker's script, in the form that pages with Trusted Types require. It stays a string where
  * `trusted-types` does not allow the policy `rivulet`, or another script has created it already: the page's default
  * policy may accept that.
  */

@@ -1,6 +1,6 @@
 import { normalizePath } from "../content/url-path.ts";
 
-/** The same string for all ways to write a URL: without its fragment, and without a player's reports in its query. */
+/** Normalizes a URL for use as a key: without its fragment, and without a player's CMCD query parameter. */
 export function keyOf(url: string): string {
   // Not `origin`, which is the same for all CIDs.
   const { protocol, host, pathname, search } = new URL(url);
@@ -9,7 +9,7 @@ export function keyOf(url: string): string {
   return `${protocol}//${host}${normalizePath(pathname)}${named}`;
 }
 
-/** True for what comes from gateways, and what no browser can load by itself. */
+/** True for an `ipfs:` URL, which browsers can load only through a gateway. */
 export function isIpfs(input: RequestInfo | URL): boolean {
   return /^ipfs:/.test(input instanceof Request ? input.url : String(input));
 }
@@ -19,7 +19,7 @@ export function resolveUrl(url: string | URL, base: string): URL {
   return new URL(url, base || undefined);
 }
 
-/** Undefined when the text is no URL. */
+/** Undefined for an invalid URL. */
 export function parseUrl(text: string, base: string): URL | undefined {
   try {
     return resolveUrl(text, base);
@@ -29,7 +29,7 @@ export function parseUrl(text: string, base: string): URL | undefined {
 }
 
 /**
- * What relative URLs are relative to now; `history.pushState` changes it. It has no user name, even if the page's
+ * The page's current base URL; `history.pushState` changes it. It has no user name, even if the page's
  * address has one, because `fetch` refuses such URLs.
  */
 export function pageUrl(): string {

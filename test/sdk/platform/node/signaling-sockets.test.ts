@@ -43,15 +43,15 @@ test("the reason for an unreachable signaling server is reported", async (contex
   context.after(() => proxy.close());
 
   assert.match(`${await failureAt(`ws://127.0.0.1:${await freePort()}/`)}`, /connection was refused/);
-  assert.match(`${await failureAt(secure.url)}`, /certificate is not to be trusted \(self-signed/);
-  assert.match(`${await failureAt(`wss://${at}/200`)}`, /does not speak TLS/);
-  assert.match(`${await failureAt(`ws://${at}/401`)}`, /answered 401/);
-  assert.match(`${await failureAt(`ws://${at}/403`)}`, /answered 403/);
-  assert.match(`${await failureAt(`ws://${at}/404`)}`, /404 came for an answer/);
+  assert.match(`${await failureAt(secure.url)}`, /certificate is not trusted \(self-signed/);
+  assert.match(`${await failureAt(`wss://${at}/200`)}`, /does not use TLS/);
+  assert.match(`${await failureAt(`ws://${at}/401`)}`, /returned HTTP 401/);
+  assert.match(`${await failureAt(`ws://${at}/403`)}`, /returned HTTP 403/);
+  assert.match(`${await failureAt(`ws://${at}/404`)}`, /returned HTTP 404/);
   const wrong = await failureAt(`ws://${at}/`, { http_proxy: `http://me:wrong@${proxy.host}` });
   assert.equal(
     wrong,
-    `the proxy answered 407: put its user and password into its URL, by way of the proxy http://${proxy.host}`,
+    `the proxy returned HTTP 407: add the user name and password to its URL, via the proxy http://${proxy.host}`,
   );
   const missing = Object.assign(new Error("getaddrinfo ENOTFOUND signal.example"), { code: "ENOTFOUND" });
   assert.equal(failureReason(missing), "unknown host");

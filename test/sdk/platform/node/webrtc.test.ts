@@ -57,7 +57,7 @@ transportContract("Node dials a browser", nodeDials, { further: true, vanishes: 
 /** Blocks this thread, while the connections' own threads continue. */
 const doNothing = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-test("two connections in one Node: frames sent before the other side's goodbye is reported are lost without an error", async () => {
+test("two connections in one Node: frames sent before the other side's close is reported are lost without an error", async () => {
   const { dialer, answerer, dispose } = await twoInOneNode();
   await Promise.all([dialer.connect(), answerer.connect()]);
   await Promise.all([dialer.until("open"), answerer.until("open")]);
@@ -85,7 +85,7 @@ test("two connections in one Node: a connection that closed before this thread r
   await dispose();
 });
 
-test("connections end at once when this machine leaves their network, and not when it leaves another", async () => {
+test("connections end immediately when this machine leaves their network, and not when it leaves another", async () => {
   const { dialer, answerer, dispose } = await twoInOneNode();
   await Promise.all([dialer.connect(), answerer.connect()]);
   await Promise.all([dialer.until("open"), answerer.until("open")]);

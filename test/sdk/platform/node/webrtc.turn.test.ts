@@ -200,7 +200,7 @@ test("a TURN server is reached over TCP where a firewall blocks UDP, also withou
   assert.match(received, /^to [ab]$/);
 });
 
-test("closing a connection before its relay has answered releases the relay", {
+test("closing a connection before its relay has responded releases the relay", {
   timeout: 30_000,
 }, async () => {
   const { RTCPeerConnection } = webRtc.wrtc;
@@ -211,7 +211,7 @@ test("closing a connection before its relay has answered releases the relay", {
   while (!ended.test(coturn.output.slice(before))) await new Promise((resolve) => setTimeout(resolve, 20));
 });
 
-test("a connection with relays only fails at once when the relay is gone", {
+test("a connection with relays only fails immediately when the relay is gone", {
   timeout: 30_000,
 }, async (context) => {
   const passing = await Coturn.start(coturn.secret);

@@ -28,7 +28,7 @@ function browser() {
   return { origin, requested, world, waits: () => waits };
 }
 
-test("a server that forbids other sites to read its files is asked once", async () => {
+test("a server without CORS headers gets one request", async () => {
   const { origin, requested, waits } = browser();
   const { cause, message } = assertFailed(await fetchAll(origin, { url: `${CDN}/a.jpg` }), "origin-failed");
   assert.equal(cause, 0);

@@ -42,7 +42,7 @@ function whole(headers: Record<string, string> = {}, bytes: Uint8Array<ArrayBuff
   return () => new Response(bytes, { headers });
 }
 
-test("the length of a compressed answer is not the resource's", () =>
+test("the length of a compressed response is not the resource's", () =>
   withOrigin(async ({ origin, server }) => {
     const url = `${server.url}/text`;
     server.files.set("/text", gzipSync(FILE));
@@ -56,7 +56,7 @@ test("the length of a compressed answer is not the resource's", () =>
     );
   }));
 
-test("a server that sends ranges of the compressed file is asked for the whole from then on", () =>
+test("a server that sends ranges of the compressed file gets no more range requests", () =>
   withOrigin(async ({ origin, server }) => {
     const url = `${server.url}/packed`;
     server.files.set("/packed", gzipSync(FILE));
@@ -93,12 +93,12 @@ test("a part whose Content-Range is hidden from the page counts as the requested
   assertBytes(await fetchAll(origin, { url, start: 10, end: 20 }), 10, 20);
 });
 
-test("a part that was not asked for is refused", async () => {
+test("a part that was not requested is refused", async () => {
   const { origin } = scripted([part(0, 10)]);
   assert.equal(assertFailed(await fetchAll(origin, { url }), "origin-failed").cause, 206);
 });
 
-test("the rest of a part that is too small is requested at once", async () => {
+test("the rest of a part that is too small is requested immediately", async () => {
   const { origin, ranges } = scripted([part(0, 4), part(4, 8), part(8, 10)]);
   const found = await fetchAll(origin, { url, start: 0, end: 10 });
   assertBytes(found, 0, 10);
@@ -134,7 +134,7 @@ test("a file that broke off after its last byte is complete", async () => {
   assert.deepEqual(ranges, [null]);
 });
 
-test("a file without an answer's body is empty", async () => {
+test("a response without a body is an empty file", async () => {
   const { origin } = scripted([() => new Response(null)]);
   assertBytes(await fetchAll(origin, { url, sizeBytes: 0 }), 0, 0);
 });
@@ -183,7 +183,7 @@ test("ETag and Last-Modified may differ for the same bytes", async () => {
   assertBytes(await fetchAll(origin, { url, start: 0, end: 10 }), 0, 10);
 });
 
-test("the length of another site's answer is ignored, because it may be compressed", async () => {
+test("the length of a cross-origin response is ignored, because it may be compressed", async () => {
   const crossSite = () =>
     Object.defineProperty(whole({ "Content-Length": "7" })(), "type", { value: "cors" });
   const { origin } = scripted([crossSite, part(0, 10)]);

@@ -42,7 +42,7 @@ async function withOrigin(
   }
 }
 
-test("after a break it asks for the rest only", () =>
+test("after an interruption it requests only the rest", () =>
   withOrigin(async ({ origin, server, url }) => {
     server.faults.set(PATH, { cutAfterBytes: 65_536, times: 1 });
     assertBytes(await fetchAll(origin, { url, start: 1000, end: 150_000 }), 1000, 150_000);
@@ -142,7 +142,7 @@ test("a body without a byte for too long counts as a break", () =>
     { stallTimeoutMs: 400 },
   ));
 
-test("an answer that does not come counts as a break", () =>
+test("a response that does not arrive counts as an interruption", () =>
   withOrigin(
     async ({ origin, server, url }) => {
       server.faults.set(PATH, { silent: true, times: 1 });
@@ -166,7 +166,7 @@ test("it stops waiting when it is aborted between two tries", () =>
     assert.equal(server.log.requests().length, 1);
   }));
 
-test("it stops waiting for an answer when it is aborted", () =>
+test("it stops waiting for a response when it is aborted", () =>
   withOrigin(async ({ origin, server, url }) => {
     const abort = new AbortController();
     server.faults.set(PATH, { silent: true });

@@ -136,7 +136,7 @@ test(
   },
 );
 
-test("it tries again at once when the browser is online again", TIMEOUT, async (t) => {
+test("it retries immediately when the browser is online again", TIMEOUT, async (t) => {
   const online = new EventTarget();
   const { server, timers, log, tracker } = await stage(t, { online });
   await server.received(1);
@@ -164,7 +164,7 @@ async function waitForDelay(timers: FakeTimers, expected: (delayMs: number) => b
   }
 }
 
-test("a check pings the server at once, and reconnects unless it answers", TIMEOUT, async (t) => {
+test("a check pings the server immediately, and reconnects unless it responds", TIMEOUT, async (t) => {
   const { server, log, timers, tracker } = await stageUp(t);
   const usualMs = timers.delayMs;
   tracker.check();

@@ -37,7 +37,7 @@ function open() {
 const REFUSAL = new RivuletError("signaling-refused", "This page is not welcome.");
 const INTRODUCTION = { from: peerId("b"), content: CONTENT, dial: dialId("1"), signal: {} };
 
-test("a late listener receives the state at once", () => {
+test("a late listener receives the state immediately", () => {
   for (const last of ["connecting", "up", "down"] as const) {
     const { line, events, received, listener } = open();
     assert.equal(line.state, "connecting");

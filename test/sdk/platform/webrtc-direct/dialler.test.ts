@@ -81,7 +81,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
       return String(outcome);
     }
 
-    it("a dial proves the page's place, and carries the largest frame both ways", async (context) => {
+    it("a dial proves the page's node id, and carries the largest frame both ways", async (context) => {
       const { listener, log } = await forwardedListener(context, webRtc);
       assert.equal(await dial(listener.address), "echoed");
       await waitFor(() => log.length === 3);
@@ -110,7 +110,7 @@ for (const [name, launch] of Object.entries(BROWSERS))
         assert.ok(router.senders().length >= 2);
       });
 
-      it(`${who} offers by signals: each end refuses the certificate of another place`, async (context) => {
+      it(`${who} offers by signals: each end refuses the certificate of another node id`, async (context) => {
         const { listener } = await forwardedListener(context, webRtc);
         assert.match(
           await carry(listener, { page: nodeId, listener: STRANGER }, initiator),

@@ -28,7 +28,7 @@ after(async () => {
   endSoon();
 });
 
-test("two listeners have several connections with each other at once", async (context) => {
+test("two listeners have several concurrent connections with each other", async (context) => {
   const { listener: one } = await forwardedListener(context, webRtc);
   const { listener: other } = await forwardedListener(context, webRtc);
   for (const [from, to] of [

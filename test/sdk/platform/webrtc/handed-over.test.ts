@@ -90,7 +90,7 @@ test("a channel that comes after its connection was closed is closed", async () 
   assert.equal(channel.readyState, "closed");
 });
 
-test("a stranger's signal is checked before the page sees it", async () => {
+test("an untrusted peer's signal is checked before the page sees it", async () => {
   const { connection, posted, ends } = echo();
   connection.signal({ type: "offer", sdp: 5 });
   await settled();

@@ -21,7 +21,7 @@ export interface ListedFile extends FileFacts {
   readonly path: string;
   /** For people and globs: relative to the folder, with forward slashes. */
   readonly name: string;
-  /** Absolute, with links resolved. */
+  /** Absolute, with symlinks resolved. */
   readonly location: string;
 }
 
@@ -30,7 +30,7 @@ interface Folder {
   readonly segments: readonly string[];
   /** Only included files are listed from a hidden folder. */
   readonly isHidden: boolean;
-  /** The real folders that lead to this one. A link back to one of them would lead round in circles. */
+  /** The real folders that lead to this one. A symlink to one of them would be a cycle. */
   readonly above: readonly string[];
 }
 
@@ -106,7 +106,7 @@ export async function listFiles(options: {
 }
 
 /**
- * A folder's absolute name, with links resolved.
+ * A folder's absolute name, with symlinks resolved.
  * @throws RivuletError `file-unreadable` when it is missing or is a file.
  */
 export async function resolveFolder(directory: string): Promise<string> {
@@ -116,7 +116,7 @@ export async function resolveFolder(directory: string): Promise<string> {
   } catch (cause) {
     throw new RivuletError("file-unreadable", `There is no readable folder "${directory}".`, { cause });
   }
-  throw new RivuletError("file-unreadable", `"${directory}" is a file; name the folder it is in.`);
+  throw new RivuletError("file-unreadable", `"${directory}" is a file. Pass the folder that contains it.`);
 }
 
 type Entry = Pick<Dirent, "name" | "isDirectory" | "isSymbolicLink">;
@@ -159,7 +159,7 @@ async function entriesOf(folder: Folder): Promise<Entry[]> {
   }
 }
 
-/** Returns undefined for a broken link, and for one out of the folder: its owner never meant to publish that. */
+/** Returns undefined for a broken symlink, and for one out of the folder: its owner never meant to publish that. */
 export async function targetWithin(root: string, link: PathLike): Promise<string | undefined> {
   try {
     const target = await realpath(link);
@@ -226,8 +226,8 @@ export function fileIdentity(stats: BigIntStats): string {
 }
 
 /**
- * Files that lie in the folders of sites and are not meant for visitors. In doubt a name is listed here: the file then
- * comes from its origin, which may check who asks, and not from peers.
+ * Files in a web root that are not meant for visitors. In doubt a name is listed here: the file then
+ * comes from its origin, which may check authorization, and not from peers.
  */
 const PRIVATE_NAMES: readonly RegExp[] = [
   // Settings, repositories and drafts. Well-known URIs (RFC 8615) are public.

@@ -7,7 +7,7 @@ const POLL_EVERY_MS = 20;
 
 /**
  * Makes channels report that they have closed only after they have delivered every message, and the connection only
- * after its channels. The binding reports both at once, ahead of messages that still wait for this thread, and drops
+ * after its channels. The binding reports both immediately, ahead of messages that still wait for this thread, and drops
  * those. So it is polled instead. A channel that has stalled counts as closed.
  */
 export function withOrderedMessages(native: NativeConnection): NativeConnection {
@@ -102,7 +102,7 @@ const STALLED_AFTER_MS = 10 * second;
 
 /**
  * Notices a channel that sends nothing more although the other side can still be received. When the delay of a network
- * jumps while packets are lost, libdatachannel's SCTP may never repeat the lost ones (sctplab/usrsctp, issue 750). Only
+ * jumps while packets are lost, libdatachannel's SCTP may never retransmit the lost ones (sctplab/usrsctp, issue 750). Only
  * a new connection helps then.
  */
 export class StallDetector {

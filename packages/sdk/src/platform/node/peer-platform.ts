@@ -12,11 +12,11 @@ import type { NodeWebRtc } from "./webrtc.ts";
 /** WebRTC, signaling and the rest of the platform for a peer in Node.js. */
 export interface NodePlatform extends PeerPlatform {
   readonly webRtc: NodeWebRtc;
-  /** By its own clock, ms. */
+  /** When it was opened, by `now`, ms. */
   readonly openedAt: number;
   /** Why the signaling server was not reached the last time, as the end of a sentence. */
   readonly signalingFailure: string | undefined;
-  /** Why a peer that may only use relays reaches nobody, as a sentence; undefined while no problem is known. */
+  /** Why a relay-only peer cannot connect, as a sentence; undefined while no problem is known. */
   readonly relayFailure: string | undefined;
   /** Closes all connections. Those that still have something to send close a little later. */
   close(): Promise<void>;
@@ -36,7 +36,7 @@ export async function openNodePlatform(): Promise<NodePlatform> {
   const random = seededRandom(randomInt(2 ** 32));
   const ice = assignedIceServers();
   let lacksRelay = () => false;
-  // `TrackerClient` checks its connection, or connects again at once, on this event, as it does in a browser.
+  // `TrackerClient` checks its connection, or reconnects immediately, on this event, as it does in a browser.
   const online = new EventTarget();
   const endWatch = watchNetworks((isGone) => {
     sockets.drop(isGone);
@@ -69,9 +69,11 @@ export async function openNodePlatform(): Promise<NodePlatform> {
     },
     get relayFailure() {
       if (lacksRelay())
-        return "--relay needs a TURN server, and neither --ice nor the signaling server names one: nobody can be reached.";
+        return "--relay needs a TURN server, and neither --ice nor the signaling server provides one, so no peer can be reached.";
       const { relayFailure } = webRtc;
-      return relayFailure && `--relay reaches nobody: ${relayFailure} Give another by --ice.`;
+      return (
+        relayFailure && `--relay cannot reach any peer: ${relayFailure} Pass another TURN server with --ice.`
+      );
     },
     close: () => {
       endWatch();

@@ -8,7 +8,7 @@ import { RivuletError } from "../../base/errors.ts";
 export type Connect = (url: URL) => Agent | undefined;
 
 /**
- * Reaches servers through the HTTP and SOCKS proxies that the environment names.
+ * Reaches servers through the HTTP and SOCKS proxies in the environment variables.
  * @throws RivuletError `bad-option` for a malformed proxy URL, or one of another kind.
  */
 export async function openProxies(env: NodeJS.ProcessEnv = process.env): Promise<Connect> {
@@ -40,7 +40,7 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv = process.env): URL | 
   if (proxy && /^(https?|socks(4a?|5h?)?):$/.test(proxy.protocol)) return proxy;
   throw new RivuletError(
     "bad-option",
-    "The environment names a proxy that is none: HTTPS_PROXY, HTTP_PROXY and ALL_PROXY must be such as http://proxy.example:3128 or socks5h://127.0.0.1:1080.",
+    "Invalid proxy URL in HTTPS_PROXY, HTTP_PROXY or ALL_PROXY. Use a URL such as http://proxy.example:3128 or socks5h://127.0.0.1:1080.",
   );
 }
 
@@ -84,7 +84,7 @@ function isInBlock(address: string, block: string): boolean {
 
 const MAX_REDIRECTS = 5;
 
-/** Loads a small file from a web server, and follows redirects. Text beyond `maxBytes` may be cut off. */
+/** Loads a small file from a web server, and follows redirects. Text beyond `maxBytes` may be truncated. */
 export async function getText(
   url: URL,
   options: { readonly connect: Connect; readonly maxBytes: number; readonly timeoutMs: number },

@@ -21,7 +21,7 @@ const CANDIDATE = /^(?:a=)?candidate:(\S+) (\d+) udp \d+ (\S+) (\d+) typ /i;
 const PRIORITY = 2 ** 24 - 1;
 
 /**
- * Leads a connection through a TURN server. libjuice itself reaches TURN servers by UDP only, and sends to every
+ * Routes a connection through a TURN server. libjuice itself reaches TURN servers by UDP only, and sends to every
  * address that the other peer names even when it should use relays only (libdatachannel, issue 1587). So the connection
  * gets forwarders on this machine in place of those addresses.
  */
@@ -34,7 +34,7 @@ export class RelayedPath {
   #port: number | undefined;
   #isClosed = false;
 
-  /** Uses the first of these servers that answers. */
+  /** Uses the first of these servers that responds. */
   constructor(
     servers: readonly TurnServer[],
     {
@@ -105,7 +105,7 @@ export class RelayedPath {
     const known = this.#forwarders.get(key);
     if (known) return known;
     if (this.#isClosed || this.#forwarders.size >= MAX_FORWARDERS)
-      return Promise.reject(new Error("No more addresses."));
+      return Promise.reject(new Error("The relayed path is closed, or has too many addresses."));
     const forwarder = this.#openForwarder(peer);
     this.#forwarders.set(key, forwarder);
     return forwarder;

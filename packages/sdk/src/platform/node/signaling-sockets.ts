@@ -3,7 +3,7 @@ import type { OpenSocket } from "../tracker/connection.ts";
 import type { IsGone } from "./networks.ts";
 import { type Connect, proxyFor, withoutPassword } from "./proxy.ts";
 
-/** WebSockets through the network's proxies. They keep why the last one did not open. */
+/** WebSockets through the network's proxies. Records why the last one failed to open. */
 export class SignalingSockets {
   /** For the end of a sentence; undefined when nothing has failed since a socket was open. */
   failure: string | undefined;
@@ -49,24 +49,24 @@ export function failureReason(cause: unknown, proxy?: URL): string {
   const { code = "", name = "", message = "" } = (cause ?? {}) as NodeJS.ErrnoException;
   const known = REASONS.find(([pattern]) => pattern.test(`${code} ${name} ${message}`))?.[1];
   const [, status] = /response: (\d{3})/.exec(message) ?? [];
-  const unknown = status ? `${status} came for an answer` : message || code || "it does not answer";
+  const unknown = status ? `it returned HTTP ${status}` : message || code || "it does not respond";
   const detail = /certificate/.test(known ?? "") ? ` (${message || code})` : "";
-  const through = proxy ? `, by way of the proxy ${withoutPassword(proxy)}` : "";
+  const through = proxy ? `, via the proxy ${withoutPassword(proxy)}` : "";
   return `${known ?? unknown}${detail}${through}`;
 }
 
 /** By the code, name or message of Node's error. */
 const REASONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
-  [/CERT|UNABLE_TO_|HOSTNAME_MISMATCH/, "its certificate is not to be trusted"],
-  [/ECONNREFUSED/, "the connection was refused, nothing listens there"],
+  [/CERT|UNABLE_TO_|HOSTNAME_MISMATCH/, "its certificate is not trusted"],
+  [/ECONNREFUSED/, "the connection was refused, nothing listens on that port"],
   [/ENOTFOUND/, "unknown host"],
-  [/EAI_AGAIN/, "its name cannot be looked up now; is this machine online?"],
-  [/ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL/, "there is no way to it; is this machine online?"],
-  [/ETIMEDOUT|TimeoutError|ABORT_ERR|before the connection was established/, "it does not answer"],
-  [/ECONNRESET|EPIPE|socket hang up/, "it hung up"],
-  [/WRONG_VERSION_NUMBER|EPROTO/, "it does not speak TLS"],
-  [/response: 401/, "it answered 401, it wants to know who asks"],
-  [/response: 403/, "it answered 403, it does not let this machine in"],
-  [/response: 407/, "the proxy answered 407: put its user and password into its URL"],
-  [/response: 429/, "it answered 429, too many come from here"],
+  [/EAI_AGAIN/, "the DNS lookup failed; is this machine online?"],
+  [/ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL/, "there is no route to the host; is this machine online?"],
+  [/ETIMEDOUT|TimeoutError|ABORT_ERR|before the connection was established/, "it does not respond"],
+  [/ECONNRESET|EPIPE|socket hang up/, "it closed the connection"],
+  [/WRONG_VERSION_NUMBER|EPROTO/, "it does not use TLS"],
+  [/response: 401/, "it returned HTTP 401, authentication is required"],
+  [/response: 403/, "it returned HTTP 403, access is denied"],
+  [/response: 407/, "the proxy returned HTTP 407: add the user name and password to its URL"],
+  [/response: 429/, "it returned HTTP 429, too many requests"],
 ];

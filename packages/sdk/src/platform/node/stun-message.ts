@@ -10,7 +10,7 @@ import { isIPv6 } from "node:net";
 export interface StunMessage {
   /** One of `METHODS` and one of `KINDS`, combined. */
   readonly type: number;
-  /** 12 bytes, the same in a request and its answer. */
+  /** 12 bytes, the same in a request and its response. */
   readonly id: Buffer;
   readonly attributes: ReadonlyMap<number, Buffer>;
 }

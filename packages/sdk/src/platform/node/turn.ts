@@ -55,7 +55,7 @@ interface AllocationEvents {
 }
 
 const FIRST_CHANNEL = 0x4000;
-/** Over UDP an unanswered request is repeated after this time, then after twice that, and so on. */
+/** Over UDP a request without a response is retransmitted after this time, then after twice that, and so on. */
 const REPEAT_AFTER_MS = second / 4;
 const REQUEST_TIMEOUT_MS = 8 * second;
 /** A permission lasts five minutes, a channel and an allocation ten (RFC 8656). */
@@ -70,9 +70,9 @@ export class TurnAllocation {
   readonly #socket: TurnSocket;
   #relayed: SocketAddress | undefined;
   readonly #channels = new Map<number, SocketAddress>();
-  /** Called with the answer to a request, or with why there is none. By the request's id. */
-  readonly #requests = new Map<string, (answer: StunMessage | Error) => void>();
-  /** The server names what it needs for them when it refuses the first request. */
+  /** Called with the response to a request, or with why there is none. By the request's id. */
+  readonly #requests = new Map<string, (response: StunMessage | Error) => void>();
+  /** The realm and nonce for them come with the error response to the first request. */
   #credentials: { readonly attributes: readonly Attribute[]; readonly key: Buffer } | undefined;
   readonly #refreshTimer: ReturnType<typeof setInterval>;
   #isClosed = false;
@@ -88,7 +88,7 @@ export class TurnAllocation {
     this.#refreshTimer.unref();
   }
 
-  /** Rejects when the server does not answer, or refuses. */
+  /** Rejects when the server does not respond, or refuses. */
   static async open(server: TurnServer, events: AllocationEvents): Promise<TurnAllocation> {
     const allocation = new TurnAllocation(server, events);
     try {
@@ -96,7 +96,7 @@ export class TurnAllocation {
         [ATTRIBUTES.transport, Uint8Array.of(UDP, 0, 0, 0)],
       ]);
       allocation.#relayed = readAddress(attributes.get(ATTRIBUTES.relayed), id);
-      if (!allocation.#relayed) throw new Error("The TURN server names no address.");
+      if (!allocation.#relayed) throw new Error("The TURN server returned no relayed address.");
       return allocation;
     } catch (error) {
       allocation.close();
@@ -135,7 +135,7 @@ export class TurnAllocation {
     // Without this the server would keep the address for ten minutes.
     if (this.#relayed) this.#write(METHODS.refresh, randomBytes(12), [[ATTRIBUTES.lifetime, uint32(0)]]);
     setImmediate(() => this.#socket.close());
-    this.#fail(new Error("The relay was given up."));
+    this.#fail(new Error("The TURN allocation was closed."));
   }
 
   #refresh(): void {
@@ -158,13 +158,13 @@ export class TurnAllocation {
     attempt = 1,
   ): Promise<StunMessage> {
     const id = randomBytes(12);
-    const answer = await this.#answerTo(id, () => this.#write(method, id, attributes(id)));
-    if ((answer.type & KINDS.error) === KINDS.success) return answer;
-    const [, , hundreds = 0, rest = 0, ...reason] = answer.attributes.get(ATTRIBUTES.error) ?? [];
+    const response = await this.#responseTo(id, () => this.#write(method, id, attributes(id)));
+    if ((response.type & KINDS.error) === KINDS.success) return response;
+    const [, , hundreds = 0, rest = 0, ...reason] = response.attributes.get(ATTRIBUTES.error) ?? [];
     const code = 100 * (hundreds & 7) + rest;
     if ((code !== 401 || attempt > 1) && (code !== 438 || attempt > 3))
-      throw new Error(`The TURN server answered ${code} (${Buffer.from(reason)}).`);
-    this.#setCredentials(answer);
+      throw new Error(`The TURN server returned error ${code} (${Buffer.from(reason)}).`);
+    this.#setCredentials(response);
     return this.#request(method, attributes, attempt + 1);
   }
 
@@ -187,17 +187,17 @@ export class TurnAllocation {
     this.#socket.send(writeStun({ type: method | KINDS.request, id }, [...attributes, ...own], key));
   }
 
-  #answerTo(id: Buffer, write: () => void): Promise<StunMessage> {
+  #responseTo(id: Buffer, write: () => void): Promise<StunMessage> {
     return new Promise((resolve, reject) => {
       let timer: ReturnType<typeof setTimeout>;
-      const settle = (answer: StunMessage | Error) => {
+      const settle = (response: StunMessage | Error) => {
         clearTimeout(timer);
         this.#requests.delete(id.toString("hex"));
-        if (answer instanceof Error) reject(answer);
-        else resolve(answer);
+        if (response instanceof Error) reject(response);
+        else resolve(response);
       };
       const send = (waitMs: number, leftMs: number) => {
-        if (leftMs <= 0) return settle(new Error("The TURN server does not answer."));
+        if (leftMs <= 0) return settle(new Error("The TURN server does not respond."));
         write();
         timer = setTimeout(() => send(2 * waitMs, leftMs - waitMs), waitMs);
       };
@@ -300,7 +300,9 @@ function overTcp({ host, port, transport }: TurnServer, { onMessage, onFailure }
       received = received.subarray(padded(length));
     }
   });
-  socket.on("error", onFailure).on("close", () => onFailure(new Error("The TURN server hung up.")));
+  socket
+    .on("error", onFailure)
+    .on("close", () => onFailure(new Error("The TURN server closed the connection.")));
   return {
     isReliable: true,
     send: (message) => {

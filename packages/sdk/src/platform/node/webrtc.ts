@@ -22,7 +22,7 @@ export interface NodeWebRtc {
   /** Fails the connections of a network that is gone, which would notice much later. */
   drop(isGone: IsGone): void;
   /**
-   * Closes all connections; those that are still sending their goodbye get a little time. Then the program can end. By
+   * Closes all connections; those that are still sending their `bye` get a little time. Then the program can end. By
    * itself it would end only ten seconds later, when the binding's threads notice. The binding's `cleanup` crashes one
    * program in fifty.
    */
@@ -35,8 +35,8 @@ export interface NodeWebRtc {
  */
 const SEND_BUFFER_BYTES = 256 * KIB;
 
-/** A connection has one second to send its goodbye. */
-const GOODBYE_MS = 1.2 * second;
+/** A connection has one second to send its `bye`. */
+const CLOSE_TIMEOUT_MS = 1.2 * second;
 const POLL_EVERY_MS = 20;
 
 /**
@@ -64,7 +64,7 @@ export async function loadWebRtc(load = importBinding): Promise<NodeWebRtc> {
           void connection.localAddress?.then((address) => address && isGone(address) && connection.fail());
       },
       async close() {
-        const until = performance.now() + GOODBYE_MS;
+        const until = performance.now() + CLOSE_TIMEOUT_MS;
         while (shared.open.size > 0 && performance.now() < until) await sleep(POLL_EVERY_MS);
         for (const connection of shared.open) connection.close();
       },
@@ -72,7 +72,7 @@ export async function loadWebRtc(load = importBinding): Promise<NodeWebRtc> {
   } catch (cause) {
     throw new RivuletError(
       "unsupported-browser",
-      `There is no WebRTC here. Install it beside Rivulet: npm install node-datachannel (${firstLine(cause)})`,
+      `WebRTC is not installed. Add it to the project that has Rivulet: npm install node-datachannel (${firstLine(cause)})`,
       { cause },
     );
   }
@@ -126,7 +126,7 @@ const CANDIDATES = /a=(candidate:|end-of-candidates).*\r\n/g;
  * - Its channels report that they are closed while they still hold messages, and `bufferedamountlow` when it is no
  *   longer true.
  * - A dialler learns the fingerprint of the other side's certificate a moment after it can be reached, and a handshake
- *   that begins before that fails for good. So the dialler's candidates are held back until it has the answer.
+ *   that begins before that fails permanently. So the dialler's candidates are held back until it has the answer.
  * - With `relay` it still sends to the other peer directly, and it cannot use TURN servers over TCP. See `RelayedPath`.
  */
 function standardConnection(

@@ -4,23 +4,30 @@ import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
 import { marked } from "./mark.ts";
 import type { FetchOutcome, Origin, OriginRequest } from "./port.ts";
-import { type Failure, failed, isCompressed, judge, RangeReader, type Usable } from "./responses.ts";
+import {
+  classifyResponse,
+  type Failure,
+  failed,
+  isCompressed,
+  RangeReader,
+  type Usable,
+} from "./responses.ts";
 
 export interface FetchOriginOptions {
   /** Default: the page's own fetch, as it is when the constructor runs. Scripts may patch it later. */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** How often in a row a failed request is repeated, where its caller allows that. */
+  /** How often in a row a failed request is retried, where its caller allows that. */
   readonly retries?: number;
-  /** The wait before the first repetition, ms; it doubles each time. Up to half of it is taken off at random. */
+  /** The wait before the first retry, ms; it doubles each time. Jitter takes off up to half of it. */
   readonly backoffMs?: number;
   /** The longest such wait, ms. */
   readonly backoffMaxMs?: number;
   /** A server that asks for a longer wait with Retry-After gets no further request, ms. */
   readonly retryAfterMaxMs?: number;
-  /** How long a request that may be repeated can go without a byte, ms. */
+  /** How long a request that may be retried can go without a byte, ms. */
   readonly stallTimeoutMs?: number;
   readonly random: Random;
-  /** The page's origin; undefined in Node. Servers of other sites may forbid the page to read their answers. */
+  /** The page's origin; undefined in Node. Cross-origin responses are unreadable without CORS headers. */
   readonly page?: string | undefined;
   /** Milliseconds since 1970, for a Retry-After with a date. */
   readonly now?: () => number;
@@ -38,14 +45,14 @@ const DEFAULTS = {
   sleep: sleepUnlessAborted,
 };
 
-const REFUSAL =
-  "lets no other site's script read its files, so they come without Rivulet. Have it send Access-Control-Allow-Origin.";
+const NO_CORS =
+  "does not allow cross-origin requests (CORS), so its files bypass Rivulet. Make it send Access-Control-Allow-Origin.";
 
 /** Text shrinks to a quarter and JSON to a tenth. */
-const LEAST_COMPRESSED_SHARE = 1 / 10;
+const MIN_COMPRESSION_RATIO = 1 / 10;
 
-/** A live stream has ever new URLs; the oldest are forgotten. */
-const MOST_URLS = 4096;
+/** A live stream keeps adding URLs; the oldest are forgotten. */
+const MAX_URLS = 4096;
 
 type Outcome =
   | { readonly kind: "done" }
@@ -82,7 +89,7 @@ export class FetchOrigin implements Origin {
     }
   }
 
-  /** Asks once for each URL, with a HEAD request: servers compress whole files only, so no range shows it. */
+  /** Sends one HEAD request per URL: servers compress whole files only, so no range shows it. */
   async compressedBytes(
     request: Pick<OriginRequest, "url" | "sizeBytes" | "init" | "signal">,
   ): Promise<number | undefined> {
@@ -92,14 +99,14 @@ export class FetchOrigin implements Origin {
       .fetch(url, { ...init, signal, method: "HEAD", mode: "cors" })
       .catch(() => undefined);
     if (!known.head?.ok || !isCompressed(known.head, sizeBytes)) return undefined;
-    return Number(known.head.headers.get("content-length")) || sizeBytes * LEAST_COMPRESSED_SHARE;
+    return Number(known.head.headers.get("content-length")) || sizeBytes * MIN_COMPRESSION_RATIO;
   }
 
   #knownOf(url: string): UrlFacts {
     const known = this.#urls.get(url) ?? { hasRanges: true };
     this.#urls.set(url, known);
     const [oldest = url] = this.#urls.keys();
-    if (this.#urls.size > MOST_URLS) this.#urls.delete(oldest);
+    if (this.#urls.size > MAX_URLS) this.#urls.delete(oldest);
     return known;
   }
 
@@ -140,12 +147,15 @@ export class FetchOrigin implements Origin {
     } catch (error) {
       attempt.failure = { error };
       if (this.#isUnreadable(url, error))
-        throw new RivuletError("origin-failed", `${new URL(url).origin} ${REFUSAL}`, { cause: 0 });
+        throw new RivuletError("origin-failed", `${new URL(url).origin} ${NO_CORS}`, { cause: 0 });
       return failed(url, error);
     }
     this.#readable.add(new URL(url).origin);
     attempt.failure = { response };
-    const verdict = judge(response, reader, { askedRange: range !== undefined, now: this.#options.now() });
+    const verdict = classifyResponse(response, reader, {
+      isRangeRequest: range !== undefined,
+      now: this.#options.now(),
+    });
     if (verdict.kind === "failed") return verdict;
     attempt.failure = undefined;
     if (verdict.kind === "no-ranges") {
@@ -153,7 +163,7 @@ export class FetchOrigin implements Origin {
       return { kind: "more" };
     }
     const from = reader.position;
-    reader.begin(verdict.answer, response);
+    reader.begin(verdict.body, response);
     const body = response.body?.getReader();
     for (;;) {
       let bytes: Uint8Array | undefined;
@@ -170,13 +180,13 @@ export class FetchOrigin implements Origin {
     }
   }
 
-  /** True when another site's server has never let the page read a response, which is how a missing CORS header shows. */
+  /** True when a cross-origin server has never let the page read a response, which is how a missing CORS header shows. */
   #isUnreadable(url: string, error: unknown): boolean {
     const { page } = this.#options;
     const { origin } = new URL(url);
-    const isOtherSite = page !== undefined && page !== origin;
+    const isCrossOrigin = page !== undefined && page !== origin;
     const isOffline = globalThis.navigator?.onLine === false;
-    return isOtherSite && error instanceof TypeError && !isOffline && !this.#readable.has(origin);
+    return isCrossOrigin && error instanceof TypeError && !isOffline && !this.#readable.has(origin);
   }
 }
 
@@ -187,8 +197,8 @@ interface UrlFacts {
 
 function requestInit(range: string | undefined, signal: AbortSignal, init: RequestInit = {}): RequestInit {
   const headers = new Headers(init.headers);
-  // No If-Range: to other sites it needs a CORS preflight, which costs a round trip and fails where the server does
-  // not answer it. A resource that has changed is noticed by its length or by its pieces' hashes.
+  // No If-Range: across origins it needs a CORS preflight, which costs a round trip and fails where the server does
+  // not handle it. A resource that has changed is noticed by its length or by its pieces' hashes.
   if (range !== undefined) headers.set("range", range);
   // Chromium's cache handles the ranges of one URL one by one: five of 1 MB, 200 ms away, took 1070 ms instead of 243.
   const cache = init.cache ?? (range === undefined ? "no-cache" : "no-store");
@@ -196,18 +206,18 @@ function requestInit(range: string | undefined, signal: AbortSignal, init: Reque
 }
 
 /**
- * A body that ended without an error may be complete, or shorter than its head promised. A server may also send only
+ * A body that ended without an error may be complete, or shorter than its headers promised. A server may also send only
  * the beginning of a range (RFC 9110 §15.3.7). `from`: where the reader was before this body.
  */
-function atEndOfBody(reader: RangeReader, { answer, endsAt = 0 }: Usable, from: number): Outcome {
+function atEndOfBody(reader: RangeReader, { body, endsAt = 0 }: Usable, from: number): Outcome {
   const { url, sizeBytes } = reader.request;
-  const isShort = answer === "part" && reader.position < (reader.end ?? sizeBytes);
-  if (reader.answerPosition < endsAt || (isShort && reader.position === from))
-    return failed(url, `its response ended at byte ${reader.answerPosition}`);
+  const isShort = body === "part" && reader.position < (reader.end ?? sizeBytes);
+  if (reader.responsePosition < endsAt || (isShort && reader.position === from))
+    return failed(url, `its response ended at byte ${reader.responsePosition}`);
   return { kind: isShort ? "more" : "done" };
 }
 
-/** One request: it ends when the caller aborts, or when it stalls and may be repeated. */
+/** One request: it ends when the caller aborts, or when it stalls and may be retried. */
 class Attempt {
   /** What the page's own `fetch` would have given, if this attempt fails. */
   failure: FetchOutcome | undefined;
@@ -228,7 +238,7 @@ class Attempt {
     return this.#controller.signal;
   }
 
-  /** Waits for the head, or for the next bytes. */
+  /** Waits for the headers, or for the next bytes. */
   async step<T>(wait: () => Promise<T>): Promise<T> {
     const timer = setInterval(() => this.#request.mayRetry?.() && this.#abort(), this.#stallTimeoutMs);
     try {

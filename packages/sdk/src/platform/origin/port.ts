@@ -2,7 +2,7 @@
 export interface Origin {
   /**
    * Fetches bytes [start, end) of `url`; with `end` undefined everything, without a Range header.
-   * @throws RivuletError `origin-failed` (its cause is the response's status, 0 when the page may not read the responses
+   * @throws RivuletError `origin-failed` (its cause is the response's status, 0 when CORS blocks the responses
    * of that server, or the network's error), `stale-manifest` when the resource's length is not `sizeBytes`, `aborted`.
    */
   fetch(request: OriginRequest): Promise<void>;
@@ -23,12 +23,12 @@ export interface OriginRequest {
   readonly init?: RequestInit | undefined;
   /** Whether a failure or a stall may be followed by another request now. By default it may not. */
   readonly mayRetry?: () => boolean;
-  /** Comes once, before the first `onBytes`. */
-  readonly onAnswer: (answer: OriginAnswer) => void;
+  /** The response has begun. Called once, before the first `onBytes`. */
+  readonly onAnswer: (start: ResponseStart) => void;
   /** The callee may keep the bytes. Nothing more is read until its promise settles. */
   readonly onBytes: (bytes: Uint8Array) => Promise<void> | undefined;
   /**
-   * Comes before the fetch rejects, with the unread response or the error that `fetch` gave. When it returns true the
+   * Called before the fetch rejects, with the unread response or the error that `fetch` gave. When it returns true the
    * callee keeps the response, which then ends with `signal`.
    */
   readonly onFailure?: (outcome: FetchOutcome) => boolean;
@@ -36,8 +36,8 @@ export interface OriginRequest {
 
 export type FetchOutcome = { readonly response: Response } | { readonly error: unknown };
 
-export interface OriginAnswer {
-  /** `range`: the bytes asked for. `whole`: the resource from its first byte, whatever was asked for. */
+export interface ResponseStart {
+  /** `range`: the requested bytes. `whole`: the resource from its first byte, whatever was requested. */
   readonly kind: "range" | "whole";
   /** Its body is being read. */
   readonly response?: Response;

@@ -3,17 +3,17 @@ import { isTransientStatus } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import type { OriginRequest } from "./port.ts";
 
-/** What the head of an answer means for its request. */
+/** What a response's status and headers mean for its request. */
 type Verdict =
   | Usable
-  /** The server cannot send the range. Another request has to ask for the whole resource. */
+  /** The server cannot send the range. Another request has to fetch the whole resource. */
   | { readonly kind: "no-ranges" }
   | Failure;
 
 /** The body is to be read. */
 export interface Usable {
   readonly kind: "usable";
-  readonly answer: "part" | "whole";
+  readonly body: "part" | "whole";
   /** The body should end before this byte of the resource; undefined when that is not known. */
   readonly endsAt: number | undefined;
 }
@@ -26,51 +26,53 @@ export interface Failure {
   readonly retryAfterMs: number | undefined;
 }
 
-/** @throws RivuletError `origin-failed` when another attempt is no use, `stale-manifest` when the resource changed. */
-export function judge(
+/** @throws RivuletError `origin-failed` when a retry would not help, `stale-manifest` when the resource changed. */
+export function classifyResponse(
   response: Response,
   reader: RangeReader,
   context: {
     /** The request had a Range header. */
-    readonly askedRange: boolean;
+    readonly isRangeRequest: boolean;
     /** Ms since 1970. */
     readonly now: number;
   },
 ): Verdict {
   const { url, sizeBytes } = reader.request;
-  const { askedRange, now } = context;
+  const { isRangeRequest, now } = context;
   const { status, headers } = response;
   if (isTransientStatus(status)) {
     const retryAfterMs = parseRetryAfter(headers.get("retry-after"), now);
-    return { kind: "failed", error: refused(url, status), retryAfterMs };
+    return { kind: "failed", error: httpError(url, status), retryAfterMs };
   }
-  if (status === 416 && askedRange) throw staleManifest(url, "it is shorter than it was said to be");
-  const isPart = status === 206 && askedRange;
-  if (!isPart && status !== 200 && status !== 203) throw refused(url, status);
+  if (status === 416 && isRangeRequest) throw staleManifest(url, "it is shorter than the manifest says");
+  const isPart = status === 206 && isRangeRequest;
+  if (!isPart && status !== 200 && status !== 203) throw httpError(url, status);
 
   const range = isPart ? parseContentRange(headers) : undefined;
   if (isPart && !hasRequestedBytes(headers, range, reader.position)) return { kind: "no-ranges" };
   const totalBytes = (isPart ? range?.totalBytes : wholeLength(response)) ?? sizeBytes;
   if (totalBytes !== sizeBytes) throw staleManifest(url, `it has ${totalBytes} bytes, not ${sizeBytes}`);
   return isPart
-    ? { kind: "usable", answer: "part", endsAt: range?.end }
-    : { kind: "usable", answer: "whole", endsAt: wholeLength(response) };
+    ? { kind: "usable", body: "part", endsAt: range?.end }
+    : { kind: "usable", body: "whole", endsAt: wholeLength(response) };
 }
 
-/** No answer came, or its body broke off. */
+/** No response arrived, or its body was interrupted. */
 export function failed(url: string, cause: unknown): Failure {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const error = new RivuletError("origin-failed", `The origin did not deliver ${url}: ${why}.`, { cause });
+  const error = new RivuletError("origin-failed", `The origin request for ${url} failed: ${why}.`, { cause });
   return { kind: "failed", error, retryAfterMs: undefined };
 }
 
-function refused(url: string, status: number): RivuletError {
-  return new RivuletError("origin-failed", `The origin answered ${status} for ${url}.`, { cause: status });
+function httpError(url: string, status: number): RivuletError {
+  return new RivuletError("origin-failed", `The origin returned HTTP ${status} for ${url}.`, {
+    cause: status,
+  });
 }
 
 /**
  * False for a 206 with a range of the compressed file, as some object stores send it, with another start, or with
- * several parts. A server of another site may hide Content-Range from the page: the piece hashes are then the only
+ * several parts. A cross-origin server may hide Content-Range from the page: the piece hashes are then the only
  * check, and enough.
  */
 function hasRequestedBytes(
@@ -83,12 +85,12 @@ function hasRequestedBytes(
   return range ? range.start === position : !headers.has("content-range");
 }
 
-/** Passes on the bytes of one request once, in order and without gaps, from as many answers as it takes. */
+/** Passes on the bytes of one request once, in order and without gaps, from as many responses as it takes. */
 export class RangeReader {
   readonly request: OriginRequest;
   #kind: "range" | "whole" | undefined;
   #position: number;
-  #answerPosition = 0;
+  #responsePosition = 0;
 
   constructor(request: OriginRequest) {
     this.request = request;
@@ -100,9 +102,9 @@ export class RangeReader {
     return this.#position;
   }
 
-  /** The next byte of the resource that the present answer brings. */
-  get answerPosition(): number {
-    return this.#answerPosition;
+  /** The next byte of the resource in the current response. */
+  get responsePosition(): number {
+    return this.#responsePosition;
   }
 
   /** The byte after the last wanted one; undefined when everything up to the resource's end is wanted. */
@@ -116,22 +118,22 @@ export class RangeReader {
     return this.#position > 0 ? `bytes=${this.#position}-` : undefined;
   }
 
-  /** An answer begins: a part, from `position` on, or the whole, from byte 0. */
-  begin(answer: "part" | "whole", response: Response): void {
+  /** A response begins: a part, from `position` on, or the whole, from byte 0. */
+  begin(body: "part" | "whole", response: Response): void {
     if (this.#kind === undefined) {
-      this.#kind = answer === "part" ? "range" : "whole";
+      this.#kind = body === "part" ? "range" : "whole";
       if (this.#kind === "whole") this.#position = 0;
       this.request.onAnswer({ kind: this.#kind, response });
     }
-    this.#answerPosition = answer === "part" ? this.#position : 0;
+    this.#responsePosition = body === "part" ? this.#position : 0;
   }
 
   /** Passes on the bytes that are new. Returns true when no more are wanted. */
   async take(bytes: Uint8Array): Promise<boolean> {
-    const skipped = Math.max(0, this.#position - this.#answerPosition);
-    const wanted = this.end === undefined ? bytes.byteLength : this.end - this.#answerPosition;
+    const skipped = Math.max(0, this.#position - this.#responsePosition);
+    const wanted = this.end === undefined ? bytes.byteLength : this.end - this.#responsePosition;
     const fresh = bytes.subarray(skipped, Math.max(skipped, wanted));
-    this.#answerPosition += bytes.byteLength;
+    this.#responsePosition += bytes.byteLength;
     if (fresh.byteLength > 0) {
       this.#position += fresh.byteLength;
       await this.request.onBytes(fresh);
@@ -166,7 +168,7 @@ export function parseRetryAfter(header: string | null, now: number): number | un
 
 /**
  * The length of a resource that was sent as a whole. With a Content-Encoding, Content-Length is that of the compressed
- * body, and other sites' answers hide Content-Encoding unless their server reveals it.
+ * body, and cross-origin responses hide Content-Encoding unless their server exposes it.
  */
 export function wholeLength({ headers, type }: Response): number | undefined {
   const length = headers.get("content-length");
@@ -180,13 +182,13 @@ export function contentEncoding(headers: Headers): string | undefined {
   return encoding === undefined || encoding === "" || encoding === "identity" ? undefined : encoding;
 }
 
-/** True when a whole resource of `sizeBytes` is compressed for the transfer, or may be and another site's server hides it. */
+/** True when a whole resource of `sizeBytes` is compressed for the transfer, or may be and a cross-origin server hides it. */
 export function isCompressed({ headers, type }: Response, sizeBytes: number): boolean {
   if (contentEncoding(headers) !== undefined) return true;
   return type === "cors" && headers.get("content-length") !== String(sizeBytes);
 }
 
-/** True when the server does not say that it accepts ranges. Another site's server may only hide that. */
+/** True when the server does not say that it accepts ranges. A cross-origin server may merely hide that. */
 export function lacksRanges({ headers, type }: Response): boolean {
   return (headers.get("accept-ranges") ?? (type === "cors" ? "bytes" : "none")) === "none";
 }

@@ -24,7 +24,7 @@ export interface SecureConnectionOptions
   readonly onTrustedEnd?: () => void;
   /** One end does not trust the other. Nothing was sent. */
   readonly onUntrusted: (reason: Distrust, by: "us" | "them") => void;
-  /** Both ends have described themselves, but no channel opened. */
+  /** Both session descriptions were exchanged, but no channel opened. */
   readonly onUnreachable: () => void;
 }
 
@@ -33,7 +33,7 @@ type ConnectionState = "connecting" | "handshake" | "trusted" | "over";
 /** Messages and frames that may arrive while the proof is being checked; an honest peer sends a few. */
 const MAX_EARLY_FRAMES = 64;
 
-/** A connection that passes nothing on, in either direction, before both ends have proved to know the link. */
+/** A connection that passes nothing on, in either direction, before both ends have proved that they know the secret URL. */
 export class SecureConnection implements Connection {
   readonly peer: Connection["peer"];
   readonly #options: SecureConnectionOptions;
@@ -108,7 +108,7 @@ export class SecureConnection implements Connection {
   disconnect(cause: unknown): void {
     if (this.#state === "over") return;
     this.#inner.close();
-    this.#onClosed(new RivuletError("peer-untrusted", "The other end did not prove itself.", { cause }));
+    this.#onClosed(new RivuletError("peer-untrusted", "The other peer failed authentication.", { cause }));
   }
 
   #receive(bytes: Uint8Array): void {
@@ -169,7 +169,7 @@ export class SecureConnection implements Connection {
   #onClosed(error: RivuletError | undefined): void {
     const before = this.#state;
     if (before === "over") return;
-    // Somebody in between can withhold the other end's refusal.
+    // A man in the middle can withhold the other end's refusal.
     this.#reportDistrust("silent", "us");
     this.#end();
     this.#reportEnd(before);
@@ -200,18 +200,18 @@ export function untrusted(reason: Distrust): RivuletError {
     case "intercepted":
       return new RivuletError(
         "peer-untrusted",
-        "The connection was intercepted: the two ends do not see each other's certificates, so somebody sits in between, most likely the signaling server. Nothing was sent.",
+        "The connection was intercepted: the peers see different certificates, which indicates a man in the middle, most likely the signaling server. Nothing was sent.",
       );
     case "unknown":
       return new RivuletError(
         "peer-untrusted",
-        "Somebody without the link tried to connect. Nothing was sent.",
+        "A peer without the link tried to connect. Nothing was sent.",
       );
     case "silent":
     case "unruly":
       return new RivuletError(
         "peer-untrusted",
-        "Somebody connected, and did not prove to have the link before the connection ended. Nothing was sent.",
+        "A peer connected, but did not prove that it has the link before the connection ended. Nothing was sent.",
       );
     default:
       return reason satisfies never;
@@ -222,6 +222,6 @@ export function untrusted(reason: Distrust): RivuletError {
 export function unreachable(): RivuletError {
   return new RivuletError(
     "connection-failed",
-    "Somebody with the link is there, but no connection came about: a firewall is in between, or a signaling server that changes what it passes on. A TURN server helps against the first.",
+    "A peer with the link is online, but the connection failed: a NAT or firewall blocks it, or the signaling server alters the messages that it relays. A TURN server helps with NATs and firewalls.",
   );
 }

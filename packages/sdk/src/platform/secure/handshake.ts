@@ -12,7 +12,7 @@ export function otherEnd(end: End): End {
   return end === "dialler" ? "answerer" : "dialler";
 }
 
-/** Why the other end is not trusted. `silent`: it proved nothing in time. `unruly`: it sent something out of turn. */
+/** Why the other end is not trusted. `silent`: it proved nothing in time. `unruly`: it sent an unexpected message. */
 export type Distrust = RefusalReason | "silent" | "unruly";
 
 export interface HandshakeOptions {
@@ -21,7 +21,7 @@ export interface HandshakeOptions {
   readonly peer: PeerId;
   readonly content: ContentId;
   readonly nonce: Uint8Array;
-  /** Makes a MAC with the key that the link gives. */
+  /** Makes a MAC with the key derived from the link. */
   readonly prove: (message: Uint8Array) => Promise<Uint8Array>;
   readonly fingerprints: Certificates["fingerprints"];
   readonly sendMessage: (message: HandshakeMessage) => void;
@@ -45,7 +45,7 @@ type HandshakeState =
 type Message<Type extends HandshakeMessage["type"]> = Extract<HandshakeMessage, { readonly type: Type }>;
 
 /**
- * Both ends of a connection prove to each other that they know the link, and that nobody sits between them. The messages and
+ * Both ends of a connection prove to each other that they know the link, and that there is no man in the middle. The messages and
  * the threats are described in docs/protocol/share.md.
  */
 export class Handshake {
@@ -131,7 +131,7 @@ export interface Transcript {
 interface Proof {
   /** Shows that its maker knows the link and the password. */
   readonly knows: Uint8Array;
-  /** Shows that both ends see the same certificates, so nobody sits between them. */
+  /** Shows that both ends see the same certificates, so there is no man in the middle. */
   readonly bound: Uint8Array;
 }
 

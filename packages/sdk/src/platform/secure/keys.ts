@@ -79,7 +79,7 @@ export function webCrypto(): SubtleCrypto {
   if (subtle) return subtle;
   throw new RivuletError(
     "insecure-context",
-    "Keys cannot be made here: crypto.subtle is missing. Serve the page over https, or open it on http://localhost.",
+    "Keys cannot be generated: crypto.subtle is missing. Serve the page over https, or open it on http://localhost.",
   );
 }
 

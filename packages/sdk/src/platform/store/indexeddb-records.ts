@@ -20,7 +20,7 @@ export const CATALOGUE = "worker:catalogue:";
 export const PLAYERS = "worker:players";
 /** Since when pages have had no other viewers, by manifest. */
 export const ALONE = "worker:alone";
-/** What the origin answered for listed files (site/service-worker/validation.ts). */
+/** The origin's response headers for listed files (site/service-worker/validation.ts). */
 export const HEADS = "worker:heads";
 
 /** All keys with this prefix, which must end in a colon: `;` is the next character. */
@@ -95,7 +95,7 @@ export class PieceDatabase {
         store.transaction.abort();
         throw error;
       }
-      // By itself the browser commits only after the last answer, and the page may be about to end.
+      // By itself the browser commits only after the last result, and the page may be about to end.
       store.transaction.commit();
       return promisifyRequest(store.transaction);
     });
@@ -117,7 +117,7 @@ function isIndexEntry(value: unknown): value is IndexEntry {
 export function writeProblem(cause: unknown): RivuletError {
   return new RivuletError(
     isQuotaError(cause) ? "storage-full" : "storage-unavailable",
-    `The browser takes no more pieces: ${cause}. They stay in memory until it does again.`,
+    `Pieces cannot be written to IndexedDB: ${cause}. They stay in memory until writing works again.`,
     { cause },
   );
 }

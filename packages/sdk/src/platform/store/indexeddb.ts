@@ -43,8 +43,8 @@ interface Write {
 }
 
 /**
- * Pieces in IndexedDB, with the recent ones in memory. The bytes given to `put` can be read at once. Its promise
- * settles when they are on disk or given up, so a caller that awaits it keeps pace with the disk. Pieces that come
+ * Pieces in IndexedDB, with the recent ones in memory. The bytes given to `put` can be read immediately. Its promise
+ * settles when they are on disk or the write has failed, so a caller that awaits it keeps pace with the disk. Pieces that come
  * during a transaction share the next one.
  */
 export class IndexedDbStore implements PieceStore {
@@ -60,7 +60,7 @@ export class IndexedDbStore implements PieceStore {
   /** Reads that are under way, so that a piece is read once for all callers. A change of the piece removes its read. */
   readonly #reads = new Map<string, Promise<Uint8Array | undefined>>();
   /** Everything that changes the index runs here, one after another. */
-  readonly #inTurn = sequence();
+  readonly #serially = sequence();
   #refreshedAt = 0;
   #pausedUntil = 0;
   #pauseMs = FIRST_PAUSE_MS;
@@ -130,7 +130,7 @@ export class IndexedDbStore implements PieceStore {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#inTurn(async () => {
+    this.#closing ??= this.#serially(async () => {
       await this.#write();
       this.#memory.clear();
       this.#index.refresh(new Map());
@@ -154,7 +154,7 @@ export class IndexedDbStore implements PieceStore {
   #use(hash: string, sizeBytes: number): void {
     this.#index.use(hash, sizeBytes);
     this.#used.add(hash);
-    this.#useTimer ??= setTimeout(() => this.#inTurn(() => this.#write()), USE_DELAY_MS);
+    this.#useTimer ??= setTimeout(() => this.#serially(() => this.#write()), USE_DELAY_MS);
   }
 
   #read(hash: string): Promise<Uint8Array | undefined> {
@@ -182,12 +182,12 @@ export class IndexedDbStore implements PieceStore {
     if (this.#isPaused) return;
     this.#pending.delete(hash);
     this.#pending.set(hash, { bytes });
-    await this.#inTurn(() => this.#write());
+    await this.#serially(() => this.#write());
   }
 
   /** Reads the index again, deletes incomplete pieces, and evicts pieces when the store is over its quota. */
   #refresh(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const { entries, strays } = await this.#database.readIndex();
       this.#index.refresh(entries);
       this.#refreshedAt = Date.now();

@@ -70,13 +70,13 @@ function asCatalogue(value: unknown): CatalogueRecord | undefined {
   return fits && typeof value.writtenAt === "number" ? (value as CatalogueRecord) : undefined;
 }
 
-/** The origin's latest answer for a listed file. It is stored under these names. */
+/** The origin's latest response for a listed file. It is stored under these names. */
 export interface OriginHead {
   /** The Merkle root that the manifest had for the file then. */
   readonly root: Uint8Array;
-  /** False when the origin's answer was another file, or one that is chosen for each visitor. */
+  /** False when the origin's response was another file, or one that is chosen for each visitor. */
   readonly isListed: boolean;
-  /** All headers but those of the single answer: its length and its range. */
+  /** All headers but those of the single response: its length and its range. */
   readonly headers: readonly (readonly [name: string, value: string])[];
   /** Ms since 1970. */
   readonly saidAt: number;
@@ -85,7 +85,7 @@ export interface OriginHead {
 }
 
 /**
- * Stores a map that the worker needs again after the browser has ended and restarted it, in place of the one before.
+ * Stores a map that the Service Worker needs again after the browser has ended and restarted it, in place of the one before.
  * @throws DOMException when storage is forbidden or full.
  */
 export async function writeRecords(key: string, map: ReadonlyMap<string, unknown>): Promise<void> {
@@ -114,7 +114,7 @@ export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array
 }
 
 /**
- * Removes all pieces and all of the worker's records. The database itself stays, empty: deleting it would wait for
+ * Removes all pieces and all of the Service Worker's records. The database itself stays, empty: deleting it would wait for
  * frozen tabs and those of earlier releases, and block pages that want to open it.
  * @throws DOMException when storage is forbidden.
  */

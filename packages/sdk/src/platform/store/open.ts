@@ -44,7 +44,7 @@ export async function openStore(given: OpenStoreOptions): Promise<PieceStore> {
   });
 }
 
-/** Some browsers never answer a request to open a database: while another tab upgrades it, or after a crash. */
+/** Some browsers never complete a request to open a database: while another tab upgrades it, or after a crash. */
 async function openInTime(opening: Promise<IndexedDbStore>, timeoutMs: number): Promise<IndexedDbStore> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const timeout = new Promise<never>((_, reject) => {

@@ -26,7 +26,7 @@ import { iceServersOf } from "./ice-servers.ts";
 
 export interface TrackerClientOptions extends TrackerTarget {
   readonly events: TrackerEvents;
-  /** Receives the STUN and TURN servers that the signaling server names. They replace those it named before. */
+  /** Receives the STUN and TURN servers that the signaling server sends. They replace the previous ones. */
   readonly onIceServers: (servers: readonly IceServer[]) => void;
   readonly random: Random;
   /** Default: the browser's own. */
@@ -34,7 +34,7 @@ export interface TrackerClientOptions extends TrackerTarget {
   readonly startTimer?: StartTimer;
   /** Default: the page, if there is one. */
   readonly online?: OnlineEvents;
-  /** The first attempt after a loss comes within this many milliseconds; each that fails doubles them. */
+  /** The longest delay before the first reconnect, ms. It doubles with each failed attempt. */
   readonly minDelayMs?: number;
   /** No attempt waits longer than this many milliseconds. */
   readonly maxDelayMs?: number;
@@ -42,7 +42,7 @@ export interface TrackerClientOptions extends TrackerTarget {
   readonly refusedDelayMs?: number;
   /** An attempt has failed when the server's welcome does not come within this many milliseconds. */
   readonly connectTimeoutMs?: number;
-  /** Introductions are dropped while more than this many bytes wait to be sent. */
+  /** Signaling exchanges are dropped while more than this many bytes wait to be sent. */
   readonly maxQueuedBytes?: number;
 }
 
@@ -86,7 +86,8 @@ export class TrackerClient implements Tracker {
   /** @throws RivuletError `unsupported-browser` where there is no WebSocket and none was given. */
   constructor(options: TrackerClientOptions) {
     const WebSocket = options.WebSocket ?? globalThis.WebSocket;
-    if (!WebSocket) throw new RivuletError("unsupported-browser", "There is no WebSocket here.");
+    if (!WebSocket)
+      throw new RivuletError("unsupported-browser", "WebSocket is not available in this environment.");
     this.#options = { ...DEFAULTS, ...options, WebSocket };
     this.#online = options.online ?? (typeof addEventListener === "function" ? globalThis : undefined);
     this.#online?.addEventListener("online", this.check);
@@ -168,7 +169,7 @@ export class TrackerClient implements Tracker {
 
   /**
    * Exponential back-off with full jitter ("Exponential Backoff and Jitter", AWS Architecture Blog, 2015), so that the
-   * clients of a server that comes back do not all return at once. The first attempts stay quick, because a restart
+   * clients of a server that comes back do not all reconnect simultaneously. The first attempts stay quick, because a restart
    * takes seconds and newcomers wait for it.
    */
   #down(refused: RivuletError | undefined): void {
@@ -192,7 +193,7 @@ export class TrackerClient implements Tracker {
     if (message.type === "introduce") return events.onIntroduction(message);
     if (message.type === "peers") {
       const { content, peers, intervalMs } = message;
-      // The answer to an announce may arrive after a leave was sent.
+      // The response to an announce may arrive after a leave was sent.
       if (this.#announced.has(content)) events.onPeers(content, peers, intervalMs);
       return;
     }

@@ -16,7 +16,7 @@ import {
   type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
 
-/** Where a connection leads, and who connects. */
+/** The signaling server, and the peer that connects to it. */
 export interface TrackerTarget {
   /** The signaling server, such as `wss://signal.example`. */
   readonly url: string;
@@ -46,12 +46,12 @@ interface ConnectionEvents {
 }
 
 type State =
-  | { readonly state: "greeting"; readonly stopTimer: () => void }
+  | { readonly state: "handshake"; readonly stopTimer: () => void }
   | { readonly state: "up"; readonly stopTimer: () => void }
   | { readonly state: "ended" };
 
-/** How long the server may take to answer `check()`. */
-const ANSWER_MS = 2 * second;
+/** How long the server may take to respond to `check()`. */
+const CHECK_TIMEOUT_MS = 2 * second;
 /** With a shorter heartbeat than this from the server, clients would do nothing but ping. */
 const MIN_HEARTBEAT_MS = 1 * second;
 
@@ -78,7 +78,7 @@ export class TrackerConnection {
     this.#events = options.events;
     this.#startTimer = options.startTimer;
     const stopTimer = this.#startTimer(() => this.#end(), options.connectTimeoutMs);
-    this.#state = { state: "greeting", stopTimer };
+    this.#state = { state: "handshake", stopTimer };
     void this.#open(options, options.WebSocket);
   }
 
@@ -87,16 +87,16 @@ export class TrackerConnection {
     return this.#socket?.bufferedAmount ?? 0;
   }
 
-  /** @throws RivuletError `message-too-large` for an introduction that no server would accept. */
+  /** @throws RivuletError `message-too-large` for an `introduce` message that no server would accept. */
   send(message: ClientMessage): void {
     this.#socket?.send(encodeClientMessage(message));
   }
 
-  /** Ends the connection unless the server answers at once. */
+  /** Ends the connection unless the server responds within `CHECK_TIMEOUT_MS`. */
   check(): void {
     if (this.#state.state !== "up") return;
     this.#state.stopTimer();
-    this.#ping(ANSWER_MS);
+    this.#ping(CHECK_TIMEOUT_MS);
   }
 
   close(): void {
@@ -114,7 +114,7 @@ export class TrackerConnection {
       const socket = new WebSocket(socketUrl(url, text));
       this.#socket = socket;
       whenOpen(socket, () => {
-        if (this.#state.state !== "greeting") return;
+        if (this.#state.state !== "handshake") return;
         this.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
         this.#events.onReached();
       });
@@ -149,7 +149,7 @@ export class TrackerConnection {
     const isUp = this.#state.state === "up";
     if (message?.type === "welcome") this.#welcome(message);
     else if (message?.type === "error") {
-      // The token was valid when this connection opened. The next connection asks for a fresh one.
+      // The token was valid when this connection opened. The next connection requests a fresh one.
       if (isUp && message.code === "token-expired") this.#end();
       // An orderly restart refuses nobody: connect again.
       else if (message.code === "draining") this.#end();
@@ -163,7 +163,10 @@ export class TrackerConnection {
   #decode(data: unknown): ServerMessage | undefined {
     try {
       if (typeof data === "string") return decodeServerMessage(data);
-      throw new RivuletError("message-malformed", "The signaling server sent something other than text.");
+      throw new RivuletError(
+        "message-malformed",
+        "The signaling server sent a binary message instead of text.",
+      );
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
       this.#events.onMalformed(error);
@@ -172,10 +175,10 @@ export class TrackerConnection {
   }
 
   #welcome({ version, heartbeatMs, ice }: WelcomeMessage): void {
-    if (this.#state.state !== "greeting") return;
+    if (this.#state.state !== "handshake") return;
     this.#state.stopTimer();
     if (version !== SIGNAL_VERSION) {
-      const message = `The signaling server speaks version ${version}, this peer version ${SIGNAL_VERSION}.`;
+      const message = `The signaling server uses protocol version ${version}, this peer version ${SIGNAL_VERSION}.`;
       return this.#end(new RivuletError("signaling-refused", message));
     }
     this.#heartbeatMs = Math.max(heartbeatMs, MIN_HEARTBEAT_MS);
@@ -189,10 +192,10 @@ export class TrackerConnection {
     return this.#startTimer(() => (this.#isAlive ? this.#ping(this.#heartbeatMs) : this.#end()), delayMs);
   }
 
-  #ping(answerMs: number): void {
+  #ping(timeoutMs: number): void {
     this.#isAlive = false;
     this.send({ type: "ping" });
-    this.#state = { state: "up", stopTimer: this.#startHeartbeat(answerMs) };
+    this.#state = { state: "up", stopTimer: this.#startHeartbeat(timeoutMs) };
   }
 }
 
@@ -206,8 +209,8 @@ const FINAL_ERRORS: ReadonlySet<string> = new Set<SignalErrorCode>([
   "too-many-connections-with-token",
 ]);
 const FINAL_CLOSES = new Map<number, string>([
-  [SIGNAL_CLOSE_CODES["rate-limited"], "Too many messages were sent."],
-  [SIGNAL_CLOSE_CODES.replaced, "This peer's id connected from elsewhere."],
+  [SIGNAL_CLOSE_CODES["rate-limited"], "This peer exceeded the signaling server's rate limit."],
+  [SIGNAL_CLOSE_CODES.replaced, "Another connection with the same peer id replaced this one."],
 ]);
 
 /** The server's refusal as an error, with the server's message as its `cause`. */

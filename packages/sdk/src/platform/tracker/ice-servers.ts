@@ -7,7 +7,7 @@ export function iceServersOf({ servers, stunPort }: IceHandout, signal: string):
   return servers.some(({ urls }) => urls.includes(own)) ? servers : [{ urls: [own] }, ...servers];
 }
 
-/** Passes the ICE servers that the signaling server named last to the connections that are made later. */
+/** Passes the ICE servers that the signaling server sent last to the connections that are made later. */
 export function assignedIceServers() {
   let latest: readonly IceServer[] = [];
   return {

@@ -18,7 +18,7 @@ export type TrackerListener = Omit<TrackerEvents, "onUp" | "onDown"> & {
 export interface PausableTracker {
   readonly tracker: Tracker;
   readonly state: TrackerStatus;
-  /** Replaces the listener. The new one receives the present state at once, and a refusal that nobody has received. */
+  /** Replaces the listener. The new one receives the current state immediately, and a refusal that nobody has received. */
   listen(listener: TrackerListener): void;
   /** Opens the connection, or closes it. */
   allow(allowed: boolean): void;

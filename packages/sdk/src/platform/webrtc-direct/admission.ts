@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { dropOldest } from "../../engine/swarm/membership.ts";
 
-/** 20 dials a second, 4 of one address. A crowd may come at once, because Firefox repeats a request only a few times. */
+/** 20 dials a second, 4 of one address. Bursts are allowed, because Firefox repeats a request only a few times. */
 const WINDOW_MS = 5 * second;
 const MAX_DIALS = 100;
 const MAX_UNOPENED_OF_ONE = 20;
@@ -19,7 +19,7 @@ export class Admission {
     readonly sender: string;
     isOpen: boolean;
   }[] = [];
-  /** A page goes on sending for a connection that has ended here. With answers it would take it for alive. */
+  /** A page goes on sending for a connection that has ended here. With responses it would take it for alive. */
   readonly #names = new Set<string>();
 
   admits(name: string, host: string, now: number): boolean {

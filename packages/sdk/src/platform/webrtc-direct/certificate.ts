@@ -25,7 +25,7 @@ export async function loadOrCreateCertificate(file: string): Promise<Certificate
   try {
     return readCertificate(pem);
   } catch (cause) {
-    const message = `The key file "${file}" holds no P-256 key with its certificate. Restore it, or name a new file, which gives a new address.`;
+    const message = `The key file "${file}" holds no P-256 key with its certificate. Restore it, or choose a new file, which changes the address.`;
     throw new RivuletError("file-unreadable", message, { cause });
   }
 }
@@ -37,7 +37,7 @@ async function keepNew(file: string): Promise<Certificate> {
     await writeFile(file, made.keyPem + made.certificatePem, { flag: "wx", mode: 0o600, flush: true });
     return made;
   } catch (cause) {
-    const message = `The key file "${file}" cannot be written (${(cause as NodeJS.ErrnoException).code}). Name another place with --key-file.`;
+    const message = `The key file "${file}" cannot be written (${(cause as NodeJS.ErrnoException).code}). Choose another path with --key-file.`;
     throw new RivuletError("file-unwritable", message, { cause });
   }
 }
@@ -72,7 +72,7 @@ const COMMON_NAME = Buffer.from("550403", "hex");
 
 /**
  * Node reads certificates but writes none. WebRTC compares only the hash, so this is the least that RFC 5280, section
- * 4.1, allows: version 1, signed by its own key, without an end.
+ * 4.1, allows: version 1, signed by its own key, without expiry.
  */
 export function makeCertificate(): Certificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: CURVE });

@@ -11,7 +11,7 @@ interface ScreenedOptions extends ConnectOptions, PeerOptions {
   readonly screen: Screen;
 }
 
-/** A connection whose signals come through strangers. */
+/** A connection whose signals are relayed by untrusted peers. */
 export class ScreenedConnection extends SimplePeerConnection {
   readonly simplePeer: SimplePeer.Instance;
   readonly #screen: Screen;

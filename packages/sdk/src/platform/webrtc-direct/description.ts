@@ -22,13 +22,16 @@ const PASSWORD = /^[A-Za-z0-9+/]{22,256}$/;
 const SETUP = /^(actpass|active|passive)$/;
 
 /**
- * @param nodeId whose certificate it has to name, and no other
+ * @param nodeId the node whose certificate must be the only one in the description
  * @throws RivuletError `peer-untrusted`, `message-malformed`.
  */
 export function readDescription(sdp: string, nodeId?: NodeId): Description {
   const certificate = toHex(certificateFingerprint({ sdp }) ?? new Uint8Array());
   if (!certificate || (nodeId && nodeIdOf({ certificate }) !== nodeId))
-    throw new RivuletError("peer-untrusted", "A description does not name the peer's certificate alone.");
+    throw new RivuletError(
+      "peer-untrusted",
+      "The session description must have exactly one certificate fingerprint, the peer's.",
+    );
   const read = (attribute: string, shape: RegExp): string => {
     const value = new RegExp(`^a=${attribute}:(.*)`, "m").exec(sdp)?.[1] ?? "";
     if (shape.test(value)) return value;
@@ -68,7 +71,7 @@ export function candidateAt({ host, port }: Pick<SuperPeerAddress, "host" | "por
 
 /*
  * A direct dial has no signals: each end writes the other's description. The page leaves its own offer as it is, and
- * chooses the super peer's ICE name, which is that one's password too:
+ * chooses the super peer's ICE username fragment, which is also its ICE password:
  *
  *     rivulet+1/ | the SHA-256 of the page's certificate (64 hex digits) | the page's ICE password
  *

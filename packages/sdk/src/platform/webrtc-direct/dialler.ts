@@ -61,7 +61,7 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
               ? cause
               : isRejected
                 ? untrusted(address)
-                : unreached(address, iceTransportPolicy, cause),
+                : unreachable(address, iceTransportPolicy, cause),
           ),
       },
     });
@@ -70,7 +70,7 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
     const destroy = simplePeer.destroy.bind(simplePeer);
     // By the time that simple-peer reports the end, every state is "closed".
     simplePeer.destroy = (error) => {
-      // Somebody answers, so it is the handshake that failed.
+      // ICE has connected, so it is the DTLS handshake that failed.
       isRejected ||= rtc?.iceConnectionState === "connected" && rtc.connectionState === "failed";
       return destroy(error);
     };
@@ -95,15 +95,15 @@ async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; node
 function untrusted(address: SuperPeerAddress): RivuletError {
   return new RivuletError(
     "peer-untrusted",
-    `The super peer at ${hostAndPort(address)} has another certificate than its address names: copy the address that \`rivulet seed\` prints now.`,
+    `The super peer at ${hostAndPort(address)} has another certificate than the one in its address: copy the address that \`rivulet seed\` prints now.`,
   );
 }
 
-function unreached(address: SuperPeerAddress, policy: RTCIceTransportPolicy, cause: unknown): RivuletError {
-  const obstacle = policy === "relay" ? "no TURN server relays to it" : "UDP is blocked on the way";
+function unreachable(address: SuperPeerAddress, policy: RTCIceTransportPolicy, cause: unknown): RivuletError {
+  const obstacle = policy === "relay" ? "no TURN server relays to it" : "UDP is blocked";
   return new RivuletError(
     "connection-failed",
-    `The super peer at ${hostAndPort(address)} does not answer: it is not running, its address has changed, or ${obstacle}.`,
+    `The super peer at ${hostAndPort(address)} does not respond: it is not running, its address has changed, or ${obstacle}.`,
     { cause },
   );
 }

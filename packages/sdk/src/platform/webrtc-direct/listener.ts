@@ -35,10 +35,10 @@ export interface UdpListener extends Listener {
   close(): void;
 }
 
-/** A sender's address may be forged, and ICE repeats its question to it for as long as the connection lives. */
+/** A sender's address may be forged, and ICE repeats its connectivity check to it for as long as the connection lives. */
 const PROVE_ADDRESS_MS = 3 * second;
 
-/** @throws RivuletError `connection-failed` when the port cannot be had. */
+/** @throws RivuletError `connection-failed` when the port cannot be bound. */
 export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions): Promise<UdpListener> {
   const { IceUdpMuxListener, PeerConnection } = await import("node-datachannel");
   const { certificate, host } = options;
@@ -55,7 +55,7 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
     port: options.publicPort ?? port,
     certificate: certificate.hash,
   };
-  // In place of a file's name the binding also takes its text.
+  // In place of a file's name the binding also takes its contents.
   const own: RtcConfig = {
     iceServers: [],
     certificatePemFile: certificate.certificatePem,
@@ -97,7 +97,7 @@ export async function openListener(webRtc: NodeWebRtc, options: ListenerOptions)
         onClose: (_, error) => hasOpened && events.onClose(connection, error),
       },
     });
-    // The offer has no candidate, so that a single packet gets no answer. The page's next one shows the way.
+    // The offer has no candidate, so that a single packet gets no response. The page's next one shows the way.
     connection.signal({ type: "offer", sdp: writeDescription(offer) });
     setTimeout(() => {
       if (hasOpened || connectionOf(connection.simplePeer)?.iceConnectionState === "connected") return;
@@ -134,12 +134,13 @@ function answeringAs(name: string, native: NativeConnection): NativeConnection {
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
-  EADDRINUSE: "another program has it. End that one, or choose another port",
-  EACCES: "this user may not use it. Choose one above 1023",
-  EADDRNOTAVAIL: "this machine does not have that address. A router's belongs in --public-address",
+  EADDRINUSE: "another program is using it. Stop that program, or choose another port",
+  EACCES: "permission denied. Choose one above 1023",
+  EADDRNOTAVAIL:
+    "this machine does not have that address. A NAT's public address belongs in --public-address",
 };
 
-/** The binding neither says why it cannot have a port, nor finds a free one. */
+/** The binding neither says why it cannot bind a port, nor finds a free one. */
 async function tryPort({ port, host }: ListenerOptions): Promise<number> {
   const socket = createSocket(host && isIPv6(host) ? "udp6" : "udp4");
   try {

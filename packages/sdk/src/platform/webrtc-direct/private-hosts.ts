@@ -20,7 +20,7 @@ const networks = new BlockList();
 for (const [first, bits] of Object.entries(PRIVATE_NETWORKS))
   networks.addSubnet(first, bits, familyOf(first));
 
-/** Whether an IP address means nothing to the Internet. */
+/** Whether an IP address is not routable on the Internet. */
 export function isPrivate(host: string): boolean {
   return networks.check(host, familyOf(host));
 }

@@ -24,7 +24,7 @@ const LISTENS = "a=rivulet-listens\r\n";
 const MAX_CANDIDATES = 8;
 
 /**
- * A super peer's connection that is made by signals. On the listening port it sends to no address that a signal names:
+ * A super peer's connection that is set up by a signaling exchange. On the listening port it sends to no address that a signal names:
  * it names its own, and waits for the other end's packets.
  */
 export class SignaledConnection implements Connection {
@@ -71,7 +71,7 @@ export class SignaledConnection implements Connection {
       },
       onSignal: (_, signal: PeerSignal) => {
         outer.onSignal(this, signal.type === "offer" ? { ...signal, sdp: signal.sdp + LISTENS } : signal);
-        if (signal.type === "answer" && this.#waits) this.#nameAddress();
+        if (signal.type === "answer" && this.#waits) this.#sendOwnCandidate();
       },
     };
     const screen = (signal: PeerSignal) => this.#screen(signal);
@@ -82,7 +82,7 @@ export class SignaledConnection implements Connection {
     if (signal.type === "candidate") return this.#waits ? undefined : this.#screenCandidate(signal.candidate);
     if (this.#hasDescription || this.#isOver) return undefined;
     const { initiator, nodeId, onOwnPort } = this.#options;
-    // Written anew, so that native code parses no stranger's text.
+    // Rebuilt, so that native code never parses untrusted SDP.
     const sdp = writeDescription(readDescription(signal.sdp, nodeId));
     if (!initiator && this.#waits && signal.sdp.includes(LISTENS)) {
       this.#waits = false;
@@ -92,8 +92,8 @@ export class SignaledConnection implements Connection {
       return undefined;
     }
     this.#hasDescription = true;
-    // Not before the answer is set: a handshake that begins earlier fails for good.
-    if (initiator) setImmediate(() => this.#nameAddress());
+    // Not before the answer is set: a handshake that begins earlier fails permanently.
+    if (initiator) setImmediate(() => this.#sendOwnCandidate());
     return { type: signal.type, sdp };
   }
 
@@ -111,7 +111,7 @@ export class SignaledConnection implements Connection {
   }
 
   /** The binding knows only this machine's own addresses, not a router's. */
-  #nameAddress(): void {
+  #sendOwnCandidate(): void {
     const { address, events } = this.#options;
     const candidate = { candidate: candidateAt(address), sdpMid: "0", sdpMLineIndex: 0 };
     if (!this.#isOver) events.onSignal(this, { type: "candidate", candidate });

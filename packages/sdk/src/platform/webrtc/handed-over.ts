@@ -33,7 +33,7 @@ export type FromPagePeers = { readonly link: number } & (
   | { readonly type: "end"; readonly error?: PlainError }
 );
 
-/** The page's half. `post` must send at once, and transfer the channel of a message that has one. */
+/** The page's half. `post` must send synchronously, and transfer the channel of a message that has one. */
 export class PagePeers {
   readonly #createPeer: (initiator: boolean) => SimplePeer.Instance;
   readonly #post: (message: FromPagePeers) => void;
@@ -64,7 +64,7 @@ export class PagePeers {
     }
   }
 
-  /** Ends all connections, which their peers notice at once. */
+  /** Ends all connections, which their peers notice immediately. */
   destroyAll(): void {
     for (const link of this.#peers.keys()) this.#destroy(link);
   }
@@ -134,7 +134,7 @@ export class WorkerTransport implements Transport {
 }
 
 /** A peer sends a hello and a few frames for each content before it hears from us. */
-const MOST_EARLY_FRAMES = 256;
+const MAX_EARLY_FRAMES = 256;
 
 interface LinkEvents {
   signal: object;
@@ -158,19 +158,19 @@ class ChannelLink extends Emitter<LinkEvents> implements PeerLink {
   use(channel: RTCDataChannel): void {
     this._channel = channel;
     channel.binaryType = "arraybuffer";
-    // Chromium delivers what came during the transfer before it calls the channel open, and refuses an answer until then.
+    // Chromium delivers what came during the transfer before it calls the channel open, and refuses to send until then.
     const early: unknown[] = [];
     const receive = (data: unknown) =>
       this.emit("data", data instanceof ArrayBuffer ? new Uint8Array(data) : data);
     channel.onmessage = ({ data }) => {
       if (channel.readyState !== "connecting") receive(data);
-      else if (early.push(data) > MOST_EARLY_FRAMES) this.destroy(new Error("The channel does not open."));
+      else if (early.push(data) > MAX_EARLY_FRAMES) this.destroy(new Error("The data channel did not open."));
     };
     channel.onopen = () => {
       this.emit("connect", undefined);
       for (const data of early.splice(0)) receive(data);
     };
-    channel.onerror = () => this.destroy(new Error("The channel failed."));
+    channel.onerror = () => this.destroy(new Error("The data channel failed."));
     channel.onclose = () => this.destroy();
     if (channel.readyState === "open") this.emit("connect", undefined);
   }

@@ -7,7 +7,7 @@ import { type PeerSignal, readPeerSignal } from "./signal.ts";
 export interface ConnectionLimits {
   /** A connection that has not opened after this many milliseconds has failed. */
   readonly connectTimeoutMs: number;
-  /** How long a closed connection may take to send what is still queued, such as a goodbye, ms. */
+  /** How long a closed connection may take to send what is still queued, such as a `bye`, ms. */
   readonly lingerMs: number;
   /** `send` returns false when more than this many bytes are queued in the channel. */
   readonly highWaterBytes: number;
@@ -36,7 +36,7 @@ type State =
   | { readonly state: "closed" };
 
 /**
- * The other side names addresses, and this browser sends packets to each. Without a limit a stranger could make all
+ * This browser sends packets to each ICE candidate of the other side. Without a limit an untrusted peer could make all
  * visitors of a site scan a network or flood a host.
  */
 const MAX_CANDIDATES = 64;
@@ -145,7 +145,7 @@ export class SimplePeerConnection implements Connection {
   #startTimeout(): Timer {
     const { connectTimeoutMs } = this.#limits;
     return setTimeout(() => {
-      const message = `The link did not open within ${connectTimeoutMs} ms.`;
+      const message = `The connection did not open within ${connectTimeoutMs} ms.`;
       this.#simplePeer.destroy(new RivuletError("connection-failed", message));
     }, connectTimeoutMs);
   }
@@ -175,7 +175,9 @@ export class SimplePeerConnection implements Connection {
     if (this.#state.state !== "open") return;
     const { maxFrameBytes } = this.#limits;
     if (!(data instanceof Uint8Array))
-      this.#simplePeer.destroy(new RivuletError("frame-malformed", "A frame is bytes, not text."));
+      this.#simplePeer.destroy(
+        new RivuletError("frame-malformed", "Received a text message instead of a binary frame."),
+      );
     else if (data.byteLength > maxFrameBytes)
       this.#simplePeer.destroy(tooLarge(data.byteLength, maxFrameBytes));
     else this.#events.onFrame(this, data);
@@ -193,7 +195,7 @@ export class SimplePeerConnection implements Connection {
   #accepts(signal: PeerSignal): boolean {
     if (signal.type === "candidate") return ++this.#candidates <= MAX_CANDIDATES;
     if (signal.type !== (this.#initiator ? "answer" : "offer")) {
-      throw new RivuletError("protocol-violation", `The other side sent an ${signal.type} out of turn.`);
+      throw new RivuletError("protocol-violation", `The other side sent an unexpected ${signal.type}.`);
     }
     const isFirst = !this.#hasDescription;
     this.#hasDescription = true;
@@ -208,7 +210,7 @@ export function refuseMoreChannels(peer: PeerLink, initiator: boolean): void {
   connection?.addEventListener("datachannel", () => {
     connection.ondatachannel = null;
     if (--expected >= 0) return;
-    peer.destroy(new RivuletError("protocol-violation", "The other side opened another channel."));
+    peer.destroy(new RivuletError("protocol-violation", "The other side opened a second data channel."));
   });
 }
 
@@ -216,7 +218,7 @@ export function refuseMoreChannels(peer: PeerLink, initiator: boolean): void {
 function asRivuletError(error: unknown): RivuletError {
   if (error instanceof RivuletError) return error;
   const detail = error instanceof Error ? error.message : String(error);
-  return new RivuletError("connection-failed", `The link failed: ${detail}`, { cause: error });
+  return new RivuletError("connection-failed", `The connection failed: ${detail}`, { cause: error });
 }
 
 function tooLarge(bytes: number, limit: number): RivuletError {

@@ -2,7 +2,7 @@ import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 
 /**
- * What the two ends of simple-peer send each other. It comes from a stranger, and simple-peer trusts all of it: an
+ * What the two ends of simple-peer send each other. It comes from an untrusted peer, and simple-peer trusts all of it: an
  * offer with a camera's tracks starts decoders, and each `transceiverRequest` or `renegotiate` makes it build a new
  * offer. So only these two shapes are let through.
  */
@@ -23,7 +23,7 @@ export function readPeerSignal(signal: object): PeerSignal {
     case "candidate":
       return { type, candidate: readCandidate(candidate) };
     default:
-      throw malformed("no offer, answer or candidate");
+      throw malformed("not an offer, answer or candidate");
   }
 }
 
@@ -34,27 +34,27 @@ const MAX_CANDIDATE_LENGTH = 1 * KIB;
 const MAX_MID_LENGTH = 64;
 
 function readSdp(sdp: unknown): string {
-  const text = readText(sdp, MAX_SDP_LENGTH, "session description");
-  if (/^m=(?!application )/m.test(text)) throw malformed("audio or video");
+  const text = readString(sdp, MAX_SDP_LENGTH, "session description");
+  if (/^m=(?!application )/m.test(text)) throw malformed("the session description has audio or video");
   return text;
 }
 
 function readCandidate(value: unknown): RTCIceCandidateInit {
   const { candidate, sdpMid, sdpMLineIndex } = asRecord(value);
   return {
-    candidate: readText(candidate, MAX_CANDIDATE_LENGTH, "candidate"),
-    sdpMid: sdpMid === null || sdpMid === undefined ? null : readText(sdpMid, MAX_MID_LENGTH, "media id"),
+    candidate: readString(candidate, MAX_CANDIDATE_LENGTH, "candidate"),
+    sdpMid: sdpMid === null || sdpMid === undefined ? null : readString(sdpMid, MAX_MID_LENGTH, "media id"),
     sdpMLineIndex: typeof sdpMLineIndex === "number" ? sdpMLineIndex : null,
   };
 }
 
-function readText(value: unknown, maxLength: number, what: string): string {
+function readString(value: unknown, maxLength: number, what: string): string {
   if (typeof value === "string" && value.length <= maxLength) return value;
-  throw malformed(`no ${what}, or too long`);
+  throw malformed(`the ${what} is missing or too long`);
 }
 
 function asRecord(value: unknown): Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null) throw malformed("no object");
+  if (typeof value !== "object" || value === null) throw malformed("not an object");
   return { ...value };
 }
 
