@@ -9,7 +9,7 @@ import { builtForBrowsers, findTooNew, sourcesOf } from "./browser-apis.ts";
 
 /** Uses of APIs that one of the oldest browsers lacks, and why each does no harm. See docs/browser-support.md. */
 const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
-  [/^\?\.addRoutes in site\/worker\//, "called with ?."],
+  [/^\?\.addRoutes in site\/service-worker\//, "called with ?."],
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [/^\?\.range(Start|End) in players\//, "members of hls.js's loader context, not of the browser"],
@@ -47,7 +47,8 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     /^RTCPeerConnection\.(on)?connectionState(change)? in (platform\/webrtc-direct\/dialler|node_modules\/simple-peer)/i,
     "only compared with failed; the ICE state and a timeout end the connection too",
   ],
-  [/^RTCIceCandidate\.address in node_modules\/simple-peer/, "without it a refused candidate is ignored"],
+  [/^RTCIceCandidate\.address in platform\/webrtc\/simple-peer/, "without it a refused candidate is ignored"],
+  [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
 ];
 
 const SAMPLE = `
