@@ -215,7 +215,7 @@ describe("the engine's worker", () => {
       await open('data-engine-worker="/none.js"'),
       /worker-unavailable: .*none.js does not run/,
     );
-    await assertInPage(await open('data-engine-worker="/old.js"'), /old.js is of another release/);
+    await assertInPage(await open('data-engine-worker="/old.js"'), /old.js is from another release/);
   });
 
   it("is not started for a tag with integrity or a nonce, unless the tag asks for it", async () => {

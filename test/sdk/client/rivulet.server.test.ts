@@ -10,7 +10,7 @@ test("on a server it requests and prints nothing, and its fetch forwards to the 
   for (const manifest of ["/rivulet.json", `${origin.url}/rivulet.json`]) {
     const rivulet = new Rivulet({ signal: origin.url.replace("http", "ws"), manifest });
     assert.equal(await (await rivulet.fetch(`${origin.url}/a.txt`)).text(), "text");
-    await assert.rejects(rivulet.ready, { code: "unsupported-browser", message: /runs in browsers/ });
+    await assert.rejects(rivulet.ready, { code: "unsupported-browser", message: /runs only in browsers/ });
     assert.equal(rivulet.state, "origin-only");
   }
   assert.equal(origin.log.requests("/rivulet.json").length, 0);

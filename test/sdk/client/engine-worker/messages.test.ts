@@ -1,14 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { columnsOf, manifestOf, packed, unpacked } from "#sdk/client/engine-worker/messages.ts";
+import { columnsOf, decodeErrors, encodeErrors, manifestOf } from "#sdk/client/engine-worker/messages.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { bytesOf, liveManifestOf } from "#test/support/client/sample.ts";
 
-const crossed = <Message extends object>(message: Message) => unpacked(structuredClone(packed(message)));
+const crossed = <Message extends object>(message: Message) =>
+  decodeErrors(structuredClone(encodeErrors(message)));
 
 test("an error keeps its class, code and status wherever a message has it", () => {
-  const error = new RivuletError("origin-failed", "It answered 404.", { cause: 404 });
+  const error = new RivuletError("origin-failed", "HTTP 404.", { cause: 404 });
   const found = [
     crossed({ error }).error,
     crossed({ input: { error } }).input.error,
@@ -18,13 +19,13 @@ test("an error keeps its class, code and status wherever a message has it", () =
   ];
   for (const one of found) {
     assert.ok(one instanceof RivuletError);
-    assert.deepEqual([one.code, one.message, one.cause], ["origin-failed", "It answered 404.", 404]);
+    assert.deepEqual([one.code, one.message, one.cause], ["origin-failed", "HTTP 404.", 404]);
   }
 });
 
 test("a cause that cannot be cloned crosses as text", () => {
   const cause = new TypeError("Failed to fetch", { cause: () => undefined });
-  const error = new RivuletError("origin-failed", "No answer.", { cause });
+  const error = new RivuletError("origin-failed", "No response.", { cause });
   assert.equal(crossed({ error }).error.cause, "TypeError: Failed to fetch");
 });
 

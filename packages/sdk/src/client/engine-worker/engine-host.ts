@@ -14,20 +14,20 @@ import { browserEnvironment, type StoreSettings } from "../environment.ts";
 import { WORKER_NAME, type WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
+  decodeErrors,
   type EngineCalls,
+  encodeErrors,
   type FromWorker,
   manifestOf,
-  packed,
   type ResourceColumns,
   type ToWorker,
-  unpacked,
 } from "./messages.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
 /** What the page does not wait for is sent this often at most, or when this many bytes have come together. */
 const BATCH_MS = 40;
 const BATCH_BYTES = 1 * MIB;
-/** Rates fall, and hopes for peers end, without any event. */
+/** Rates fall, and discovery times out, without any event. */
 const STATUS_MS = second / 4;
 
 /** In the engine's worker, does what its page says. Anywhere else it does nothing. */
@@ -35,7 +35,7 @@ export function hostEngineInWorker(): void {
   if (typeof document !== "undefined" || Reflect.get(globalThis, "name") !== WORKER_NAME) return;
   const host = new EngineHost();
   addEventListener("message", ({ data }: MessageEvent<readonly ToWorker[]>) => {
-    for (const message of data) host.receive(unpacked(message));
+    for (const message of data) host.receive(decodeErrors(message));
   });
   postMessage({ version: VERSION, hasChannels: typeof RTCDataChannel === "function" } satisfies WorkerHello);
 }
@@ -101,7 +101,7 @@ class EngineHost implements EngineCalls {
       case "peers":
         return this.#transport.receive(message.message);
       case "ask":
-        return void this.#answer(message);
+        return void this.#handleCall(message);
       default:
         return message satisfies never;
     }
@@ -150,8 +150,8 @@ class EngineHost implements EngineCalls {
   }
 
   /**
-   * The tracker's answers and the signals of dials come through the page. While the first peer is looked for, no deadline
-   * may pass because they wait for a page that is busy.
+   * Tracker responses and signaling messages pass through the page. While the engine looks for its first peer, no deadline
+   * may expire just because a busy page delays them.
    */
   readonly #afterPage: AfterPage = (then) => {
     if (this.#engine?.peers().length !== 0 || this.#engine.hasPeers === false) return then();
@@ -168,7 +168,7 @@ class EngineHost implements EngineCalls {
     this.#store = (geometry) => storeFor(geometry, opening, open);
   }
 
-  async #answer({ id, name, args }: Extract<ToWorker, { type: "ask" }>): Promise<void> {
+  async #handleCall({ id, name, args }: Extract<ToWorker, { type: "ask" }>): Promise<void> {
     try {
       this.#send({ type: "answer", id, answer: await Reflect.apply(this[name], this, args) }, true);
     } catch (cause) {
@@ -182,7 +182,7 @@ class EngineHost implements EngineCalls {
     else if (input.type === "consumed") this.#readAhead.consumed(input.want, input.position);
     else if (input.type === "want-cancelled") this.#readAhead.remove(input.want);
     this.#engine?.input(input);
-    // Whether there are other viewers decides at once how the page's next files are loaded.
+    // Urgent, because whether there are peers decides how the page loads its next files.
     this.#flushSoon(input.type === "candidates" || input.type === "tracker");
   }
 
@@ -206,7 +206,7 @@ class EngineHost implements EngineCalls {
   }
 
   #send(message: FromWorker, isUrgent: boolean): void {
-    this.#messages.push(packed(message));
+    this.#messages.push(encodeErrors(message));
     this.#flushSoon(isUrgent);
   }
 

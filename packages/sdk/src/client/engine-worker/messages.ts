@@ -32,7 +32,7 @@ export type ToWorker =
   | { readonly type: "create"; readonly settings: EngineSettings }
   | { readonly type: "start" | "leave" | "pong" }
   | { readonly type: "input"; readonly input: Input }
-  /** A live content has these resources more. */
+  /** New resources of a live content. */
   | { readonly type: "grew"; readonly resources: ResourceColumns }
   | { readonly type: "dial-failed"; readonly peer: PeerId; readonly dial: DialId }
   | { readonly type: "allow"; readonly isAllowed: boolean }
@@ -46,12 +46,12 @@ export type FromWorker =
   | { readonly type: "ping" }
   | { readonly type: "problem"; readonly error: RivuletError }
   | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
-  /** A live content's pieces before `first` are forgotten. `lost`: pieces that the engine has no more. */
+  /** A live content's pieces before `first` are forgotten. `lost`: pieces that the engine no longer has. */
   | { readonly type: "pieces"; readonly first: number; readonly lost: readonly number[] };
 
-/** The worker sends several messages at once: each time that it wakes the page costs more than a message does. */
+/** The worker batches its messages: waking the page costs more than a message does. */
 export interface Batch {
-  /** What the page may be asked at any time, as of the end of this batch. */
+  /** What the page reads synchronously, as of the end of this batch. */
   readonly status: { readonly peers: readonly PeerReport[]; readonly hasPeers: boolean | undefined };
   /** Bytes of chunks that came since the last batch. */
   readonly chunkBytes: number;
@@ -95,11 +95,11 @@ export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest 
 const ERROR_PATH = ["input", "effect", "event", "failure", "error"];
 
 /** The message with its error, if it has one, as plain data. */
-export function packed<Message extends object>(message: Message): Message {
+export function encodeErrors<Message extends object>(message: Message): Message {
   return withError(message, toPlain);
 }
 
-export function unpacked<Message extends object>(message: Message): Message {
+export function decodeErrors<Message extends object>(message: Message): Message {
   return withError(message, fromPlain);
 }
 

@@ -2,11 +2,11 @@ import { KIB, MIB } from "../../base/bytes.ts";
 import type { Want, WantId } from "../../engine/io.ts";
 import type { Delivery } from "../../runtime/engine-runner.ts";
 
-/** What a page gets of a want before it has read anything: it may open a thousand answers, and read none. */
+/** What a page gets of a want before it has read anything: it may open a thousand responses, and read none. */
 const FIRST_BYTES = 256 * KIB;
-/** Each byte that it reads lets this many more wait for it, up to `MOST_BYTES`. */
+/** Each byte that it reads lets this many more wait for it, up to `MAX_BYTES`. */
 const GROWTH = 4;
-const MOST_BYTES = 8 * MIB;
+const MAX_BYTES = 8 * MIB;
 
 interface Stream {
   readonly want: Want;
@@ -18,15 +18,15 @@ interface Stream {
 }
 
 interface ReadAheadParts {
-  /** Bytes that nobody else has; undefined when the store has lost the piece. */
+  /** Bytes that can be transferred; undefined when the store has lost the piece. */
   readonly read: (delivery: Delivery) => Promise<readonly Uint8Array[] | undefined>;
-  /** `isUrgent`: the page's answer begins or ends with these bytes, or no more will follow until it reads them. */
+  /** `isUrgent`: the page's response begins or ends with these bytes, or no more will follow until it reads them. */
   readonly send: (delivery: Delivery, isUrgent: boolean) => void;
 }
 
 /**
- * Sends the page what the engine delivers, with the bytes, a bounded way ahead of what it has read. If the page had to ask
- * for each piece, each would wait for a turn of a thread that may be busy.
+ * Sends the page what the engine delivers, with the bytes, a bounded way ahead of what it has read. If the page had to
+ * request each piece, each would wait for a turn of a thread that may be busy.
  */
 export class ReadAhead {
   readonly #parts: ReadAheadParts;
@@ -81,5 +81,5 @@ export class ReadAhead {
 }
 
 function hasRoom({ want, sent, consumed }: Stream): boolean {
-  return sent - consumed < Math.min(MOST_BYTES, FIRST_BYTES + GROWTH * (consumed - want.start));
+  return sent - consumed < Math.min(MAX_BYTES, FIRST_BYTES + GROWTH * (consumed - want.start));
 }

@@ -19,19 +19,19 @@ import type { StartedWorker, WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
   columnsOf,
+  decodeErrors,
   type EngineCalls,
+  encodeErrors,
   type FromWorker,
-  packed,
   type ResourceColumns,
   type ToWorker,
-  unpacked,
 } from "./messages.ts";
 
 /** The worker learns how far the page has read in steps of this size, and when it has read all that it was sent. */
 const CONSUMED_STEP_BYTES = 512 * KIB;
-/** How long a closing worker gets for its last writes, and then for its goodbyes. */
+/** How long a closing worker gets for its last writes, and then to send `bye` to its peers. */
 const LAST_WRITES_MS = 3 * second;
-const GOODBYES_MS = 1.5 * second;
+const BYE_MS = 1.5 * second;
 
 interface WorkerEngineParts {
   readonly started: StartedWorker;
@@ -40,10 +40,10 @@ interface WorkerEngineParts {
   readonly problem: (error: RivuletError) => void;
 }
 
-/** The page's side of an engine in a worker. What the page may ask at any time is mirrored here, a moment late. */
+/** The page's side of an engine in a worker. State that the page reads synchronously is mirrored here, slightly late. */
 export class WorkerEngine implements RunningEngine {
   readonly isBusy = false;
-  /** The worker writes each piece at once, and nothing waits in the page. */
+  /** The worker writes each piece immediately, and nothing waits in the page. */
   readonly unsaved: RunningEngine["unsaved"] = {
     pieces: new Map(),
     pageWaits: () => undefined,
@@ -75,7 +75,7 @@ export class WorkerEngine implements RunningEngine {
   /** The worker has the resources before this index. */
   #resourcesEnd = 0;
   #status: Batch["status"] = { peers: [], hasPeers: undefined };
-  /** A page that has left its peers has none from that moment, whatever the worker has said last. */
+  /** A page that has left its peers has none from that moment, whatever the worker reported last. */
   #isAllowed = true;
   #have = new Set<number>();
   /** For each want, up to which byte it was delivered, and up to which the worker knows that the page has read it. */
@@ -97,7 +97,7 @@ export class WorkerEngine implements RunningEngine {
         if (isChannel) this.#flush();
       },
     );
-    // A worker ends with its page before it can say goodbye.
+    // A worker ends with its page before it can send `bye`.
     this.#unwatchPage = watchPageEnd({ onEnd: () => this.#peers.destroyAll() });
     void started.hello.then((hello) => {
       if (!this.#worker || !canRun(hello)) return;
@@ -109,7 +109,7 @@ export class WorkerEngine implements RunningEngine {
 
   /**
    * Gives the worker the content. Undefined when it cannot run the engine, or has not started within `waitMs`; it is ended
-   * then. `onUnusable` is told if it is the site that has to mend something.
+   * then. `onUnusable` is called if the site's owner has to fix something.
    */
   async load(
     { content, geometry }: ManifestIndex,
@@ -117,11 +117,11 @@ export class WorkerEngine implements RunningEngine {
   ): Promise<CreateEngine | undefined> {
     const { url, hello } = this.#parts.started;
     let runs = false;
-    const greeted = hello.then((said) => {
-      runs = canRun(said);
-      if (said?.version !== VERSION) onUnusable(unusable(url, said));
+    const checked = hello.then((received) => {
+      runs = canRun(received);
+      if (received?.version !== VERSION) onUnusable(unusable(url, received));
     });
-    await within(waitMs, greeted);
+    await within(waitMs, checked);
     if (!runs) return void this.end();
     this.#geometry = geometry;
     this.#have = new Set(await this.#call("load", [content, this.#newResources(), geometry.live]));
@@ -176,10 +176,10 @@ export class WorkerEngine implements RunningEngine {
     const gone = new Promise<void>((resolve) => {
       this.#onPeersGone = resolve;
     });
-    void within(GOODBYES_MS, gone).then(() => this.end());
+    void within(BYE_MS, gone).then(() => this.end());
   }
 
-  /** Ends the worker at once. */
+  /** Ends the worker immediately. */
   end(): void {
     this.#worker?.terminate();
     this.#worker = undefined;
@@ -206,7 +206,7 @@ export class WorkerEngine implements RunningEngine {
 
   /** In a microtask, together with what else is sent until then. */
   #send(message: ToWorker, transfer?: Transferable): void {
-    if (this.#messages.push(packed(message)) === 1) queueMicrotask(() => this.#flush());
+    if (this.#messages.push(encodeErrors(message)) === 1) queueMicrotask(() => this.#flush());
     if (transfer) this.#transfer.push(transfer);
   }
 
@@ -220,7 +220,7 @@ export class WorkerEngine implements RunningEngine {
   #receive({ status, chunkBytes, messages }: Batch): void {
     this.#status = status;
     if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes);
-    for (const message of messages) this.#handle(unpacked(message));
+    for (const message of messages) this.#handle(decodeErrors(message));
   }
 
   #handle(message: FromWorker): void {
@@ -271,6 +271,6 @@ function ended(): RivuletError {
 function unusable(url: string, hello: WorkerHello | undefined): RivuletError {
   return new RivuletError(
     "worker-unavailable",
-    `The engine runs in the page, because ${url} ${hello ? "is of another release" : "does not run as a worker"}. Serve rivulet-engine.js of ${VERSION} from the page's own origin, and let a Content-Security-Policy allow it in worker-src, and \`rivulet\` in trusted-types.`,
+    `The engine runs in the page, because ${url} ${hello ? "is from another release" : "does not run as a worker"}. Serve rivulet-engine.js of ${VERSION} from the page's own origin, and if you use a CSP, allow it in worker-src and \`rivulet\` in trusted-types.`,
   );
 }
