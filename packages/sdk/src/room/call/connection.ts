@@ -47,7 +47,8 @@ export class Connection {
    */
   #unappliedOffer: RTCSessionDescriptionInit | undefined;
   #candidates = 0;
-  #trouble: { readonly since: number; hasRestarted: boolean } | undefined;
+  /** While it is not connected, or is negotiating. `since` is unset from an SDP exchange until the next `check`. */
+  #trouble: { since?: number | undefined; hasRestarted: boolean } | undefined;
 
   constructor(id: number, owner: ConnectionOwner) {
     this.id = id;
@@ -100,7 +101,8 @@ export class Connection {
       this.#trouble = undefined;
       return;
     }
-    this.#trouble ??= { since: now, hasRestarted: false };
+    this.#trouble ??= { hasRestarted: false };
+    this.#trouble.since ??= now;
     const troubleMs = now - this.#trouble.since;
     const isDisconnected = connectionState === "disconnected" || connectionState === "failed";
     // Browsers may close the connections of a page that sleeps or is offline.
@@ -177,6 +179,9 @@ export class Connection {
       }
       await this.#describe("answer");
     }
+    // An ICE restart discards the connectivity checks so far, and the new ones may wait seconds for mDNS. So the timeouts
+    // start again, or a series of restarts would end a connection whose every negotiation succeeds.
+    if (this.#trouble) this.#trouble.since = undefined;
     this.#owner.changed();
   }
 
