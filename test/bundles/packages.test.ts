@@ -18,7 +18,7 @@ const run = promisify(execFile);
 let home: string;
 
 /** What the two packages and the consumer need of others. */
-const SERVER_PARTS = ["ws", "jose", "jsonc-parser", "pino", "prom-client", "redis"];
+const SERVER_PARTS = ["ws", "jose", "jsonc-parser", "lru-cache", "pino", "prom-client", "redis"];
 const USED = [...SERVER_PARTS, "hls.js", "cli-progress", "simple-peer", "@types/node"];
 
 before(async () => {

@@ -1,33 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FetchAllowance } from "#signaling/admission/rate-limits.ts";
-import { ByteLru } from "#signaling/manifests/byte-lru.ts";
+import { byteCache } from "#signaling/manifests/cache.ts";
 import { FetchSlots } from "#signaling/manifests/fetch-slots.ts";
 
-test("the least recently used goes first, and looking is no use", () => {
-  const cache = new ByteLru<number>(3500);
-  for (const [index, key] of ["a", "b", "c"].entries()) cache.set(key, index, 800);
-  assert.equal(cache.get("a"), 0);
-  assert.equal(cache.peek("b"), 1);
-  cache.set("d", 3, 800);
-  assert.deepEqual(
-    ["a", "b", "c", "d"].map((key) => cache.peek(key)),
-    [0, undefined, 2, 3],
-  );
+test("the cache counts keys and overhead, and a value that exceeds it evicts nothing else", () => {
+  const cache = byteCache<number>(3500.25, (bytes) => bytes);
+  for (const key of ["a", "b", "c", "d"]) cache.set(key, 800);
+  assert.deepEqual([...cache.keys()], ["d", "c", "b"]);
+  cache.set("large", 5000);
+  cache.set("k".repeat(2000), 1);
+  assert.deepEqual([...cache.keys()], ["d", "c", "b"]);
 });
 
-test("the bytes of what is replaced, removed or too large are not counted", () => {
-  const cache = new ByteLru<string>(2000);
-  cache.set("a", "one", 1000);
-  const { bytes } = cache;
-  cache.set("a", "two", 1000);
-  assert.deepEqual([cache.bytes, cache.get("a")], [bytes, "two"]);
-  cache.set("large", "x", 5000);
-  assert.deepEqual([cache.get("large"), cache.bytes], [undefined, 0]);
-  cache.set("b", "x", 10);
-  cache.delete("b");
-  cache.delete("b");
-  assert.deepEqual([cache.bytes, cache.size], [0, 0]);
+test("a cache of 0 bytes keeps nothing", () => {
+  const cache = byteCache<number>(0, (bytes) => bytes);
+  cache.set("a", 0);
+  assert.deepEqual([cache.size, cache.calculatedSize], [0, 0]);
 });
 
 test("an address may cause a burst of fetches, then so many a second; more at once than a burst it may never", () => {

@@ -7,7 +7,7 @@ import {
   type Resource,
 } from "@rivulet/sdk/content";
 import type { ManifestOptions } from "../config/options.ts";
-import { ByteLru } from "./byte-lru.ts";
+import { type ByteCache, byteCache } from "./cache.ts";
 import { type Failure, failed, isPassing } from "./failure.ts";
 import type { Digested, ResourceDigests } from "./hashing.ts";
 import { playlistKind } from "./playlists.ts";
@@ -48,15 +48,15 @@ interface FileManifestsParts {
 /** Makes the manifests of files that do not change. */
 export class FileManifests {
   readonly #parts: FileManifestsParts;
-  readonly #cache: ByteLru<CachedManifest>;
+  readonly #cache: ByteCache<CachedManifest>;
 
   constructor(parts: FileManifestsParts) {
     this.#parts = parts;
-    this.#cache = new ByteLru(parts.cacheBytes);
+    this.#cache = byteCache(parts.cacheBytes, ({ manifest }, key) => manifest.bytes.byteLength + key.length);
   }
 
   get cacheBytes(): number {
-    return this.#cache.bytes;
+    return this.#cache.calculatedSize;
   }
 
   /** How many fetches `manifestOf` would cause now. */
@@ -78,7 +78,7 @@ export class FileManifests {
     const text = textOf(request, listed);
     if (typeof text !== "string") return text;
     const manifest = this.#parts.signer.seal(text);
-    this.#cache.set(key, { resources, manifest }, manifest.bytes.byteLength + key.length);
+    this.#cache.set(key, { resources, manifest });
     return { type: "served", manifest, leftOut };
   }
 

@@ -2,7 +2,7 @@ import { createHash, type Hash } from "node:crypto";
 import { MIN_PIECE_BYTES, merkleRoot, pieceBytesFor, type Resource } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import type { ManifestOptions } from "../config/options.ts";
-import { ByteLru } from "./byte-lru.ts";
+import { type ByteCache, byteCache } from "./cache.ts";
 import { type Failure, failed, isOfOrigin, isPassing } from "./failure.ts";
 import type { FetchSlots } from "./fetch-slots.ts";
 import { type Clock, hasValidator, type OriginClient, type Validators } from "./origin-client.ts";
@@ -54,13 +54,16 @@ interface ResourceDigestsParts {
 /** Hashes the pieces of resources and caches the result. However many clients ask at a time, each is fetched once. */
 export class ResourceDigests {
   readonly #parts: ResourceDigestsParts;
-  readonly #cache: ByteLru<CachedDigest>;
+  readonly #cache: ByteCache<CachedDigest>;
   readonly #fetching = new Map<string, Promise<Digested | Failure>>();
   #hits = 0;
 
   constructor(parts: ResourceDigestsParts) {
     this.#parts = parts;
-    this.#cache = new ByteLru(parts.cacheBytes);
+    this.#cache = byteCache(
+      parts.cacheBytes,
+      ({ outcome }) => DIGEST_BYTES + (outcome.type === "digested" ? outcome.digest.hashes.byteLength : 0),
+    );
   }
 
   /** How often a digest came from the cache. */
@@ -69,7 +72,7 @@ export class ResourceDigests {
   }
 
   get cacheBytes(): number {
-    return this.#cache.bytes;
+    return this.#cache.calculatedSize;
   }
 
   /** Whether `digestOf` would cause a fetch now. */
@@ -174,9 +177,8 @@ export class ResourceDigests {
   ): Outcome {
     const now = this.#parts.clock.now();
     const { validators, checkedAtMs = now, retryMs = 0, failures = 0 } = about;
-    const hashBytes = outcome.type === "digested" ? outcome.digest.hashes.byteLength : 0;
     const cached = { outcome, validators, checkedAtMs, retryAtMs: now + retryMs, failures };
-    this.#cache.set(keyOf(source), cached, hashBytes + DIGEST_BYTES);
+    this.#cache.set(keyOf(source), cached);
     return outcome;
   }
 }

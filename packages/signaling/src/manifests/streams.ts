@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Variables } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
-import { ByteLru } from "./byte-lru.ts";
+import { type ByteCache, byteCache } from "./cache.ts";
 import { type Failure, failed, isPassing } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
 import type { FileManifests, Served } from "./file-manifests.ts";
@@ -58,14 +58,17 @@ const FILE_BYTES = 512;
 export class StreamManifests {
   readonly #parts: StreamParts;
   readonly #live: LiveStreams;
-  readonly #ended: ByteLru<CachedStream>;
+  readonly #ended: ByteCache<CachedStream>;
   readonly #opening = new Map<string, Promise<Served | Failure>>();
   readonly #films = new FetchSlots(FILMS);
 
   constructor(parts: StreamParts) {
     this.#parts = parts;
     this.#live = new LiveStreams(parts);
-    this.#ended = new ByteLru(parts.cacheBytes);
+    this.#ended = byteCache(
+      parts.cacheBytes,
+      ({ found }) => FILE_BYTES * (found.type === "failed" ? 1 : found.request.files.length),
+    );
   }
 
   /** Live media playlists that are followed. */
@@ -74,7 +77,7 @@ export class StreamManifests {
   }
 
   get cacheBytes(): number {
-    return this.#ended.bytes;
+    return this.#ended.calculatedSize;
   }
 
   /** What a request counts as, in fetches. */
@@ -164,9 +167,8 @@ export class StreamManifests {
   }
 
   #remember<Found extends Recording | Failure>(url: URL, found: Found, maxAgeMs: number): Found {
-    const files = found.type === "failed" ? 1 : found.request.files.length;
     const freshUntilMs = this.#parts.clock.now() + maxAgeMs;
-    this.#ended.set(url.href, { found, freshUntilMs }, files * FILE_BYTES);
+    this.#ended.set(url.href, { found, freshUntilMs });
     return found;
   }
 

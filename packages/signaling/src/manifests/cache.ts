@@ -1,0 +1,18 @@
+import { LRUCache } from "lru-cache";
+
+/** Approximate memory of an entry without its key and value. */
+const OVERHEAD_BYTES = 256;
+
+export type ByteCache<Value extends NonNullable<unknown>> = LRUCache<string, Value>;
+
+/** An LRU cache that is limited by memory. `bytesOf` estimates that of a value. */
+export function byteCache<Value extends NonNullable<unknown>>(
+  maxBytes: number,
+  bytesOf: (value: Value, key: string) => number,
+): ByteCache<Value> {
+  return new LRUCache<string, Value>({
+    // The library needs a positive integer. No entry fits into one byte.
+    maxSize: Math.max(1, Math.floor(maxBytes)),
+    sizeCalculation: (value, key) => bytesOf(value, key) + 2 * key.length + OVERHEAD_BYTES,
+  });
+}
