@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Link } from "#signaling/http/websocket-client.ts";
+import { Link } from "#signaling/http/client-socket.ts";
 import type { ConnectionId } from "#signaling/outgoing.ts";
 import type { Incoming } from "#signaling/ports.ts";
 

@@ -10,7 +10,7 @@ declare const connectionBrand: unique symbol;
 /** Names one connection for the life of the process. It is never used again, unlike a peer id. */
 export type ConnectionId = number & { readonly [connectionBrand]: "ConnectionId" };
 
-/** What a decision leads to. The server performs it in order; see `http/links.ts`. */
+/** What a decision leads to. The server performs it in order; see `http/client-sockets.ts`. */
 export type Outgoing =
   | { readonly type: "send"; readonly to: ConnectionId; readonly text: WireMessage }
   | { readonly type: "close"; readonly to: ConnectionId; readonly reason: SignalCloseReason };

@@ -9,7 +9,7 @@ import { ClusterRunner } from "./cluster/runner.ts";
 import { rivuletNews, SharedRooms, webTorrentRoom } from "./cluster/shared-swarms.ts";
 import { type SignalingOptions, signalingOptions } from "./config/assemble.ts";
 import { SignalingService } from "./connections.ts";
-import { Links } from "./http/links.ts";
+import { Links } from "./http/client-sockets.ts";
 import { SignalingListener } from "./http/listener.ts";
 import { type ManifestEndpoint, NO_MANIFESTS, pathsOf, Routes } from "./http/routes.ts";
 import { WebSockets } from "./http/websocket-server.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "#signaling/cluster/cluster.ts";
 import { ALL, ClusterStage, OTHER, ROOM, ROOM_CHANNEL, SELF } from "../../support/signaling/cluster-stage.ts";
-import { SimRooms } from "../../support/signaling/sim-rooms.ts";
+import { SimRooms } from "../../support/signaling/sim-swarms.ts";
 
 const TO_OTHER = `t:process:${OTHER}`;
 

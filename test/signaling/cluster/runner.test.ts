@@ -6,7 +6,7 @@ import { Cluster } from "#signaling/cluster/cluster.ts";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
 import { ClusterRunner } from "#signaling/cluster/runner.ts";
 import { ROOM } from "../../support/signaling/cluster-stage.ts";
-import { SimRooms } from "../../support/signaling/sim-rooms.ts";
+import { SimRooms } from "../../support/signaling/sim-swarms.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
 function run(t: TestContext, id: string, connect = new MemoryHub().connect) {

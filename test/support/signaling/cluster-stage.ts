@@ -5,7 +5,7 @@ import {
   decodeClusterMessage,
   encodeClusterMessage,
 } from "#signaling/cluster/messages.ts";
-import { SimRooms } from "./sim-rooms.ts";
+import { SimRooms } from "./sim-swarms.ts";
 
 export const SELF = "5".repeat(16);
 export const OTHER = "0".repeat(16);

@@ -7,9 +7,9 @@ import type { TestContext } from "node:test";
 import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import type { ManifestAnswer } from "#signaling/manifests/answer.ts";
 import type { Clock } from "#signaling/manifests/origin-client.ts";
 import type { Resolve } from "#signaling/manifests/resolve.ts";
+import type { ManifestAnswer } from "#signaling/manifests/response.ts";
 import { ManifestService } from "#signaling/manifests/service.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../test-origin.ts";
 

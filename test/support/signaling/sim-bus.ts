@@ -1,6 +1,6 @@
 import type { Random } from "@rivulet/sdk/protocol";
 import { Cluster } from "#signaling/cluster/cluster.ts";
-import { SimRooms } from "./sim-rooms.ts";
+import { SimRooms } from "./sim-swarms.ts";
 
 /** What goes wrong on the way, from 0 to 1 each. */
 export interface Weather {

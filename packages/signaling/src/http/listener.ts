@@ -10,7 +10,7 @@ import { readTlsPair } from "../files/pem.ts";
 import { drainStepMs, leavingNow, type ServerPhase } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { Runtime } from "../ports.ts";
-import type { Links } from "./links.ts";
+import type { Links } from "./client-sockets.ts";
 import { asksForWebSocket, HttpResponder, type Routes } from "./routes.ts";
 import type { WebSockets } from "./websocket-server.ts";
 

@@ -5,7 +5,7 @@ import type { ManifestFigures, Protocol, UpgradeRefusal } from "../monitoring/co
 import { type Condition, liveness, readiness } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import { METRICS_FORBIDDEN, type Metrics, mayReadMetrics } from "../monitoring/metrics.ts";
-import { destroyOnError } from "./websocket-client.ts";
+import { destroyOnError } from "./client-socket.ts";
 
 const METRICS_PATH = "/metrics";
 

@@ -12,9 +12,9 @@ import type { Counts, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
 import type { LogFields } from "../monitoring/logger.ts";
 import type { ConnectionId, Outgoing } from "../outgoing.ts";
 import type { Incoming, Runtime } from "../ports.ts";
-import type { Links } from "./links.ts";
+import { destroyOnError, Link, LinkedSocket, type LinkOptions } from "./client-socket.ts";
+import type { Links } from "./client-sockets.ts";
 import { rawAnswer, refusedUpgrade } from "./routes.ts";
-import { destroyOnError, Link, LinkedSocket, type LinkOptions } from "./websocket-client.ts";
 
 interface WebSocketsParts {
   readonly options: LinkOptions & Pick<SignalingOptions, "maxMessageBytes" | "basePath">;

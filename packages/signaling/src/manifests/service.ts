@@ -4,16 +4,6 @@ import { FetchAllowance } from "../admission/rate-limits.ts";
 import type { ManifestOptions } from "../config/options.ts";
 import type { ManifestFigures } from "../monitoring/counts.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
-import {
-  failureAnswer,
-  keyAnswer,
-  linksAnswer,
-  type ManifestAnswer,
-  manifestAnswer,
-  PageOrigins,
-  preflightAnswer,
-  wantsLinks,
-} from "./answer.ts";
 import { type Failure, failed } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
 import { FileManifests, type Served } from "./file-manifests.ts";
@@ -23,6 +13,16 @@ import { type Clock, nodeClock, OriginClient } from "./origin-client.ts";
 import { Omissions, PlaylistReader, playlistKind } from "./playlists.ts";
 import { dashUnsupported, type FileRequest, readManifestRequest } from "./request.ts";
 import { type Resolve, systemResolve } from "./resolve.ts";
+import {
+  failureAnswer,
+  keyAnswer,
+  linksAnswer,
+  type ManifestAnswer,
+  manifestAnswer,
+  PageOrigins,
+  preflightAnswer,
+  wantsLinks,
+} from "./response.ts";
 import { ManifestSigner } from "./signer.ts";
 import { StreamManifests } from "./streams.ts";
 

@@ -2,7 +2,7 @@ import type { SignalCloseReason } from "@rivulet/sdk/protocol";
 import type { Counts } from "../monitoring/counts.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { ConnectionId, Outgoing } from "../outgoing.ts";
-import type { Link } from "./websocket-client.ts";
+import type { Link } from "./client-socket.ts";
 
 /** The open connections. Performs what was decided: sends and closes. */
 export class Links {

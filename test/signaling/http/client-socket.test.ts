@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
+import { Link, type LinkSocket } from "#signaling/http/client-socket.ts";
 import type { RawSocket } from "#signaling/http/frames.ts";
-import { Link, type LinkSocket } from "#signaling/http/websocket-client.ts";
 import { type ConnectionId, wireText } from "#signaling/outgoing.ts";
 
 const LIMITS = { maxBufferedBytes: 100, closeTimeoutMs: 1000 };
