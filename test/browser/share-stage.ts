@@ -1,4 +1,4 @@
-import { OpfsShareSink, type StorageRoom } from "#sdk/share/browser/opfs-sink.ts";
+import { OpfsShareSink, type StorageQuota } from "#sdk/share/browser/opfs-sink.ts";
 import { ShareWorker } from "#sdk/share/browser/worker-client.ts";
 import { bytesFor, piecesOf, streamOf } from "../contracts/share-bytes.ts";
 import type { Visit } from "../contracts/share-sink.ts";
@@ -32,7 +32,7 @@ export const PIECES = piecesOf(FILES, PIECE_BYTES);
 /** Runs with a share that is removed afterwards. */
 export async function withSink(
   run: (sink: OpfsShareSink, share: string) => Promise<void>,
-  storage?: StorageRoom,
+  storage?: StorageQuota,
 ): Promise<void> {
   const share = newShare();
   const sink = await OpfsShareSink.claim(newWorker(), share, storage);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { second } from "@rivulet/sdk/protocol";
 import { ann, messageOf, Stage, summarize } from "../support/signaling/stage.ts";
 
-test("messages beyond the rate are refused, one that goes on is closed, and its room is freed", () => {
+test("messages beyond the rate are refused, one that goes on is closed, and its swarm is freed", () => {
   const stage = new Stage({ messageRate: 1, messageBurst: 2, maxRefusedMessages: 1 });
   const connection = stage.member(ann);
   assert.deepEqual(summarize(stage.join(connection)), ["1 error: rate-limited"]);
@@ -13,7 +13,7 @@ test("messages beyond the rate are refused, one that goes on is closed, and its 
   stage.join(connection);
   assert.deepEqual(summarize(stage.join(connection)), ["1 error: rate-limited", "1 closed: rate-limited"]);
   assert.deepEqual(stage.join(connection), []);
-  assert.equal(stage.held.rooms, 0);
+  assert.equal(stage.held.swarms, 0);
 });
 
 test("unreadable messages count against the rate as well", () => {

@@ -33,7 +33,7 @@ test("the oldest connections are sent away first, as many as asked for", () => {
     ...["2 error: draining", "2 closed: draining"],
   ]);
   assert.deepEqual(stage.service.drain(0, 0), []);
-  assert.deepEqual(stage.held, { peers: 1, rooms: 1, members: 1 });
+  assert.deepEqual(stage.held, { peers: 1, swarms: 1, members: 1 });
   assert.deepEqual(stage.join(connections[0] ?? stage.connect()), []);
   assert.deepEqual(summarize(stage.service.drain(1, 0)), ["3 error: draining", "3 closed: draining"]);
   assert.equal(stage.service.connections, 0);
@@ -70,7 +70,7 @@ test("a client can announce only the contents that its token lists", () => {
   const refused = messageOf(stage.join(connection)[0]);
   assert.ok(refused?.type === "error");
   assert.deepEqual([refused.code, refused.about], ["content-not-allowed", { content }]);
-  assert.equal(stage.held.rooms, 0);
+  assert.equal(stage.held.swarms, 0);
   const allowed = stage.connect({ permissions: { contents: new Set([content]) } });
   stage.hello(allowed, bob);
   assert.deepEqual(summarize(stage.join(allowed)), ["2 peers"]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Link } from "#signaling/http/client-socket.ts";
+import { ClientSocket } from "#signaling/http/client-socket.ts";
 import type { ConnectionId } from "#signaling/outgoing.ts";
 import type { Incoming } from "#signaling/ports.ts";
 
@@ -13,7 +13,7 @@ function connected() {
     receive: (_: ConnectionId, { data }: Incoming) => done.push(data.toString()),
     closed: () => done.push("gone"),
   };
-  const client = new Link({
+  const client = new ClientSocket({
     connection: 1 as ConnectionId,
     address: "192.0.2.1",
     socket: { ...socket, pause: () => done.push("pause"), resume: () => done.push("resume") },

@@ -132,7 +132,7 @@ test("a client that does not read is cut off, rather than buffered for without b
   sender.socket.terminate();
 });
 
-test("rooms, members and rooms of one peer beyond their limits are refused with the content named", async (t) => {
+test("swarms, members and swarms of one peer beyond their limits are refused with the content named", async (t) => {
   const server = await runningServer(t, { maxRooms: 2, maxMembersPerRoom: 1, maxRoomsPerPeer: 1 });
   const [a, b, c] = [
     await TestClient.greet(server.url, identity(1)),
@@ -152,7 +152,7 @@ test("rooms, members and rooms of one peer beyond their limits are refused with 
   assert.equal(await refusal(c, 3), "too-many-rooms");
 });
 
-test("rooms beyond those that an address may open are refused with the content named", async (t) => {
+test("swarms beyond those that an address may open are refused with the content named", async (t) => {
   const server = await runningServer(t, { maxRoomsPerAddress: 1 });
   const [a, b] = [
     await TestClient.greet(server.url, identity(1)),

@@ -40,8 +40,8 @@ function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: Sign
     if (!isStopping && process.stdout.isTTY && server.stats().connections > 0)
       print(`Clients are sent away over ${drainMs / second} s; Ctrl-C again does not wait for them.`);
     // A restart must not wait for sockets that stay open for whatever reason.
-    const patienceMs = (isStopping ? 0 : drainMs) + closeTimeoutMs + second;
-    setTimeout(() => process.exit(0), patienceMs).unref();
+    const timeoutMs = (isStopping ? 0 : drainMs) + closeTimeoutMs + second;
+    setTimeout(() => process.exit(0), timeoutMs).unref();
     void (isStopping ? server.close() : server.drain()).then(() => process.exit(0));
     isStopping = true;
   };

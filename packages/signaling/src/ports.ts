@@ -34,24 +34,24 @@ export type ProcessId = string;
 export type Entry = Readonly<Record<string, unknown>>;
 
 /**
- * The other processes that share the rooms of this one. A room's key begins with its protocol, `r:` or `w:`, and ends
+ * The other processes that share the swarms of this one. A swarm's key begins with its protocol, `r:` or `w:`, and ends
  * with the content.
  */
-export interface ClusterLink {
-  /** The room has its first member here. */
-  opened(room: string): void;
-  /** The room's last member here has left. */
-  emptied(room: string): void;
+export interface ClusterPort {
+  /** The swarm has its first member here. */
+  opened(swarm: string): void;
+  /** The swarm's last member here has left. */
+  emptied(swarm: string): void;
   /** A member here has joined or changed. */
-  put(room: string, peer: string, entry: Entry): void;
+  put(swarm: string, peer: string, entry: Entry): void;
   /** A member here has left. */
-  gone(room: string, peer: string): void;
+  gone(swarm: string, peer: string): void;
   /** Sends a payload to another process; false when that process is not known to be alive. */
   carry(home: ProcessId, payload: Entry): boolean;
 }
 
 /** The link of a server that is the only process. */
-export const NO_CLUSTER: ClusterLink = {
+export const NO_CLUSTER: ClusterPort = {
   opened: () => {},
   emptied: () => {},
   put: () => {},
@@ -71,7 +71,7 @@ export interface Runtime {
   readonly peerOfSecret: (secret: string) => PeerId;
   /** HMAC-SHA1 of a text, with the key and the text as UTF-8, in base64 with padding. */
   readonly hmacSha1: (key: string, text: string) => string;
-  /** The name of this run of the server among the processes that share its rooms: 16 hex digits. */
+  /** The name of this run of the server among the processes that share its swarms: 16 hex digits. */
   readonly processId: ProcessId;
 }
 

@@ -22,14 +22,14 @@ export class RandomSet<Item extends { position: number }> {
   }
 
   add(item: Item): void {
-    if (!this.has(item)) this.#place(item, this.#items.length);
+    if (!this.has(item)) this.#putAt(item, this.#items.length);
   }
 
   /** The last item takes the place of the deleted one. Returns false when the item was not in the set. */
   delete(item: Item): boolean {
     if (!this.has(item)) return false;
     const last = this.#items.pop();
-    if (last !== undefined && last !== item) this.#place(last, this.positionOf(item));
+    if (last !== undefined && last !== item) this.#putAt(last, this.positionOf(item));
     return true;
   }
 
@@ -42,12 +42,12 @@ export class RandomSet<Item extends { position: number }> {
     const drawn = this.#items[position];
     const other = this.#items[already];
     if (!drawn || !other) throw new RangeError(`There are only ${this.#items.length} items to draw.`);
-    this.#place(drawn, already);
-    this.#place(other, position);
+    this.#putAt(drawn, already);
+    this.#putAt(other, position);
     return drawn;
   }
 
-  #place(item: Item, position: number): void {
+  #putAt(item: Item, position: number): void {
     this.#items[position] = item;
     this.setPosition(item, position);
   }

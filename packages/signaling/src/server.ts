@@ -3,24 +3,24 @@ import { UnknownProxyDetector } from "./admission/client-address.ts";
 import { tokenVerifier } from "./admission/tokens.ts";
 import type { ConnectBackplane } from "./cluster/backplane.ts";
 import { Cluster } from "./cluster/cluster.ts";
-import type { ClusterRooms } from "./cluster/own-swarms.ts";
+import type { ClusterSwarms } from "./cluster/own-swarms.ts";
 import { RedisBackplane } from "./cluster/redis.ts";
 import { ClusterRunner } from "./cluster/runner.ts";
-import { rivuletNews, SharedRooms, webTorrentRoom } from "./cluster/shared-swarms.ts";
+import { rivuletNews, SharedSwarms, webTorrentSwarm } from "./cluster/shared-swarms.ts";
 import { type SignalingOptions, signalingOptions } from "./config/assemble.ts";
 import { SignalingService } from "./connections.ts";
-import { Links } from "./http/client-sockets.ts";
+import { ClientSockets } from "./http/client-sockets.ts";
 import { SignalingListener } from "./http/listener.ts";
 import { type ManifestEndpoint, NO_MANIFESTS, pathsOf, Routes } from "./http/routes.ts";
 import { WebSockets } from "./http/websocket-server.ts";
 import { ManifestService } from "./manifests/service.ts";
-import { Counts, type Figures } from "./monitoring/counts.ts";
+import { Counts, type ServerStats } from "./monitoring/counts.ts";
 import type { Condition } from "./monitoring/health.ts";
 import type { Logger } from "./monitoring/logger.ts";
 import { Metrics } from "./monitoring/metrics.ts";
 import { type SignalingStats, summaryOf } from "./monitoring/stats.ts";
 import type { Outgoing } from "./outgoing.ts";
-import { type ClusterLink, NO_CLUSTER, nodeRuntime, type Runtime } from "./ports.ts";
+import { type ClusterPort, NO_CLUSTER, nodeRuntime, type Runtime } from "./ports.ts";
 import { Directory } from "./rivulet/directory.ts";
 import { RivuletHandler } from "./rivulet/handler.ts";
 import { checkIceOptions, IceServerIssuer } from "./rivulet/ice-servers.ts";
@@ -133,13 +133,13 @@ interface ServerSetup {
 async function createParts({ options, runtime, manifests, connect }: ServerSetup) {
   const { logger, now, epochNow, processId } = runtime;
   const counts = new Counts();
-  const links = new Links(counts, logger);
+  const clients = new ClientSockets(counts, logger);
   const admission = new Admission(options);
   const cluster =
     connect &&
     new Cluster(
       { id: processId, prefix: options.redisPrefix },
-      guarded(() => sharedRooms, logger),
+      guarded(() => sharedSwarms, logger),
     );
   const stun =
     options.stunPort === undefined
@@ -150,7 +150,7 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
   const parts = { options, runtime, counts, cluster: cluster ?? NO_CLUSTER };
   const rivulet = createRivulet(parts, ownStun);
   const webTorrent = createWebTorrent(parts);
-  const sharedRooms = new SharedRooms({
+  const sharedSwarms = new SharedSwarms({
     directory: rivulet.directory,
     introductions: rivulet.introductions,
     handler: rivulet.handler,
@@ -166,20 +166,20 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
     epochNow,
     onKeysUnreachable: (error) => logger.warn({ error }, "The keys of tokens cannot be had."),
   });
-  const figures = (): Figures => ({
+  const readStats = (): ServerStats => ({
     counts,
     connections: { rivulet: service.countOf("rivulet"), webtorrent: service.countOf("webtorrent") },
     maxConnections: options.maxConnections,
     peers: rivulet.sessions.peers + webTorrent.identities.size,
-    rooms: { rivulet: rivulet.directory.rooms, webtorrent: webTorrent.swarms.size },
+    swarms: { rivulet: rivulet.directory.swarms, webtorrent: webTorrent.swarms.size },
     members: { rivulet: rivulet.directory.members, webtorrent: webTorrent.swarms.members },
     draining: listener.phase === "draining",
     stunAddresses: stun?.addresses.length,
-    manifests: manifests.figures(),
-    cluster: cluster && clusterFigures(cluster),
+    manifests: manifests.stats(),
+    cluster: cluster && clusterStats(cluster),
   });
   const startedAt = now();
-  const stats = () => summaryOf(figures(), now() - startedAt);
+  const stats = () => summaryOf(readStats(), now() - startedAt);
   const condition = (): Condition => ({
     phase: listener.phase,
     connections: admission.connections,
@@ -198,7 +198,7 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
     options,
     runtime,
     service,
-    links,
+    clients,
     admission,
     proxyDetector,
     hostOf: hosts && (({ socket, headers }) => hosts.of(socket.remoteAddress, headers)),
@@ -210,13 +210,21 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
   const routes = new Routes({
     options,
     condition,
-    figures: stats,
+    stats,
     paths,
-    metrics: new Metrics(figures),
+    metrics: new Metrics(readStats),
     manifests,
     addressOf: ({ socket, headers }) => admission.arrivalOf(socket.remoteAddress, headers).address,
   });
-  const listener = new SignalingListener({ options, runtime, service, admission, webSockets, routes, links });
+  const listener = new SignalingListener({
+    options,
+    runtime,
+    service,
+    admission,
+    webSockets,
+    routes,
+    clients,
+  });
   const runner =
     connect &&
     cluster &&
@@ -224,8 +232,8 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
       cluster,
       connect,
       now,
-      deliver: (outgoing) => links.deliver(outgoing),
-      onLink: (error) => {
+      deliver: (outgoing) => clients.deliver(outgoing),
+      onBackplane: (error) => {
         if (error)
           logger.warn({ error }, "The other processes are out of reach; swarms go on with those here.");
         else logger.info({}, "The other processes are within reach.");
@@ -235,10 +243,10 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
 }
 
 /**
- * The rooms for a cluster that is created before them, as they need it too. An exception over a message of another
+ * The swarms for a cluster that is created before them, as they need it too. An exception over a message of another
  * process is logged, and harms nobody here.
  */
-function guarded(rooms: () => ClusterRooms, logger: Logger): ClusterRooms {
+function guarded(swarms: () => ClusterSwarms, logger: Logger): ClusterSwarms {
   const attempt = (decide: () => Outgoing[]): Outgoing[] => {
     try {
       return decide();
@@ -248,15 +256,15 @@ function guarded(rooms: () => ClusterRooms, logger: Logger): ClusterRooms {
     }
   };
   return {
-    entries: (room, now) => rooms().entries(room, now),
-    put: (member) => attempt(() => rooms().put(member)),
-    gone: (home, room, peer) => rooms().gone(home, room, peer),
-    lost: (home) => rooms().lost(home),
-    carried: (home, payload, now) => attempt(() => rooms().carried(home, payload, now)),
+    entries: (swarm, now) => swarms().entries(swarm, now),
+    put: (member) => attempt(() => swarms().put(member)),
+    gone: (home, swarm, peer) => swarms().gone(home, swarm, peer),
+    lost: (home) => swarms().lost(home),
+    carried: (home, payload, now) => attempt(() => swarms().carried(home, payload, now)),
   };
 }
 
-function clusterFigures(cluster: Cluster): NonNullable<Figures["cluster"]> {
+function clusterStats(cluster: Cluster): NonNullable<ServerStats["cluster"]> {
   const { isUp, processes, received, published } = cluster.stats();
   return { processes: processes + 1, up: isUp, messagesIn: received, messagesOut: published };
 }
@@ -265,7 +273,7 @@ interface ProtocolParts {
   readonly options: SignalingOptions;
   readonly runtime: Runtime;
   readonly counts: Counts;
-  readonly cluster: ClusterLink;
+  readonly cluster: ClusterPort;
 }
 
 /** Rivulet's own protocol, with everything that it stores. */
@@ -286,7 +294,7 @@ export function createRivulet(
 /** The WebTorrent tracker protocol, with everything that it stores. */
 export function createWebTorrent({ options, runtime, counts, cluster }: ProtocolParts) {
   const identities = new Identities();
-  const swarms = new Swarms(options, swarmNews(cluster, webTorrentRoom));
+  const swarms = new Swarms(options, swarmNews(cluster, webTorrentSwarm));
   const offers = new OfferCarrier({ identities, swarms, cluster, counts });
   const { random } = runtime;
   const handler = new WebTorrentHandler({ options, identities, swarms, offers, counts, random });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ALL, ClusterStage, OTHER, ROOM, ROOM_CHANNEL } from "../../support/signaling/cluster-stage.ts";
+import { ALL, ClusterStage, OTHER, SWARM, SWARM_CHANNEL } from "../../support/signaling/cluster-stage.ts";
 
 const TO_OTHER = `t:process:${OTHER}`;
 
 test("a peer that two processes had is asked for once more when the one that counted loses it", () => {
   const [first, second] = ["1".repeat(16), "2".repeat(16)];
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.receive(
     { type: "news", base: 0, version: 1, puts: [{ peer: "bob", entry: {}, isNews: true }], gone: [] },
     first,
@@ -18,35 +18,35 @@ test("a peer that two processes had is asked for once more when the one that cou
   );
   stage.flush();
   stage.receive({ type: "news", base: 1, version: 2, puts: [], gone: ["bob"] }, second);
-  assert.deepEqual(stage.flush(), [[`t:process:${first}`, { type: "again", members: [[ROOM, "bob"]] }]]);
-  stage.receive({ type: "again", members: [[ROOM, "ann"]] });
+  assert.deepEqual(stage.flush(), [[`t:process:${first}`, { type: "again", members: [[SWARM, "bob"]] }]]);
+  stage.receive({ type: "again", members: [[SWARM, "ann"]] });
   const [said] = stage.flush();
   assert.deepEqual(said?.[1].type === "news" && said[1].puts, [{ peer: "ann", entry: {}, isNews: false }]);
 });
 
 test("a process compares its copies with a process that is new or was disconnected, and reports differences", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.flush();
   stage.receive({ type: "beat", epoch: 1 });
-  const check = [TO_OTHER, { type: "check", rooms: [[ROOM, 0]] }];
+  const check = [TO_OTHER, { type: "check", rooms: [[SWARM, 0]] }];
   assert.deepEqual(stage.published(), [check]);
   stage.receive({ type: "beat", epoch: 1 });
   assert.deepEqual(stage.published(), []);
   stage.receive({ type: "beat", epoch: 2 });
   assert.deepEqual(stage.published(), [check]);
-  stage.receive({ type: "check", rooms: [[ROOM, 1]] });
+  stage.receive({ type: "check", rooms: [[SWARM, 1]] });
   assert.deepEqual(stage.published(), []);
-  stage.receive({ type: "check", rooms: [[ROOM, 0]] });
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "versions", at: 1, rooms: [[ROOM, 1]] }]]);
-  stage.receive({ type: "versions", at: 7, rooms: [[ROOM, 7]] });
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [ROOM] }]]);
+  stage.receive({ type: "check", rooms: [[SWARM, 0]] });
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "versions", at: 1, rooms: [[SWARM, 1]] }]]);
+  stage.receive({ type: "versions", at: 7, rooms: [[SWARM, 7]] });
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [SWARM] }]]);
 });
 
-test("every room is compared within 30 beats, and asked about again until it is known", () => {
+test("every swarm is compared within 30 beats, and asked about again until it is known", () => {
   const stage = new ClusterStage();
-  const rooms = Array.from({ length: 70 }, (_, i) => `w:${i.toString(16).padStart(40, "0")}`);
-  for (const room of rooms) stage.rooms.join(room, "1");
+  const swarms = Array.from({ length: 70 }, (_, i) => `w:${i.toString(16).padStart(40, "0")}`);
+  for (const swarm of swarms) stage.swarms.join(swarm, "1");
   stage.connectOther();
   stage.published();
   const compared = new Set<string>();
@@ -57,21 +57,21 @@ test("every room is compared within 30 beats, and asked about again until it is 
       .published()
       .flatMap(([, message]) => (message.type === "check" ? message.rooms : []));
     assert.ok(checks.length <= 3);
-    for (const [room] of checks) compared.add(room);
+    for (const [swarm] of checks) compared.add(swarm);
   }
-  assert.deepEqual([...compared].sort(), rooms);
+  assert.deepEqual([...compared].sort(), swarms);
 });
 
 test("without a backplane nothing is published, and changes wait", () => {
   const stage = new ClusterStage();
-  stage.cluster.linkDown();
-  stage.rooms.join(ROOM, "ann");
+  stage.cluster.backplaneDown();
+  stage.swarms.join(SWARM, "ann");
   stage.cluster.tick();
   assert.deepEqual([stage.cluster.hasNews, stage.flush()], [false, []]);
-  stage.cluster.linkUp();
+  stage.cluster.backplaneUp();
   assert.deepEqual(stage.published(), [[ALL, { type: "beat", epoch: 2 }]]);
   assert.deepEqual(
     stage.flush().map(([channel]) => channel),
-    [ROOM_CHANNEL],
+    [SWARM_CHANNEL],
   );
 });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Random, seededRandom } from "@rivulet/sdk/protocol";
 import { SimBus, type SimProcess } from "../../support/signaling/sim-bus.ts";
 
-const ROOMS = ["a", "b", "c"].map((letter) => `r:${letter.repeat(64)}`);
+const SWARMS = ["a", "b", "c"].map((letter) => `r:${letter.repeat(64)}`);
 const PEERS = Array.from({ length: 12 }, (_, i) => i.toString(16).padStart(32, "0"));
 /** Longer than a round in which all is compared, and than a dead process's silence. */
 const QUIET_MS = 45_000;
@@ -28,8 +28,8 @@ class Story {
     const process = this.#pick(this.#processes);
     const what = this.#random.next();
     if (what < 0.55) this.#join(peer, process);
-    else if (what < 0.75) this.#place.get(peer)?.rooms.leave(this.#pick(ROOMS), peer);
-    else if (what < 0.85) this.#place.get(peer)?.rooms.disconnect(peer);
+    else if (what < 0.75) this.#place.get(peer)?.swarms.leave(this.#pick(SWARMS), peer);
+    else if (what < 0.85) this.#place.get(peer)?.swarms.disconnect(peer);
     else if (what < 0.9) this.bus.cut(process);
     else if (what < 0.98) this.bus.link(process);
     else this.#restart(process);
@@ -41,21 +41,21 @@ class Story {
     this.bus.weather = { loss: 0, disorder: 0 };
     for (const process of this.#processes) {
       this.bus.link(process);
-      for (const peer of PEERS) if (this.#place.get(peer) !== process) process.rooms.disconnect(peer);
+      for (const peer of PEERS) if (this.#place.get(peer) !== process) process.swarms.disconnect(peer);
     }
     this.bus.run(QUIET_MS);
   }
 
   assertAgreed(): void {
-    for (const room of ROOMS) {
-      for (const process of this.#processes.filter(({ rooms }) => rooms.here.has(room))) {
-        const expected = this.#processes.flatMap(({ id, rooms }) =>
-          rooms.entries(room).map(({ peer, entry }) => {
+    for (const swarm of SWARMS) {
+      for (const process of this.#processes.filter(({ swarms }) => swarms.here.has(swarm))) {
+        const expected = this.#processes.flatMap(({ id, swarms }) =>
+          swarms.entries(swarm).map(({ peer, entry }) => {
             const home = id === process.id ? undefined : id;
             return [peer, { home, entry }] as const;
           }),
         );
-        assert.deepEqual(process.rooms.view(room), new Map(expected));
+        assert.deepEqual(process.swarms.view(swarm), new Map(expected));
       }
     }
   }
@@ -64,7 +64,7 @@ class Story {
     // Most of them stay where they are; who moves is not seen to leave.
     const place = this.#random.next() < 0.8 ? (this.#place.get(peer) ?? process) : process;
     this.#place.set(peer, place);
-    place.rooms.join(this.#pick(ROOMS), peer, { change: this.#changes++ });
+    place.swarms.join(this.#pick(SWARMS), peer, { change: this.#changes++ });
   }
 
   #restart(process: SimProcess): void {

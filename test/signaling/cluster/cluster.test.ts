@@ -1,53 +1,60 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "#signaling/cluster/cluster.ts";
-import { ALL, ClusterStage, OTHER, ROOM, ROOM_CHANNEL, SELF } from "../../support/signaling/cluster-stage.ts";
-import { SimRooms } from "../../support/signaling/sim-swarms.ts";
+import {
+  ALL,
+  ClusterStage,
+  OTHER,
+  SELF,
+  SWARM,
+  SWARM_CHANNEL,
+} from "../../support/signaling/cluster-stage.ts";
+import { SimSwarms } from "../../support/signaling/sim-swarms.ts";
 
 const TO_OTHER = `t:process:${OTHER}`;
 
-test("a process subscribes to the common channel and its own from the start, and to a room's while it has a member of it", () => {
-  const rooms = new SimRooms();
-  const cluster = new Cluster({ id: SELF, prefix: "t" }, rooms);
-  rooms.attach(cluster);
-  rooms.join(ROOM, "ann");
-  rooms.join(ROOM, "bob");
-  rooms.leave(ROOM, "ann");
-  rooms.leave(ROOM, "bob");
+test("a process subscribes to the common channel and its own from the start, and to a swarm's while it has a member of it", () => {
+  const swarms = new SimSwarms();
+  const cluster = new Cluster({ id: SELF, prefix: "t" }, swarms);
+  swarms.attach(cluster);
+  swarms.join(SWARM, "ann");
+  swarms.join(SWARM, "bob");
+  swarms.leave(SWARM, "ann");
+  swarms.leave(SWARM, "bob");
   assert.deepEqual(cluster.take(), [
     { type: "subscribe", channel: ALL },
     { type: "subscribe", channel: `t:process:${SELF}` },
-    { type: "subscribe", channel: ROOM_CHANNEL },
-    { type: "unsubscribe", channel: ROOM_CHANNEL },
+    { type: "subscribe", channel: SWARM_CHANNEL },
+    { type: "unsubscribe", channel: SWARM_CHANNEL },
   ]);
 });
 
 test("all changes before a flush share one message, with the latest of each peer", () => {
   const stage = new ClusterStage();
-  for (const complete of [false, true]) stage.rooms.join(ROOM, "ann", { complete });
-  stage.rooms.join(ROOM, "bob");
-  stage.rooms.leave(ROOM, "bob");
+  for (const complete of [false, true]) stage.swarms.join(SWARM, "ann", { complete });
+  stage.swarms.join(SWARM, "bob");
+  stage.swarms.leave(SWARM, "bob");
   const puts = [{ peer: "ann", entry: { complete: true }, isNews: true }];
-  assert.deepEqual(stage.flush(), [[ROOM_CHANNEL, { type: "news", base: 0, version: 1, puts, gone: [] }]]);
+  assert.deepEqual(stage.flush(), [[SWARM_CHANNEL, { type: "news", base: 0, version: 1, puts, gone: [] }]]);
   assert.equal(stage.cluster.hasNews, false);
 });
 
-test("a room asks who is there when its subscription has begun, and is answered with a snapshot", () => {
+test("a swarm asks who is there when its subscription has begun, and is answered with a snapshot", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann", { complete: true });
+  stage.swarms.join(SWARM, "ann", { complete: true });
   stage.flush();
-  stage.cluster.subscribed(ROOM_CHANNEL);
-  assert.deepEqual(stage.published(), [[ROOM_CHANNEL, { type: "who" }]]);
+  stage.cluster.subscribed(SWARM_CHANNEL);
+  assert.deepEqual(stage.published(), [[SWARM_CHANNEL, { type: "who" }]]);
   stage.receive({ type: "who" });
   const puts = [{ peer: "ann", entry: { complete: true }, isNews: false }];
   assert.deepEqual(stage.flush(), [
-    [ROOM_CHANNEL, { type: "snapshot", version: 1, part: 0, parts: 1, puts }],
+    [SWARM_CHANNEL, { type: "snapshot", version: 1, part: 0, parts: 1, puts }],
   ]);
 });
 
 test("a snapshot of 10,000 members comes in messages of 200, once between two beats however many ask", () => {
   const stage = new ClusterStage();
-  for (let i = 0; i < 10_000; i++) stage.rooms.join(ROOM, `${i}`);
+  for (let i = 0; i < 10_000; i++) stage.swarms.join(SWARM, `${i}`);
   assert.equal(stage.flush().length, 50);
   for (let i = 0; i < 3; i++) stage.receive({ type: "who" });
   const parts = stage.flush().map(([, message]) => message);
@@ -63,7 +70,7 @@ test("a snapshot of 10,000 members comes in messages of 200, once between two be
 
 test("members of other processes come and go with their news; a gap is asked about at once", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.connectOther();
   stage.receiveNews(0, 1, ["bob", "eve"]);
   stage.receiveNews(1, 2, [], ["eve"]);
@@ -71,13 +78,13 @@ test("members of other processes come and go with their news; a gap is asked abo
   stage.published();
   stage.receiveNews(3, 4, ["zoe"]);
   stage.receiveNews(4, 5, ["kim"]);
-  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [ROOM] }]]);
+  assert.deepEqual(stage.published(), [[TO_OTHER, { type: "ask", rooms: [SWARM] }]]);
   assert.deepEqual(stage.members(), ["ann", "bob"]);
 });
 
 test("a process that is silent for four beats is dead, and its members are gone", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.connectOther();
   stage.receiveNews(0, 1, ["bob"]);
   for (let beat = 1; beat <= 3; beat++) stage.cluster.tick();
@@ -89,7 +96,7 @@ test("a process that is silent for four beats is dead, and its members are gone"
 
 test("a process that says goodbye is gone at once", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.receiveNews(0, 1, ["bob"]);
   stage.receive({ type: "goodbye" });
   assert.deepEqual([stage.members(), stage.cluster.stats().processes], [["ann"], 0]);
@@ -98,42 +105,42 @@ test("a process that says goodbye is gone at once", () => {
 test("an introduction comes after the news of those whom it is about", () => {
   const stage = new ClusterStage();
   stage.connectOther();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   assert.equal(stage.cluster.carry(OTHER, { to: "bob" }), true);
   assert.deepEqual(
     stage.published().map(([channel, { type }]) => [channel, type]),
     [
-      [ROOM_CHANNEL, "news"],
+      [SWARM_CHANNEL, "news"],
       [TO_OTHER, "carry"],
     ],
   );
   stage.receive({ type: "carry", payload: { to: "ann" } });
-  assert.deepEqual(stage.rooms.carriedHere, [{ to: "ann" }]);
+  assert.deepEqual(stage.swarms.carriedHere, [{ to: "ann" }]);
 });
 
 test("nothing is carried that no process would read, nor without a bus", () => {
   const stage = new ClusterStage();
   stage.connectOther();
   assert.equal(stage.cluster.carry(OTHER, { text: "x".repeat(400_000) }), false);
-  stage.cluster.linkDown();
+  stage.cluster.backplaneDown();
   assert.equal(stage.cluster.carry(OTHER, {}), false);
   assert.deepEqual(stage.published(), []);
 });
 
 test("a peer that joins elsewhere loses its connection here; one that is merely listed there does not", () => {
   const stage = new ClusterStage();
-  for (const peer of ["ann", "bob", "eve"]) stage.rooms.join(ROOM, peer);
+  for (const peer of ["ann", "bob", "eve"]) stage.swarms.join(SWARM, peer);
   const puts = [{ peer: "eve", entry: {}, isNews: false }];
   stage.receive({ type: "snapshot", version: 1, part: 0, parts: 1, puts });
   stage.receiveNews(1, 2, ["bob"]);
-  assert.deepEqual(stage.rooms.replaced, ["bob"]);
-  assert.equal(stage.rooms.view(ROOM).get("bob")?.home, OTHER);
-  assert.equal(stage.rooms.view(ROOM).get("eve")?.home, undefined);
+  assert.deepEqual(stage.swarms.replaced, ["bob"]);
+  assert.equal(stage.swarms.view(SWARM).get("bob")?.home, OTHER);
+  assert.equal(stage.swarms.view(SWARM).get("eve")?.home, undefined);
 });
 
 test("its own echo, other versions, junk, and processes beyond 64 change nothing", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.receive({ type: "goodbye" }, SELF);
   for (const text of [
     "",
@@ -142,7 +149,7 @@ test("its own echo, other versions, junk, and processes beyond 64 change nothing
     "[]",
     "\u0000",
   ]) {
-    for (const channel of [ALL, ROOM_CHANNEL, "t:process:x", "elsewhere"])
+    for (const channel of [ALL, SWARM_CHANNEL, "t:process:x", "elsewhere"])
       stage.cluster.receive(channel, text, 0);
   }
   for (let i = 0; i < 100; i++) stage.receive({ type: "beat", epoch: 1 }, i.toString(16).padStart(16, "0"));
@@ -153,10 +160,10 @@ test("its own echo, other versions, junk, and processes beyond 64 change nothing
 
 test("a process that has said goodbye sends and receives nothing more", () => {
   const stage = new ClusterStage();
-  stage.rooms.join(ROOM, "ann");
+  stage.swarms.join(SWARM, "ann");
   stage.cluster.goodbye();
   assert.deepEqual(stage.published(), [[ALL, { type: "goodbye" }]]);
-  stage.cluster.linkUp();
+  stage.cluster.backplaneUp();
   stage.cluster.tick();
   stage.receiveNews(0, 1, ["bob"]);
   assert.deepEqual([stage.flush(), stage.members()], [[], ["ann"]]);

@@ -12,22 +12,22 @@ import {
 } from "#signaling/cluster/messages.ts";
 
 const sender = "0123456789abcdef";
-const room = `w:${"a".repeat(40)}`;
+const swarm = `w:${"a".repeat(40)}`;
 const puts = [{ peer: "ann", entry: { complete: true }, isNews: true }];
 
 const MESSAGES: readonly (readonly [Scope, ClusterMessage])[] = [
   ["all", { type: "beat", epoch: 3 }],
   ["all", { type: "goodbye" }],
-  ["room", { type: "who" }],
-  ["room", { type: "news", base: 0, version: 4, puts, gone: ["bob"] }],
+  ["swarm", { type: "who" }],
+  ["swarm", { type: "news", base: 0, version: 4, puts, gone: ["bob"] }],
   [
-    "room",
+    "swarm",
     { type: "snapshot", version: 4, part: 1, parts: 2, puts: [{ peer: "a", entry: 1, isNews: false }] },
   ],
-  ["process", { type: "check", rooms: [[room, 0]] }],
+  ["process", { type: "check", rooms: [[swarm, 0]] }],
   ["process", { type: "versions", at: 9, rooms: [[`r:${"b".repeat(64)}`, 7]] }],
-  ["process", { type: "ask", rooms: [room] }],
-  ["process", { type: "again", members: [[room, "ann"]] }],
+  ["process", { type: "ask", rooms: [swarm] }],
+  ["process", { type: "again", members: [[swarm, "ann"]] }],
   ["process", { type: "carry", payload: { to: "ann", signal: { sdp: "é" } } }],
 ];
 
@@ -36,7 +36,7 @@ for (const [scope, message] of MESSAGES) {
     const text = encodeClusterMessage(sender, message);
     assert.ok(text.startsWith(messageStart(sender)));
     assert.deepEqual(decodeClusterMessage(text, scope), { sender, message });
-    for (const other of ["all", "room", "process"] as const) {
+    for (const other of ["all", "swarm", "process"] as const) {
       if (other !== scope) assert.equal(decodeClusterMessage(text, other), undefined);
     }
   });
@@ -51,27 +51,27 @@ const WRONG: Readonly<Record<string, readonly [Scope, string]>> = {
   "an epoch that is no whole number": ["all", `${messageStart(sender)}"type":"beat","epoch":1.5}`],
   "an unknown type": ["all", `${messageStart(sender)}"type":"shout","epoch":1}`],
   "news that lead backwards": [
-    "room",
+    "swarm",
     `${messageStart(sender)}"type":"news","base":4,"version":4,"puts":[],"gone":[]}`,
   ],
   "a part beyond the last": [
-    "room",
+    "swarm",
     `${messageStart(sender)}"type":"snapshot","version":1,"part":2,"parts":2,"puts":[]}`,
   ],
   "a snapshot without end": [
-    "room",
+    "swarm",
     `${messageStart(sender)}"type":"snapshot","version":1,"part":0,"parts":1001,"puts":[]}`,
   ],
   "a member without a name": [
-    "room",
+    "swarm",
     `${messageStart(sender)}"type":"news","base":0,"version":1,"puts":[["",{},1]],"gone":[]}`,
   ],
   "a member that is no list": [
-    "room",
+    "swarm",
     `${messageStart(sender)}"type":"news","base":0,"version":1,"puts":[{}],"gone":[]}`,
   ],
-  "a room of another kind": ["process", `${messageStart(sender)}"type":"ask","rooms":["r:abc"]}`],
-  "a version below nothing": ["process", `${messageStart(sender)}"type":"check","rooms":[["${room}",-1]]}`],
+  "a swarm of another kind": ["process", `${messageStart(sender)}"type":"ask","rooms":["r:abc"]}`],
+  "a version below nothing": ["process", `${messageStart(sender)}"type":"check","rooms":[["${swarm}",-1]]}`],
 };
 
 for (const [what, [scope, text]] of Object.entries(WRONG)) {
@@ -81,7 +81,7 @@ for (const [what, [scope, text]] of Object.entries(WRONG)) {
 test("a list that is too long, and a message that is too long, are not read", () => {
   const many = Array.from({ length: MAX_CHANGES + 1 }, (_, i) => ({ peer: `${i}`, entry: 0, isNews: true }));
   const news = encodeClusterMessage(sender, { type: "news", base: 0, version: 1, puts: many, gone: [] });
-  assert.equal(decodeClusterMessage(news, "room"), undefined);
+  assert.equal(decodeClusterMessage(news, "swarm"), undefined);
   const payload = "x".repeat(MAX_CLUSTER_MESSAGE_LENGTH);
   assert.equal(
     decodeClusterMessage(encodeClusterMessage(sender, { type: "carry", payload }), "process"),

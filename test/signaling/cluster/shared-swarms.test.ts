@@ -65,7 +65,7 @@ test("an introduction goes from one server to the other and back, with its text 
 
 test("an introduction to a member that has left at the other process is answered with an error that names the attempt", async (t) => {
   const hub = new MemoryHub();
-  // The news of rooms is slow to come to the first server.
+  // The news of swarms is slow to come to the first server.
   const late: (() => void)[] = [];
   let isSlow = false;
   const a = await runningServer(t, {}, {}, (events) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
-import { Counts, type Figures } from "#signaling/monitoring/counts.ts";
+import { Counts, type ServerStats } from "#signaling/monitoring/counts.ts";
 import { Metrics } from "#signaling/monitoring/metrics.ts";
 import { figures } from "../../support/signaling/figures.ts";
 import { contentNo, dialNo, identity } from "../../support/signaling/identities.ts";
@@ -98,7 +98,7 @@ test("a server is noticed that is nearly full, and one that does not answer", as
 });
 
 /** The same for what no client can bring about: `pass` changes the counts each minute. */
-async function counted(pass: (counts: Counts) => void, known: Partial<Figures> = {}): Promise<string[]> {
+async function counted(pass: (counts: Counts) => void, known: Partial<ServerStats> = {}): Promise<string[]> {
   const counts = new Counts();
   const metrics = new Metrics(() => figures({ counts, ...known }));
   const minutes: string[] = [];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mock, test } from "node:test";
-import { Link, type LinkSocket } from "#signaling/http/client-socket.ts";
+import { ClientSocket, type WsSocket } from "#signaling/http/client-socket.ts";
 import type { RawSocket } from "#signaling/http/frames.ts";
 import { type ConnectionId, wireText } from "#signaling/outgoing.ts";
 
@@ -8,7 +8,7 @@ const LIMITS = { maxBufferedBytes: 100, closeTimeoutMs: 1000 };
 const text = (length: number) => wireText("x".repeat(length));
 
 /** A socket that notes what is done to it, and buffers everything. */
-class NotedSocket implements LinkSocket, RawSocket {
+class NotedSocket implements WsSocket, RawSocket {
   readyState = 1;
   bufferedAmount = 0;
   readonly done: string[] = [];
@@ -47,7 +47,7 @@ class NotedSocket implements LinkSocket, RawSocket {
 }
 
 const linkOf = (socket: NotedSocket, options = LIMITS) =>
-  new Link({
+  new ClientSocket({
     connection: 1 as ConnectionId,
     address: "192.0.2.1",
     socket,

@@ -44,7 +44,7 @@ test("only GET is answered, only at the service's paths", async (t) => {
   );
   const call = { method: "GET", query: "", headers: {}, address: "" };
   for (const path of ["/", "/manifests", "/manifest/", "/healthz"])
-    assert.equal(service.answer({ ...call, path }), undefined, path);
+    assert.equal(service.respond({ ...call, path }), undefined, path);
 });
 
 test("a resource over its limit is not listed, and not read to its end, whether its size was said or not", async (t) => {

@@ -25,16 +25,16 @@ function directory({ maxMembersPerRoom = 100 } = {}) {
   return { inner, listed };
 }
 
-test("members that are connected to other processes are listed, and keep no room open", () => {
+test("members that are connected to other processes are listed, and keep no swarm open", () => {
   const { inner, listed } = directory();
   const entry = (n: number) => ({ peer: peer(n), group: "", complete: false, ageMs: 0 });
   const put = (n: number) => inner.putElsewhere("other", contentNo(0), { entry: entry(n), now: 0 });
   put(2);
-  assert.equal(inner.rooms, 0);
+  assert.equal(inner.swarms, 0);
   listed(1);
   put(2);
   assert.deepEqual(listed(1).peers, [{ peer: peer(2), complete: false }]);
-  assert.deepEqual([inner.rooms, inner.members, inner.peers], [1, 1, 1]);
+  assert.deepEqual([inner.swarms, inner.members, inner.peers], [1, 1, 1]);
   inner.leave(peer(2), contentNo(0));
   assert.equal(listed(1).peers.length, 1, "who is elsewhere left through here");
   inner.goneElsewhere("another", contentNo(0), peer(2));
@@ -46,10 +46,10 @@ test("members that are connected to other processes are listed, and keep no room
   assert.equal(listed(1).members, 1);
   put(4);
   inner.leave(peer(1), contentNo(0));
-  assert.deepEqual([inner.rooms, inner.members], [0, 0]);
+  assert.deepEqual([inner.swarms, inner.members], [0, 0]);
 });
 
-test("malformed members from another process are ignored, and so are those that would overfill a room", () => {
+test("malformed members from another process are ignored, and so are those that would overfill a swarm", () => {
   const { inner, listed } = directory({ maxMembersPerRoom: 2 });
   listed(1);
   const good = { peer: peer(2), group: "g", complete: false, ageMs: 5 };

@@ -5,7 +5,7 @@ import { Directory, type DirectoryLimits } from "#signaling/rivulet/directory.ts
 import { randomPeers } from "#signaling/rivulet/peer-selection.ts";
 import { contentNo, identity } from "../../support/signaling/identities.ts";
 
-const ROOMY: DirectoryLimits = {
+const SWARMY: DirectoryLimits = {
   maxRooms: 100,
   maxRoomsPerAddress: 100,
   maxMembersPerRoom: 1000,
@@ -17,7 +17,7 @@ const peer = (n: number) => identity(n).peer;
 const addressOf = (n: number) => `192.0.2.${Math.floor(n / 10)}`;
 
 function directory(limits: Partial<DirectoryLimits> = {}, seed = 1) {
-  const inner = new Directory({ ...ROOMY, ...limits }, randomPeers(seededRandom(seed)));
+  const inner = new Directory({ ...SWARMY, ...limits }, randomPeers(seededRandom(seed)));
   const announce = (n: number, content = 0, { want = 50, complete = false } = {}) =>
     inner.announce(
       { peer: peer(n), address: addressOf(n), group: "", isSuperPeer: false },
@@ -111,14 +111,14 @@ test("one answer never names a peer twice", () => {
   }
 });
 
-test("a peer that has left is no longer listed, and an empty room is freed", () => {
+test("a peer that has left is no longer listed, and an empty swarm is freed", () => {
   const { inner, listed } = directory();
   listed(1);
   listed(2);
   inner.leave(peer(1), contentNo(0));
   assert.deepEqual(listed(2).peers, []);
   inner.leave(peer(2), contentNo(0));
-  assert.deepEqual([inner.rooms, inner.members, inner.peers], [0, 0, 0]);
+  assert.deepEqual([inner.swarms, inner.members, inner.peers], [0, 0, 0]);
 });
 
 test("leaving a swarm one is not in does nothing", () => {
@@ -126,19 +126,19 @@ test("leaving a swarm one is not in does nothing", () => {
   listed(1);
   inner.leave(peer(2), contentNo(0));
   inner.leave(peer(1), contentNo(5));
-  assert.deepEqual([inner.rooms, inner.members], [1, 1]);
+  assert.deepEqual([inner.swarms, inner.members], [1, 1]);
 });
 
-test("a forgotten peer is removed from every room, and leaves no memory behind", () => {
+test("a forgotten peer is removed from every swarm, and leaves no memory behind", () => {
   const { inner, listed } = directory();
   for (let content = 0; content < 10; content++) listed(1, content);
   listed(2, 3);
   inner.forget(peer(1));
-  assert.deepEqual([inner.rooms, inner.members], [1, 1]);
+  assert.deepEqual([inner.swarms, inner.members], [1, 1]);
   assert.equal(inner.member(peer(1), contentNo(3)), undefined);
 });
 
-test("a full room refuses newcomers, and members may still announce", () => {
+test("a full swarm refuses newcomers, and members may still announce", () => {
   const { code } = directory({ maxMembersPerRoom: 2 });
   assert.equal(code(1), undefined);
   assert.equal(code(2), undefined);
@@ -146,7 +146,7 @@ test("a full room refuses newcomers, and members may still announce", () => {
   assert.equal(code(1, 0, { complete: true }), undefined);
 });
 
-test("a room beyond the server's limit is refused until another becomes empty", () => {
+test("a swarm beyond the server's limit is refused until another becomes empty", () => {
   const { inner, code } = directory({ maxRooms: 2 });
   code(1, 0);
   code(1, 1);
@@ -156,7 +156,7 @@ test("a room beyond the server's limit is refused until another becomes empty", 
   assert.equal(code(1, 2), undefined);
 });
 
-test("a peer beyond its own limit of rooms is refused until it leaves one", () => {
+test("a peer beyond its own limit of swarms is refused until it leaves one", () => {
   const { inner, code } = directory({ maxRoomsPerPeer: 2 });
   code(1, 0);
   code(1, 1);
@@ -166,7 +166,7 @@ test("a peer beyond its own limit of rooms is refused until it leaves one", () =
   assert.equal(code(1, 2), undefined);
 });
 
-test("an address that has opened its share of the rooms joins those of others, and opens one when one of its own is gone", () => {
+test("an address that has opened its share of the swarms joins those of others, and opens one when one of its own is gone", () => {
   const { inner, code } = directory({ maxRoomsPerAddress: 2 });
   code(1, 0);
   code(2, 1);
@@ -184,7 +184,7 @@ test("a refused announce leaves nothing behind", () => {
   const { inner, code } = directory({ maxRooms: 1 });
   code(1, 0);
   code(2, 1);
-  assert.deepEqual([inner.rooms, inner.members], [1, 1]);
+  assert.deepEqual([inner.swarms, inner.members], [1, 1]);
 });
 
 test("a peer that was dialled as often as it said it may be is full until it says otherwise", () => {

@@ -124,5 +124,5 @@ test("a peer that has left or disconnected is introduced to nobody, and takes no
   stage.disconnect(leaver);
   assert.deepEqual(summarize(stage.introduce(sender, bob)), ["1 error: unknown-peer"]);
   stage.disconnect(sender);
-  assert.deepEqual(stage.held, { peers: 0, rooms: 0, members: 0 });
+  assert.deepEqual(stage.held, { peers: 0, swarms: 0, members: 0 });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minute, type Random, seededRandom } from "@rivulet/sdk/protocol";
 import { rankedPeers } from "#signaling/rivulet/peer-selection.ts";
-import { type Member, parseCoverage, Room } from "#signaling/rivulet/swarm.ts";
+import { type Member, parseCoverage, Swarm } from "#signaling/rivulet/swarm.ts";
 import { identity } from "../../support/signaling/identities.ts";
 
 const NOW = 10 * minute;
@@ -23,10 +23,10 @@ const memberOf = (n: number, traits: Partial<Member> = {}): Member => ({
   ...traits,
 });
 
-function roomOf(members: readonly Member[]): Room {
-  const room = new Room("");
-  for (const member of members) room.put(member);
-  return room;
+function swarmOf(members: readonly Member[]): Swarm {
+  const swarm = new Swarm("");
+  for (const member of members) swarm.put(member);
+  return swarm;
 }
 
 const crowd = (count: number, traits: (n: number) => Partial<Member> = () => ({})) =>
@@ -36,7 +36,7 @@ const crowd = (count: number, traits: (n: number) => Partial<Member> = () => ({}
 function told(members: readonly Member[], { want = 4, randomShare = 0, seed = 1 } = {}): readonly Member[] {
   const [member] = members;
   assert.ok(member);
-  return rankedPeers({ random: seededRandom(seed), randomShare })(roomOf(members), {
+  return rankedPeers({ random: seededRandom(seed), randomShare })(swarmOf(members), {
     member,
     want,
     now: NOW,
@@ -128,7 +128,7 @@ test("a small swarm is named as a whole; of a larger one at most sixteen or half
     assert.equal(named(others), Math.min(50, Math.max(16, Math.floor(others / 2))), String(others));
 });
 
-test("the work for one answer does not grow with the room, even where nearly all are full", () => {
+test("the work for one answer does not grow with the swarm, even where nearly all are full", () => {
   let draws = 0;
   const inner = seededRandom(3);
   const random: Random = {
@@ -142,9 +142,9 @@ test("the work for one answer does not grow with the room, even where nearly all
   const drawsIn = (members: readonly Member[]) => {
     const [member] = members;
     assert.ok(member);
-    const room = roomOf(members);
+    const swarm = swarmOf(members);
     draws = 0;
-    choose(room, { member, want: 50, now: NOW });
+    choose(swarm, { member, want: 50, now: NOW });
     return draws;
   };
   const ordinary = drawsIn(crowd(10_000, (n) => ({ group: `${n % 7}` })));

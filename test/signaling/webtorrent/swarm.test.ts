@@ -13,12 +13,12 @@ const swarmOf = (...members: readonly SwarmMember[]) => {
 };
 const memberOf = (number: number, isSeeder = false, peer = number): SwarmMember => ({
   peerId: peerIdNo(peer),
-  place: number % 3 === 2 ? { kind: "elsewhere", home: "other", number } : { kind: "here", number },
+  location: number % 3 === 2 ? { kind: "elsewhere", home: "other", number } : { kind: "here", number },
   isSeeder,
   announcedAt: 0,
   position: 0,
 });
-const numbers = (members: readonly SwarmMember[]) => members.map(({ place }) => place.number);
+const numbers = (members: readonly SwarmMember[]) => members.map(({ location }) => location.number);
 
 test("a member can draw all others, a seeder leechers first", () => {
   const random = seededRandom(1);
@@ -83,7 +83,7 @@ test("whoever comes, goes and changes sides, counts and draws are those of the m
         model.set(number, asker);
         const all = [...model.values()];
         const seeders = all.filter((member) => member.isSeeder).length;
-        const here = all.filter(({ place }) => place.kind === "here");
+        const here = all.filter(({ location }) => location.kind === "here");
         assert.deepEqual(
           [swarm.complete, swarm.incomplete, swarm.size],
           [seeders, all.length - seeders, all.length],
@@ -113,7 +113,7 @@ test("a member elsewhere is found by its process and number, and no other by tha
 test("a peer id leads to the other processes that have members with it, for as long as they are members", () => {
   const at = (home: string, number: number, peer: number): SwarmMember => ({
     ...memberOf(number, false, peer),
-    place: { kind: "elsewhere", home, number },
+    location: { kind: "elsewhere", home, number },
   });
   const members = [at("a", 1, 7), at("a", 2, 7), at("b", 1, 7)];
   const swarm = swarmOf(...members, at("c", 1, 8), memberOf(0, false, 7));

@@ -5,21 +5,21 @@ import {
   decodeClusterMessage,
   encodeClusterMessage,
 } from "#signaling/cluster/messages.ts";
-import { SimRooms } from "./sim-swarms.ts";
+import { SimSwarms } from "./sim-swarms.ts";
 
 export const SELF = "5".repeat(16);
 export const OTHER = "0".repeat(16);
-export const ROOM = `r:${"a".repeat(64)}`;
-export const [ALL, ROOM_CHANNEL] = ["t:all", `t:room:${ROOM}`];
+export const SWARM = `r:${"a".repeat(64)}`;
+export const [ALL, SWARM_CHANNEL] = ["t:all", `t:room:${SWARM}`];
 
 /** One cluster, which gets messages as from other processes. */
 export class ClusterStage {
-  readonly rooms = new SimRooms();
-  readonly cluster = new Cluster({ id: SELF, prefix: "t" }, this.rooms);
+  readonly swarms = new SimSwarms();
+  readonly cluster = new Cluster({ id: SELF, prefix: "t" }, this.swarms);
 
   constructor() {
-    this.rooms.attach(this.cluster);
-    this.cluster.linkUp();
+    this.swarms.attach(this.cluster);
+    this.cluster.backplaneUp();
     this.cluster.take();
   }
 
@@ -38,8 +38,8 @@ export class ClusterStage {
     this.receive({ type: "news", base, version, puts, gone });
   }
 
-  members(room = ROOM): string[] {
-    return [...this.rooms.view(room).keys()].sort();
+  members(swarm = SWARM): string[] {
+    return [...this.swarms.view(swarm).keys()].sort();
   }
 
   flush(): (readonly [channel: string, message: ClusterMessage])[] {
@@ -52,7 +52,7 @@ export class ClusterStage {
     return this.cluster.take().flatMap((effect) => {
       if (effect.type !== "publish") return [];
       const { channel, text } = effect;
-      const scope = channel === ALL ? "all" : channel.startsWith("t:room:") ? "room" : "process";
+      const scope = channel === ALL ? "all" : channel.startsWith("t:room:") ? "swarm" : "process";
       const message = decodeClusterMessage(text, scope)?.message;
       assert.ok(message, `not a message: ${text}`);
       return [[channel, message] as const];
@@ -62,5 +62,5 @@ export class ClusterStage {
 
 function channelOf({ type }: ClusterMessage): string {
   if (type === "beat" || type === "goodbye") return ALL;
-  return type === "who" || type === "news" || type === "snapshot" ? ROOM_CHANNEL : `t:process:${SELF}`;
+  return type === "who" || type === "news" || type === "snapshot" ? SWARM_CHANNEL : `t:process:${SELF}`;
 }

@@ -1,13 +1,13 @@
-import { Counts, type Figures } from "#signaling/monitoring/counts.ts";
+import { Counts, type ServerStats } from "#signaling/monitoring/counts.ts";
 
 /** The stats of an idle server, with a test's overrides. */
-export function figures(known: Partial<Figures> = {}): Figures {
+export function figures(known: Partial<ServerStats> = {}): ServerStats {
   return {
     counts: new Counts(),
     connections: { rivulet: 0, webtorrent: 0 },
     maxConnections: 100,
     peers: 0,
-    rooms: { rivulet: 0, webtorrent: 0 },
+    swarms: { rivulet: 0, webtorrent: 0 },
     members: { rivulet: 0, webtorrent: 0 },
     draining: false,
     stunAddresses: undefined,

@@ -9,7 +9,7 @@ import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
 import type { Clock } from "#signaling/manifests/origin-client.ts";
 import type { Resolve } from "#signaling/manifests/resolve.ts";
-import type { ManifestAnswer } from "#signaling/manifests/response.ts";
+import type { ManifestResponse } from "#signaling/manifests/response.ts";
 import { ManifestService } from "#signaling/manifests/service.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../test-origin.ts";
 
@@ -77,7 +77,7 @@ export interface Stage {
   readonly clock: HandClock;
   readonly warnings: readonly string[];
   /** Requests a manifest of these, each a path of the origin or a whole URL. */
-  ask(names: readonly string[], call?: Call): Promise<ManifestAnswer>;
+  ask(names: readonly string[], call?: Call): Promise<ManifestResponse>;
   /** As `ask`, for what must be a manifest. */
   manifest(...names: string[]): Promise<Manifest>;
   /** As `ask`, for what must fail. */
@@ -118,7 +118,7 @@ export async function stage(
     const { method = "GET", path = "/manifest", page, ifNoneMatch, address = "192.0.2.1" } = call;
     const headers = { origin: page, accept: call.accept, "if-none-match": ifNoneMatch };
     return (
-      service.answer({ method, path, query, headers, address }) ?? assert.fail("No path of the service.")
+      service.respond({ method, path, query, headers, address }) ?? assert.fail("No path of the service.")
     );
   };
   return {
@@ -153,7 +153,7 @@ export function pathsOf({ resources }: Manifest): string[] {
 }
 
 /** Checks a signature independently, as the documentation describes it. */
-export function isSigned(answer: ManifestAnswer, key: string): boolean {
+export function isSigned(answer: ManifestResponse, key: string): boolean {
   const publicKey = createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x: key }, format: "jwk" });
   const signed = Buffer.concat([Buffer.from("rivulet manifest 1\n"), answer.body]);
   const signature = Buffer.from(answer.headers["rivulet-signature"] ?? "", "base64url");

@@ -1,6 +1,6 @@
 import type { Random } from "@rivulet/sdk/protocol";
 import { Cluster } from "#signaling/cluster/cluster.ts";
-import { SimRooms } from "./sim-swarms.ts";
+import { SimSwarms } from "./sim-swarms.ts";
 
 /** What goes wrong on the way, from 0 to 1 each. */
 export interface Weather {
@@ -19,7 +19,7 @@ const FLUSH_MS = 20;
 /** One server process in virtual time. */
 export class SimProcess {
   readonly id: string;
-  readonly rooms = new SimRooms();
+  readonly swarms = new SimSwarms();
   readonly cluster: Cluster;
   readonly channels = new Set<string>();
   isLinked = false;
@@ -31,8 +31,8 @@ export class SimProcess {
   constructor(id: string, beatAt: number) {
     this.id = id;
     this.beatAt = beatAt;
-    this.cluster = new Cluster({ id, prefix: "sim" }, this.rooms);
-    this.rooms.attach(this.cluster);
+    this.cluster = new Cluster({ id, prefix: "sim" }, this.swarms);
+    this.swarms.attach(this.cluster);
   }
 }
 
@@ -67,7 +67,7 @@ export class SimBus {
     this.#later(20, () => {
       if (!this.processes.has(process) || process.isLinked) return;
       process.isLinked = true;
-      process.cluster.linkUp();
+      process.cluster.backplaneUp();
     });
   }
 
@@ -75,7 +75,7 @@ export class SimBus {
   cut(process: SimProcess): void {
     process.isLinked = false;
     this.#later(300, () => {
-      if (!process.isLinked) process.cluster.linkDown();
+      if (!process.isLinked) process.cluster.backplaneDown();
     });
   }
 

@@ -57,7 +57,7 @@ export class Stage {
   /** How much is stored about peers that speak Rivulet's own protocol. */
   get held() {
     const { sessions, directory } = this.rivulet;
-    return { peers: sessions.peers, rooms: directory.rooms, members: directory.members };
+    return { peers: sessions.peers, swarms: directory.swarms, members: directory.members };
   }
 
   /** Connects, and returns what the server sends for it. */

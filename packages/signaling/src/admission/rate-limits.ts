@@ -217,36 +217,36 @@ function limitsOf(options: AllowanceOptions, connections: number): AllowanceLimi
   };
 }
 
-export type RoomBudgetOptions = Pick<SignalingOptions, "maxRooms" | "maxRoomsPerAddress">;
+export type SwarmBudgetOptions = Pick<SignalingOptions, "maxRooms" | "maxRoomsPerAddress">;
 
 /**
  * How many swarms there may be, and how many of them one address may open, so that no address can take them all. A
  * swarm counts for the address that opened it for as long as the swarm exists.
  */
-export class RoomBudget {
-  readonly #limits: RoomBudgetOptions;
+export class SwarmBudget {
+  readonly #limits: SwarmBudgetOptions;
   readonly #byAddress = new Map<string, number>();
-  #rooms = 0;
+  #swarms = 0;
 
-  constructor(limits: RoomBudgetOptions) {
+  constructor(limits: SwarmBudgetOptions) {
     this.#limits = limits;
   }
 
   /** Why this address cannot open one more; undefined when it can. */
   refusal(address: string): string | undefined {
     const { maxRooms, maxRoomsPerAddress } = this.#limits;
-    if (this.#rooms >= maxRooms) return `This server keeps at most ${maxRooms} swarms; try again later.`;
+    if (this.#swarms >= maxRooms) return `This server keeps at most ${maxRooms} swarms; try again later.`;
     if (this.#openedBy(address) < maxRoomsPerAddress) return undefined;
     return `Your address has opened ${maxRoomsPerAddress} of the swarms here, the most that one may; leave one first.`;
   }
 
   opened(address: string): void {
-    this.#rooms += 1;
+    this.#swarms += 1;
     this.#byAddress.set(address, this.#openedBy(address) + 1);
   }
 
   closed(address: string): void {
-    this.#rooms -= 1;
+    this.#swarms -= 1;
     const left = this.#openedBy(address) - 1;
     if (left > 0) this.#byAddress.set(address, left);
     else this.#byAddress.delete(address);
@@ -281,7 +281,7 @@ export class FetchAllowance {
     const bucket = known ?? new TokenBucket(this.#rate);
     if (!bucket.take(now, fetches)) return false;
     if (!known) {
-      this.#makeRoom(now);
+      this.#evict(now);
       this.#buckets.set(address, bucket);
     }
     return true;
@@ -291,7 +291,7 @@ export class FetchAllowance {
    * Forgets addresses whose buckets are full again, and the oldest one when there are still too many. The search for
    * full buckets runs at most once a second, so that a client with very many addresses costs little time.
    */
-  #makeRoom(now: number): void {
+  #evict(now: number): void {
     if (this.#buckets.size < MAX_ADDRESSES) return;
     if (now - this.#sweptAt >= second) {
       this.#sweptAt = now;

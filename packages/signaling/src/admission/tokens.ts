@@ -157,11 +157,11 @@ async function openKeys(
 /** `jose` fetches only URLs, so a file gets this one. */
 const FILE_URL = new URL("https://file.invalid");
 
-/** `place` is an http or https URL, or the path of a file, which is checked at once. */
-async function openKeySet(place: string, context: TokenContext): Promise<Keys> {
-  if (/^https?:\/\//i.test(place)) return fetchedKeySet(new URL(place), fetchText, context);
+/** `location` is an http or https URL, or the path of a file, which is checked at once. */
+async function openKeySet(location: string, context: TokenContext): Promise<Keys> {
+  if (/^https?:\/\//i.test(location)) return fetchedKeySet(new URL(location), fetchText, context);
   // Through `jose` like a URL, so that a file is cached and read again in the same way.
-  const readText = async () => savedText(await readFile(place));
+  const readText = async () => savedText(await readFile(location));
   try {
     readKeySet(await readText());
   } catch (cause) {
@@ -171,7 +171,7 @@ async function openKeySet(place: string, context: TokenContext): Promise<Keys> {
         : cause instanceof Error
           ? cause.message
           : String(cause);
-    throw new RivuletError("bad-option", `There is no JSON Web Key Set in ${place}: ${why}.`, { cause });
+    throw new RivuletError("bad-option", `There is no JSON Web Key Set in ${location}: ${why}.`, { cause });
   }
   return fetchedKeySet(FILE_URL, readText, context);
 }

@@ -43,9 +43,9 @@ export class Channels {
     return `${this.#prefix}:all`;
   }
 
-  /** The members of a room. A process subscribes to it while it has a member of its own there. */
-  room(room: string): string {
-    return `${this.#prefix}:room:${room}`;
+  /** The members of a swarm. A process subscribes to it while it has a member of its own there. */
+  swarm(swarm: string): string {
+    return `${this.#prefix}:room:${swarm}`;
   }
 
   /** Messages to one process. */
@@ -53,14 +53,14 @@ export class Channels {
     return `${this.#prefix}:process:${id}`;
   }
 
-  /** Undefined for a channel that is not about a room. */
-  roomOf(channel: string): string | undefined {
-    const start = this.room("");
+  /** Undefined for a channel that is not about a swarm. */
+  swarmOf(channel: string): string | undefined {
+    const start = this.swarm("");
     return channel.startsWith(start) ? channel.slice(start.length) : undefined;
   }
 
   scopeOf(channel: string): Scope {
     if (channel === this.all) return "all";
-    return this.roomOf(channel) === undefined ? "process" : "room";
+    return this.swarmOf(channel) === undefined ? "process" : "swarm";
   }
 }

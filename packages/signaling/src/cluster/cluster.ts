@@ -1,22 +1,22 @@
 import type { Outgoing } from "../outgoing.ts";
-import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
+import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import { Channels } from "./backplane.ts";
 import {
   type ClusterMessage,
   decodeClusterMessage,
   encodeClusterMessage,
   MAX_CLUSTER_MESSAGE_LENGTH,
-  MAX_LISTED_ROOMS,
+  MAX_LISTED_SWARMS,
   messageStart,
   type News,
-  type RoomMember,
-  type RoomVersion,
   type Snapshot,
+  type SwarmMember,
+  type SwarmVersion,
 } from "./messages.ts";
-import { type ClusterRooms, chunks, OwnRooms } from "./own-swarms.ts";
+import { type ClusterSwarms, chunks, OwnSwarms } from "./own-swarms.ts";
 import { type RemoteProcess, RemoteProcesses } from "./remote-swarms.ts";
 
-/** In this many beats all rooms are compared once with those of the other processes, which reveals lost messages. */
+/** In this many beats all swarms are compared once with those of the other processes, which reveals lost messages. */
 const COMPARISON_BEATS = 30;
 
 interface ClusterOptions {
@@ -35,19 +35,19 @@ type BackplaneEffect =
 const NO_EFFECTS: readonly BackplaneEffect[] = [];
 
 /**
- * Rooms that span several processes. Each process publishes which members of a room are connected to it, and keeps a copy
+ * Swarms that span several processes. Each process publishes which members of a swarm are connected to it, and keeps a copy
  * of what the others publish. The backplane stores nothing, so an announce is answered from memory, and without a
- * backplane rooms are only smaller. This class does no input or output: `take` returns what is to be done.
+ * backplane swarms are only smaller. This class does no input or output: `take` returns what is to be done.
  */
-export class Cluster implements ClusterLink {
+export class Cluster implements ClusterPort {
   readonly #id: ProcessId;
   readonly #channels: Channels;
-  readonly #rooms: ClusterRooms;
-  readonly #own = new OwnRooms();
+  readonly #swarms: ClusterSwarms;
+  readonly #own = new OwnSwarms();
   readonly #processes = new RemoteProcesses();
   /** Members that other processes are to publish again. */
-  readonly #repeats = new Map<ProcessId, RoomMember[]>();
-  /** Own rooms that are still to be compared in this round. */
+  readonly #repeats = new Map<ProcessId, SwarmMember[]>();
+  /** Own swarms that are still to be compared in this round. */
   #uncompared: string[] = [];
   readonly #effects: BackplaneEffect[] = [];
   #isUp = false;
@@ -58,36 +58,36 @@ export class Cluster implements ClusterLink {
   #received = 0;
   #ignored = 0;
 
-  constructor(options: ClusterOptions, rooms: ClusterRooms) {
+  constructor(options: ClusterOptions, swarms: ClusterSwarms) {
     this.#id = options.id;
     this.#channels = new Channels(options.prefix);
-    this.#rooms = rooms;
+    this.#swarms = swarms;
     this.#subscribe(this.#channels.all);
     this.#subscribe(this.#channels.process(options.id));
   }
 
-  opened(room: string): void {
-    if (this.#own.has(room)) return;
-    this.#own.open(room);
-    this.#subscribe(this.#channels.room(room));
+  opened(swarm: string): void {
+    if (this.#own.has(swarm)) return;
+    this.#own.open(swarm);
+    this.#subscribe(this.#channels.swarm(swarm));
   }
 
   /** Forgets the members at other processes too, without reporting them as gone. */
-  emptied(room: string): void {
-    if (!this.#own.has(room)) return;
+  emptied(swarm: string): void {
+    if (!this.#own.has(swarm)) return;
     this.#sendNews();
-    this.#own.close(room);
-    this.#processes.forgetRoom(room);
-    this.#effects.push({ type: "unsubscribe", channel: this.#channels.room(room) });
+    this.#own.close(swarm);
+    this.#processes.forgetSwarm(swarm);
+    this.#effects.push({ type: "unsubscribe", channel: this.#channels.swarm(swarm) });
   }
 
-  put(room: string, peer: string, entry: Entry): void {
-    this.#own.put(room, peer, entry);
+  put(swarm: string, peer: string, entry: Entry): void {
+    this.#own.put(swarm, peer, entry);
   }
 
-  gone(room: string, peer: string): void {
-    this.#own.gone(room, peer);
-    this.#requestRepeat(room, peer);
+  gone(swarm: string, peer: string): void {
+    this.#own.gone(swarm, peer);
+    this.#requestRepeat(swarm, peer);
   }
 
   carry(process: ProcessId, payload: Entry): boolean {
@@ -101,7 +101,7 @@ export class Cluster implements ClusterLink {
   }
 
   /** To be called when the backplane is connected and all subscriptions are active. Messages may have been lost before. */
-  linkUp(): void {
+  backplaneUp(): void {
     if (this.#isUp || this.#hasLeft) return;
     this.#isUp = true;
     this.#epoch += 1;
@@ -110,14 +110,14 @@ export class Cluster implements ClusterLink {
   }
 
   /** The members at other processes are kept until those have been silent for too long. */
-  linkDown(): void {
+  backplaneDown(): void {
     this.#isUp = false;
   }
 
   /** To be called when a subscription has become active: what is published from now on is received. */
   subscribed(channel: string): void {
-    const room = this.#channels.roomOf(channel);
-    if (room !== undefined && this.#own.has(room)) this.#send(channel, { type: "who" });
+    const swarm = this.#channels.swarmOf(channel);
+    if (swarm !== undefined && this.#own.has(swarm)) this.#send(channel, { type: "who" });
     if (channel === this.#channels.all) this.#sendBeat();
   }
 
@@ -133,7 +133,7 @@ export class Cluster implements ClusterLink {
       return [];
     }
     this.#received += 1;
-    const outgoing = this.#handle(process, received.message, { room: this.#channels.roomOf(channel), now });
+    const outgoing = this.#handle(process, received.message, { swarm: this.#channels.swarmOf(channel), now });
     this.#requestSnapshots(process);
     return outgoing;
   }
@@ -144,12 +144,12 @@ export class Cluster implements ClusterLink {
     this.#own.beat();
     this.#sendBeat();
     if (this.#uncompared.length === 0) this.#uncompared = [...this.#own.names];
-    const rooms = this.#uncompared
+    const swarms = this.#uncompared
       .splice(0, Math.ceil(this.#own.count / COMPARISON_BEATS))
-      .filter((room) => this.#own.has(room));
+      .filter((swarm) => this.#own.has(swarm));
     for (const process of this.#processes.all) {
       this.#requestSnapshots(process);
-      this.#compare(process, rooms);
+      this.#compare(process, swarms);
     }
   }
 
@@ -163,13 +163,13 @@ export class Cluster implements ClusterLink {
     if (!this.#isUp) return;
     this.#sendNews();
     for (const [process, members] of this.#repeats) {
-      const current = members.filter(([room]) => this.#own.has(room));
-      for (const some of chunks(current, MAX_LISTED_ROOMS))
+      const current = members.filter(([swarm]) => this.#own.has(swarm));
+      for (const some of chunks(current, MAX_LISTED_SWARMS))
         this.#send(this.#channels.process(process), { type: "again", members: some });
     }
     this.#repeats.clear();
-    const snapshots = this.#own.takeSnapshots((room) => this.#rooms.entries(room, now));
-    for (const { room, message } of snapshots) this.#send(this.#channels.room(room), message);
+    const snapshots = this.#own.takeSnapshots((swarm) => this.#swarms.entries(swarm, now));
+    for (const { swarm, message } of snapshots) this.#send(this.#channels.swarm(swarm), message);
   }
 
   /** Announces that the process stops, so that the others need not wait for its silence. Nothing is sent afterwards. */
@@ -199,7 +199,7 @@ export class Cluster implements ClusterLink {
   #handle(
     process: RemoteProcess,
     message: ClusterMessage,
-    { room, now }: { readonly room: string | undefined; readonly now: number },
+    { swarm, now }: { readonly swarm: string | undefined; readonly now: number },
   ): Outgoing[] {
     switch (message.type) {
       case "beat":
@@ -211,17 +211,17 @@ export class Cluster implements ClusterLink {
         this.#lost(process.id);
         return [];
       case "who":
-        if (room !== undefined) this.#own.requestSnapshot(room);
+        if (swarm !== undefined) this.#own.requestSnapshot(swarm);
         return [];
       case "news":
       case "snapshot":
-        // A subscription ends later than its room.
-        if (room === undefined || !this.#own.has(room)) return [];
-        return this.#update(process, message, { room, now });
+        // A subscription ends later than its swarm.
+        if (swarm === undefined || !this.#own.has(swarm)) return [];
+        return this.#update(process, message, { swarm, now });
       case "check": {
         const differing = message.rooms.filter(([each, version]) => version !== this.#own.version(each));
-        const rooms = differing.map(([each]) => each);
-        this.#sendVersions(process, rooms);
+        const swarms = differing.map(([each]) => each);
+        this.#sendVersions(process, swarms);
         return [];
       }
       case "versions":
@@ -237,7 +237,7 @@ export class Cluster implements ClusterLink {
         this.#repeat(message.members, now);
         return [];
       case "carry":
-        return this.#rooms.carried(process.id, message.payload, now);
+        return this.#swarms.carried(process.id, message.payload, now);
       default:
         return message satisfies never;
     }
@@ -246,34 +246,34 @@ export class Cluster implements ClusterLink {
   #update(
     process: RemoteProcess,
     message: News | Snapshot,
-    { room, now }: { readonly room: string; readonly now: number },
+    { swarm, now }: { readonly swarm: string; readonly now: number },
   ): Outgoing[] {
-    const remote = process.room(room);
+    const remote = process.swarm(swarm);
     const change = message.type === "news" ? remote.news(message) : remote.snapshot(message);
     if (change === "old") return [];
     if (change === "gap") {
-      process.markOutdated(room);
+      process.markOutdated(swarm);
       return [];
     }
-    if (remote.version === message.version) process.markCurrent(room);
-    this.#removeMembers(process, room, change.gone);
-    return change.puts.flatMap((put) => this.#rooms.put({ process: process.id, room, ...put, now }));
+    if (remote.version === message.version) process.markCurrent(swarm);
+    this.#removeMembers(process, swarm, change.gone);
+    return change.puts.flatMap((put) => this.#swarms.put({ process: process.id, swarm, ...put, now }));
   }
 
-  /** `at`: the newest version of any room there. What was published before it has arrived, as messages keep their order. */
-  #checkVersion(process: RemoteProcess, [room, version]: RoomVersion, at: number): void {
-    if (!this.#own.has(room)) return;
-    const remote = process.room(room);
-    if (version > remote.version) process.markOutdated(room);
+  /** `at`: the newest version of any swarm there. What was published before it has arrived, as messages keep their order. */
+  #checkVersion(process: RemoteProcess, [swarm, version]: SwarmVersion, at: number): void {
+    if (!this.#own.has(swarm)) return;
+    const remote = process.swarm(swarm);
+    if (version > remote.version) process.markOutdated(swarm);
     if (version !== 0 || remote.version > at) return;
-    process.markCurrent(room);
-    this.#removeMembers(process, room, remote.empty(at));
+    process.markCurrent(swarm);
+    this.#removeMembers(process, swarm, remote.empty(at));
   }
 
-  #removeMembers(process: RemoteProcess, room: string, peers: readonly string[]): void {
+  #removeMembers(process: RemoteProcess, swarm: string, peers: readonly string[]): void {
     for (const peer of peers) {
-      this.#rooms.gone(process.id, room, peer);
-      this.#requestRepeat(room, peer);
+      this.#swarms.gone(process.id, swarm, peer);
+      this.#requestRepeat(swarm, peer);
     }
   }
 
@@ -281,36 +281,38 @@ export class Cluster implements ClusterLink {
     const process = this.#processes.remove(id);
     if (!process) return;
     this.#repeats.delete(id);
-    this.#rooms.lost(id);
-    for (const [room, { peers }] of process.rooms) for (const peer of peers) this.#requestRepeat(room, peer);
+    this.#swarms.lost(id);
+    for (const [swarm, { peers }] of process.swarms)
+      for (const peer of peers) this.#requestRepeat(swarm, peer);
   }
 
   /**
-   * A peer has left one process while another has it as a member: it moved, and the two messages crossed. The rooms know
-   * only one process of a peer, so the other one is asked to publish the member again. In rooms of `w:`, equal names at
+   * A peer has left one process while another has it as a member: it moved, and the two messages crossed. The swarms know
+   * only one process of a peer, so the other one is asked to publish the member again. In swarms of `w:`, equal names at
    * two processes are two members.
    */
-  #requestRepeat(room: string, peer: string): void {
-    if (!room.startsWith("r:")) return;
-    for (const { id } of this.#processes.with(room, peer)) {
+  #requestRepeat(swarm: string, peer: string): void {
+    if (!swarm.startsWith("r:")) return;
+    for (const { id } of this.#processes.with(swarm, peer)) {
       const members = this.#repeats.get(id) ?? [];
-      members.push([room, peer]);
+      members.push([swarm, peer]);
       this.#repeats.set(id, members);
     }
   }
 
-  #repeat(members: readonly RoomMember[], now: number): void {
-    for (const room of new Set(members.map(([each]) => each))) {
-      if (!this.#own.has(room)) continue;
-      const peers = new Set(members.filter(([each]) => each === room).map(([, peer]) => peer));
-      for (const own of this.#rooms.entries(room, now)) if (peers.has(own.peer)) this.#own.repeat(room, own);
+  #repeat(members: readonly SwarmMember[], now: number): void {
+    for (const swarm of new Set(members.map(([each]) => each))) {
+      if (!this.#own.has(swarm)) continue;
+      const peers = new Set(members.filter(([each]) => each === swarm).map(([, peer]) => peer));
+      for (const own of this.#swarms.entries(swarm, now))
+        if (peers.has(own.peer)) this.#own.repeat(swarm, own);
     }
   }
 
   /** Without a backplane the news wait. */
   #sendNews(): void {
     if (!this.#isUp) return;
-    for (const { room, message } of this.#own.takeNews()) this.#send(this.#channels.room(room), message);
+    for (const { swarm, message } of this.#own.takeNews()) this.#send(this.#channels.swarm(swarm), message);
   }
 
   #sendBeat(): void {
@@ -318,15 +320,15 @@ export class Cluster implements ClusterLink {
   }
 
   /** Sends the versions that are known here; the process answers with its own where they differ. */
-  #compare(process: RemoteProcess, rooms: Iterable<string>): void {
-    const versions = [...rooms].map((room) => [room, process.rooms.get(room)?.version ?? 0] as const);
-    for (const some of chunks(versions, MAX_LISTED_ROOMS))
+  #compare(process: RemoteProcess, swarms: Iterable<string>): void {
+    const versions = [...swarms].map((swarm) => [swarm, process.swarms.get(swarm)?.version ?? 0] as const);
+    for (const some of chunks(versions, MAX_LISTED_SWARMS))
       this.#send(this.#channels.process(process.id), { type: "check", rooms: some });
   }
 
-  #sendVersions(process: RemoteProcess, rooms: readonly string[]): void {
-    if (rooms.length === 0) return;
-    const versions = rooms.map((room) => [room, this.#own.version(room)] as const);
+  #sendVersions(process: RemoteProcess, swarms: readonly string[]): void {
+    if (swarms.length === 0) return;
+    const versions = swarms.map((swarm) => [swarm, this.#own.version(swarm)] as const);
     const message = { type: "versions", at: this.#own.newest, rooms: versions } as const;
     this.#send(this.#channels.process(process.id), message);
   }
@@ -334,8 +336,8 @@ export class Cluster implements ClusterLink {
   #requestSnapshots(process: RemoteProcess): void {
     // Its last message may have been its goodbye.
     if (!this.#isUp || !this.#processes.has(process.id)) return;
-    for (const rooms of chunks(process.takeRoomsToRequest(), MAX_LISTED_ROOMS))
-      this.#send(this.#channels.process(process.id), { type: "ask", rooms });
+    for (const swarms of chunks(process.takeSwarmsToRequest(), MAX_LISTED_SWARMS))
+      this.#send(this.#channels.process(process.id), { type: "ask", rooms: swarms });
   }
 
   #subscribe(channel: string): void {

@@ -6,8 +6,8 @@ const CLUSTER_VERSION = 1;
 export const MAX_CLUSTER_MESSAGE_LENGTH = 320 * 1024;
 /** Members in one message. */
 export const MAX_CHANGES = 200;
-/** Rooms in one message. */
-export const MAX_LISTED_ROOMS = 200;
+/** Swarms in one message. */
+export const MAX_LISTED_SWARMS = 200;
 /** Messages of one snapshot: enough for 200,000 members of one process. */
 export const MAX_SNAPSHOT_PARTS = 1000;
 
@@ -19,12 +19,12 @@ export interface Put {
   readonly isNews: boolean;
 }
 
-export type RoomMember = readonly [room: string, peer: string];
+export type SwarmMember = readonly [swarm: string, peer: string];
 
-/** A room and its version; 0 where no members of it are known. */
-export type RoomVersion = readonly [room: string, version: number];
+/** A swarm and its version; 0 where no members of it are known. */
+export type SwarmVersion = readonly [swarm: string, version: number];
 
-/** Changes to the sender's members of a room since version `base`, which is 0 for a new room. */
+/** Changes to the sender's members of a swarm since version `base`, which is 0 for a new swarm. */
 export interface News {
   readonly type: "news";
   readonly base: number;
@@ -33,7 +33,7 @@ export interface News {
   readonly gone: readonly string[];
 }
 
-/** All members that the sender has in a room, in `parts` messages. */
+/** All members that the sender has in a swarm, in `parts` messages. */
 export interface Snapshot {
   readonly type: "snapshot";
   readonly version: number;
@@ -47,28 +47,28 @@ type ToAll =
   /** `epoch`: how many times the sender has connected to the backplane. */
   { readonly type: "beat"; readonly epoch: number } | { readonly type: "goodbye" };
 
-/** Sent to the processes that have members in one room. */
-type ToRoom =
+/** Sent to the processes that have members in one swarm. */
+type ToSwarm =
   /** Asks all of them for snapshots. */
   { readonly type: "who" } | News | Snapshot;
 
 /** Sent to one process. */
 type ToProcess =
-  /** The versions that the sender has of the receiver's rooms. */
-  | { readonly type: "check"; readonly rooms: readonly RoomVersion[] }
-  /** The sender's own versions, where they differ from a `check`; `at` is the newest version of any of its rooms. */
-  | { readonly type: "versions"; readonly at: number; readonly rooms: readonly RoomVersion[] }
-  /** Asks for snapshots of these rooms. */
+  /** The versions that the sender has of the receiver's swarms. */
+  | { readonly type: "check"; readonly rooms: readonly SwarmVersion[] }
+  /** The sender's own versions, where they differ from a `check`; `at` is the newest version of any of its swarms. */
+  | { readonly type: "versions"; readonly at: number; readonly rooms: readonly SwarmVersion[] }
+  /** Asks for snapshots of these swarms. */
   | { readonly type: "ask"; readonly rooms: readonly string[] }
   /** Asks for these members once more. */
-  | { readonly type: "again"; readonly members: readonly RoomMember[] }
+  | { readonly type: "again"; readonly members: readonly SwarmMember[] }
   /** Something for the protocols, such as an introduction. */
   | { readonly type: "carry"; readonly payload: unknown };
 
-export type ClusterMessage = ToAll | ToRoom | ToProcess;
+export type ClusterMessage = ToAll | ToSwarm | ToProcess;
 
 /** The kind of channel that a message came on; each kind has messages of its own. */
-export type Scope = "all" | "room" | "process";
+export type Scope = "all" | "swarm" | "process";
 
 /** How all messages of one process start. A process recognizes its own by it, without parsing them. */
 export function messageStart(sender: ProcessId): string {
@@ -111,8 +111,8 @@ function read(reader: MessageReader, scope: Scope): ClusterMessage | undefined {
   switch (scope) {
     case "all":
       return readToAll(reader);
-    case "room":
-      return readToRoom(reader);
+    case "swarm":
+      return readToSwarm(reader);
     case "process":
       return readToProcess(reader);
     default:
@@ -121,24 +121,24 @@ function read(reader: MessageReader, scope: Scope): ClusterMessage | undefined {
 }
 
 function readToAll(reader: MessageReader): ToAll | undefined {
-  const epoch = reader.whole("epoch", 0);
+  const epoch = reader.integer("epoch", 0);
   if (reader.raw("type") === "goodbye") return { type: "goodbye" };
   return reader.raw("type") === "beat" && epoch !== undefined ? { type: "beat", epoch } : undefined;
 }
 
-function readToRoom(reader: MessageReader): ToRoom | undefined {
+function readToSwarm(reader: MessageReader): ToSwarm | undefined {
   const type = reader.raw("type");
   if (type === "who") return { type };
-  const version = reader.whole("version", 1);
+  const version = reader.integer("version", 1);
   const puts = reader.list("puts", MAX_CHANGES, readPut);
   if (version === undefined || !puts) return undefined;
   if (type === "news") {
-    const base = reader.whole("base", 0);
+    const base = reader.integer("base", 0);
     const gone = reader.list("gone", MAX_CHANGES, readPeer);
     return base === undefined || base >= version || !gone ? undefined : { type, base, version, puts, gone };
   }
-  const parts = reader.whole("parts", 1);
-  const part = reader.whole("part", 0);
+  const parts = reader.integer("parts", 1);
+  const part = reader.integer("part", 0);
   if (type !== "snapshot" || parts === undefined || part === undefined) return undefined;
   if (parts > MAX_SNAPSHOT_PARTS || part >= parts) return undefined;
   return { type, version, part, parts, puts };
@@ -148,20 +148,20 @@ function readToProcess(reader: MessageReader): ToProcess | undefined {
   const type = reader.raw("type");
   if (type === "carry") return { type, payload: reader.raw("payload") };
   if (type === "again") {
-    const members = reader.list("members", MAX_LISTED_ROOMS, readMember);
+    const members = reader.list("members", MAX_LISTED_SWARMS, readMember);
     return members && { type, members };
   }
   if (type === "ask") {
-    const rooms = reader.list("rooms", MAX_LISTED_ROOMS, readRoom);
-    return rooms && { type, rooms };
+    const swarms = reader.list("rooms", MAX_LISTED_SWARMS, readSwarm);
+    return swarms && { type, rooms: swarms };
   }
-  const rooms = reader.list("rooms", MAX_LISTED_ROOMS, readRoomVersion);
-  if (type === "check") return rooms && { type, rooms };
-  const at = reader.whole("at", 0);
-  return type === "versions" && rooms && at !== undefined ? { type, at, rooms } : undefined;
+  const swarms = reader.list("rooms", MAX_LISTED_SWARMS, readSwarmVersion);
+  if (type === "check") return swarms && { type, rooms: swarms };
+  const at = reader.integer("at", 0);
+  return type === "versions" && swarms && at !== undefined ? { type, at, rooms: swarms } : undefined;
 }
 
-function readRoom(value: unknown): string | undefined {
+function readSwarm(value: unknown): string | undefined {
   return typeof value === "string" && /^(r:[0-9a-f]{64}|w:[0-9a-f]{40})$/.test(value) ? value : undefined;
 }
 
@@ -177,19 +177,19 @@ function readPut(value: unknown): Put | undefined {
   return peer === undefined ? undefined : { peer, entry, isNews: isNews === 1 };
 }
 
-function readMember(value: unknown): RoomMember | undefined {
+function readMember(value: unknown): SwarmMember | undefined {
   if (!Array.isArray(value)) return undefined;
-  const room = readRoom(value[0]);
+  const swarm = readSwarm(value[0]);
   const peer = readPeer(value[1]);
-  return room === undefined || peer === undefined ? undefined : [room, peer];
+  return swarm === undefined || peer === undefined ? undefined : [swarm, peer];
 }
 
-function readRoomVersion(value: unknown): RoomVersion | undefined {
+function readSwarmVersion(value: unknown): SwarmVersion | undefined {
   if (!Array.isArray(value)) return undefined;
   const [first, version]: readonly unknown[] = value;
-  const room = readRoom(first);
-  if (room === undefined || typeof version !== "number") return undefined;
-  return Number.isSafeInteger(version) && version >= 0 ? [room, version] : undefined;
+  const swarm = readSwarm(first);
+  if (swarm === undefined || typeof version !== "number") return undefined;
+  return Number.isSafeInteger(version) && version >= 0 ? [swarm, version] : undefined;
 }
 
 /** The fields of one JSON object. A method returns undefined for a field of another type or range. */
@@ -214,7 +214,7 @@ class MessageReader {
   }
 
   /** A whole number of at least `min`. */
-  whole(name: string, min: number): number | undefined {
+  integer(name: string, min: number): number | undefined {
     const value = this.raw(name);
     return typeof value === "number" && Number.isSafeInteger(value) && value >= min ? value : undefined;
   }

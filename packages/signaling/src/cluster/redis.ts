@@ -206,13 +206,13 @@ class RedisSession {
 
   #ping(): void {
     if (this.#hasEnded) return;
-    let hasAnswered = false;
-    const answered = () => {
-      hasAnswered = true;
+    let hasResponded = false;
+    const responded = () => {
+      hasResponded = true;
     };
-    Promise.all([this.#publisher.ping(), this.#subscriber.ping()]).then(answered, this.#end);
+    Promise.all([this.#publisher.ping(), this.#subscriber.ping()]).then(responded, this.#end);
     this.#pings = setTimeout(() => {
-      if (hasAnswered) this.#ping();
+      if (hasResponded) this.#ping();
       else this.#end(new Error(`no answer within ${PING_MS} ms`));
     }, PING_MS);
   }

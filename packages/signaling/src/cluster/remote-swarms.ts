@@ -47,67 +47,68 @@ export class RemoteProcesses {
     return process;
   }
 
-  forgetRoom(room: string): void {
+  forgetSwarm(swarm: string): void {
     for (const process of this.#processes.values()) {
-      process.rooms.delete(room);
-      process.markCurrent(room);
+      process.swarms.delete(swarm);
+      process.markCurrent(swarm);
     }
   }
 
-  /** The processes that have this peer as a member of the room. */
-  with(room: string, peer: string): RemoteProcess[] {
-    return [...this.#processes.values()].filter(({ rooms }) => rooms.get(room)?.peers.has(peer));
+  /** The processes that have this peer as a member of the swarm. */
+  with(swarm: string, peer: string): RemoteProcess[] {
+    return [...this.#processes.values()].filter(({ swarms }) => swarms.get(swarm)?.peers.has(peer));
   }
 }
 
 /** Beats between two requests for the same snapshot. */
 const REQUEST_AGAIN_BEATS = 2;
 
-/** Another process, and a copy of its rooms. */
+/** Another process, and a copy of its swarms. */
 export class RemoteProcess {
   readonly id: ProcessId;
   /** How many times it had connected to the backplane by its last beat; undefined before the first. */
   epoch: number | undefined;
   /** Beats since its last message. */
   silentBeats = 0;
-  readonly rooms = new Map<string, RemoteRoom>();
-  /** Rooms whose copy lacks something, with the beats since a snapshot was requested; undefined: not yet. */
+  readonly swarms = new Map<string, RemoteSwarm>();
+  /** Swarms whose copy lacks something, with the beats since a snapshot was requested; undefined: not yet. */
   readonly #outdated = new Map<string, number | undefined>();
 
   constructor(id: ProcessId) {
     this.id = id;
   }
 
-  room(name: string): RemoteRoom {
-    const room = this.rooms.get(name) ?? new RemoteRoom();
-    this.rooms.set(name, room);
-    return room;
+  swarm(name: string): RemoteSwarm {
+    const swarm = this.swarms.get(name) ?? new RemoteSwarm();
+    this.swarms.set(name, swarm);
+    return swarm;
   }
 
-  markOutdated(room: string): void {
-    if (!this.#outdated.has(room)) this.#outdated.set(room, undefined);
+  markOutdated(swarm: string): void {
+    if (!this.#outdated.has(swarm)) this.#outdated.set(swarm, undefined);
   }
 
-  markCurrent(room: string): void {
-    this.#outdated.delete(room);
+  markCurrent(swarm: string): void {
+    this.#outdated.delete(swarm);
   }
 
-  /** The rooms whose snapshot is to be requested now; they then count as requested. */
-  takeRoomsToRequest(): string[] {
+  /** The swarms whose snapshot is to be requested now; they then count as requested. */
+  takeSwarmsToRequest(): string[] {
     const due = [...this.#outdated]
       .filter(([, beats]) => beats === undefined || beats >= REQUEST_AGAIN_BEATS)
-      .map(([room]) => room);
-    for (const room of due) this.#outdated.set(room, 0);
+      .map(([swarm]) => swarm);
+    for (const swarm of due) this.#outdated.set(swarm, 0);
     return due;
   }
 
   beat(): void {
     this.silentBeats += 1;
-    for (const [room, beats] of this.#outdated) if (beats !== undefined) this.#outdated.set(room, beats + 1);
+    for (const [swarm, beats] of this.#outdated)
+      if (beats !== undefined) this.#outdated.set(swarm, beats + 1);
   }
 }
 
-/** How a message changes the copy of a room. */
+/** How a message changes the copy of a swarm. */
 interface Change {
   readonly puts: readonly Put[];
   readonly gone: readonly string[];
@@ -121,11 +122,11 @@ interface PartialSnapshot {
 }
 
 /**
- * A copy of the members that one room has at one other process. Every message names the version that it leads to, and
- * news the one that it starts from, which shows lost, late and repeated messages. An empty room keeps its version, so
+ * A copy of the members that one swarm has at one other process. Every message names the version that it leads to, and
+ * news the one that it starts from, which shows lost, late and repeated messages. An empty swarm keeps its version, so
  * that a late message brings nobody back.
  */
-export class RemoteRoom {
+export class RemoteSwarm {
   readonly #peers = new Set<string>();
   #version = 0;
   #partial: PartialSnapshot | undefined;
@@ -144,7 +145,7 @@ export class RemoteRoom {
     if (version <= Math.max(this.#version, this.#partial?.version ?? 0)) return "old";
     if (base !== 0 && base !== this.#version) return "gap";
     const present = new Set(puts.map(({ peer }) => peer));
-    // A room that is new over there had no members before.
+    // A swarm that is new over there had no members before.
     const left = base === 0 ? [...this.#peers].filter((peer) => !present.has(peer)) : gone;
     this.#apply(puts, left);
     this.#reach(version);

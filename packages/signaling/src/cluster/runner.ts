@@ -15,7 +15,7 @@ interface ClusterRunnerParts {
   /** Sends what a message of another process led to. */
   readonly deliver: (outgoing: readonly Outgoing[]) => void;
   /** Reports to the operator: undefined when the backplane is connected, else why it is not. */
-  readonly onLink: (problem: RivuletError | undefined) => void;
+  readonly onBackplane: (problem: RivuletError | undefined) => void;
 }
 
 /** Connects a cluster to its backplane, and runs its timers. */
@@ -30,7 +30,7 @@ export class ClusterRunner {
   }
 
   start(): void {
-    const { cluster, connect, now, deliver, onLink } = this.#parts;
+    const { cluster, connect, now, deliver, onBackplane } = this.#parts;
     const update = (change: () => void) => {
       change();
       this.turn();
@@ -39,12 +39,12 @@ export class ClusterRunner {
       onMessage: (channel, text) => update(() => deliver(cluster.receive(channel, text, now()))),
       onSubscribed: (channel) => update(() => cluster.subscribed(channel)),
       onUp: () => {
-        update(() => cluster.linkUp());
-        onLink(undefined);
+        update(() => cluster.backplaneUp());
+        onBackplane(undefined);
       },
       onDown: (cause) => {
-        update(() => cluster.linkDown());
-        onLink(cause);
+        update(() => cluster.backplaneDown());
+        onBackplane(cause);
       },
     });
     this.#beats = setInterval(() => update(() => cluster.tick()), BEAT_MS);

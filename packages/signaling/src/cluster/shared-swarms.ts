@@ -1,18 +1,18 @@
 import { type ContentId, parseContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
 import type { Outgoing } from "../outgoing.ts";
-import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
+import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import type { Directory, DirectoryNews } from "../rivulet/directory.ts";
 import type { RivuletHandler } from "../rivulet/handler.ts";
 import type { Introductions } from "../rivulet/introductions.ts";
 import type { RemoteMembers } from "../webtorrent/offers.ts";
-import type { ClusterRooms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
+import type { ClusterSwarms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
 
-/** What the keys of rooms begin with, by protocol; the content follows. */
+/** What the keys of swarms begin with, by protocol; the content follows. */
 const RIVULET = "r:";
 const WEBTORRENT = "w:";
 
-/** Passes the changes of Rivulet's rooms on to the other processes. */
-export function rivuletNews(cluster: ClusterLink): DirectoryNews {
+/** Passes the changes of Rivulet's swarms on to the other processes. */
+export function rivuletNews(cluster: ClusterPort): DirectoryNews {
   return {
     opened: (content) => cluster.opened(RIVULET + content),
     emptied: (content) => cluster.emptied(RIVULET + content),
@@ -21,37 +21,37 @@ export function rivuletNews(cluster: ClusterLink): DirectoryNews {
   };
 }
 
-export function webTorrentRoom(hex: string): string {
+export function webTorrentSwarm(hex: string): string {
   return WEBTORRENT + hex;
 }
 
-interface SharedRoomsParts {
+interface SharedSwarmsParts {
   readonly directory: Directory;
   readonly introductions: Introductions;
   readonly handler: RivuletHandler;
   readonly remoteMembers: RemoteMembers;
 }
 
-/** Passes messages of other processes on to the protocol whose room they are about. Invalid ones are ignored. */
-export class SharedRooms implements ClusterRooms {
-  readonly #parts: SharedRoomsParts;
+/** Passes messages of other processes on to the protocol whose swarm they are about. Invalid ones are ignored. */
+export class SharedSwarms implements ClusterSwarms {
+  readonly #parts: SharedSwarmsParts;
 
-  constructor(parts: SharedRoomsParts) {
+  constructor(parts: SharedSwarmsParts) {
     this.#parts = parts;
   }
 
-  entries(room: string, now: number): readonly OwnEntry[] {
-    const content = contentOf(room);
+  entries(swarm: string, now: number): readonly OwnEntry[] {
+    const content = contentOf(swarm);
     return content === undefined
-      ? this.#parts.remoteMembers.entries(hexOf(room))
+      ? this.#parts.remoteMembers.entries(hexOf(swarm))
       : this.#parts.directory.entries(content, now);
   }
 
   put(member: RemoteEntry): Outgoing[] {
-    const { room, peer, entry, now } = member;
-    const content = contentOf(room);
+    const { swarm, peer, entry, now } = member;
+    const content = contentOf(swarm);
     if (content === undefined) {
-      this.#parts.remoteMembers.put(member.process, hexOf(room), entry);
+      this.#parts.remoteMembers.put(member.process, hexOf(swarm), entry);
       return [];
     }
     const replaced = member.isNews
@@ -61,9 +61,9 @@ export class SharedRooms implements ClusterRooms {
     return replaced ?? [];
   }
 
-  gone(process: ProcessId, room: string, peer: string): void {
-    const content = contentOf(room);
-    if (content === undefined) this.#parts.remoteMembers.gone(process, hexOf(room), peer);
+  gone(process: ProcessId, swarm: string, peer: string): void {
+    const content = contentOf(swarm);
+    if (content === undefined) this.#parts.remoteMembers.gone(process, hexOf(swarm), peer);
     else ignoreInvalid(() => this.#parts.directory.goneElsewhere(process, content, parsePeerId(peer)));
   }
 
@@ -84,14 +84,14 @@ export class SharedRooms implements ClusterRooms {
   }
 }
 
-/** Undefined for a room of another protocol. */
-function contentOf(room: string): ContentId | undefined {
-  if (!room.startsWith(RIVULET)) return undefined;
-  return ignoreInvalid(() => parseContentId(room.slice(RIVULET.length)));
+/** Undefined for a swarm of another protocol. */
+function contentOf(swarm: string): ContentId | undefined {
+  if (!swarm.startsWith(RIVULET)) return undefined;
+  return ignoreInvalid(() => parseContentId(swarm.slice(RIVULET.length)));
 }
 
-function hexOf(room: string): string {
-  return room.startsWith(WEBTORRENT) ? room.slice(WEBTORRENT.length) : "";
+function hexOf(swarm: string): string {
+  return swarm.startsWith(WEBTORRENT) ? swarm.slice(WEBTORRENT.length) : "";
 }
 
 function ignoreInvalid<Value>(read: () => Value): Value | undefined {

@@ -62,7 +62,7 @@ interface NameContext {
   /** Names that the source knows besides options. */
   readonly otherNames?: readonly string[];
   /** Where the name is, for the error: `, in line 2 of signal.json`. */
-  readonly place?: string;
+  readonly where?: string;
 }
 
 /**
@@ -72,7 +72,7 @@ interface NameContext {
 export function targetOf(
   written: string,
   spelling: Spelling,
-  { otherNames = [], place = "" }: NameContext = {},
+  { otherNames = [], where = "" }: NameContext = {},
 ): Target {
   const all = targets();
   const found =
@@ -89,7 +89,7 @@ export function targetOf(
   const names = [...all.map((target) => spelling.spell(target)), ...otherNames];
   const meant = meantName(bare(written), names.map(bare));
   const hint = meant === undefined ? "." : `; did you mean ${prefix}${meant}?`;
-  throw badOption(`There is no option ${written}${place}${hint}`);
+  throw badOption(`There is no option ${written}${where}${hint}`);
 }
 
 /** An option of an earlier version. */

@@ -215,9 +215,9 @@ export function readConfigFile(path: string, label: string, readFile: ReadFile):
   const lasting = new Map(members.map((member) => [member.name, member]));
   return [...lasting.values()].flatMap(({ name: key, value, line }): WrittenSetting[] => {
     if (COMMENT_KEY.test(key)) return [];
-    const place = `in line ${line} of ${path}`;
-    const target = targetOf(key, AS_FILE_KEY, { place: `, ${place}` });
-    const written = { ...target, label: `${key} ${place}`, spelling, value };
+    const where = `in line ${line} of ${path}`;
+    const target = targetOf(key, AS_FILE_KEY, { where: `, ${where}` });
+    const written = { ...target, label: `${key} ${where}`, spelling, value };
     checkFileText(written);
     return [target.isFile ? written : { ...written, value: fromJson(target.name, value) }];
   });

@@ -7,7 +7,7 @@ import type { Incoming } from "../ports.ts";
 import { Frames, type RawSocket } from "./frames.ts";
 
 /** What receives the messages of all clients. */
-interface LinkHost {
+interface ClientSocketHost {
   /** Another number in each turn of the event loop in which something was sent. */
   readonly turn: number;
   receive(connection: ConnectionId, incoming: Incoming): void;
@@ -15,7 +15,7 @@ interface LinkHost {
 }
 
 /** The parts of a `ws` WebSocket that are used here. */
-export interface LinkSocket {
+export interface WsSocket {
   readonly readyState: number;
   /** Bytes that were sent and have not left the process. */
   readonly bufferedAmount: number;
@@ -27,16 +27,16 @@ export interface LinkSocket {
   terminate(): void;
 }
 
-export type LinkOptions = Pick<SignalingOptions, "maxBufferedBytes" | "closeTimeoutMs">;
+export type ClientSocketOptions = Pick<SignalingOptions, "maxBufferedBytes" | "closeTimeoutMs">;
 
-interface LinkParts {
+interface ClientSocketParts {
   readonly connection: ConnectionId;
   /** The name under which its address is counted. */
   readonly address: string;
-  readonly socket: LinkSocket;
+  readonly socket: WsSocket;
   readonly raw: RawSocket;
-  readonly options: LinkOptions;
-  readonly host: LinkHost;
+  readonly options: ClientSocketOptions;
+  readonly host: ClientSocketHost;
 }
 
 /**
@@ -58,14 +58,14 @@ const WRITE_BYTES = 16 * 1024;
  * Frames are written to the socket beneath `ws`. So nothing may send messages through `ws` itself, whose frames could
  * overtake these, and compression stays off.
  */
-export class Link {
+export class ClientSocket {
   // Not one object of parts, which every connection would pay for in memory, and every message in time.
   readonly #connection: ConnectionId;
   readonly #address: string;
-  readonly #socket: LinkSocket;
+  readonly #socket: WsSocket;
   readonly #raw: RawSocket;
-  readonly #options: LinkOptions;
-  readonly #host: LinkHost;
+  readonly #options: ClientSocketOptions;
+  readonly #host: ClientSocketHost;
   #turn = 0;
   #turnBytes = 0;
   /** Messages that wait for the next turn. The socket is paused meanwhile, which bounds them. */
@@ -73,14 +73,14 @@ export class Link {
   /** What leaves at the end of the turn. */
   #pending: Frames | undefined;
   /** How much may be pending, beside what waits in the socket. */
-  #roomBytes = 0;
+  #freeBytes = 0;
   /** Whether the socket has ever held on to a write: that of a slow client, and every TLS socket. */
   #holdsWrites = false;
   /** Whether anything has arrived since the last ping. */
   #isAlive = true;
   #closeDeadline: NodeJS.Timeout | undefined;
 
-  constructor(parts: LinkParts) {
+  constructor(parts: ClientSocketParts) {
     this.#connection = parts.connection;
     this.#address = parts.address;
     this.#socket = parts.socket;
@@ -134,9 +134,9 @@ export class Link {
     // A socket passes nothing on during a turn, so it is asked once; asking reads four objects far apart in memory.
     if (!this.#pending) {
       if (this.#socket.readyState !== OPEN) return true;
-      this.#roomBytes = this.#options.maxBufferedBytes - this.#socket.bufferedAmount;
+      this.#freeBytes = this.#options.maxBufferedBytes - this.#socket.bufferedAmount;
     }
-    if ((this.#pending?.bytes ?? 0) > this.#roomBytes) {
+    if ((this.#pending?.bytes ?? 0) > this.#freeBytes) {
       // Without a close frame, which would wait behind everything that the client does not read.
       this.#pending = undefined;
       this.#socket.terminate();
@@ -189,13 +189,13 @@ export class Link {
  * A WebSocket that gives its events to its link. It has no listeners, whose table every idle connection would pay for.
  * Errors are dropped: after broken or oversized frames `ws` closes the connection itself, with the code of RFC 6455.
  */
-export class LinkedSocket extends WebSocket {
-  link: Link | undefined;
+export class ForwardingWebSocket extends WebSocket {
+  client: ClientSocket | undefined;
 
   override emit(event: string | symbol, data?: unknown, isBinary?: unknown): boolean {
-    if (event === "message" && Buffer.isBuffer(data)) this.link?.message(data, isBinary === true);
-    else if (event === "pong") this.link?.pong();
-    else if (event === "close") this.link?.closed();
+    if (event === "message" && Buffer.isBuffer(data)) this.client?.message(data, isBinary === true);
+    else if (event === "pong") this.client?.pong();
+    else if (event === "close") this.client?.closed();
     return true;
   }
 }

@@ -10,7 +10,7 @@ import { readTlsPair } from "../files/pem.ts";
 import { drainStepMs, leavingNow, type ServerPhase } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { Runtime } from "../ports.ts";
-import type { Links } from "./client-sockets.ts";
+import type { ClientSockets } from "./client-sockets.ts";
 import { asksForWebSocket, HttpResponder, type Routes } from "./routes.ts";
 import type { WebSockets } from "./websocket-server.ts";
 
@@ -32,7 +32,7 @@ interface ListenerParts {
   readonly service: SignalingService;
   readonly admission: Admission;
   readonly routes: Routes;
-  readonly links: Links;
+  readonly clients: ClientSockets;
   readonly webSockets: WebSockets;
 }
 
@@ -53,7 +53,7 @@ export class SignalingListener {
     const responder = new HttpResponder({ routes, logger, isDraining: () => this.#phase === "draining" });
     const limits = { ...HTTP_LIMITS, keepAliveTimeout: options.keepAliveMs };
     this.#responder = responder;
-    this.#web = webServer(options, limits, (request, response) => responder.answer(request, response));
+    this.#web = webServer(options, limits, (request, response) => responder.respond(request, response));
     const { server } = this.#web;
     const guard = new SocketGuard({
       maxConnections: options.maxConnections,
@@ -67,7 +67,7 @@ export class SignalingListener {
     server.on("connection", (socket: Socket) => guard.admit(socket));
     server.on("upgrade", (request, socket, head) => {
       if (asksForWebSocket(request)) void webSockets.upgrade(request, socket, head);
-      else responder.answerWithoutUpgrade(request);
+      else responder.respondWithoutUpgrade(request);
     });
   }
 
@@ -84,7 +84,7 @@ export class SignalingListener {
    * @throws RivuletError `connection-failed` when the port cannot be listened on.
    */
   async listen(): Promise<number> {
-    const { options, runtime, links, service } = this.#parts;
+    const { options, runtime, clients, service } = this.#parts;
     const { port, host, heartbeatMs } = options;
     const { server } = this.#web;
     await new Promise<void>((resolve, reject) => {
@@ -97,7 +97,7 @@ export class SignalingListener {
     // Later errors are about single connections, such as too many open files. They must not end the process.
     server.on("error", (error) => runtime.logger.error({ error }, "The listening socket failed."));
     this.#timers = [
-      setInterval(() => links.beat(), heartbeatMs),
+      setInterval(() => clients.beat(), heartbeatMs),
       setInterval(() => this.#sweep(), service.sweepMs),
       // For programs that renew the certificate and do not send SIGHUP.
       setInterval(() => this.#web.isRenewed() && this.reloadCertificate(), RENEWAL_CHECK_MS),
@@ -185,11 +185,11 @@ interface WebServer {
 function webServer(
   { tlsCert, tlsKey }: Pick<SignalingOptions, "tlsCert" | "tlsKey">,
   options: ServerOptions,
-  answer: RequestListener,
+  onRequest: RequestListener,
 ): WebServer {
   if (tlsCert === undefined || tlsKey === undefined) {
     return {
-      server: createServer(options, answer),
+      server: createServer(options, onRequest),
       isSecure: false,
       reload: () => false,
       isRenewed: () => false,
@@ -197,7 +197,7 @@ function webServer(
   }
   const context = () => readTlsPair(tlsCert, tlsKey, readFileSync);
   const server = withFileName(tlsCert, () =>
-    createTlsServer({ ...options, ...context(), handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, answer),
+    createTlsServer({ ...options, ...context(), handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, onRequest),
   );
   let version = versionOf(tlsCert, tlsKey);
   const isRenewed = () => {

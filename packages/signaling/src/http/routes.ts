@@ -1,7 +1,7 @@
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from "node:http";
 import type { SignalingOptions } from "../config/options.ts";
 import { pathOf, rawQueryOf } from "../config/request-target.ts";
-import type { ManifestFigures, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
+import type { ManifestStats, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
 import { type Condition, liveness, readiness } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import { METRICS_FORBIDDEN, type Metrics, mayReadMetrics } from "../monitoring/metrics.ts";
@@ -12,8 +12,8 @@ const METRICS_PATH = "/metrics";
 interface RoutesParts {
   readonly options: Pick<SignalingOptions, "basePath" | "metricsToken">;
   readonly condition: () => Condition;
-  /** Figures of the server for `/healthz`. */
-  readonly figures: () => Readonly<Record<string, unknown>>;
+  /** ServerStats of the server for `/healthz`. */
+  readonly stats: () => Readonly<Record<string, unknown>>;
   /** Which protocol is spoken on which path. */
   readonly paths: ReadonlyMap<string, Protocol>;
   readonly metrics: Metrics;
@@ -30,28 +30,28 @@ export class Routes {
     this.#parts = parts;
   }
 
-  async answer(request: IncomingMessage): Promise<HttpAnswer> {
+  async respond(request: IncomingMessage): Promise<HttpResponse> {
     const { method = "", url, headers } = request;
     const { options, manifests, addressOf } = this.#parts;
     const path = pathOf(url, options.basePath);
     const address = addressOf(request);
-    const manifest = manifests.answer({ method, path, query: rawQueryOf(url), headers, address });
+    const manifest = manifests.respond({ method, path, query: rawQueryOf(url), headers, address });
     if (manifest) return manifest;
-    const answer = this.#answerFor(path);
+    const handler = this.#handlerFor(path);
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
     const isMisspelled = path === METRICS_PATH && !/^\/metrics(\?|$)/.test(url ?? "");
-    if (!answer || isMisspelled) return NOT_FOUND;
+    if (!handler || isMisspelled) return NOT_FOUND;
     // Node leaves the body out of the answer to HEAD.
-    return method === "GET" || method === "HEAD" ? answer(headers.authorization) : METHOD_NOT_ALLOWED;
+    return method === "GET" || method === "HEAD" ? handler(headers.authorization) : METHOD_NOT_ALLOWED;
   }
 
-  #answerFor(
+  #handlerFor(
     path: string,
-  ): ((authorization: string | undefined) => HttpAnswer | Promise<HttpAnswer>) | undefined {
+  ): ((authorization: string | undefined) => HttpResponse | Promise<HttpResponse>) | undefined {
     if (this.#parts.paths.has(path)) return () => UPGRADE_REQUIRED;
     switch (path) {
       case "/healthz":
-        return () => liveness(this.#parts.figures());
+        return () => liveness(this.#parts.stats());
       case "/readyz":
         return () => readiness(this.#parts.condition());
       case METRICS_PATH:
@@ -61,7 +61,7 @@ export class Routes {
     }
   }
 
-  async #metrics(authorization: string | undefined): Promise<HttpAnswer> {
+  async #metrics(authorization: string | undefined): Promise<HttpResponse> {
     const { metrics, options } = this.#parts;
     if (!mayReadMetrics(authorization, options.metricsToken)) return METRICS_FORBIDDEN;
     return { status: 200, body: await metrics.text(), headers: { "content-type": metrics.contentType } };
@@ -69,7 +69,7 @@ export class Routes {
 }
 
 /** An object is sent as JSON; a text or bytes need a `content-type` among the headers. */
-interface HttpAnswer {
+interface HttpResponse {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>> | string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
@@ -81,44 +81,44 @@ export function pathsOf({ webTorrent }: Pick<SignalingOptions, "webTorrent">): R
   return webTorrent ? paths.set("/announce", "webtorrent") : paths;
 }
 
-const NOT_FOUND: HttpAnswer = { status: 404, body: { code: "not-found" } };
-const METHOD_NOT_ALLOWED: HttpAnswer = {
+const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } };
+const METHOD_NOT_ALLOWED: HttpResponse = {
   status: 405,
   body: { code: "method-not-allowed" },
   headers: { allow: "GET, HEAD" },
 };
 /** For plain requests to a path on which only WebSockets are served. */
-const UPGRADE_REQUIRED: HttpAnswer = {
+const UPGRADE_REQUIRED: HttpResponse = {
   status: 426,
   body: { code: "upgrade-required" },
   headers: { upgrade: "websocket" },
 };
 
 /** Refuses an upgrade with one of the protocol's own codes. */
-export function refusedUpgrade(status: number, code: UpgradeRefusal): HttpAnswer {
+export function refusedUpgrade(status: number, code: UpgradeRefusal): HttpResponse {
   return { status, body: { code } };
 }
 
 /** The whole answer as a text, for the socket of an upgrade, which has no response object. */
-export function rawAnswer(answer: HttpAnswer): string {
-  const headers = Object.entries({ ...answerHeaders(answer), connection: "close" });
+export function rawResponse(reply: HttpResponse): string {
+  const headers = Object.entries({ ...responseHeaders(reply), connection: "close" });
   const lines = headers.map(([name, value]) => `${name}: ${value}`);
-  const first = `HTTP/1.1 ${answer.status} ${STATUS_CODES[answer.status]}`;
-  return [first, ...lines, "", bodyOf(answer).toString()].join("\r\n");
+  const first = `HTTP/1.1 ${reply.status} ${STATUS_CODES[reply.status]}`;
+  return [first, ...lines, "", bodyOf(reply).toString()].join("\r\n");
 }
 
-export function bodyOf({ body }: HttpAnswer): string | Uint8Array {
+export function bodyOf({ body }: HttpResponse): string | Uint8Array {
   return typeof body === "string" || body instanceof Uint8Array ? body : JSON.stringify(body);
 }
 
-export function answerHeaders(answer: HttpAnswer): Record<string, string> {
+export function responseHeaders(reply: HttpResponse): Record<string, string> {
   // Answers without a body may have no headers about one (RFC 9110 §8.6).
-  if (answer.status === 204 || answer.status === 304) return { ...answer.headers };
+  if (reply.status === 204 || reply.status === 304) return { ...reply.headers };
   return {
     "content-type": "application/json",
-    "content-length": String(Buffer.byteLength(bodyOf(answer))),
+    "content-length": String(Buffer.byteLength(bodyOf(reply))),
     "cache-control": "no-store",
-    ...answer.headers,
+    ...reply.headers,
   };
 }
 
@@ -136,20 +136,20 @@ interface ManifestRequest {
 /** The manifest service, as HTTP reaches it. */
 export interface ManifestEndpoint {
   /** Undefined for paths that are not the manifest service's. */
-  answer(request: ManifestRequest): Promise<HttpAnswer> | undefined;
-  figures(): ManifestFigures | undefined;
+  respond(request: ManifestRequest): Promise<HttpResponse> | undefined;
+  stats(): ManifestStats | undefined;
   close(): Promise<void>;
 }
 
 /** A server without the manifest service. */
 export const NO_MANIFESTS: ManifestEndpoint = {
-  answer: () => undefined,
-  figures: () => undefined,
+  respond: () => undefined,
+  stats: () => undefined,
   close: () => Promise.resolve(),
 };
 
 interface HttpResponderParts {
-  readonly routes: Pick<Routes, "answer">;
+  readonly routes: Pick<Routes, "respond">;
   readonly logger: Pick<Logger, "error" | "warn">;
   /** Whether the server is about to stop. Connections are not kept open then, so that clients go to another server. */
   readonly isDraining: () => boolean;
@@ -178,7 +178,7 @@ export class HttpResponder {
     clearTimeout(deadline);
   }
 
-  answer(request: IncomingMessage, response: ServerResponse): void {
+  respond(request: IncomingMessage, response: ServerResponse): void {
     const { routes, logger, isDraining } = this.#parts;
     this.#open.add(response);
     response.on("close", () => {
@@ -186,11 +186,11 @@ export class HttpResponder {
       if (this.#open.size === 0) this.#onDone();
     });
     routes
-      .answer(request)
-      .then((answer) => {
-        if (answer.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);
+      .respond(request)
+      .then((reply) => {
+        if (reply.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);
         if (isDraining()) response.shouldKeepAlive = false;
-        response.writeHead(answer.status, answerHeaders(answer)).end(bodyOf(answer));
+        response.writeHead(reply.status, responseHeaders(reply)).end(bodyOf(reply));
       })
       .catch((error: unknown) => {
         logger.error({ error }, "A request was not answered.");
@@ -212,7 +212,7 @@ export class HttpResponder {
    * Answers a request to upgrade to another protocol, such as h2c, as if it were a plain one (RFC 9110 §7.8). Node no
    * longer handles the socket after such a request, so this is the last answer on it.
    */
-  answerWithoutUpgrade(request: IncomingMessage): void {
+  respondWithoutUpgrade(request: IncomingMessage): void {
     const { socket } = request;
     const response = new ServerResponse(request);
     response.shouldKeepAlive = false;
@@ -221,7 +221,7 @@ export class HttpResponder {
     // Unread bytes would cut the answer when the socket is closed.
     socket.on("error", destroyOnError).resume();
     socket.once("timeout", () => socket.destroy());
-    this.answer(request, response);
+    this.respond(request, response);
   }
 }
 

@@ -12,15 +12,20 @@ import type { Counts, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
 import type { LogFields } from "../monitoring/logger.ts";
 import type { ConnectionId, Outgoing } from "../outgoing.ts";
 import type { Incoming, Runtime } from "../ports.ts";
-import { destroyOnError, Link, LinkedSocket, type LinkOptions } from "./client-socket.ts";
-import type { Links } from "./client-sockets.ts";
-import { rawAnswer, refusedUpgrade } from "./routes.ts";
+import {
+  ClientSocket,
+  type ClientSocketOptions,
+  destroyOnError,
+  ForwardingWebSocket,
+} from "./client-socket.ts";
+import type { ClientSockets } from "./client-sockets.ts";
+import { rawResponse, refusedUpgrade } from "./routes.ts";
 
 interface WebSocketsParts {
-  readonly options: LinkOptions & Pick<SignalingOptions, "maxMessageBytes" | "basePath">;
+  readonly options: ClientSocketOptions & Pick<SignalingOptions, "maxMessageBytes" | "basePath">;
   readonly runtime: Runtime;
   readonly service: SignalingService;
-  readonly links: Links;
+  readonly clients: ClientSockets;
   readonly admission: Admission;
   readonly proxyDetector: UnknownProxyDetector;
   /** The host name under which a request reached this server; absent where nobody needs it. */
@@ -54,9 +59,9 @@ const MAX_LOGGED_CHARACTERS = 200;
 /** Upgrades requests to WebSockets, passes the clients' messages to the service, and delivers its answers. */
 export class WebSockets {
   readonly #parts: WebSocketsParts;
-  readonly #server: Server<typeof LinkedSocket>;
+  readonly #server: Server<typeof ForwardingWebSocket>;
   /** Sockets whose requests for a WebSocket are not answered yet. */
-  readonly #unanswered = new Set<Duplex>();
+  readonly #pendingUpgrades = new Set<Duplex>();
   /** Reasons for a refusal that were logged already, or that need no log line. */
   readonly #knownRefusals = new Set<UpgradeRefusal>(["not-found", "draining"]);
   #isOpen = true;
@@ -65,7 +70,7 @@ export class WebSockets {
   constructor(parts: WebSocketsParts) {
     this.#parts = parts;
     this.#server = new WebSocketServer({
-      WebSocket: LinkedSocket,
+      WebSocket: ForwardingWebSocket,
       noServer: true,
       clientTracking: false,
       perMessageDeflate: false,
@@ -76,7 +81,7 @@ export class WebSockets {
 
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on("error", destroyOnError);
-    this.#unanswered.add(socket);
+    this.#pendingUpgrades.add(socket);
     try {
       const upgrade = await this.#admit(request, socket);
       if (!upgrade) return;
@@ -88,7 +93,7 @@ export class WebSockets {
       this.#parts.runtime.logger.error({ error }, "An upgrade failed.");
       socket.destroy();
     } finally {
-      this.#unanswered.delete(socket);
+      this.#pendingUpgrades.delete(socket);
     }
   }
 
@@ -147,7 +152,7 @@ export class WebSockets {
     this.#parts.counts.refusedUpgrade(code);
     this.#logRefusal(code, { address, origin: origin?.slice(0, MAX_LOGGED_CHARACTERS) });
     socket.once("finish", () => socket.destroy());
-    socket.end(rawAnswer(refusedUpgrade(status, code)));
+    socket.end(rawResponse(refusedUpgrade(status, code)));
   }
 
   /** Browsers do not tell a page why it was refused, so the first refusal of each kind is logged for the operator. */
@@ -159,15 +164,15 @@ export class WebSockets {
     logger.info({ code, ...fields }, text);
   }
 
-  #open(socket: LinkedSocket, raw: Duplex, upgrade: Upgrade): void {
-    const { service, links, options, runtime } = this.#parts;
+  #open(socket: ForwardingWebSocket, raw: Duplex, upgrade: Upgrade): void {
+    const { service, clients, options, runtime } = this.#parts;
     const { address } = upgrade;
     const connection = service.nextId();
     // From now on the WebSocket's own listener does what this one did.
     raw.off("error", destroyOnError);
-    const link = new Link({ connection, address, socket, raw, options, host: this });
-    socket.link = link;
-    links.add(connection, link);
+    const client = new ClientSocket({ connection, address, socket, raw, options, host: this });
+    socket.client = client;
+    clients.add(connection, client);
     this.deliver(
       upgrade.outcome === "admitted"
         ? service.open(connection, upgrade, runtime.now())
@@ -177,7 +182,7 @@ export class WebSockets {
 
   /** Another number in each turn of the event loop in which something was sent. */
   get turn(): number {
-    return this.#parts.links.turn;
+    return this.#parts.clients.turn;
   }
 
   /** An exception costs the sender of the message an error, and nobody else anything. */
@@ -192,29 +197,29 @@ export class WebSockets {
   }
 
   deliver(outgoing: readonly Outgoing[]): void {
-    this.#parts.links.deliver(outgoing);
+    this.#parts.clients.deliver(outgoing);
     this.#parts.afterTurn();
   }
 
   closed(connection: ConnectionId, address: string): void {
-    const { links, service, admission, runtime, afterTurn } = this.#parts;
+    const { clients, service, admission, runtime, afterTurn } = this.#parts;
     const now = runtime.now();
-    links.remove(connection);
+    clients.remove(connection);
     admission.exit(address, now);
     service.disconnect(connection, now);
     afterTurn();
-    if (links.size === 0) this.#onEmpty();
+    if (clients.size === 0) this.#onEmpty();
   }
 
   /** Accepts no more clients, sends all away, and resolves when their connections are closed. */
   async close(): Promise<void> {
-    const { links, service, runtime } = this.#parts;
+    const { clients, service, runtime } = this.#parts;
     this.#isOpen = false;
-    for (const socket of this.#unanswered) socket.destroy();
+    for (const socket of this.#pendingUpgrades) socket.destroy();
     const empty = new Promise<void>((resolve) => {
       this.#onEmpty = resolve;
     });
     this.deliver(service.drain(Number.POSITIVE_INFINITY, runtime.now()));
-    if (links.size > 0) await empty;
+    if (clients.size > 0) await empty;
   }
 }

@@ -58,29 +58,29 @@ export const MALFORMED = -1;
 const MAX_DEPTH = 16;
 
 /** Reads the values that matter and skips the others. Each call returns where the value ends, or `MALFORMED`. */
-export interface JsonVisitor<Place> {
-  /** A member of the object at `place`. Its name is between the scanner's `nameStart` and `nameEnd`. */
-  member(place: Place, valueStart: number, depth: number): number;
-  /** An item of the array at `place`. */
-  item(place: Place, itemStart: number, depth: number): number;
+export interface JsonVisitor<Context> {
+  /** A member of the object at `context`. Its name is between the scanner's `nameStart` and `nameEnd`. */
+  member(context: Context, valueStart: number, depth: number): number;
+  /** An item of the array at `context`. */
+  item(context: Context, itemStart: number, depth: number): number;
 }
 
 /**
  * A strict scanner over JSON in valid UTF-8. An announce contains up to ten session descriptions of a kilobyte each,
- * which are passed on as they are: they have to be valid JSON, but need not become strings. `Place` tells the visitor
+ * which are passed on as they are: they have to be valid JSON, but need not become strings. `Context` tells the visitor
  * where in the message it is. Scanning allocates nothing.
  */
-export class JsonScanner<Place> {
+export class JsonScanner<Context> {
   readonly #bytes: Uint8Array;
   /** Asking `bytes` for it is a call into the engine. */
   readonly #memory: ArrayBufferLike;
   readonly #words: DataView;
-  readonly #visitor: JsonVisitor<Place>;
+  readonly #visitor: JsonVisitor<Context>;
   /** The name of the member that is being visited, without its quotes. */
   nameStart = 0;
   nameEnd = 0;
 
-  constructor(bytes: Uint8Array, visitor: JsonVisitor<Place>) {
+  constructor(bytes: Uint8Array, visitor: JsonVisitor<Context>) {
     this.#bytes = bytes;
     this.#memory = bytes.buffer;
     this.#words = new DataView(this.#memory, bytes.byteOffset, bytes.byteLength);
@@ -128,8 +128,8 @@ export class JsonScanner<Place> {
     return start + literal.length;
   }
 
-  /** Reads an object with the visitor; without a place its members are skipped. */
-  object(start: number, place: Place | undefined, depth: number): number {
+  /** Reads an object with the visitor; without a context its members are skipped. */
+  object(start: number, context: Context | undefined, depth: number): number {
     if (this.#bytes[start] !== OPEN_BRACE || depth >= MAX_DEPTH) return MALFORMED;
     let at = this.skipSpace(start + 1);
     if (this.#bytes[at] === CLOSE_BRACE) return at + 1;
@@ -142,9 +142,9 @@ export class JsonScanner<Place> {
       this.nameStart = at + 1;
       this.nameEnd = nameEnd - 1;
       const end =
-        place === undefined
+        context === undefined
           ? this.skip(valueStart, depth + 1)
-          : this.#visitor.member(place, valueStart, depth + 1);
+          : this.#visitor.member(context, valueStart, depth + 1);
       if (end === MALFORMED) return MALFORMED;
       at = this.skipSpace(end);
       if (this.#bytes[at] === CLOSE_BRACE) return at + 1;
@@ -153,13 +153,14 @@ export class JsonScanner<Place> {
     }
   }
 
-  /** Reads an array with the visitor; without a place its items are skipped. */
-  array(start: number, place: Place | undefined, depth: number): number {
+  /** Reads an array with the visitor; without a context its items are skipped. */
+  array(start: number, context: Context | undefined, depth: number): number {
     if (this.#bytes[start] !== OPEN_BRACKET || depth >= MAX_DEPTH) return MALFORMED;
     let at = this.skipSpace(start + 1);
     if (this.#bytes[at] === CLOSE_BRACKET) return at + 1;
     for (;;) {
-      const end = place === undefined ? this.skip(at, depth + 1) : this.#visitor.item(place, at, depth + 1);
+      const end =
+        context === undefined ? this.skip(at, depth + 1) : this.#visitor.item(context, at, depth + 1);
       if (end === MALFORMED) return MALFORMED;
       at = this.skipSpace(end);
       if (this.#bytes[at] === CLOSE_BRACKET) return at + 1;

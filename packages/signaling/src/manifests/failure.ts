@@ -54,11 +54,11 @@ export function statusOf(code: FailureCode): number {
 }
 
 const OWN: ReadonlySet<FailureCode> = new Set(["too-many-fetches", "too-many-segments", "internal"]);
-const PASSING: ReadonlySet<FailureCode> = new Set([...OWN, "origin-failed", "origin-timeout"]);
+const TRANSIENT: ReadonlySet<FailureCode> = new Set([...OWN, "origin-failed", "origin-timeout"]);
 
 /** Whether the same request may succeed a little later. */
-export function isPassing({ code }: Failure): boolean {
-  return PASSING.has(code);
+export function isTransient({ code }: Failure): boolean {
+  return TRANSIENT.has(code);
 }
 
 /** Whether the cause is the origin, so that asking it again at once is useless. */

@@ -8,7 +8,7 @@ import {
 } from "@rivulet/sdk/content";
 import type { ManifestOptions } from "../config/options.ts";
 import { type ByteCache, byteCache } from "./cache.ts";
-import { type Failure, failed, isPassing } from "./failure.ts";
+import { type Failure, failed, isTransient } from "./failure.ts";
 import type { Digested, ResourceDigests } from "./hashing.ts";
 import { playlistKind } from "./playlists.ts";
 import type { FileRequest } from "./request.ts";
@@ -98,7 +98,7 @@ export class FileManifests {
         const outcome = await digests.digestOf(file, { maxAgeMs });
         outcomes[index] = outcome;
         // A moment later the file would be listed, and those viewers would be in another swarm.
-        if (outcome.type === "failed" && isPassing(outcome)) stop = outcome;
+        if (outcome.type === "failed" && isTransient(outcome)) stop = outcome;
         if (outcome.type === "digested") totalBytes += outcome.digest.sizeBytes;
         if (totalBytes > manifestMaxTotalBytes)
           stop = failed(

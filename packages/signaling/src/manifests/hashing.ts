@@ -3,7 +3,7 @@ import { MIN_PIECE_BYTES, merkleRoot, pieceBytesFor, type Resource } from "@rivu
 import { second } from "@rivulet/sdk/protocol";
 import type { ManifestOptions } from "../config/options.ts";
 import { type ByteCache, byteCache } from "./cache.ts";
-import { type Failure, failed, isOfOrigin, isPassing } from "./failure.ts";
+import { type Failure, failed, isOfOrigin, isTransient } from "./failure.ts";
 import type { FetchSlots } from "./fetch-slots.ts";
 import { type Clock, hasValidator, type OriginClient, type Validators } from "./origin-client.ts";
 
@@ -128,7 +128,7 @@ export class ResourceDigests {
     const validators = isKnown && hasValidator(cached.validators) ? cached.validators : undefined;
     let pieces = new PieceDigest(undefined);
     const { client, options } = this.#parts;
-    const answer = await client.get({
+    const response = await client.get({
       url: source.url,
       validators,
       maxBytes: options.manifestMaxResourceBytes,
@@ -137,10 +137,10 @@ export class ResourceDigests {
         return (chunk) => pieces.write(chunk);
       },
     });
-    switch (answer.type) {
+    switch (response.type) {
       case "complete": {
         const digest = await pieces.finish();
-        const { mediaType, validators: found } = answer.head;
+        const { mediaType, validators: found } = response.head;
         return this.#remember(source, { type: "digested", digest, mediaType }, { validators: found });
       }
       case "unchanged":
@@ -152,14 +152,14 @@ export class ResourceDigests {
       case "failed": {
         const failures = (cached?.failures ?? 0) + 1;
         const backoffMs = source.isLive ? FIRST_LIVE_RETRY_MS * 2 ** (failures - 1) : RETRY_MS;
-        const retry = { failures, retryMs: answer.retryAfterMs ?? Math.min(RETRY_MS, backoffMs) };
+        const retry = { failures, retryMs: response.retryAfterMs ?? Math.min(RETRY_MS, backoffMs) };
         // The digest that was right before is kept: if it no longer is, viewers notice and take the origin's bytes.
-        if (isKnown && isPassing(answer) && !source.isLive)
+        if (isKnown && isTransient(response) && !source.isLive)
           return this.#remember(source, cached.outcome, { ...cached, ...retry });
-        return isOfOrigin(answer) ? this.#remember(source, answer, retry) : answer;
+        return isOfOrigin(response) ? this.#remember(source, response, retry) : response;
       }
       default:
-        return answer satisfies never;
+        return response satisfies never;
     }
   }
 

@@ -37,7 +37,7 @@ interface OriginRequest {
   receive(head: OriginHead): (chunk: Uint8Array) => void;
 }
 
-type OriginAnswer =
+type OriginResponse =
   | {
       readonly type: "complete";
       /** Where the resource was found, after redirects. */
@@ -85,7 +85,7 @@ export class OriginClient {
   }
 
   /** Never rejects. */
-  async get(request: OriginRequest): Promise<OriginAnswer> {
+  async get(request: OriginRequest): Promise<OriginResponse> {
     const abort = new AbortController();
     let isOverdue = false;
     const timer = setTimeout(() => {
@@ -143,13 +143,13 @@ export class OriginClient {
     const first = this.#send(url, request, { signal, agents: this.#keptConnections });
     const isStale = (code: unknown) => first.reusedSocket && !signal.aborted && STALE.has(code);
     try {
-      const response = await answerTo(first);
+      const response = await responseTo(first);
       if (!isStale(response.statusCode)) return response;
       response.destroy();
     } catch (error) {
       if (!isStale(codeOf(error))) throw error;
     }
-    return answerTo(this.#send(url, request, { signal, agents: this.#newConnections }));
+    return responseTo(this.#send(url, request, { signal, agents: this.#newConnections }));
   }
 
   #send(
@@ -186,7 +186,7 @@ function agents(options: AgentOptions): Agents {
 /** How idle connections end: some servers send 408 before they close one (RFC 9110 §15.5.9). */
 const STALE: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", 408]);
 
-function answerTo(request: ClientRequest): Promise<IncomingMessage> {
+function responseTo(request: ClientRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request.once("response", (response) => {
       // Once there is a response, an error of the request does not reach it.
@@ -208,7 +208,7 @@ function silence(): Error {
 async function receive(
   response: IncomingMessage,
   about: { readonly url: URL; readonly request: OriginRequest; readonly count: (bytes: number) => void },
-): Promise<OriginAnswer> {
+): Promise<OriginResponse> {
   const { url, request, count } = about;
   const refuse = (failure: Failure): Failure => {
     response.destroy();

@@ -91,13 +91,14 @@ export class PlaylistReader {
     const maxBytes = options.manifestMaxPlaylistBytes;
     const chunks: Uint8Array[] = [];
     const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
-    const answer = await slots.run(() => client.get({ url, maxBytes, receive }), true);
-    if (!answer) return failed("too-many-fetches", "Too many fetches wait for their turn; try again later.");
-    if (answer.type === "failed") return answer;
-    const foundAt = answer.type === "complete" ? answer.url : url;
+    const response = await slots.run(() => client.get({ url, maxBytes, receive }), true);
+    if (!response)
+      return failed("too-many-fetches", "Too many fetches wait for their turn; try again later.");
+    if (response.type === "failed") return response;
+    const foundAt = response.type === "complete" ? response.url : url;
     const context = { url: foundAt, ...(variables && { variables }) };
     const playlist = readHlsPlaylist(Buffer.concat(chunks).toString("utf8"), context);
-    const validators = answer.type === "complete" ? answer.head.validators : undefined;
+    const validators = response.type === "complete" ? response.head.validators : undefined;
     const version = hasValidator(validators) ? JSON.stringify(validators) : undefined;
     return playlist
       ? { url, foundAt, playlist, version }

@@ -152,8 +152,8 @@ const UNUSED_BYTE = 8;
 /** The IPv4 address that this network translates an IPv6 address to; undefined when it does not translate it. */
 export async function ipv4Behind(address: string, resolve: Resolve): Promise<string | undefined> {
   const bytes = bytesOf(address);
-  const answer = await withinLimit(resolve(PROBE));
-  for (const probe of answer.filter(({ family }) => family === 6).map((one) => bytesOf(one.address)))
+  const response = await withinLimit(resolve(PROBE));
+  for (const probe of response.filter(({ family }) => family === 6).map((one) => bytesOf(one.address)))
     for (const length of PREFIX_LENGTHS)
       if (
         PROBE_ADDRESSES.has(embedded(probe, length)) &&
@@ -164,13 +164,13 @@ export async function ipv4Behind(address: string, resolve: Resolve): Promise<str
 }
 
 /** No addresses when the answer is late, or an error. */
-async function withinLimit(answer: ReturnType<Resolve>): ReturnType<Resolve> {
+async function withinLimit(response: ReturnType<Resolve>): ReturnType<Resolve> {
   let cancel = () => {};
   const late = new Promise<readonly ResolvedAddress[]>((settle) => {
     const timer = setTimeout(() => settle([]), PROBE_TIMEOUT_MS);
     cancel = () => clearTimeout(timer);
   });
-  return Promise.race([answer, late])
+  return Promise.race([response, late])
     .catch(() => [])
     .finally(cancel);
 }

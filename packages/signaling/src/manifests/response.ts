@@ -5,7 +5,7 @@ import type { Served } from "./file-manifests.ts";
 import type { PublicKey } from "./signer.ts";
 
 /** An HTTP response. */
-export interface ManifestAnswer {
+export interface ManifestResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /** Empty for 204 and 304. */
@@ -45,10 +45,10 @@ const ALWAYS = {
   "x-content-type-options": "nosniff",
 };
 
-export function manifestAnswer(
+export function manifestResponse(
   { manifest, leftOut }: Served,
   ifNoneMatch: string | undefined,
-): ManifestAnswer {
+): ManifestResponse {
   const { bytes, etag, signature } = manifest;
   const headers = {
     // The manifest of a live stream changes with each segment, and with an old one a page cannot use its peers.
@@ -61,18 +61,18 @@ export function manifestAnswer(
   return { status: 200, headers: { ...headers, "content-type": "application/json" }, body: bytes };
 }
 
-export function wantsLinks(accept: string | undefined): accept is string {
+export function wantsChain(accept: string | undefined): accept is string {
   return accept?.startsWith(LINKS_TYPE) ?? false;
 }
 
 /** The links that an Accept header asks for; undefined when it asks for none. */
-export function linksAnswer({ tails }: Served, accept: string | undefined): ManifestAnswer | undefined {
-  if (!wantsLinks(accept)) return undefined;
+export function chainResponse({ tails }: Served, accept: string | undefined): ManifestResponse | undefined {
+  if (!wantsChain(accept)) return undefined;
   const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");
-  const answer = body
+  const response = body
     ? { status: 200, headers: { "content-type": LINKS_TYPE, "cache-control": "no-store" }, body }
-    : failureAnswer(failed("links-missing", "These links are not kept; load the manifest."));
-  return { ...answer, headers: { ...answer.headers, vary: "accept, origin" } };
+    : failureResponse(failed("links-missing", "These links are not kept; load the manifest."));
+  return { ...response, headers: { ...response.headers, vary: "accept, origin" } };
 }
 
 /** Whether a client has these bytes. A proxy that compresses them turns the tag into a weak one (RFC 9110 §13.1.2). */
@@ -80,23 +80,23 @@ function matches(ifNoneMatch: string | undefined, etag: string): boolean {
   return ifNoneMatch?.split(",").some((tag) => tag.trim().replace(/^W\//, "") === etag) ?? false;
 }
 
-export function keyAnswer(key: PublicKey): ManifestAnswer {
+export function keyResponse(key: PublicKey): ManifestResponse {
   return { ...json(200, key), headers: { ...JSON_HEADERS, "cache-control": "no-cache" } };
 }
 
-export function failureAnswer({ code, message }: Failure): ManifestAnswer {
+export function failureResponse({ code, message }: Failure): ManifestResponse {
   const { status, headers, body } = json(statusOf(code), { code, message });
   return { status, headers: { ...headers, ...extraHeaders(code) }, body };
 }
 
-export function preflightAnswer(): ManifestAnswer {
+export function preflightResponse(): ManifestResponse {
   const headers = { "access-control-allow-methods": "GET, HEAD", "access-control-max-age": "86400" };
   return { status: 204, headers, body: EMPTY };
 }
 
 const JSON_HEADERS = { "content-type": "application/json", "cache-control": "no-store" };
 
-function json(status: number, value: object): ManifestAnswer {
+function json(status: number, value: object): ManifestResponse {
   return { status, headers: JSON_HEADERS, body: Buffer.from(JSON.stringify(value)) };
 }
 

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { FetchAllowance } from "../admission/rate-limits.ts";
 import type { ManifestOptions } from "../config/options.ts";
-import type { ManifestFigures } from "../monitoring/counts.ts";
+import type { ManifestStats } from "../monitoring/counts.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
@@ -14,14 +14,14 @@ import { Omissions, PlaylistReader, playlistKind } from "./playlists.ts";
 import { dashUnsupported, type FileRequest, readManifestRequest } from "./request.ts";
 import { type Resolve, systemResolve } from "./resolve.ts";
 import {
-  failureAnswer,
-  keyAnswer,
-  linksAnswer,
-  type ManifestAnswer,
-  manifestAnswer,
+  chainResponse,
+  failureResponse,
+  keyResponse,
+  type ManifestResponse,
+  manifestResponse,
   PageOrigins,
-  preflightAnswer,
-  wantsLinks,
+  preflightResponse,
+  wantsChain,
 } from "./response.ts";
 import { ManifestSigner } from "./signer.ts";
 import { StreamManifests } from "./streams.ts";
@@ -118,13 +118,13 @@ export class ManifestService {
   }
 
   /** Undefined when the path is not one of this service. Never rejects. */
-  answer(call: ManifestCall): Promise<ManifestAnswer> | undefined {
+  respond(call: ManifestCall): Promise<ManifestResponse> | undefined {
     if (call.path !== MANIFEST_PATH && call.path !== KEY_PATH) return undefined;
     this.#requests += 1;
-    return this.#answer(call);
+    return this.#respond(call);
   }
 
-  figures(): ManifestFigures {
+  stats(): ManifestStats {
     const { fetches, bytes } = this.#client;
     const { hits } = this.#digests;
     return { requests: this.#requests, originFetches: fetches, cacheHits: hits, originBytes: bytes };
@@ -146,30 +146,30 @@ export class ManifestService {
     this.#client.close();
   }
 
-  async #answer(call: ManifestCall): Promise<ManifestAnswer> {
-    const { status, headers, body } = await this.#answerPage(call);
+  async #respond(call: ManifestCall): Promise<ManifestResponse> {
+    const { status, headers, body } = await this.#respondToPage(call);
     return { status, headers: { ...this.#pages.headersFor(call.headers.origin), ...headers }, body };
   }
 
-  async #answerPage(call: ManifestCall): Promise<ManifestAnswer> {
+  async #respondToPage(call: ManifestCall): Promise<ManifestResponse> {
     const { method, path, headers } = call;
     const refusal = this.#pages.refusal(headers.origin);
-    if (refusal) return failureAnswer(refusal);
-    if (method === "OPTIONS") return preflightAnswer();
+    if (refusal) return failureResponse(refusal);
+    if (method === "OPTIONS") return preflightResponse();
     if (method !== "GET" && method !== "HEAD")
-      return failureAnswer(failed("method-not-allowed", "Manifests are read with GET."));
-    if (path === KEY_PATH) return keyAnswer(this.#signer.publicKey);
+      return failureResponse(failed("method-not-allowed", "Manifests are read with GET."));
+    if (path === KEY_PATH) return keyResponse(this.#signer.publicKey);
     const found = await this.#find(call);
-    if (found.type === "failed") return failureAnswer(found);
-    return linksAnswer(found, headers.accept) ?? manifestAnswer(found, headers["if-none-match"]);
+    if (found.type === "failed") return failureResponse(found);
+    return chainResponse(found, headers.accept) ?? manifestResponse(found, headers["if-none-match"]);
   }
 
   async #find({ query, address, headers }: ManifestCall): Promise<Served | Failure> {
-    const wanted = wantsLinks(headers.accept) ? "links" : "manifest";
+    const wanted = wantsChain(headers.accept) ? "links" : "manifest";
     const allowed = { origins: this.#origins, maxUrls: this.#options.manifestMaxUrls };
     const request = readManifestRequest(query, allowed);
     if (request.type === "failed") return request;
-    return this.#withinPatience(
+    return this.#withDeadline(
       request.type === "stream"
         ? this.#ofStream(request.url, address, wanted)
         : this.#ofFiles(request, address, wanted),
@@ -201,7 +201,7 @@ export class ManifestService {
   }
 
   /** Limits how long a request waits. The work continues, and later requests get its result. */
-  async #withinPatience(work: Promise<Served | Failure>): Promise<Served | Failure> {
+  async #withDeadline(work: Promise<Served | Failure>): Promise<Served | Failure> {
     let cancel = () => {};
     const overdue = new Promise<Failure>((resolve) => {
       const late = failed("manifest-preparing", "The manifest is being made; ask again in a moment.");

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type { Variables } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
 import { type ByteCache, byteCache } from "./cache.ts";
-import { type Failure, failed, isPassing } from "./failure.ts";
+import { type Failure, failed, isTransient } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
 import type { FileManifests, Served } from "./file-manifests.ts";
 import { RETRY_MS, type Source } from "./hashing.ts";
@@ -50,7 +50,7 @@ const SEGMENT_MAX_AGE_MS = 60 * minute;
 /** What a request for an unknown stream counts as, in fetches. */
 const NEW_STREAM_COST = 10;
 /** Films that are hashed as a whole at a time: each takes long, and much of the connection to the origin. */
-const FILMS = { concurrent: 2, queued: 16 };
+const VOD_HASHING = { concurrent: 2, queued: 16 };
 /** Memory of one cached file name, about. */
 const FILE_BYTES = 512;
 
@@ -60,7 +60,7 @@ export class StreamManifests {
   readonly #live: LiveStreams;
   readonly #ended: ByteCache<CachedStream>;
   readonly #opening = new Map<string, Promise<Served | Failure>>();
-  readonly #films = new FetchSlots(FILMS);
+  readonly #vodSlots = new FetchSlots(VOD_HASHING);
 
   constructor(parts: StreamParts) {
     this.#parts = parts;
@@ -122,7 +122,7 @@ export class StreamManifests {
   }
 
   async #inTurn<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
-    const result = await this.#films.run(work);
+    const result = await this.#vodSlots.run(work);
     return result ?? failed("too-many-fetches", "Too many films wait to be hashed; try again later.");
   }
 
@@ -133,7 +133,7 @@ export class StreamManifests {
     const { url, variables, names } = recording.first;
     const read = await reader.readAll([url], variables);
     recording.checkedAtMs = clock.now() + (read.type === "failed" ? (read.retryAfterMs ?? RETRY_MS) : 0);
-    if (read.type === "failed") return isPassing(read);
+    if (read.type === "failed") return isTransient(read);
     return read.media.every((one) => one.playlist.isEnded && this.#namesOf(one) === names);
   }
 
@@ -145,7 +145,7 @@ export class StreamManifests {
     const hash = () => digests.digestOf(sample, { maxAgeMs });
     const isCheap = digests.isHashed(sample) || !digests.wouldFetch(sample, maxAgeMs);
     const found = await (isCheap ? hash() : this.#inTurn(hash));
-    if (found.type === "failed") return isPassing(found) ? found : request;
+    if (found.type === "failed") return isTransient(found) ? found : request;
     const version = Buffer.from(found.digest.root).toString("base64url");
     const files = request.files.map((file) =>
       file.key === sample.key ? file : { ...file, key: `${file.key} ${version}` },

@@ -122,7 +122,7 @@ export function stepOf(signal: { readonly type?: unknown }): IntroductionStep {
 }
 
 /** Counts of the manifest service since the start. */
-export interface ManifestFigures {
+export interface ManifestStats {
   readonly requests: number;
   readonly originFetches: number;
   /** Resources whose hashes were cached. */
@@ -132,7 +132,7 @@ export interface ManifestFigures {
 }
 
 /** The processes that share their swarms. */
-export interface ClusterFigures {
+export interface ClusterStats {
   /** Processes that are known to be alive, including this one. */
   readonly processes: number;
   /** Whether the backplane is connected. */
@@ -142,21 +142,21 @@ export interface ClusterFigures {
 }
 
 /** The current state of a server, and its counts since the start. */
-export interface Figures {
+export interface ServerStats {
   readonly counts: Counts;
   readonly connections: Readonly<Record<Protocol, number>>;
   /** The option `maxConnections`. */
   readonly maxConnections: number;
   /** Peers that have said hello. */
   readonly peers: number;
-  readonly rooms: Readonly<Record<Protocol, number>>;
-  /** Memberships in all rooms together. */
+  readonly swarms: Readonly<Record<Protocol, number>>;
+  /** Memberships in all swarms together. */
   readonly members: Readonly<Record<Protocol, number>>;
   readonly draining: boolean;
   /** Addresses on which this process serves STUN; undefined without the option `stunPort`. */
   readonly stunAddresses: number | undefined;
   /** Undefined where there is no manifest service. */
-  readonly manifests: ManifestFigures | undefined;
+  readonly manifests: ManifestStats | undefined;
   /** Undefined where there is only one process. */
-  readonly cluster: ClusterFigures | undefined;
+  readonly cluster: ClusterStats | undefined;
 }

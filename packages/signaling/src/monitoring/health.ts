@@ -8,21 +8,21 @@ export interface Condition {
   readonly backplane: "none" | "up" | "down";
 }
 
-interface HealthAnswer {
+interface HealthResponse {
   readonly status: 200 | 503;
   readonly body: Readonly<Record<string, unknown>>;
 }
 
 /** `/healthz`. Any answer means that the process works; without one it should be restarted. */
-export function liveness(figures: Readonly<Record<string, unknown>>): HealthAnswer {
-  return { status: 200, body: { status: "ok", ...figures } };
+export function liveness(stats: Readonly<Record<string, unknown>>): HealthResponse {
+  return { status: 200, body: { status: "ok", ...stats } };
 }
 
 /**
  * `/readyz`: whether new clients should be sent here. They should without a backplane too: the process still introduces
  * its own clients to each other.
  */
-export function readiness({ phase, connections, maxConnections, backplane }: Condition): HealthAnswer {
+export function readiness({ phase, connections, maxConnections, backplane }: Condition): HealthResponse {
   switch (phase) {
     case "starting":
       return notReady("starting", "The server does not listen yet.");
@@ -39,7 +39,7 @@ export function readiness({ phase, connections, maxConnections, backplane }: Con
   }
 }
 
-function notReady(status: string, reason: string): HealthAnswer {
+function notReady(status: string, reason: string): HealthResponse {
   return { status: 503, body: { status, reason } };
 }
 

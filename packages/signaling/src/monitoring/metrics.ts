@@ -2,36 +2,36 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { SIGNAL_ERROR_CODES, UNREACHABLE_CAUSES } from "@rivulet/sdk/protocol";
 import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import {
-  type ClusterFigures,
+  type ClusterStats,
   CUT_REASONS,
   END_REASONS,
-  type Figures,
   INTRODUCTION_STEPS,
-  type ManifestFigures,
+  type ManifestStats,
   PROTOCOLS,
   type Protocol,
   type ProtocolCounts,
+  type ServerStats,
   STUN_RESULTS,
   UPGRADE_REFUSALS,
 } from "./counts.ts";
 
 /** The answer of `/metrics`, in Prometheus' text format. */
 export class Metrics {
-  readonly #read: () => Figures;
+  readonly #read: () => ServerStats;
   readonly contentType = Registry.PROMETHEUS_CONTENT_TYPE;
 
   /** `read` is called once for each answer. */
-  constructor(read: () => Figures) {
+  constructor(read: () => ServerStats) {
     this.#read = read;
     // Starts to measure the event loop and the garbage collection.
     processRegistry();
   }
 
   async text(): Promise<string> {
-    const figures = this.#read();
+    const stats = this.#read();
     // A registry for each answer keeps two requests at a time, and two servers in one process, apart.
     const own = new Registry();
-    for (const metric of METRIC_TABLE) register(own, metric, metric.read(figures));
+    for (const metric of METRIC_TABLE) register(own, metric, metric.read(stats));
     const texts = await Promise.all([own.metrics(), processRegistry().metrics()]);
     return texts.join("\n");
   }
@@ -80,7 +80,7 @@ interface Metric {
   readonly help: string;
   readonly kind: "counter" | "gauge";
   readonly labelNames: readonly string[];
-  readonly read: (figures: Figures) => readonly Sample[];
+  readonly read: (stats: ServerStats) => readonly Sample[];
 }
 
 /** The server's own metrics. Known labels are there from the start, at 0, as Prometheus needs it to compute rates. */
@@ -88,7 +88,7 @@ export const METRIC_TABLE: readonly Metric[] = [
   byPath("gauge", "rivulet_connections", "Open WebSocket connections.", (f, path) => f.connections[path]),
   single("gauge", "rivulet_connections_max", "The option maxConnections.", (f) => f.maxConnections),
   single("gauge", "rivulet_peers", "Peers that have said hello.", (f) => f.peers),
-  byPath("gauge", "rivulet_rooms", "Swarms that have a member.", (f, path) => f.rooms[path]),
+  byPath("gauge", "rivulet_rooms", "Swarms that have a member.", (f, path) => f.swarms[path]),
   byPath("gauge", "rivulet_members", "Memberships in all swarms together.", (f, path) => f.members[path]),
   single("gauge", "rivulet_draining", "1 while clients are told to leave.", (f) => Number(f.draining)),
   countedByPath("rivulet_messages_received_total", "Messages received.", (c) => c.messagesReceived),
@@ -162,15 +162,15 @@ function single(
   kind: Kind,
   name: string,
   help: string,
-  read: (figures: Figures) => number | undefined,
+  read: (stats: ServerStats) => number | undefined,
 ): Metric {
   return {
     name,
     help,
     kind,
     labelNames: [],
-    read: (figures) => {
-      const value = read(figures);
+    read: (stats) => {
+      const value = read(stats);
       return value === undefined ? [] : [{ labels: {}, value }];
     },
   };
@@ -180,14 +180,14 @@ function byPath(
   kind: Kind,
   name: string,
   help: string,
-  read: (figures: Figures, path: Protocol) => number,
+  read: (stats: ServerStats, path: Protocol) => number,
 ): Metric {
   return {
     name,
     help,
     kind,
     labelNames: ["path"],
-    read: (figures) => PROTOCOLS.map((path) => ({ labels: { path }, value: read(figures, path) })),
+    read: (stats) => PROTOCOLS.map((path) => ({ labels: { path }, value: read(stats, path) })),
   };
 }
 
@@ -199,27 +199,22 @@ function countedBy(
   name: string,
   help: string,
   label: string,
-  read: (figures: Figures) => readonly (readonly [word: string, count: number])[],
+  read: (stats: ServerStats) => readonly (readonly [word: string, count: number])[],
 ): Metric {
   return {
     name,
     help,
     kind: "counter",
     labelNames: [label],
-    read: (figures) => read(figures).map(([word, value]) => ({ labels: { [label]: word }, value })),
+    read: (stats) => read(stats).map(([word, value]) => ({ labels: { [label]: word }, value })),
   };
 }
 
-function ofManifests(name: string, help: string, read: (figures: ManifestFigures) => number): Metric {
+function ofManifests(name: string, help: string, read: (stats: ManifestStats) => number): Metric {
   return single("counter", name, help, ({ manifests }) => manifests && read(manifests));
 }
 
-function ofCluster(
-  kind: Kind,
-  name: string,
-  help: string,
-  read: (figures: ClusterFigures) => number,
-): Metric {
+function ofCluster(kind: Kind, name: string, help: string, read: (stats: ClusterStats) => number): Metric {
   return single(kind, name, help, ({ cluster }) => cluster && read(cluster));
 }
 

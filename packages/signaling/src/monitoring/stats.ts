@@ -1,13 +1,14 @@
-import type { Figures } from "./counts.ts";
+import type { ServerStats } from "./counts.ts";
 
 /** A summary of the server, for `/healthz` and for programs that embed it. */
 export interface SignalingStats {
-  readonly [figure: string]: number;
+  readonly [name: string]: number;
   readonly connections: number;
   /** Peers that have identified themselves. */
   readonly peers: number;
+  /** Swarms that have a member. */
   readonly rooms: number;
-  /** Memberships in all rooms: a peer in two rooms counts twice. */
+  /** Memberships in all swarms: a peer in two swarms counts twice. */
   readonly members: number;
   /** Messages received since the start, and how many of them were refused. */
   readonly messagesReceived: number;
@@ -19,13 +20,13 @@ export interface SignalingStats {
 }
 
 export function summaryOf(
-  { counts, connections, peers, rooms, members }: Figures,
+  { counts, connections, peers, swarms, members }: ServerStats,
   uptimeMs: number,
 ): SignalingStats {
   return {
     connections: connections.rivulet + connections.webtorrent,
     peers,
-    rooms: rooms.rivulet + rooms.webtorrent,
+    rooms: swarms.rivulet + swarms.webtorrent,
     members: members.rivulet + members.webtorrent,
     messagesReceived: counts.messagesReceived,
     messagesRefused: counts.refusals.total,

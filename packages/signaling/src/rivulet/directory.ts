@@ -7,13 +7,13 @@ import {
   RivuletError,
   type SignalErrorCode,
 } from "@rivulet/sdk/protocol";
-import { RoomBudget, type RoomBudgetOptions } from "../admission/rate-limits.ts";
+import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import { type Entry, NO_CLUSTER, type ProcessId } from "../ports.ts";
 import { isNear, type PeerChoice } from "./peer-selection.ts";
-import { formatCoverage, type Member, parseCoverage, Room } from "./swarm.ts";
+import { formatCoverage, type Member, parseCoverage, Swarm } from "./swarm.ts";
 
-export type DirectoryLimits = RoomBudgetOptions &
+export type DirectoryLimits = SwarmBudgetOptions &
   Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer" | "maxPeersPerReply">;
 
 /** What other processes are sent about the members here. */
@@ -37,33 +37,33 @@ type AnnounceResult =
   | { readonly outcome: "listed"; readonly peers: readonly PeerListing[]; readonly members: number }
   | { readonly outcome: "refused"; readonly code: SignalErrorCode; readonly message: string };
 
-/** Who is in which swarm. A swarm's room exists exactly as long as a member of it is connected to this process. */
+/** Who is in which swarm. A swarm's swarm exists exactly as long as a member of it is connected to this process. */
 export class Directory {
   readonly #limits: DirectoryLimits;
   readonly #choose: PeerChoice;
   readonly #news: DirectoryNews;
-  readonly #rooms = new Map<string, Room>();
-  readonly #budget: RoomBudget;
+  readonly #swarms = new Map<string, Swarm>();
+  readonly #budget: SwarmBudget;
   readonly #contentsOf = new Map<PeerId, readonly ContentId[]>();
   #members = 0;
 
   constructor(limits: DirectoryLimits, choose: PeerChoice, news: DirectoryNews = NO_CLUSTER) {
     this.#limits = limits;
-    this.#budget = new RoomBudget(limits);
+    this.#budget = new SwarmBudget(limits);
     this.#choose = choose;
     this.#news = news;
   }
 
-  get rooms(): number {
-    return this.#rooms.size;
+  get swarms(): number {
+    return this.#swarms.size;
   }
 
-  /** Memberships of peers that are connected here: a peer in two rooms counts twice. */
+  /** Memberships of peers that are connected here: a peer in two swarms counts twice. */
   get members(): number {
     return this.#members;
   }
 
-  /** Peers that are connected here and in a room. */
+  /** Peers that are connected here and in a swarm. */
   get peers(): number {
     return this.#contentsOf.size;
   }
@@ -74,8 +74,8 @@ export class Directory {
     const { content, want, complete, have, free } = message;
     const refusal = this.#refusal(announcer, content);
     if (refusal) return refusal;
-    const room = this.#rooms.get(content) ?? this.#create(content, announcer.address);
-    const known = room.get(peer);
+    const swarm = this.#swarms.get(content) ?? this.#create(content, announcer.address);
+    const known = swarm.get(peer);
     const wasHere = known !== undefined && known.home === undefined;
     const member: Member = {
       peer,
@@ -89,25 +89,25 @@ export class Directory {
       position: 0,
       positionInGroup: 0,
     };
-    room.put(member);
+    swarm.put(member);
     if (!wasHere) {
       this.#members += 1;
       this.#contentsOf.set(peer, [...(this.#contentsOf.get(peer) ?? []), content]);
     }
     if (!known || hasNews(known, member)) this.#news.put(content, peer, formatMember(member, now));
-    const chosen = this.#choose(room, { member, want: Math.min(want, this.#limits.maxPeersPerReply), now });
+    const chosen = this.#choose(swarm, { member, want: Math.min(want, this.#limits.maxPeersPerReply), now });
     const peers = chosen.map((other) => ({
       peer: other.peer,
       complete: other.complete,
       ...(isNear(other, member) && { near: true }),
     }));
-    return { outcome: "listed", peers, members: room.size };
+    return { outcome: "listed", peers, members: swarm.size };
   }
 
   /** The limits are for new members: one that is in the swarm already may always announce again. */
   #refusal({ peer, address }: Announcer, content: ContentId): AnnounceResult | undefined {
-    const room = this.#rooms.get(content);
-    if (room?.get(peer)) return undefined;
+    const swarm = this.#swarms.get(content);
+    if (swarm?.get(peer)) return undefined;
     const { maxMembersPerRoom, maxRoomsPerPeer } = this.#limits;
     if ((this.#contentsOf.get(peer)?.length ?? 0) >= maxRoomsPerPeer) {
       return refused(
@@ -115,32 +115,32 @@ export class Directory {
         `A peer is in at most ${maxRoomsPerPeer} swarms here; leave one first.`,
       );
     }
-    if (room && room.size >= maxMembersPerRoom) {
+    if (swarm && swarm.size >= maxMembersPerRoom) {
       return refused("room-full", `This swarm has its ${maxMembersPerRoom} members; try again later.`);
     }
-    const overBudget = room ? undefined : this.#budget.refusal(address);
+    const overBudget = swarm ? undefined : this.#budget.refusal(address);
     return overBudget === undefined ? undefined : refused("too-many-rooms", overBudget);
   }
 
-  #create(content: ContentId, address: string): Room {
-    const room = new Room(address);
-    this.#rooms.set(content, room);
+  #create(content: ContentId, address: string): Swarm {
+    const swarm = new Swarm(address);
+    this.#swarms.set(content, swarm);
     this.#budget.opened(address);
     this.#news.opened(content);
-    return room;
+    return swarm;
   }
 
   leave(peer: PeerId, content: ContentId): void {
-    const room = this.#rooms.get(content);
-    if (room?.get(peer)?.home !== undefined || !room?.remove(peer)) return;
+    const swarm = this.#swarms.get(content);
+    if (swarm?.get(peer)?.home !== undefined || !swarm?.remove(peer)) return;
     this.#members -= 1;
     const contents = this.#contentsOf.get(peer)?.filter((other) => other !== content) ?? [];
     if (contents.length === 0) this.#contentsOf.delete(peer);
     else this.#contentsOf.set(peer, contents);
     this.#news.gone(content, peer);
-    if (room.localSize > 0) return;
-    this.#rooms.delete(content);
-    this.#budget.closed(room.openedBy);
+    if (swarm.localSize > 0) return;
+    this.#swarms.delete(content);
+    this.#budget.closed(swarm.openedBy);
     this.#news.emptied(content);
   }
 
@@ -151,12 +151,12 @@ export class Directory {
 
   /** A member, whichever process it is connected to. */
   member(peer: PeerId, content: ContentId): Member | undefined {
-    return this.#rooms.get(content)?.get(peer);
+    return this.#swarms.get(content)?.get(peer);
   }
 
   /** `content` may be a text that is no content id. */
-  room(content: string): Room | undefined {
-    return this.#rooms.get(content);
+  swarm(content: string): Swarm | undefined {
+    return this.#swarms.get(content);
   }
 
   /** An offer was sent to this member, which has one free connection less until it announces again. */
@@ -164,9 +164,9 @@ export class Directory {
     if (member.free) member.free -= 1;
   }
 
-  /** The members of a room that are connected here, as other processes are sent them. */
+  /** The members of a swarm that are connected here, as other processes are sent them. */
   entries(content: ContentId, now: number): { readonly peer: PeerId; readonly entry: Entry }[] {
-    const here = this.#rooms.get(content)?.members.filter(({ home }) => home === undefined) ?? [];
+    const here = this.#swarms.get(content)?.members.filter(({ home }) => home === undefined) ?? [];
     return here.map((member) => ({ peer: member.peer, entry: formatMember(member, now) }));
   }
 
@@ -176,23 +176,23 @@ export class Directory {
     content: ContentId,
     news: { readonly entry: unknown; readonly now: number },
   ): void {
-    const room = this.#rooms.get(content);
+    const swarm = this.#swarms.get(content);
     const member = parseMember(news.entry, home, news.now);
-    if (!room || !member) return;
-    const known = room.get(member.peer);
+    if (!swarm || !member) return;
+    const known = swarm.get(member.peer);
     if (known && known.home === undefined) return;
-    if (known || room.size < this.#limits.maxMembersPerRoom) room.put(member);
+    if (known || swarm.size < this.#limits.maxMembersPerRoom) swarm.put(member);
   }
 
   goneElsewhere(home: ProcessId, content: ContentId, peer: PeerId): void {
-    const room = this.#rooms.get(content);
-    if (room?.get(peer)?.home === home) room.remove(peer);
+    const swarm = this.#swarms.get(content);
+    if (swarm?.get(peer)?.home === home) swarm.remove(peer);
   }
 
   /** Removes all members that were connected to that process. */
   lostProcess(home: ProcessId): void {
-    for (const room of this.#rooms.values())
-      for (const member of room.members) if (member.home === home) room.remove(member.peer);
+    for (const swarm of this.#swarms.values())
+      for (const member of swarm.members) if (member.home === home) swarm.remove(member.peer);
   }
 }
 

@@ -65,10 +65,10 @@ export class RivuletHandler implements ProtocolHandler {
     const read = readMessage(incoming, maxMessageBytes);
     return "refusal" in read
       ? this.#refuse(connection, read.refusal)
-      : this.#answer({ connection, now, ...session }, read.message);
+      : this.#handle({ connection, now, ...session }, read.message);
   }
 
-  #answer(sender: Sender, message: ClientMessage): Outgoing[] {
+  #handle(sender: Sender, message: ClientMessage): Outgoing[] {
     const { connection, peer } = sender;
     if (message.type === "hello") return this.#greet(sender, message);
     if (message.type === "ping") return this.#ping(sender, message);
@@ -139,9 +139,9 @@ export class RivuletHandler implements ProtocolHandler {
     counts.rivulet.announces += 1;
     const { peers, members } = result;
     const { announceIntervalMs: intervalMs } = options;
-    const answer = send(connection, { type: "peers", content, peers, members, intervalMs });
+    const response = send(connection, { type: "peers", content, peers, members, intervalMs });
     const servers = ice.renew(connection, { peer, host: caller.host }, now);
-    return servers ? [...send(connection, { type: "ice", ice: servers }), ...answer] : answer;
+    return servers ? [...send(connection, { type: "ice", ice: servers }), ...response] : response;
   }
 
   /** Introductions that `scanIntroduction` left to the decoder, and those that could not be relayed. */

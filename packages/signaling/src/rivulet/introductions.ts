@@ -19,7 +19,7 @@ import {
   wireBytes,
   wireText,
 } from "../outgoing.ts";
-import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
+import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import type { Directory } from "./directory.ts";
 import type { Sessions } from "./sessions.ts";
 
@@ -37,7 +37,7 @@ interface Introduction {
 interface IntroductionsParts {
   readonly directory: Directory;
   readonly sessions: Sessions;
-  readonly cluster: ClusterLink;
+  readonly cluster: ClusterPort;
   readonly counts: Counts;
 }
 
@@ -54,9 +54,9 @@ export class Introductions {
   /** Undefined when the two are not members of one swarm, or the receiver cannot be reached; see `refusal`. */
   relay(from: PeerId, { to, content, dial, rest, step }: Introduction): Outgoing[] | undefined {
     const { directory, counts, cluster, sessions } = this.#parts;
-    const room = directory.room(content);
-    const sender = room?.get(from);
-    const receiver = room?.get(to);
+    const swarm = directory.swarm(content);
+    const sender = swarm?.get(from);
+    const receiver = swarm?.get(to);
     if (!sender || sender.home !== undefined || !receiver || receiver === sender) return undefined;
     if (step === "offer") directory.dialled(receiver);
     const text = [BEFORE_FROM, asWireText(sender.peer), rest];
@@ -81,7 +81,7 @@ export class Introductions {
     return { code: "not-a-member", message: "Announce the content first.", about };
   }
 
-  /** A payload from another process (`ClusterLink.carry`). The members that it names may have left. */
+  /** A payload from another process (`ClusterPort.carry`). The members that it names may have left. */
   carried(home: ProcessId, payload: Entry): Outgoing[] {
     const { directory, sessions, cluster } = this.#parts;
     const to = parsePeerId(payload.to);
@@ -146,7 +146,7 @@ function isLowerHex(bytes: Uint8Array, { start, end }: Field): boolean {
   return true;
 }
 
-type Place = "signal" | "within";
+type Context = "signal" | "within";
 
 /** Names with which a receiver that merges or clones a signal carelessly would change the prototype of all objects. */
 const POISONED = new NameTable(["__proto__", "constructor", "prototype"]);
@@ -177,26 +177,26 @@ export function scanIntroduction(bytes: Buffer): Introduction | undefined {
 }
 
 /** Checks a signal's names and depth, and finds its type. */
-class SignalScan implements JsonVisitor<Place> {
+class SignalScan implements JsonVisitor<Context> {
   readonly #bytes: Buffer;
-  readonly scanner: JsonScanner<Place>;
+  readonly scanner: JsonScanner<Context>;
   step: IntroductionStep = "other";
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
-    this.scanner = new JsonScanner<Place>(bytes, this);
+    this.scanner = new JsonScanner<Context>(bytes, this);
   }
 
-  member(place: Place, start: number, depth: number): number {
+  member(context: Context, start: number, depth: number): number {
     const { nameStart, nameEnd } = this.scanner;
     if (POISONED.find(this.#bytes, nameStart, nameEnd) !== undefined) return MALFORMED;
-    const isType = place === "signal" && TYPE.find(this.#bytes, nameStart, nameEnd) !== undefined;
+    const isType = context === "signal" && TYPE.find(this.#bytes, nameStart, nameEnd) !== undefined;
     const end = this.#value(start, depth);
     if (isType && end !== MALFORMED) this.step = this.#stepOf(start, end);
     return end;
   }
 
-  item(_place: Place, start: number, depth: number): number {
+  item(_context: Context, start: number, depth: number): number {
     return this.#value(start, depth);
   }
 

@@ -1,16 +1,16 @@
 import { minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
 import { randomOrder } from "../random-set.ts";
-import { gain, type Member, type Room } from "./swarm.ts";
+import { gain, type Member, type Swarm } from "./swarm.ts";
 
 /** Chooses up to `want` members for the answer to an announce, all of them of use to the one that asks. */
 export type PeerChoice = (
-  room: Room,
+  swarm: Swarm,
   asker: { readonly member: Member; readonly want: number; readonly now: number },
 ) => Member[];
 
-/** Every candidate is equally likely. The work grows with `want`, not with the room. */
+/** Every candidate is equally likely. The work grows with `want`, not with the swarm. */
 export function randomPeers(random: Random): PeerChoice {
-  return (room, { member, want }) => firstOf(candidates(room, member, random), want);
+  return (swarm, { member, want }) => firstOf(candidates(swarm, member, random), want);
 }
 
 /** What each reason to prefer a candidate weighs. */
@@ -31,12 +31,12 @@ export function rankedPeers({
   readonly random: Random;
   readonly randomShare: number;
 }): PeerChoice {
-  return (room, { member, want: wanted, now }) => {
-    const want = Math.min(wanted, mostOf(room.size - 1));
-    const byChance = firstOf(candidates(room, member, random), Math.ceil(want * randomShare));
+  return (swarm, { member, want: wanted, now }) => {
+    const want = Math.min(wanted, mostOf(swarm.size - 1));
+    const byChance = firstOf(candidates(swarm, member, random), Math.ceil(want * randomShare));
     const taken = peersOf(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
-    const ranked = sampled(room, { asker: member, size, random })
+    const ranked = sampled(swarm, { asker: member, size, random })
       .filter((other) => !taken.has(other.peer))
       .map((other) => ({ other, worth: worthOf(other, member, now) }))
       .sort((a, b) => b.worth - a.worth)
@@ -54,18 +54,18 @@ function mostOf(others: number): number {
 
 /** Up to half of the sample are neighbours, which would rarely be drawn from a large swarm. */
 function sampled(
-  room: Room,
+  swarm: Swarm,
   { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
 ): Member[] {
   const near: Member[] = [];
-  if (room.size > size) {
-    for (const other of firstOf(room.drawnFrom(asker.group, random), size)) {
+  if (swarm.size > size) {
+    for (const other of firstOf(swarm.drawnFrom(asker.group, random), size)) {
       if (isCandidate(other, asker)) near.push(other);
       if (near.length >= size / 2) break;
     }
   }
   const known = peersOf(near);
-  const far = firstOf(candidates(room, asker, random), size - near.length);
+  const far = firstOf(candidates(swarm, asker, random), size - near.length);
   return [...near, ...far.filter((other) => !known.has(other.peer))];
 }
 
@@ -102,11 +102,11 @@ function gainOf(other: Member, asker: Member): number {
 const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */
-function* candidates(room: Room, asker: Member, random: Random): Generator<Member> {
-  const size = asker.complete ? room.incompleteSize : room.size;
+function* candidates(swarm: Swarm, asker: Member, random: Random): Generator<Member> {
+  const size = asker.complete ? swarm.incompleteSize : swarm.size;
   let left = MAX_DRAWN;
   for (const position of randomOrder(size, random)) {
-    const other = room.at(position);
+    const other = swarm.at(position);
     if (other && isCandidate(other, asker)) yield other;
     if (--left === 0) return;
   }

@@ -17,7 +17,7 @@ export interface Member {
   readonly have: PieceCoverage | undefined;
   /** How many more connections it accepts, without those offered since; undefined when it did not say. */
   free: number | undefined;
-  /** For the room's `RandomSet`. */
+  /** For the swarm's `RandomSet`. */
   position: number;
   /** For the `Group`. */
   positionInGroup: number;
@@ -34,7 +34,7 @@ class Group extends RandomSet<Member> {
 }
 
 /** The members of one swarm, which can be drawn at random from all, or from one group. */
-export class Room {
+export class Swarm {
   /** The address whose peer joined first. */
   readonly openedBy: string;
   readonly #members = new Map<string, Member>();

@@ -1,6 +1,6 @@
 import type { Counts } from "../monitoring/counts.ts";
 import { asWireText, joined, type Outgoing, type WireMessage } from "../outgoing.ts";
-import type { ClusterLink, Entry, ProcessId } from "../ports.ts";
+import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import {
   type AnnounceMessage,
   type AnswerMessage,
@@ -12,14 +12,14 @@ import {
 } from "./messages.ts";
 import { idHash } from "./parse.ts";
 import type { Identities, Identity } from "./peers.ts";
-import type { Place, Swarm, SwarmMember } from "./swarm.ts";
+import type { MemberLocation, Swarm, SwarmMember } from "./swarm.ts";
 import type { SwarmNews, Swarms } from "./swarms.ts";
 import { answerText, idText, offerHead, offerText } from "./write.ts";
 
 interface OfferCarrierParts {
   readonly identities: Identities;
   readonly swarms: Swarms;
-  readonly cluster: ClusterLink;
+  readonly cluster: ClusterPort;
   readonly counts: Counts;
 }
 
@@ -34,8 +34,8 @@ interface HandingOut {
 interface Answering {
   readonly toPeerId: BinaryId;
   readonly offerId: BinaryId;
-  /** The place of the peer that answers. */
-  readonly from: Place;
+  /** The location of the peer that answers. */
+  readonly from: MemberLocation;
   readonly text: WireMessage;
   readonly now: number;
 }
@@ -53,19 +53,19 @@ export class OfferCarrier {
     const head = offerHead(swarm.text, identity.peerText);
     const about = { now, swarms: identity.memberships.size };
     let n = 0;
-    for (const { place } of receivers) {
+    for (const { location } of receivers) {
       const offer = message.offers[n++];
       if (!offer) return;
       const text = offerText(head, offer);
-      if (place.kind === "here") {
-        const receiver = this.#parts.identities.numbered(place.number);
+      if (location.kind === "here") {
+        const receiver = this.#parts.identities.numbered(location.number);
         if (!receiver) continue;
         outgoing.push({ type: "send", to: receiver.connection, text });
       } else {
-        const payload = { kind: "offer", to: place.number, text: joined(text) };
-        if (!this.#parts.cluster.carry(place.home, payload)) continue;
+        const payload = { kind: "offer", to: location.number, text: joined(text) };
+        if (!this.#parts.cluster.carry(location.home, payload)) continue;
       }
-      identity.sentOffers.add(offer.idHash, place, about);
+      identity.sentOffers.add(offer.idHash, location, about);
       this.#parts.counts.webtorrent.introduced("offer");
     }
   }
@@ -87,8 +87,8 @@ export class OfferCarrier {
       offerId: offerIdText,
     };
     const text = answerText(parts);
-    const place = { kind: "here", number: identity.number } as const;
-    const delivery = this.#toOfferer({ toPeerId, offerId, from: place, text, now });
+    const location = { kind: "here", number: identity.number } as const;
+    const delivery = this.#toOfferer({ toPeerId, offerId, from: location, text, now });
     if (delivery) return { outgoing: [delivery] };
     const homes = swarm?.homesOf(toPeerId) ?? [];
     const payload = { kind: "answer", from: identity.number, toPeerId, offerId, text: joined(text) };
@@ -102,7 +102,7 @@ export class OfferCarrier {
     return { refusal };
   }
 
-  /** A payload from another process (`ClusterLink.carry`). The members that it names may have left. */
+  /** A payload from another process (`ClusterPort.carry`). The members that it names may have left. */
   carried(home: ProcessId, payload: Entry, now: number): Outgoing[] {
     const { kind, text } = payload;
     if (typeof text !== "string") return [];
@@ -113,8 +113,8 @@ export class OfferCarrier {
     const { toPeerId, offerId, from } = payload;
     if (kind !== "answer" || !isBinaryId(toPeerId) || !isBinaryId(offerId) || typeof from !== "number")
       return [];
-    const place = { kind: "elsewhere", home, number: from } as const;
-    const delivery = this.#toOfferer({ toPeerId, offerId, from: place, text: asWireText(text), now });
+    const location = { kind: "elsewhere", home, number: from } as const;
+    const delivery = this.#toOfferer({ toPeerId, offerId, from: location, text: asWireText(text), now });
     return delivery ? [delivery] : [];
   }
 
@@ -131,14 +131,14 @@ export class OfferCarrier {
   }
 }
 
-/** Reports the members here to other processes. `roomOf` names the room of an info hash, which is given in hex. */
-export function swarmNews(cluster: ClusterLink, roomOf: (hex: string) => string): SwarmNews {
+/** Reports the members here to other processes. `swarmOf` names the swarm of an info hash, which is given in hex. */
+export function swarmNews(cluster: ClusterPort, swarmOf: (hex: string) => string): SwarmNews {
   return {
-    opened: (infoHash) => cluster.opened(roomOf(hexOf(infoHash))),
-    emptied: (infoHash) => cluster.emptied(roomOf(hexOf(infoHash))),
+    opened: (infoHash) => cluster.opened(swarmOf(hexOf(infoHash))),
+    emptied: (infoHash) => cluster.emptied(swarmOf(hexOf(infoHash))),
     put: (infoHash, { number }, member) =>
-      cluster.put(roomOf(hexOf(infoHash)), String(number), entryOf(member, number)),
-    gone: (infoHash, { number }) => cluster.gone(roomOf(hexOf(infoHash)), String(number)),
+      cluster.put(swarmOf(hexOf(infoHash)), String(number), entryOf(member, number)),
+    gone: (infoHash, { number }) => cluster.gone(swarmOf(hexOf(infoHash)), String(number)),
   };
 }
 
@@ -161,7 +161,7 @@ export class RemoteMembers {
 
   entries(hex: string): { readonly peer: string; readonly entry: Entry }[] {
     return (this.#swarms.get(bytesOfHex(hex))?.here ?? []).map((member) => {
-      const { number } = member.place;
+      const { number } = member.location;
       return { peer: String(number), entry: entryOf(member, number) };
     });
   }
@@ -172,10 +172,10 @@ export class RemoteMembers {
     if (typeof peerId !== "string" || typeof number !== "number" || typeof seeder !== "boolean") return;
     const id = bytesOfHex(peerId);
     if (!isBinaryId(id)) return;
-    const place = { kind: "elsewhere", home, number } as const;
+    const location = { kind: "elsewhere", home, number } as const;
     this.#swarms.putElsewhere(bytesOfHex(hex), {
       peerId: id,
-      place,
+      location,
       isSeeder: seeder,
       announcedAt: 0,
       position: 0,

@@ -114,7 +114,7 @@ const MAX_SHORT_BYTES = 160;
 /** The first byte of `null`, and of no other JSON value. */
 const LOWER_N = 0x6e;
 
-type Place = "message" | "offers" | "offer";
+type Context = "message" | "offers" | "offer";
 
 /** Where a value is in the message. */
 interface Span {
@@ -125,10 +125,10 @@ interface Span {
 const MISSING: Span = { start: 0, end: 0 };
 
 /** The fields of a message, found in one pass over its bytes. Of equal names the last counts, as in JSON.parse. */
-class MessageFields implements JsonVisitor<Place> {
+class MessageFields implements JsonVisitor<Context> {
   readonly #bytes: Buffer;
   readonly #maxOffers: number;
-  readonly #scanner: JsonScanner<Place>;
+  readonly #scanner: JsonScanner<Context>;
   /** Undefined when it is missing, or none of the protocol's. */
   action: "announce" | "scrape" | undefined;
   infoHash = MISSING;
@@ -151,7 +151,7 @@ class MessageFields implements JsonVisitor<Place> {
   constructor(bytes: Buffer, maxOffers: number) {
     this.#bytes = bytes;
     this.#maxOffers = maxOffers;
-    this.#scanner = new JsonScanner<Place>(bytes, this);
+    this.#scanner = new JsonScanner<Context>(bytes, this);
     const end = this.#scanner.object(this.#scanner.skipSpace(0), "message", 0);
     this.wellFormed = end !== MALFORMED && this.#scanner.skipSpace(end) === bytes.length;
   }
@@ -159,7 +159,7 @@ class MessageFields implements JsonVisitor<Place> {
   /** A short value, parsed; undefined when it is missing or longer than that. */
   value({ start, end }: Span): unknown {
     if (end <= start || end - start > MAX_SHORT_BYTES) return undefined;
-    return wholeNumberIn(this.#bytes, start, end) ?? JSON.parse(this.#bytes.toString("utf8", start, end));
+    return integerIn(this.#bytes, start, end) ?? JSON.parse(this.#bytes.toString("utf8", start, end));
   }
 
   id({ start, end }: Span): BinaryId | undefined {
@@ -178,14 +178,14 @@ class MessageFields implements JsonVisitor<Place> {
     return this.#scanner.part(start, end);
   }
 
-  member(place: Place, start: number, depth: number): number {
+  member(context: Context, start: number, depth: number): number {
     const name = FIELD_NAMES.find(this.#bytes, this.#scanner.nameStart, this.#scanner.nameEnd);
     if (name === undefined) return this.#scanner.skip(start, depth);
-    if (place === "message") return this.#readField(name, start, depth);
+    if (context === "message") return this.#readField(name, start, depth);
     return this.#readOffer(name, start, depth);
   }
 
-  item(_place: Place, start: number, depth: number): number {
+  item(_context: Context, start: number, depth: number): number {
     const { offers } = this;
     if (!offers || offers.length >= this.#maxOffers) return this.#scanner.skip(start, depth);
     this.#offer = undefined;
@@ -245,7 +245,7 @@ class MessageFields implements JsonVisitor<Place> {
 }
 
 /** The value of a well-formed JSON number of digits alone; undefined for any other value. */
-function wholeNumberIn(bytes: Uint8Array, start: number, end: number): number | undefined {
+function integerIn(bytes: Uint8Array, start: number, end: number): number | undefined {
   let value = 0;
   for (let at = start; at < end; at++) {
     const digit = (bytes[at] ?? 0) - 0x30;

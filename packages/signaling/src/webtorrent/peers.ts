@@ -2,7 +2,7 @@ import { second } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import type { ConnectionId, WireText } from "../outgoing.ts";
 import type { BinaryId } from "./messages.ts";
-import type { Place, SwarmMember } from "./swarm.ts";
+import type { MemberLocation, SwarmMember } from "./swarm.ts";
 import { idText } from "./write.ts";
 
 /** One peer id on one connection. */
@@ -212,11 +212,11 @@ export class SmallMap<Key extends string, Value> {
 /** WebTorrent's clients drop an offer after 50 s without an answer. The rest is for answers that are on their way. */
 const OFFER_LIFE_MS = 60 * second;
 /** How many offers of a peer are remembered. A client announces all its torrents at once, so each swarm adds to it. */
-const LEAST_ROOM = 64;
-const ROOM_PER_SWARM = 16;
-/** Numbers for each offer in the list: the hash of its id, the receiver's place, and the time in seconds. */
+const MIN_OFFERS = 64;
+const OFFERS_PER_SWARM = 16;
+/** Numbers for each offer in the list: the hash of its id, the receiver's location, and the time in seconds. */
 const WIDTH = 3;
-/** Replaces the place when an offer is answered; no place has this number. */
+/** Replaces the location when an offer is answered; no location has this number. */
 const ANSWERED = 0;
 
 /**
@@ -230,18 +230,22 @@ export class SentOffers {
   #next = 0;
 
   /** `swarms` is the number of swarms that the peer is in. */
-  add(idHash: number, to: Place, { now, swarms }: { readonly now: number; readonly swarms: number }): void {
+  add(
+    idHash: number,
+    to: MemberLocation,
+    { now, swarms }: { readonly now: number; readonly swarms: number },
+  ): void {
     const hash = idHash | 0;
-    const place = placeNumber(to);
+    const location = locationNumber(to);
     const at = Math.round(now / second);
-    if (this.#numbers.length < Math.max(LEAST_ROOM, swarms * ROOM_PER_SWARM) * WIDTH) {
+    if (this.#numbers.length < Math.max(MIN_OFFERS, swarms * OFFERS_PER_SWARM) * WIDTH) {
       if (this.#next > 0) this.#moveOldestToStart();
       // Not `push`, which would reserve memory for many more.
-      this.#numbers = this.#numbers.concat(hash, place, at);
+      this.#numbers = this.#numbers.concat(hash, location, at);
       return;
     }
     this.#numbers[this.#next] = hash;
-    this.#numbers[this.#next + 1] = place;
+    this.#numbers[this.#next + 1] = location;
     this.#numbers[this.#next + 2] = at;
     this.#next = (this.#next + WIDTH) % this.#numbers.length;
   }
@@ -251,11 +255,11 @@ export class SentOffers {
     this.#next = 0;
   }
 
-  /** Takes the offer that was sent to this place; false when there is none, or it was answered or has expired. */
-  take(idHash: number, from: Place, now: number): boolean {
-    const place = placeNumber(from);
+  /** Takes the offer that was sent to this location; false when there is none, or it was answered or has expired. */
+  take(idHash: number, from: MemberLocation, now: number): boolean {
+    const location = locationNumber(from);
     for (let at = 0; at < this.#numbers.length; at += WIDTH) {
-      if (this.#numbers[at] !== (idHash | 0) || this.#numbers[at + 1] !== place) continue;
+      if (this.#numbers[at] !== (idHash | 0) || this.#numbers[at + 1] !== location) continue;
       this.#numbers[at + 1] = ANSWERED;
       return now - (this.#numbers[at + 2] ?? 0) * second <= OFFER_LIFE_MS;
     }
@@ -267,8 +271,8 @@ export class SentOffers {
 const MULTIPLIER = 0x9e3779b1;
 
 /** The number itself for members of this process; for others, which are few, a negative hash of process and number. */
-function placeNumber(place: Place): number {
-  if (place.kind === "here") return place.number;
-  const home = Number.parseInt(place.home.slice(0, 8), 16);
-  return -1 - ((home ^ Math.imul(place.number, MULTIPLIER)) >>> 1);
+function locationNumber(location: MemberLocation): number {
+  if (location.kind === "here") return location.number;
+  const home = Number.parseInt(location.home.slice(0, 8), 16);
+  return -1 - ((home ^ Math.imul(location.number, MULTIPLIER)) >>> 1);
 }

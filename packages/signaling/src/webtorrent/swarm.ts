@@ -5,13 +5,13 @@ import { RandomSet } from "../random-set.ts";
 import type { BinaryId } from "./messages.ts";
 
 /** Where a member is connected: to this process, or to another one. Each process numbers its own members. */
-export type Place =
+export type MemberLocation =
   | { readonly kind: "here"; readonly number: number }
   | { readonly kind: "elsewhere"; readonly home: ProcessId; readonly number: number };
 
 export interface SwarmMember {
   readonly peerId: BinaryId;
-  readonly place: Place;
+  readonly location: MemberLocation;
   readonly isSeeder: boolean;
   /** When it last announced, in ms of this process's clock. Unused for members of other processes. */
   announcedAt: number;
@@ -60,7 +60,9 @@ export class Swarm {
 
   /** Members that are connected to this process. */
   get here(): readonly SwarmMember[] {
-    return [...this.#leechers.items, ...this.#seeders.items].filter(({ place }) => place.kind === "here");
+    return [...this.#leechers.items, ...this.#seeders.items].filter(
+      ({ location }) => location.kind === "here",
+    );
   }
 
   /** Members that are connected to other processes. */
@@ -68,30 +70,30 @@ export class Swarm {
     return [...this.#elsewhere.values()];
   }
 
-  atElsewhere(place: Extract<Place, { kind: "elsewhere" }>): SwarmMember | undefined {
-    return this.#elsewhere.get(placeKey(place));
+  atElsewhere(location: Extract<MemberLocation, { kind: "elsewhere" }>): SwarmMember | undefined {
+    return this.#elsewhere.get(locationKey(location));
   }
 
   /** The other processes to which members with this peer id are connected. */
   homesOf(peerId: BinaryId): ReadonlySet<ProcessId> {
     const homes = new Set<ProcessId>();
-    for (const { place } of this.#elsewhereById?.get(peerId) ?? [])
-      if (place.kind === "elsewhere") homes.add(place.home);
+    for (const { location } of this.#elsewhereById?.get(peerId) ?? [])
+      if (location.kind === "elsewhere") homes.add(location.home);
     return homes;
   }
 
   add(member: SwarmMember): void {
     this.#setOf(member).add(member);
-    if (member.place.kind === "here") return;
-    this.#elsewhere.set(placeKey(member.place), member);
+    if (member.location.kind === "here") return;
+    this.#elsewhere.set(locationKey(member.location), member);
     this.#elsewhereById ??= new Map();
     this.#elsewhereById.set(member.peerId, [...(this.#elsewhereById.get(member.peerId) ?? []), member]);
   }
 
   remove(member: SwarmMember): void {
     this.#setOf(member).delete(member);
-    if (member.place.kind === "here") return;
-    this.#elsewhere.delete(placeKey(member.place));
+    if (member.location.kind === "here") return;
+    this.#elsewhere.delete(locationKey(member.location));
     const others = this.#elsewhereById?.get(member.peerId)?.filter((other) => other !== member) ?? [];
     if (others.length > 0) this.#elsewhereById?.set(member.peerId, others);
     else this.#elsewhereById?.delete(member.peerId);
@@ -123,6 +125,6 @@ export class Swarm {
   }
 }
 
-function placeKey(place: Extract<Place, { kind: "elsewhere" }>): string {
-  return `${place.home}/${place.number}`;
+function locationKey(location: Extract<MemberLocation, { kind: "elsewhere" }>): string {
+  return `${location.home}/${location.number}`;
 }

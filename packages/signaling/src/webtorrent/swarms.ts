@@ -1,5 +1,5 @@
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
-import { RoomBudget, type RoomBudgetOptions } from "../admission/rate-limits.ts";
+import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import type { ProcessId } from "../ports.ts";
 import type { BinaryId } from "./messages.ts";
@@ -7,7 +7,7 @@ import type { Identity } from "./peers.ts";
 import { Swarm, type SwarmMember } from "./swarm.ts";
 import { idText } from "./write.ts";
 
-type SwarmLimits = RoomBudgetOptions & Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer">;
+type SwarmLimits = SwarmBudgetOptions & Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer">;
 
 /** What other processes are sent about the members here. */
 export interface SwarmNews {
@@ -33,13 +33,13 @@ type Joined =
 export class Swarms {
   readonly #limits: SwarmLimits;
   readonly #news: SwarmNews;
-  readonly #budget: RoomBudget;
+  readonly #budget: SwarmBudget;
   readonly #swarms = new Map<BinaryId, Swarm>();
   #members = 0;
 
   constructor(limits: SwarmLimits, news: SwarmNews) {
     this.#limits = limits;
-    this.#budget = new RoomBudget(limits);
+    this.#budget = new SwarmBudget(limits);
     this.#news = news;
   }
 
@@ -67,7 +67,7 @@ export class Swarms {
     if (known && swarm) swarm.remove(known);
     const member: SwarmMember = {
       peerId: identity.peerId,
-      place: { kind: "here", number: identity.number },
+      location: { kind: "here", number: identity.number },
       isSeeder,
       announcedAt: now,
       position: 0,
@@ -129,8 +129,8 @@ export class Swarms {
   /** A member of another process has joined or changed. Ignored where nobody here is in the swarm. */
   putElsewhere(infoHash: BinaryId, member: SwarmMember): void {
     const swarm = this.#swarms.get(infoHash);
-    if (!swarm || member.place.kind === "here") return;
-    const known = swarm.atElsewhere(member.place);
+    if (!swarm || member.location.kind === "here") return;
+    const known = swarm.atElsewhere(member.location);
     if (known) swarm.remove(known);
     if (known || swarm.size < this.#limits.maxMembersPerRoom) swarm.add(member);
   }
@@ -145,7 +145,7 @@ export class Swarms {
   lostProcess(home: ProcessId): void {
     for (const swarm of this.#swarms.values())
       for (const member of swarm.elsewhere)
-        if (member.place.kind === "elsewhere" && member.place.home === home) swarm.remove(member);
+        if (member.location.kind === "elsewhere" && member.location.home === home) swarm.remove(member);
   }
 }
 

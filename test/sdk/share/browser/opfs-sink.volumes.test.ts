@@ -13,10 +13,10 @@ describe("Volumes", () => {
   it("have one volume for each file of 1 MiB or more, to which nothing else is written", () => {
     const { volumes } = volumesOf(10, MIB, 20, 0, 30, 3 * MIB, MIB - 1);
     equal(volumes.sizes.join(), [10, MIB, 50, 3 * MIB, MIB - 1].join());
-    equal(volumes.placeOf(1)?.isShared, false);
-    equal(volumes.placeOf(5)?.isShared, false);
-    equal(volumes.placeOf(4)?.isShared, true);
-    equal(volumes.placeOf(3), undefined);
+    equal(volumes.locationOf(1)?.isShared, false);
+    equal(volumes.locationOf(5)?.isShared, false);
+    equal(volumes.locationOf(4)?.isShared, true);
+    equal(volumes.locationOf(3), undefined);
   });
 
   it("combine short files, up to 16 MiB", () => {
@@ -34,7 +34,7 @@ describe("Volumes", () => {
       volumes.sizes.slice(0, at).reduce((sum, size) => sum + size, 0),
     );
     for (const [file, { sizeBytes }] of stream.files.entries()) {
-      const place = volumes.placeOf(file);
+      const place = volumes.locationOf(file);
       if (!place) equal(sizeBytes, 0);
       else {
         equal((starts[place.volume] ?? Number.NaN) + place.from, stream.startOf(file));

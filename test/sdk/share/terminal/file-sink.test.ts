@@ -16,7 +16,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import type { FileStream } from "#sdk/share/format/file-stream.ts";
 import { localPath, TakenNames } from "#sdk/share/terminal/file-names.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
-import { checkRoom } from "#sdk/share/terminal/part-files.ts";
+import { checkFreeSpace } from "#sdk/share/terminal/part-files.ts";
 import {
   bytesFor,
   CROSSING,
@@ -213,7 +213,7 @@ test("names with a special meaning on Windows are changed there", () => {
 
 test("without enough space nothing is created, and the error says how much is missing", async (context) => {
   await assert.rejects(
-    checkRoom("x", 3 * 1024 ** 3, async () => 1024 ** 3),
+    checkFreeSpace("x", 3 * 1024 ** 3, async () => 1024 ** 3),
     {
       code: "storage-full",
       message: /3\.0 GiB are needed, 1\.0 GiB are free\. Make room for 2\.0 GiB/,

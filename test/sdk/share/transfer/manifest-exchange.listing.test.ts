@@ -28,12 +28,12 @@ test("each part of the listing is sent to a peer once, however often it asks", (
   const exchange = new ListingExchange({ listing }, () => undefined);
   const greedy = testPeer();
   exchange.join(greedy);
-  for (let turn = 0; turn < 1000; turn++) exchange.answer(greedy, 0);
+  for (let turn = 0; turn < 1000; turn++) exchange.respond(greedy, 0);
   assert.deepEqual(
     greedy.parts.map(({ offset }) => offset),
     [0, PART, 2 * PART, 3 * PART],
   );
-  for (let from = 0; from <= 12 * PART; from += PART) exchange.answer(greedy, from);
+  for (let from = 0; from <= 12 * PART; from += PART) exchange.respond(greedy, from);
   assert.equal(
     greedy.parts.reduce((sum, { bytes }) => sum + bytes.byteLength, 0),
     listing.byteLength,

@@ -13,12 +13,12 @@ import type { ShareWorker } from "./worker-client.ts";
 export class OpfsShareSink {
   readonly #worker: ShareWorker;
   readonly #share: string;
-  readonly #storage: StorageRoom;
+  readonly #storage: StorageQuota;
   #opened: { readonly stream: FileStream; readonly volumes: Volumes } | undefined;
   /** The volumes as files, once nothing more is written to them. */
   #finishedVolumes: Map<number, Promise<File>> | undefined;
 
-  private constructor(worker: ShareWorker, share: string, storage: StorageRoom) {
+  private constructor(worker: ShareWorker, share: string, storage: StorageQuota) {
     this.#worker = worker;
     this.#share = share;
     this.#storage = storage;
@@ -33,7 +33,7 @@ export class OpfsShareSink {
   static async claim(
     worker: ShareWorker,
     share: string,
-    storage: StorageRoom = navigator.storage,
+    storage: StorageQuota = navigator.storage,
   ): Promise<OpfsShareSink> {
     await worker.call("claim", { share });
     return new OpfsShareSink(worker, share, storage);
@@ -53,7 +53,7 @@ export class OpfsShareSink {
     const { sizes } = volumes;
     const { pieceBytes, totalBytes, pieceCount } = stream;
     const storedPieces = await this.#worker.call("begin", { share: this.#share, sizes, pieceBytes });
-    await ensureRoom(this.#storage, totalBytes, () => this.#worker.call("held", { share: this.#share }));
+    await ensureQuota(this.#storage, totalBytes, () => this.#worker.call("held", { share: this.#share }));
     this.#opened = { stream, volumes };
     return Math.min(storedPieces, pieceCount);
   }
@@ -89,10 +89,10 @@ export class OpfsShareSink {
   async file(index: number): Promise<File> {
     const shared = this.#opened?.stream.files[index];
     if (!shared) throw new RivuletError("file-unreadable", `The share has no file ${index}.`);
-    const place = this.#opened?.volumes.placeOf(index);
-    if (!place) return receivedFile(shared, []);
-    const { volume, from, to } = place;
-    if (place.isShared && !this.#finishedVolumes) {
+    const location = this.#opened?.volumes.locationOf(index);
+    if (!location) return receivedFile(shared, []);
+    const { volume, from, to } = location;
+    if (location.isShared && !this.#finishedVolumes) {
       const bytes = await this.#worker.call("copy", { share: this.#share, volume, from, to });
       return receivedFile(shared, bytes ? [new Blob([new Uint8Array(bytes)])] : []);
     }
@@ -109,7 +109,7 @@ export class OpfsShareSink {
 }
 
 /** Where a shared file is: bytes [from, to) of a volume. */
-interface Place {
+interface VolumeRange {
   readonly volume: number;
   readonly from: number;
   readonly to: number;
@@ -128,7 +128,7 @@ const MAX_SHARED_VOLUME_BYTES = 16 * MIB;
 export class Volumes {
   /** The size of each volume, bytes. */
   readonly sizes: number[] = [];
-  readonly #places: (Place | undefined)[] = [];
+  readonly #locations: (VolumeRange | undefined)[] = [];
 
   constructor(stream: FileStream) {
     let isLastShared = false;
@@ -136,26 +136,26 @@ export class Volumes {
       const isShared = sizeBytes < OWN_VOLUME_BYTES;
       const last = this.sizes.length - 1;
       const from = this.sizes[last] ?? 0;
-      if (sizeBytes === 0) this.#places.push(undefined);
+      if (sizeBytes === 0) this.#locations.push(undefined);
       else if (isShared && isLastShared && from + sizeBytes <= MAX_SHARED_VOLUME_BYTES) {
         this.sizes[last] = from + sizeBytes;
-        this.#places.push({ volume: last, from, to: from + sizeBytes, isShared });
+        this.#locations.push({ volume: last, from, to: from + sizeBytes, isShared });
       } else {
         this.sizes.push(sizeBytes);
-        this.#places.push({ volume: last + 1, from: 0, to: sizeBytes, isShared });
+        this.#locations.push({ volume: last + 1, from: 0, to: sizeBytes, isShared });
         isLastShared = isShared;
       }
     }
   }
 
   /** Undefined for an empty file. */
-  placeOf(file: number): Place | undefined {
-    return this.#places[file];
+  locationOf(file: number): VolumeRange | undefined {
+    return this.#locations[file];
   }
 }
 
 /** The used part of `navigator.storage`. */
-export type StorageRoom = Pick<StorageManager, "estimate" | "persist">;
+export type StorageQuota = Pick<StorageManager, "estimate" | "persist">;
 
 /** Firefox asks the user, who may not answer. */
 const PERSIST_TIMEOUT_MS = 30 * second;
@@ -166,8 +166,8 @@ const PERSIST_TIMEOUT_MS = 30 * second;
  * @param storedBytes how much of the share is on disk already; only called when there is no room for all of it, as it is slow
  * @throws RivuletError `storage-full`, saying how many bytes are missing.
  */
-async function ensureRoom(
-  storage: StorageRoom,
+async function ensureQuota(
+  storage: StorageQuota,
   totalBytes: number,
   storedBytes: () => Promise<number>,
 ): Promise<void> {
@@ -188,7 +188,7 @@ async function ensureRoom(
 }
 
 /** `Infinity` where the browser does not say; then a write fails when the disk is full. */
-async function freeBytes(storage: StorageRoom): Promise<number> {
+async function freeBytes(storage: StorageQuota): Promise<number> {
   try {
     const { quota, usage } = await storage.estimate();
     return quota === undefined ? Number.POSITIVE_INFINITY : quota - (usage ?? 0);

@@ -81,7 +81,7 @@ export class PartFiles {
       occupied += part ? Math.min(occupiedBytes(stats), sizeBytes) : sizeBytes;
     });
     if (earlier) await this.#names.choose((file) => this.exists(file));
-    await checkRoom(this.#folder, this.stream.totalBytes - occupied);
+    await checkFreeSpace(this.#folder, this.stream.totalBytes - occupied);
     // Saved before any file is created, because the next visit must recognize the files.
     if (earlier) {
       await this.#saveNames();
@@ -279,7 +279,11 @@ function occupiedBytes({ size, blocks }: Stats): number {
  * Checks that the disk of a folder has room.
  * @throws RivuletError `storage-full`, saying how much is missing.
  */
-export async function checkRoom(folder: string, neededBytes: number, freeBytes = freeBytesOf): Promise<void> {
+export async function checkFreeSpace(
+  folder: string,
+  neededBytes: number,
+  freeBytes = freeBytesOf,
+): Promise<void> {
   const free = await freeBytes(folder);
   if (free >= neededBytes) return;
   throw new RivuletError(

@@ -78,8 +78,8 @@ export class ManifestExchange {
           return peer.disconnect(
             new RivuletError("protocol-violation", "The other end asks for more, and takes nothing."),
           );
-        if (message.listingFrom === undefined) this.#hashes.answer(peer, message.hashesFrom);
-        else this.#listing.answer(peer, message.listingFrom);
+        if (message.listingFrom === undefined) this.#hashes.respond(peer, message.hashesFrom);
+        else this.#listing.respond(peer, message.listingFrom);
         return;
       case "listing":
         return this.#listing.receivePart(peer, message);
@@ -176,7 +176,7 @@ class HashExchange {
   }
 
   /** The peer wants the hashes from this piece on, including those that become known later. */
-  answer(peer: ExchangePeer, from: number): void {
+  respond(peer: ExchangePeer, from: number): void {
     const state = this.#stateOf(peer);
     state.askedFrom = from;
     state.sentTo = Math.max(state.sentTo, from);
@@ -237,7 +237,7 @@ interface ListingPeer {
   /** Checks since then. */
   checks: number;
   /** It answered that it does not know the listing yet. It sends it once it does. */
-  isIgnorant: boolean;
+  lacksListing: boolean;
   parts: Uint8Array[];
   receivedBytes: number;
   /** Length of the listing, as the peer says. */
@@ -268,7 +268,7 @@ export class ListingExchange {
       sentTo: 0,
       isAsked: false,
       checks: 0,
-      isIgnorant: false,
+      lacksListing: false,
       parts: [],
       receivedBytes: 0,
       length: undefined,
@@ -285,7 +285,7 @@ export class ListingExchange {
     clearTimeout(this.#timer);
     for (const [peer, state] of this.#peers) {
       state.parts = [];
-      if (state.isWaiting) this.answer(peer, 0);
+      if (state.isWaiting) this.respond(peer, 0);
     }
   }
 
@@ -295,7 +295,7 @@ export class ListingExchange {
   }
 
   /** The peer wants the listing from this byte on. No part is sent to it twice. */
-  answer(peer: ExchangePeer, from: number): void {
+  respond(peer: ExchangePeer, from: number): void {
     const { listing } = this.#manifest;
     const state = this.#peers.get(peer);
     if (!state) return;
@@ -320,8 +320,8 @@ export class ListingExchange {
   ): void {
     const state = this.#peers.get(peer);
     if (!state?.isAsked || this.#manifest.listing) return;
-    state.isIgnorant = length === 0;
-    if (state.isIgnorant) return this.#askUnlessAsked();
+    state.lacksListing = length === 0;
+    if (state.lacksListing) return this.#askUnlessAsked();
     state.length ??= length;
     const expectedBytes = Math.min(MAX_LISTING_PART_BYTES, length - state.receivedBytes);
     if (
@@ -342,7 +342,7 @@ export class ListingExchange {
   }
 
   #askUnlessAsked(): void {
-    for (const { isAsked, isIgnorant } of this.#peers.values()) if (isAsked && !isIgnorant) return;
+    for (const { isAsked, lacksListing } of this.#peers.values()) if (isAsked && !lacksListing) return;
     this.#askNext();
   }
 

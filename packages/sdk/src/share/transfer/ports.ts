@@ -54,9 +54,9 @@ export interface ShareSink {
    */
   store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean>;
   /**
-   * No more pieces will come: gives the files their names and dates, except those that `isWhole` denies. May be called again.
+   * No more pieces will come: gives the files their names and dates, except those that `isComplete` denies. May be called again.
    */
-  finish(isWhole?: (file: number) => boolean): Promise<void>;
+  finish(isComplete?: (file: number) => boolean): Promise<void>;
   /** Releases everything; what is on disk stays. */
   close(): Promise<void>;
   /** Like `close`, and deletes what is on disk. */

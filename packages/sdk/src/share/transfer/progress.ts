@@ -185,9 +185,9 @@ export class ShareStatus {
     const swarm = this.#swarm;
     if (!swarm) return [];
     const availablePieces = Math.max(1, (this.#stream?.pieceCount ?? 1) - this.#unreadable.size);
-    return swarm.peers().map(({ peer, ...figures }) => ({
+    return swarm.peers().map(({ peer, ...stats }) => ({
       id: peer,
-      ...figures,
+      ...stats,
       // Without pieces, a peer that has the list has everything.
       complete:
         this.#stream?.pieceCount === 0
