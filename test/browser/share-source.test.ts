@@ -161,7 +161,10 @@ describe("what a user selected", () => {
       equal(found.map(({ path }) => path).join("|"), "trip/a.txt|old/b.txt");
       equal(found.folders?.join("|"), "trip/new|old/empty");
       const source = new BrowserShareSource(found, newWorker());
-      equal(source.leftOut.map(({ message }) => message).join("|"), '"gone.txt" is left out: it is gone.');
+      equal(
+        source.leftOut.map(({ message }) => message).join("|"),
+        '"gone.txt" is left out: it no longer exists.',
+      );
       await failure("file-changed", selectFiles([gone]));
     });
   });

@@ -49,8 +49,8 @@ async function listening({ child, output, ended }: Run): Promise<string> {
 }
 
 const NO_STUN =
-  "No STUN server is set: visitors in different networks cannot connect to each other, unless their pages name one. " +
-  "Add --stun-port 3478 and open that UDP port, or name a server by --stun-urls.";
+  "No STUN server is set: peers behind different NATs cannot connect, unless their pages set iceServers. " +
+  "Add --stun-port 3478 and open that UDP port, or set --stun-urls.";
 
 for (const signal of ["SIGTERM", "SIGINT"] as const) {
   test(`${signal} sends every client away, and the process exits with 0`, async (t) => {

@@ -70,7 +70,7 @@ test("a token's holder that connects too fast is refused", () => {
   const error = messageOf(refused[0]);
   assert.equal(
     error?.type === "error" && error.message,
-    "The token's holder connects too often; wait, and connect again.",
+    "The token holder connects too often; wait before reconnecting.",
   );
   stage.now += 1 * second;
   assert.deepEqual(from(4), []);

@@ -89,7 +89,7 @@ test("the port comes from a flag, a variable or the file, and a bad one is refus
   assert.equal(portOf([], { RIVULET_SIGNAL_STUN_PORT: "2" }), 2);
   assert.equal(portOf(["--config", "a.json"]), 3);
   assert.equal(portOf([], { RIVULET_SIGNAL_STUN_PORT: "" }), undefined);
-  assert.throws(() => portOf(["--stun-port", "70000"]), /--stun-port is a whole number from 0 to 65535/);
+  assert.throws(() => portOf(["--stun-port", "70000"]), /--stun-port must be an integer from 0 to 65535/);
   assert.throws(() => portOf(["--stun-listen", "::1"]), /--stun-listen needs --stun-port/);
 });
 

@@ -144,5 +144,5 @@ test("a fault in handling costs its sender an error, the log a line, and nobody 
   assert.equal((await client.next("error")).code, "internal");
   client.send({ type: "ping" });
   await client.next("pong");
-  assert.deepEqual(lines, ["A message was not handled. a bug"]);
+  assert.deepEqual(lines, ["Failed to handle a message. a bug"]);
 });

@@ -79,7 +79,7 @@ test("with a certificate the server speaks TLS itself, frames of every size arri
   assert.equal(await shownName(server.port), "new", "a mistake in a file ended the service");
   assert.match(
     lines.join(),
-    /^The certificate could not be read again; the one before stays\. [^,]+used\.pem/,
+    /^The certificate could not be reloaded; the previous one stays in use\. [^,]+used\.pem/,
   );
 });
 

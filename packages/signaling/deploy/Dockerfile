@@ -15,9 +15,9 @@ RUN npm install --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
 FROM node:20-slim
 ENV NODE_ENV=production
-# Inside a container nobody else is on 127.0.0.1.
+# 127.0.0.1 is not reachable from outside the container.
 ENV RIVULET_SIGNAL_HOST=0.0.0.0
-# Docker kills 10 s after it asked: all clients have to be sent away by then. With more patience, allow more.
+# Draining must end before Docker's SIGKILL, 10 s after SIGTERM. Raise this together with the stop timeout.
 ENV RIVULET_SIGNAL_DRAIN_MS=6000
 WORKDIR /app
 COPY --from=build /package/node_modules node_modules

@@ -5,7 +5,7 @@ groups:
         expr: up{job="rivulet-signal"} == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
+          summary: "{{ $labels.instance }} is down."
 
       - alert: RivuletSignalNearlyFull
         expr: sum by (instance) (rivulet_connections) / on (instance) rivulet_connections_max > 0.85
@@ -16,9 +16,9 @@ groups:
       - alert: RivuletSignalFailsInside
         expr: increase(rivulet_refusals_total{code="internal"}[10m]) > 0
         annotations:
-          summary: "{{ $labels.instance }} failed to handle messages; its log has the stacks."
+          summary: "{{ $labels.instance }} failed to handle messages; its log has the stack traces."
 
-      # Not for a handful: on a quiet site, viewers who have just left are reason enough.
+      # Ignores low rates: on a quiet site, messages to viewers who have just left would trigger it.
       - alert: RivuletSignalRefusesMuch
         expr: |
           sum by (instance) (rate(rivulet_refusals_total[5m])) > 1
@@ -26,28 +26,28 @@ groups:
             / on (instance) sum by (instance) (rate(rivulet_messages_received_total[5m])) > 0.2
         for: 10m
         annotations:
-          summary: "{{ $labels.instance }} refuses a fifth of its messages: an attack, or a client that does not fit."
+          summary: "{{ $labels.instance }} refuses a fifth of its messages: an attack, or an incompatible client."
 
       - alert: RivuletSignalBackplaneDown
         expr: rivulet_cluster_up == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.instance }} does not reach Redis: its swarms are cut off from the other processes'."
+          summary: "{{ $labels.instance }} cannot reach Redis: its clients find only peers on the same process."
 
       - alert: RivuletSignalCutsReaders
         expr: rate(rivulet_connections_cut_total{reason="slow-reader"}[5m]) > 1
         for: 10m
         annotations:
-          summary: "{{ $labels.instance }} cuts off clients that do not read."
+          summary: "{{ $labels.instance }} is disconnecting slow clients."
 
       - alert: RivuletSignalLags
         expr: nodejs_eventloop_lag_p99_seconds{job="rivulet-signal"} > 0.25
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} is at the end of its processor."
+          summary: "{{ $labels.instance }} has saturated its CPU: add a process."
 
-      # Peers of Rivulet say no to an offer as well (step `other`). WebTorrent's say nothing to one whom they know by another
-      # tracker, so they do not count here.
+      # Rivulet peers also respond when they decline an offer (step `other`). WebTorrent peers ignore offers from peers that
+      # they know from another tracker, so they are excluded.
       - alert: RivuletSignalAnswersMissing
         expr: |
           sum(rate(rivulet_introductions_total{path="rivulet",step=~"answer|other"}[15m]))
@@ -55,7 +55,7 @@ groups:
           and sum(increase(rivulet_introductions_total{path="rivulet",step="offer"}[15m])) > 100
         for: 15m
         annotations:
-          summary: "Few pages react to the offers of others: they hang, or a release of the site broke them."
+          summary: "Few SDP offers get a response: pages hang, or a site release broke them."
 
       # Only causes that the operator can fix without a TURN server.
       - alert: RivuletSignalStunMissing

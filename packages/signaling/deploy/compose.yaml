@@ -1,5 +1,5 @@
 # Two signaling servers behind Caddy, with Redis between them and coturn beside them. Before `docker compose up`:
-#   1. write your names into Caddyfile, turnserver.conf and the variables below;
+#   1. enter your host names in Caddyfile, turnserver.conf and the variables below;
 #   2. mkdir secrets && openssl rand -hex 32 > secrets/turn-secret && openssl rand -hex 32 > secrets/metrics-token
 #   3. open UDP ports 3480 and 3481, on which the servers serve STUN; coturn has 3478.
 name: rivulet
@@ -13,7 +13,7 @@ x-signal: &signal
   restart: unless-stopped
   environment:
     RIVULET_SIGNAL_ALLOW_ORIGINS: https://www.example
-    # Caddy, and the CDN or load balancer that its file may name. Caddy passes nothing on that others say, and nobody else
+    # Caddy, and any CDN or load balancer in the Caddyfile. Caddy drops X-Forwarded-For from other sources, and only Caddy
     # reaches these servers.
     RIVULET_SIGNAL_TRUST_PROXY: "2"
     RIVULET_SIGNAL_REDIS_URL: redis://redis:6379
@@ -23,7 +23,7 @@ x-signal: &signal
     RIVULET_SIGNAL_DRAIN_MS: "10000"
   secrets: [turn-secret, metrics-token]
   depends_on: [redis]
-  # Docker kills after 10 s, which is all that draining takes: clients would be cut off in the midst of it.
+  # Docker's default of 10 s leaves draining no margin.
   stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]
@@ -32,7 +32,7 @@ x-signal: &signal
     nofile: 65536
 
 services:
-  # Caddy passes no UDP, so each server publishes its own STUN port.
+  # Caddy does not proxy UDP, so each server publishes its own STUN port.
   signal-1:
     <<: *signal
     command: ["--stun-port", "3480"]
@@ -45,7 +45,7 @@ services:
   redis:
     image: redis:7-alpine
     restart: unless-stopped
-    # Nothing in it outlives the servers that put it there.
+    # No persistence: Redis is only used for pub/sub.
     command: ["redis-server", "--save", "", "--appendonly", "no", "--maxmemory", "256mb"]
 
   coturn:
@@ -62,7 +62,7 @@ services:
         exec turnserver -c /tmp/turnserver.conf
     volumes: ["./turnserver.conf:/etc/coturn/rivulet.conf:ro"]
     secrets: [turn-secret]
-    # One for each relay, of which there may be as many as ports.
+    # One file descriptor per relay port.
     ulimits:
       nofile: 65536
 
@@ -76,7 +76,7 @@ services:
     depends_on: [signal-1, signal-2]
 
 networks:
-  # Where containers have no IPv6, Docker passes visitors who do on from one address: Caddy would take them all for one.
+  # Without IPv6 in the container network, all IPv6 visitors would reach Caddy from one address.
   default:
     enable_ipv6: true
     ipam:

@@ -1,4 +1,4 @@
-# What Prometheus has to know. Each process is asked by itself, past the proxy.
+# Prometheus configuration. Each process is scraped directly, bypassing the proxy.
 global:
   scrape_interval: 15s
 

@@ -38,7 +38,7 @@ function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: Sign
   const stop = () => {
     // Somebody at a terminal would think that the server hangs.
     if (!isStopping && process.stdout.isTTY && server.stats().connections > 0)
-      print(`Clients are sent away over ${drainMs / second} s; Ctrl-C again does not wait for them.`);
+      print(`Draining connections over ${drainMs / second} s. Press Ctrl-C again to stop immediately.`);
     // A restart must not wait for sockets that stay open for whatever reason.
     const timeoutMs = (isStopping ? 0 : drainMs) + closeTimeoutMs + second;
     setTimeout(() => process.exit(0), timeoutMs).unref();
@@ -69,7 +69,7 @@ function printError(message: string): void {
 // any other error, such as a full disk, a command that only prints has failed.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code === "EPIPE") return;
-  printError(`What it prints cannot be written: ${error.message}.`);
+  printError(`Cannot write to stdout: ${error.message}.`);
   process.exitCode ||= EXIT_FAILURE;
 });
 process.stderr.on("error", () => {});

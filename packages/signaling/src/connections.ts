@@ -75,8 +75,8 @@ export class SignalingService {
     if (code !== undefined) {
       const message =
         code === "connecting-too-fast"
-          ? "The token's holder connects too often; wait, and connect again."
-          : "The token's holder has too many connections; close one, or wait.";
+          ? "The token holder connects too often; wait before reconnecting."
+          : "The token holder has too many connections; close one, or wait.";
       return this.refuse(id, protocol, { code, message });
     }
     this.#connections.set(id, { protocol, caller, rate: undefined });
@@ -139,12 +139,12 @@ export class SignalingService {
     const late = {
       reason: "not-greeted",
       code: "not-greeted",
-      message: `Nothing was said in ${options.greetingTimeoutMs} ms.`,
+      message: `No hello arrived within ${options.greetingTimeoutMs} ms.`,
     } as const;
     const expired = {
       reason: "token-refused",
       code: "token-expired",
-      message: "The token has expired; come back with another.",
+      message: "The token has expired; reconnect with a new one.",
     } as const;
     return [
       ...this.#ungreeted(now).flatMap((id) => this.#close(id, late, now)),
@@ -171,7 +171,7 @@ export class SignalingService {
       if (leaving.length >= count) break;
       leaving.push(id);
     }
-    const message = "This server is stopping; connect again.";
+    const message = "The server is shutting down; reconnect.";
     return leaving.flatMap((id) => this.#close(id, { reason: "draining", code: "draining", message }, now));
   }
 

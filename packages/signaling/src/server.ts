@@ -105,8 +105,8 @@ function reportMissingStun(options: SignalingOptions, logger: Logger): void {
   const isLocal = /^(127\.|::1$|localhost$)/.test(host) && trustProxy.length + allowOrigins.length === 0;
   logger[isLocal ? "info" : "warn"](
     {},
-    "No STUN server is set: visitors in different networks cannot connect to each other, unless their pages name one. " +
-      "Add --stun-port 3478 and open that UDP port, or name a server by --stun-urls.",
+    "No STUN server is set: peers behind different NATs cannot connect, unless their pages set iceServers. " +
+      "Add --stun-port 3478 and open that UDP port, or set --stun-urls.",
   );
 }
 
@@ -164,7 +164,7 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
   });
   const tokens = await tokenVerifier(options, {
     epochNow,
-    onKeysUnreachable: (error) => logger.warn({ error }, "The keys of tokens cannot be had."),
+    onKeysUnreachable: (error) => logger.warn({ error }, "The JWKS for verifying tokens is unavailable."),
   });
   const readStats = (): ServerStats => ({
     counts,
@@ -189,8 +189,8 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
   const proxyDetector = new UnknownProxyDetector((proxy) =>
     logger.warn(
       { proxy },
-      "Clients seem to come through a proxy that is not known here: they count as one address, and share its limits. " +
-        "If it is yours, name it by --trust-proxy, and let it send X-Forwarded-For.",
+      "Clients seem to come through an untrusted proxy: they count as one address and share its limits. " +
+        "If it is yours, add it to --trust-proxy and make it send X-Forwarded-For.",
     ),
   );
   const paths = pathsOf(options);
@@ -235,7 +235,10 @@ async function createParts({ options, runtime, manifests, connect }: ServerSetup
       deliver: (outgoing) => clients.deliver(outgoing),
       onBackplane: (error) => {
         if (error)
-          logger.warn({ error }, "The other processes are out of reach; swarms go on with those here.");
+          logger.warn(
+            { error },
+            "The other processes are out of reach; swarms continue with this process's peers only.",
+          );
         else logger.info({}, "The other processes are within reach.");
       },
     });
@@ -251,7 +254,7 @@ function guarded(swarms: () => ClusterSwarms, logger: Logger): ClusterSwarms {
     try {
       return decide();
     } catch (error) {
-      logger.error({ error }, "What another process said was not handled.");
+      logger.error({ error }, "Failed to handle a cluster message.");
       return [];
     }
   };

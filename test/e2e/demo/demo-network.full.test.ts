@@ -35,7 +35,7 @@ test("with the demo's signaling server off, a newcomer loads from a viewer, who 
   await says(first, "#server strong", /On/);
   const errors = [...first.errors, ...newcomer.errors];
   assert.deepEqual(
-    errors.filter((line) => !/^WebSocket connection to|This server is stopping/.test(line)),
+    errors.filter((line) => !/^WebSocket connection to|The server is shutting down/.test(line)),
     [],
   );
 });

@@ -85,7 +85,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
       const get = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
       assert.equal(get.status, 1);
       // Its neighbours have pieces in common with it.
-      assert.match(get.stderr, /1 of 3 files did not come.*"trip\/b\.bin"/);
+      assert.match(get.stderr, /1 of 3 files did not arrive.*"trip\/b\.bin"/);
       for (const name of ["trip/a.bin", "trip/c.bin"])
         assert.ok(readFileSync(join(to, name)).equals(readFileSync(join(from, name))), name);
       const sent = await sender.ended;
@@ -179,7 +179,7 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
       const to = plant(context);
       const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()]).ended;
       assert.equal(status, 1);
-      assert.match(stderr, /Changed at the sender since, and here as shared: "a\.txt"/);
+      assert.match(stderr, /but since changed at the sender: "a\.txt"/);
       assert.equal(readFileSync(join(to, "a.txt"), "utf8"), "hello");
       await sender.said(/"a\.txt" was changed since it was shared/);
     },

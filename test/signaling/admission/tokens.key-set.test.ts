@@ -204,9 +204,9 @@ test("a file of keys is taken as people save it, and what is none says why", asy
   }
   const refusals = [
     ["", /jwks\.json: it is not JSON but empty\.$/],
-    ["{\n'keys': []}", /jwks\.json: it is not JSON in line 2: quotes other than "/],
-    [await exportSPKI(issuer.publicKey), /jwks\.json: it is not JSON in line 1: what begins there is PEM/],
-    ["{}", /jwks\.json: it is to be an object with a list of keys\.$/],
+    ["{\n'keys': []}", /jwks\.json: it is not JSON in line 2: only " is allowed/],
+    [await exportSPKI(issuer.publicKey), /jwks\.json: it is not JSON in line 1: this is PEM/],
+    ["{}", /jwks\.json: it must be an object with a list of keys\.$/],
   ] as const;
   for (const [content, message] of refusals) {
     await writeFile(path, content);

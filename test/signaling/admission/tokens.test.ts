@@ -148,7 +148,7 @@ test("a token may list as many contents as its length allows", async () => {
   const result = await (await verifier()).verify(await sign({ rivulet_contents: "all" }));
   assert.equal(
     "refusal" in result && result.refusal.message,
-    `The token's "rivulet_contents" is a list of content ids or info hashes.`,
+    `The token's "rivulet_contents" must be a list of content ids or info hashes.`,
   );
 });
 

@@ -48,7 +48,7 @@ const WRONG: Readonly<Record<string, readonly [Scope, string]>> = {
   null: ["all", "null"],
   "another version": ["all", `{"v":2,"home":"${sender}","type":"goodbye"}`],
   "no process": ["all", `{"v":1,"home":"ANN","type":"goodbye"}`],
-  "an epoch that is no whole number": ["all", `${messageStart(sender)}"type":"beat","epoch":1.5}`],
+  "an epoch that is not an integer": ["all", `${messageStart(sender)}"type":"beat","epoch":1.5}`],
   "an unknown type": ["all", `${messageStart(sender)}"type":"shout","epoch":1}`],
   "news that lead backwards": [
     "swarm",

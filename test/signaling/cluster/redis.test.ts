@@ -53,7 +53,7 @@ test("a Redis that is not there at the start is reported once, and found when it
   await server.start();
   await ear.until("up");
   assert.deepEqual(ear.events, ["down", "up"]);
-  assert.match(String(ear.causes[0]?.message), /^Redis is not there: .*ECONNREFUSED/);
+  assert.match(String(ear.causes[0]?.message), /^Redis is unreachable: .*ECONNREFUSED/);
   await plane.close();
 });
 
@@ -62,7 +62,7 @@ test("a Redis that holds its connections and answers nothing is given up", async
   await ear.until("up");
   server.freeze();
   await ear.until("down");
-  assert.match(String(ear.causes[0]?.message), /no answer within \d+ ms/);
+  assert.match(String(ear.causes[0]?.message), /no response within \d+ ms/);
   await server.kill();
   await server.start();
   await ear.until("up", 2);

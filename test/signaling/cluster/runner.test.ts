@@ -47,7 +47,7 @@ test("the operator is notified when the backplane is lost, and when it is back",
     bus.events = events;
     return { publish: () => {}, subscribe: () => {}, unsubscribe: () => {}, close: async () => {} };
   });
-  bus.events?.onDown(new RivuletError("connection-failed", "Redis is not there."));
+  bus.events?.onDown(new RivuletError("connection-failed", "Redis is unreachable."));
   bus.events?.onUp();
   assert.deepEqual([links, cluster.stats().isUp], [["connection-failed", undefined], true]);
 });

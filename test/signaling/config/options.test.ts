@@ -46,7 +46,7 @@ test("an option of an earlier version says what took its place", () => {
   const old: object = { trustForwardedFor: true };
   assert.throws(
     () => signalingOptions(old),
-    complains(/^trustForwardedFor is gone; name the proxy by trustProxy, such as loopback\.$/),
+    complains(/^trustForwardedFor was removed; specify the proxy with trustProxy, such as loopback\.$/),
   );
 });
 
@@ -72,7 +72,7 @@ test("a number is taken up to its bounds, and no further", () => {
     for (const wrong of [row.min - 1, row.max + 1]) {
       const unit = { MS: " milliseconds", BYTES: " bytes" }[row.placeholder] ?? "";
       const range = `from ${row.min} to ${row.max}${unit}`;
-      const bounds = new RegExp(`^${name} is a whole number ${range}, not ${wrong}\\.$`);
+      const bounds = new RegExp(`^${name} must be an integer ${range}, not ${wrong}\\.$`);
       assert.throws(() => signalingOptions({ [name]: wrong }), complains(bounds));
     }
   }
@@ -162,8 +162,8 @@ test("what makes sense only together is checked together", () => {
     [{ tlsKey: "key.pem" }, /^tlsKey needs tlsCert too\.$/],
     [{ turnUrls: ["turn:a.example"] }, /^turnUrls needs turnSecret too/],
     [{ regionHeader: "cf-ipcountry" }, /^regionHeader needs trustProxy too/],
-    [{ tokenSecret, tokenJwks: "k.json" }, /^tokenSecret and tokenJwks exclude each other/],
-    [{ trustProxy: ["1", "loopback"] }, /^trustProxy takes one number of proxies, or addresses/],
+    [{ tokenSecret, tokenJwks: "k.json" }, /^tokenSecret and tokenJwks are mutually exclusive/],
+    [{ trustProxy: ["1", "loopback"] }, /^trustProxy takes either a hop count or addresses/],
   ];
   for (const [given, pattern] of cases) assert.throws(() => signalingOptions(given), complains(pattern));
   const together = {

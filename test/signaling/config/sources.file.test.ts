@@ -91,33 +91,35 @@ test("an option's key may be written as its flag and its variable are, and means
   assert.deepEqual(saved('{"allowOrigin": "https://www.example"}').allowOrigins, ["https://www.example"]);
   assert.throws(
     () => saved('{"allowOrigin": "https://a.example",\n"allowOrigins": "https://b.example"}'),
-    complains(/^allowOrigin in line 1 of a\.json and allowOrigins in line 2 of a\.json exclude each other/),
+    complains(
+      /^allowOrigin in line 1 of a\.json and allowOrigins in line 2 of a\.json are mutually exclusive/,
+    ),
   );
 });
 
 test("what is wrong in a file is named with its line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ['{\n"maxRoms": 1}', /^There is no option maxRoms, in line 2 of a\.json; did you mean maxRooms\?$/],
-    ['{\n\n"port": "http"}', /^port in line 3 of a\.json is a whole number from 0 to 65535, not http\.$/],
-    ['{"tlsCert": "C:\\new\\tls.pem"}', /^tlsCert in line 1 of a\.json has a backslash that is written once/],
+    ['{\n\n"port": "http"}', /^port in line 3 of a\.json must be an integer from 0 to 65535, not http\.$/],
+    ['{"tlsCert": "C:\\new\\tls.pem"}', /^tlsCert in line 1 of a\.json has an unescaped backslash/],
     ["", /^a\.json is not JSON but empty\.$/],
-    ["{'port': 1}", /^a\.json is not JSON in line 1: quotes other than " are not taken\.$/],
-    ["{“port”: 1}", /quotes other than "/],
-    ["{\nport: 1}", /in line 2: a name stands in double quotes/],
-    ["port: 1", /in line 1: a name stands in double quotes/],
-    ['{"host": localhost}', /in line 1: a text stands in double quotes/],
+    ["{'port': 1}", /^a\.json is not JSON in line 1: only " is allowed as a quote\.$/],
+    ["{“port”: 1}", /only " is allowed/],
+    ["{\nport: 1}", /in line 2: a name must be in double quotes/],
+    ["port: 1", /in line 1: a name must be in double quotes/],
+    ['{"host": localhost}', /in line 1: a string must be in double quotes/],
     ['{"port": 1\n\n"host": "a"}', /in line 1: a comma is missing after a value/],
     ['{"port" 1}', /a colon is missing/],
-    ['{"port" = 1}', /have a colon between them/],
+    ['{"port" = 1}', /use a colon between name and value/],
     ['{"port": 1\n', /a } is missing/],
-    ['{"port": 1}\n{"host": "a"}', /in line 2: something stands outside of the one pair of { }/],
-    ['{\n# for the proxy\n"port": 1}', /in line 2: a comment begins with \/\/, not with #/],
-    ['{"webTorrent": True}', /true, false and null are written in small letters/],
-    ['{"maxRooms": 10,000}', /a number has digits only/],
-    ['{"maxRooms": 10_000}', /a number has digits only/],
-    ['{"tlsCert": "C:\\keys\\a.pem"}', /a backslash is written twice/],
-    ['{"host": "a}\n', /the closing double quote of a text is missing/],
-    ['{"port":\u00a01}', /a character that cannot be seen/],
+    ['{"port": 1}\n{"host": "a"}', /in line 2: there is content outside the outermost { }/],
+    ['{\n# for the proxy\n"port": 1}', /in line 2: a comment must begin with \/\/, not with #/],
+    ['{"webTorrent": True}', /true, false and null must be lower case/],
+    ['{"maxRooms": 10,000}', /a number must have digits only/],
+    ['{"maxRooms": 10_000}', /a number must have digits only/],
+    ['{"tlsCert": "C:\\keys\\a.pem"}', /a backslash must be doubled/],
+    ['{"host": "a}\n', /the closing double quote of a string is missing/],
+    ['{"port":\u00a01}', /an invisible character/],
     ['{"port": 1 /* x }', /a comment that begins with \/\* does not end/],
   ];
   for (const [text, pattern] of cases) assert.throws(() => saved(text), complains(pattern), text);
@@ -128,7 +130,7 @@ test("what --print-config shows is taken again, but not the word that hides a se
   const text = printedConfig(options);
   assert.throws(
     () => saved(text),
-    complains(/^turnSecret in line \d+ of a\.json is what --print-config shows/),
+    complains(/^turnSecret in line \d+ of a\.json is the placeholder that --print-config prints/),
   );
   const withSecret = text.replace("(secret)", "hunter2");
   assert.deepEqual(saved(Buffer.from(`\ufeff${withSecret}`, "utf16le")), options);

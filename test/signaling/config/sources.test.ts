@@ -76,7 +76,7 @@ test("what Kubernetes says of services named rivulet-signal and rivulet-signal-m
 
 test("a bad variable is named as such", () => {
   const port = "RIVULET_SIGNAL_PORT";
-  refuses({ env: { [port]: "http" } }, /^RIVULET_SIGNAL_PORT is a whole number from 0/);
+  refuses({ env: { [port]: "http" } }, /^RIVULET_SIGNAL_PORT must be an integer from 0/);
   refuses(
     { env: { RIVULET_SIGNAL_PROT: "1" } },
     /^There is no option RIVULET_SIGNAL_PROT; did you mean RIVULET_SIGNAL_PORT\?$/,
@@ -89,11 +89,11 @@ test("a bad variable is named as such", () => {
   refuses({ env: { RIVULET_SIGNAL_XYZZYXYZZY: "" } }, /^There is no option RIVULET_SIGNAL_XYZZYXYZZY\.$/);
   refuses(
     { env: { RIVULET_SIGNAL_TRUST_FORWARDED_FOR: "1" } },
-    /is gone; name the proxy by RIVULET_SIGNAL_TRUST_PROXY/,
+    /was removed; specify the proxy with RIVULET_SIGNAL_TRUST_PROXY/,
   );
   refuses(
     { env: { RIVULET_SIGNAL_WEB_TORRENT: "maybe" } },
-    /^RIVULET_SIGNAL_WEB_TORRENT is true or false, not maybe\.$/,
+    /^RIVULET_SIGNAL_WEB_TORRENT must be true or false, not maybe\.$/,
   );
   refuses(
     { env: { RIVULET_SIGNAL_TLS_KEY: "k" } },
@@ -105,7 +105,7 @@ test("a bad file is named with the key, and never quoted", () => {
   const args = ["--config", "a.json"];
   const cases: readonly (readonly [string, RegExp])[] = [
     ['{"maxRoms":1}', /^There is no option maxRoms, in line 1 of a\.json; did you mean maxRooms\?$/],
-    ['{"maxRooms":"many"}', /^maxRooms in line 1 of a\.json is a whole number/],
+    ['{"maxRooms":"many"}', /^maxRooms in line 1 of a\.json must be an integer/],
     ['{"allowOrigins":"a.example"}', /^allowOrigins in line 1 of a\.json takes origins/],
     ['{"tlsCert":"c"}', /^tlsCert in line 1 of a\.json needs tlsKey in a\.json too\.$/],
     ["[1]", /^a\.json does not hold a JSON object\.$/],
@@ -122,7 +122,7 @@ test("a bad file is named with the key, and never quoted", () => {
 });
 
 test("what is overridden is checked all the same", () => {
-  refuses({ args: ["--port", "1"], env: { RIVULET_SIGNAL_PORT: "x" } }, /^RIVULET_SIGNAL_PORT is/);
+  refuses({ args: ["--port", "1"], env: { RIVULET_SIGNAL_PORT: "x" } }, /^RIVULET_SIGNAL_PORT must be/);
 });
 
 test("a secret is read from its file, without the line's end, by each source", () => {
@@ -150,7 +150,7 @@ test("a token secret that its issuer may read as other bytes is refused, and so 
   for (const content of [`\ufeff${secret}`, Buffer.from(`\ufeff${secret}`, "utf16le")])
     refuses(
       { args, files: { "secret.txt": content } },
-      /^--token-secret-file ((?!hunter2).)*save it as UTF-8/,
+      /^--token-secret-file ((?!hunter2).)*save it as plain UTF-8/,
     );
   refuses(
     { args, files: { "secret.txt": Buffer.alloc(48, 0xf5) } },
@@ -162,7 +162,7 @@ test("a public key is no secret to verify tokens with", () => {
   const publicKey = generateKeyPairSync("ed25519").publicKey.export({ format: "pem", type: "spki" });
   refuses(
     { args: ["--token-secret-file", "key.pem"], files: { "key.pem": publicKey } },
-    /^--token-secret-file is public, so that anybody could sign .* by --token-jwks, as a key set\.$/,
+    /^--token-secret-file is a public key, so anyone could sign .* as a JWKS with --token-jwks\.$/,
   );
 });
 
@@ -170,7 +170,7 @@ test("a secret that is given both ways by one source is a mistake, by two the la
   const files = { "secret.txt": "hunter2\n", "a.json": '{"turnSecret":"a","turnSecretFile":"secret.txt"}' };
   refuses(
     { files, args: ["--turn-secret", "a", "--turn-secret-file", "secret.txt"] },
-    /^--turn-secret and --turn-secret-file exclude each other/,
+    /^--turn-secret and --turn-secret-file are mutually exclusive/,
   );
   refuses(
     { files, args: ["--config", "a.json"] },

@@ -85,10 +85,7 @@ test("a reload of the service takes over the certificate that was renewed", asyn
     assert.equal(await shownName(port), "first");
     renew("second");
     const told = new Promise<void>((resolve) => {
-      server.stderr.on(
-        "data",
-        (text) => String(text).includes("The certificate was read again.") && resolve(),
-      );
+      server.stderr.on("data", (text) => String(text).includes("The certificate was reloaded.") && resolve());
     });
     run(settings("ExecReload"), server.pid);
     await told;

@@ -47,10 +47,13 @@ test("a key is the same however its file was saved", () => {
 test("what is no key in PEM says what it is, and how to make one of it", () => {
   const encrypted = { format: "pem", type: "pkcs8", cipher: "aes-256-cbc", passphrase: "hunter2" } as const;
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
-    [privateKey.export({ format: "der", type: "pkcs8" }), /^is in a binary form; .*openssl pkey -inform der/],
+    [
+      privateKey.export({ format: "der", type: "pkcs8" }),
+      /^is in a binary format; .*openssl pkey -inform der/,
+    ],
     [privateKey.export(encrypted), /^is encrypted; .*openssl pkey -in FILE/],
-    [readFileSync(own.certPath), /^has BEGIN CERTIFICATE in it, where BEGIN PRIVATE KEY is to stand$/],
-    ["-----BEGIN OPENSSH PRIVATE KEY-----\nhunter2\n", /^is in a form that OpenSSH alone reads/],
+    [readFileSync(own.certPath), /^contains BEGIN CERTIFICATE; expected BEGIN PRIVATE KEY$/],
+    ["-----BEGIN OPENSSH PRIVATE KEY-----\nhunter2\n", /^is in OpenSSH format/],
     ["hunter2", /^has no PEM in it/],
     ["\n", /^is empty$/],
   ];
@@ -72,6 +75,6 @@ test("a certificate goes with its key, and stands before those of its chain", ()
   const binary = saved("cert.der", new X509Certificate(ownCert ?? "").raw);
   assert.throws(
     () => readTlsPair(binary, own.keyPath, readFileSync),
-    complains(/cert\.der is in a binary form; .*openssl x509/),
+    complains(/cert\.der is in a binary format; .*openssl x509/),
   );
 });

@@ -24,7 +24,7 @@ async function levelsWith(t: TestContext, files: number, maxConnections: number)
   await once(child, "close");
   return log
     .split("\n")
-    .flatMap((line) => (/Listening|open too few files/.test(line) ? [JSON.parse(line).level] : []));
+    .flatMap((line) => (/Listening|open file limit is too low/.test(line) ? [JSON.parse(line).level] : []));
 }
 
 test("a server that may open fewer files than it has connections says so at its start", async (t) => {

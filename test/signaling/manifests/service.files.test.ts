@@ -134,7 +134,7 @@ test("a manifest is signed with the key that the server names, and only its very
   assert.equal(kid, thumbprint);
   assert.ok(isSigned(answer, x));
   assert.ok(!isSigned({ ...answer, body: Buffer.concat([answer.body, Buffer.from(" ")]) }, x));
-  assert.match(warnings.join("\n"), /key of this process alone/);
+  assert.match(warnings.join("\n"), /temporary key/);
 });
 
 test("pages of allowed origins may read the answers, those of others get nothing", async (t) => {

@@ -57,7 +57,7 @@ test("lines that nobody reads wait, come in their order, and those that were too
   let text = read();
   await waitFor(() => {
     text += read();
-    return text.includes("were lost") && text.endsWith("}\n");
+    return text.includes("were dropped") && text.endsWith("}\n");
   });
   const lines = text.split("\n");
   const { lines: lost, level } = JSON.parse(lines.at(-2) ?? "");

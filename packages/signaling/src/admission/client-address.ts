@@ -155,7 +155,7 @@ function entryAddress(entry: string): string | undefined {
 function badEntry(entry: string): RivuletError {
   return new RivuletError(
     "bad-option",
-    `A trusted proxy is an address, a CIDR range, "loopback", "private", or a number of hops from 1 to ${MAX_ENTRIES} alone, not "${entry}".`,
+    `A trusted proxy must be an address, a CIDR range, "loopback", "private", or a single hop count from 1 to ${MAX_ENTRIES}, not "${entry}".`,
   );
 }
 

@@ -66,17 +66,18 @@ export function readClaims(
   { hash, toleranceMs }: { readonly hash: string; readonly toleranceMs: number },
 ): TokenResult {
   const { exp, sub, jti, role, rivulet_role: ownRole } = claims;
-  if (typeof exp !== "number") return invalid("exp", "is a time in seconds");
+  if (typeof exp !== "number") return invalid("exp", "must be a Unix time in seconds");
   const name = sub === undefined ? "jti" : "sub";
   const holder = sub ?? jti;
-  if (!isName(holder)) return invalid(name, `is a text of 1 to ${MAX_NAME_LENGTH} characters`);
+  if (!isName(holder)) return invalid(name, `must be a string of 1 to ${MAX_NAME_LENGTH} characters`);
   if (ownRole !== undefined && !isRole(ownRole))
-    return invalid("rivulet_role", `is "viewer" or "super-peer"`);
+    return invalid("rivulet_role", `must be "viewer" or "super-peer"`);
   const list = "rivulet_contents" in claims ? "rivulet_contents" : "contents";
   const contents = claims[list];
   if (contents !== undefined && !isContentList(contents)) {
-    const hint = list === "contents" ? `; if it is not for this server, add "rivulet_contents"` : "";
-    return invalid(list, `is a list of content ids or info hashes${hint}`);
+    const hint =
+      list === "contents" ? `; if that claim is meant for another service, add "rivulet_contents"` : "";
+    return invalid(list, `must be a list of content ids or info hashes${hint}`);
   }
   return {
     permissions: {

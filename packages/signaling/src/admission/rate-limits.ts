@@ -235,9 +235,10 @@ export class SwarmBudget {
   /** Why this address cannot open one more; undefined when it can. */
   refusal(address: string): string | undefined {
     const { maxRooms, maxRoomsPerAddress } = this.#limits;
-    if (this.#swarms >= maxRooms) return `This server keeps at most ${maxRooms} swarms; try again later.`;
+    if (this.#swarms >= maxRooms)
+      return `The server has reached its limit of ${maxRooms} swarms; try again later.`;
     if (this.#openedBy(address) < maxRoomsPerAddress) return undefined;
-    return `Your address has opened ${maxRoomsPerAddress} of the swarms here, the most that one may; leave one first.`;
+    return `Your address has reached its limit of ${maxRoomsPerAddress} created swarms; leave one first.`;
   }
 
   opened(address: string): void {

@@ -58,11 +58,11 @@ async function verify(
 ): Promise<TokenResult> {
   if (token === undefined || token === "") {
     return {
-      refusal: { code: "token-missing", message: "This server asks for a token: ?token=… in its URL." },
+      refusal: { code: "token-missing", message: "This server requires a token: add ?token=… to its URL." },
     };
   }
   if (token.length > MAX_TOKEN_LENGTH) {
-    return { refusal: invalid(`A token is at most ${MAX_TOKEN_LENGTH} characters.`) };
+    return { refusal: invalid(`A token must be at most ${MAX_TOKEN_LENGTH} characters.`) };
   }
   // Read before the keys are fetched: a key that a newly fetched set lacks does not exist.
   const mayLackKeys = keys.mayLackKeys();
@@ -99,18 +99,18 @@ const TOKEN_FAULTS: ReadonlySet<string> = new Set([
 function refusalOf(error: unknown, mayLackKeys: boolean): TokenRefusal {
   if (error instanceof errors.JWTExpired) return { code: "token-expired", message: "The token has expired." };
   if (error instanceof errors.JWKSNoMatchingKey && mayLackKeys) {
-    return unverifiable("The token's key is not among those that are known yet; try again soon.");
+    return unverifiable("The token's key is not in the cached JWKS; try again soon.");
   }
   if (!(error instanceof errors.JOSEError) || !TOKEN_FAULTS.has(error.code)) {
-    return unverifiable("The keys that tokens are verified with cannot be had; try again soon.");
+    return unverifiable("The JWKS for verifying tokens is unavailable; try again soon.");
   }
   if (error instanceof errors.JWTClaimValidationFailed) {
-    return invalid(`The token's "${error.claim}" is missing, or not what this server asks for.`);
+    return invalid(`The token's "${error.claim}" claim is missing or has the wrong value.`);
   }
   if (error instanceof errors.JWKSMultipleMatchingKeys) {
-    return invalid("Several keys could have signed the token; it must name one in its header's kid.");
+    return invalid("Several keys match the token; set kid in its header.");
   }
-  return invalid("The token is malformed, or not signed with a key and an algorithm that this server takes.");
+  return invalid("The token is malformed, or not signed with an accepted key and algorithm.");
 }
 
 function unverifiable(message: string): TokenRefusal {
@@ -140,16 +140,13 @@ async function openKeys(
   context: TokenContext,
 ): Promise<Keys | undefined> {
   if (tokenSecret !== undefined && tokenJwks !== undefined) {
-    throw new RivuletError(
-      "bad-option",
-      "Tokens are verified with a secret or with a key set, not with both.",
-    );
+    throw new RivuletError("bad-option", "Set either a token secret or a JWKS, not both.");
   }
   if (tokenJwks !== undefined) return openKeySet(tokenJwks, context);
   if (tokenSecret === undefined) return undefined;
   const key = new TextEncoder().encode(tokenSecret);
   if (key.length < MIN_SECRET_BYTES) {
-    throw new RivuletError("bad-option", `A token secret is at least ${MIN_SECRET_BYTES} bytes.`);
+    throw new RivuletError("bad-option", `A token secret must be at least ${MIN_SECRET_BYTES} bytes.`);
   }
   return { algorithms: ["HS256"], keyOf: () => Promise.resolve(key), mayLackKeys: () => false };
 }
@@ -230,14 +227,14 @@ const fetchText: GetText = async (url, init) => {
   const response = await fetchWithinOrigin(url, init);
   if (response.status !== 200 || response.body === null) {
     await response.body?.cancel();
-    throw new Error(`The answer's status is ${response.status}, not 200.`);
+    throw new Error(`The response status is ${response.status}, not 200.`);
   }
   const decoder = new TextDecoder();
   let text = "";
   let bytes = 0;
   for await (const chunk of response.body) {
     bytes += chunk.byteLength;
-    if (bytes > MAX_KEY_SET_BYTES) throw new Error(`A key set is at most ${MAX_KEY_SET_BYTES} bytes.`);
+    if (bytes > MAX_KEY_SET_BYTES) throw new Error(`A key set must be at most ${MAX_KEY_SET_BYTES} bytes.`);
     text += decoder.decode(chunk, { stream: true });
   }
   return text + decoder.decode();
@@ -271,7 +268,7 @@ function readKeySet(text: string): ReturnType<typeof createLocalJWKSet> {
   const { value } = readSavedJson(text);
   const set = Array.isArray(value) ? { keys: value } : value;
   const keys = isObject(set) && "kty" in set ? [set] : isObject(set) && "keys" in set ? set.keys : undefined;
-  if (!Array.isArray(keys)) throw new errors.JWKSInvalid("it is to be an object with a list of keys");
+  if (!Array.isArray(keys)) throw new errors.JWKSInvalid("it must be an object with a list of keys");
   return createLocalJWKSet({ keys: keys.map(publicPart) });
 }
 

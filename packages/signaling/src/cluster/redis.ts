@@ -94,12 +94,15 @@ export class RedisBackplane implements Backplane {
 function checkRedisUrl(url: string): void {
   const { protocol, pathname } = URL.canParse(url) ? new URL(url) : { protocol: "", pathname: "" };
   if (/^rediss?:$/.test(protocol) && /^(\/\d*)?$/.test(pathname)) return;
-  throw new RivuletError("bad-option", "The Redis URL is redis://host:port, or rediss://host:port for TLS.");
+  throw new RivuletError(
+    "bad-option",
+    "The Redis URL must be redis://host:port, or rediss://host:port for TLS.",
+  );
 }
 
 function connectionFailed(cause: unknown): RivuletError {
   const why = cause instanceof Error && cause.message !== "" ? cause.message : "the connection failed";
-  return new RivuletError("connection-failed", `Redis is not there: ${why}.`, { cause });
+  return new RivuletError("connection-failed", `Redis is unreachable: ${why}.`, { cause });
 }
 
 const CONNECT_TIMEOUT_MS = 5 * second;
@@ -213,7 +216,7 @@ class RedisSession {
     Promise.all([this.#publisher.ping(), this.#subscriber.ping()]).then(responded, this.#end);
     this.#pings = setTimeout(() => {
       if (hasResponded) this.#ping();
-      else this.#end(new Error(`no answer within ${PING_MS} ms`));
+      else this.#end(new Error(`no response within ${PING_MS} ms`));
     }, PING_MS);
   }
 

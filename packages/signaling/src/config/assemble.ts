@@ -72,14 +72,14 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
   needs("tlsCert", "tlsKey", "");
   needs("tlsKey", "tlsCert", "");
   needs("stunListen", "stunPort", "");
-  needs("turnUrls", "turnSecret", ", to make credentials from");
-  needs("regionHeader", "trustProxy", ": the header is believed from a trusted proxy only");
+  needs("turnUrls", "turnSecret", ", to generate credentials");
+  needs("regionHeader", "trustProxy", ": the header is accepted only from a trusted proxy");
   if (isSet(options.tokenSecret) && isSet(options.tokenJwks)) {
     const names = `${label("tokenSecret")} and ${label("tokenJwks")}`;
-    throw badOption(`${names} exclude each other: tokens are signed in one way.`);
+    throw badOption(`${names} are mutually exclusive: set only one.`);
   }
   if (options.trustProxy.length > 1 && options.trustProxy.some((entry) => /^\d+$/.test(entry)))
-    throw badOption(`${label("trustProxy")} takes one number of proxies, or addresses: not both.`);
+    throw badOption(`${label("trustProxy")} takes either a hop count or addresses, not both.`);
 }
 
 function isSet(value: SignalingOptions[OptionName]): boolean {

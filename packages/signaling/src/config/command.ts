@@ -59,9 +59,9 @@ const MIN_HELP_WIDTH = 30;
 const MAX_NOTES_WIDTH = 112;
 
 const NOTES =
-  "Lists take several values, with commas or spaces between them; their flags may be repeated. Every option can be set by a " +
-  "variable too: RIVULET_SIGNAL_MAX_ROOMS=500. Flags win over variables, variables over the file. -p is short for --port, " +
-  "-c for --config, -h for --help, -V for --version.";
+  "Separate list values with commas or spaces, or repeat the flag. Every option also has an environment " +
+  "variable, such as RIVULET_SIGNAL_MAX_ROOMS=500. Flags override variables, which override the config file. " +
+  "-p is short for --port, -c for --config, -h for --help, -V for --version.";
 
 /** What `--help` prints for a terminal of this many columns. Without a terminal every flag has one line, for `grep`. */
 export function helpText(columns = Number.POSITIVE_INFINITY): string {
@@ -69,7 +69,7 @@ export function helpText(columns = Number.POSITIVE_INFINITY): string {
   return [
     "Usage: rivulet-signal [options]",
     "",
-    "Introduces browsers to each other for Rivulet. It never carries content.",
+    "The WebRTC signaling server for Rivulet. It never carries content.",
     ...OPTION_NAMES.flatMap((name) => {
       const { heading } = rowOf(name);
       return [...(heading === undefined ? [] : ["", `${heading}:`]), ...flagsOf(name).flatMap(lines)];
@@ -85,10 +85,10 @@ export function helpText(columns = Number.POSITIVE_INFINITY): string {
 type FlagHelp = readonly [flag: string, help: string];
 
 const OTHER_FLAGS: readonly FlagHelp[] = [
-  ["--config FILE", "JSON file of options, named as the flags are, in camelCase (see --print-config)"],
-  ["--print-config", "print the resulting options as JSON, without the secrets, and exit"],
+  ["--config FILE", "JSON config file with camelCase option names (see --print-config)"],
+  ["--print-config", "print the effective options as JSON, without secrets, and exit"],
   ["--version", "print the version"],
-  ["--help", "print this"],
+  ["--help", "print this help"],
 ];
 
 function flagsOf(name: OptionName): FlagHelp[] {

@@ -78,14 +78,16 @@ const UNITS: ReadonlyMap<string, string> = new Map([
 export function checkValue(row: Row, value: unknown): CheckResult {
   switch (row.kind) {
     case "boolean":
-      return typeof value === "boolean" ? valid(value) : invalid(`is true or false, not ${shown(value)}`);
+      return typeof value === "boolean"
+        ? valid(value)
+        : invalid(`must be true or false, not ${shown(value)}`);
     case "number": {
       const { min, max, placeholder } = row;
       if (value === undefined && row.default === undefined) return valid(undefined);
       if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max)
         return valid(value);
       const range = `from ${min} to ${max}${UNITS.get(placeholder) ?? ""}`;
-      return invalid(`is a whole number ${range}, not ${shown(value)}`);
+      return invalid(`must be an integer ${range}, not ${shown(value)}`);
     }
     case "list":
       return checkList(row, value);

@@ -81,7 +81,7 @@ export function targetOf(
   if (found) return found;
   if (TRUST_FORWARDED_FOR.includes(written))
     throw badOption(
-      `${written} is gone; name the proxy by ${spelling.spell({ name: "trustProxy" })}, such as loopback.`,
+      `${written} was removed; specify the proxy with ${spelling.spell({ name: "trustProxy" })}, such as loopback.`,
     );
   const { prefix } = spelling;
   // Without the prefix, which would make all names alike.

@@ -46,7 +46,7 @@ const OPTION_TABLE = {
     default: 8787,
     min: 0,
     max: 65_535,
-    help: "TCP port; 0 takes a free one",
+    help: "TCP port; 0 picks a free one",
   },
   /** Address to listen on; `0.0.0.0` for all IPv4 interfaces, `::` for all interfaces. */
   host: {
@@ -67,7 +67,7 @@ const OPTION_TABLE = {
     read: (text: string) => (/^\/[^?#\s]*$/.test(text) ? plainPath(text) : undefined),
     takes: "a path such as /rivulet",
     placeholder: "PATH",
-    help: "path before all others, where a proxy does not take it away",
+    help: "path prefix that the proxy does not strip",
   },
   /** PEM file with the certificate and its chain; with `tlsKey` the server speaks TLS itself. Read again when renewed. */
   tlsCert: {
@@ -76,7 +76,7 @@ const OPTION_TABLE = {
     read: nonEmpty,
     takes: "the path of a PEM file",
     placeholder: "FILE",
-    help: "certificate chain in PEM, for wss: without a proxy; read again when renewed",
+    help: "certificate chain (PEM) for wss: without a proxy; reloaded when it changes",
   },
   /** PEM file with the certificate's private key. */
   tlsKey: {
@@ -85,7 +85,7 @@ const OPTION_TABLE = {
     read: nonEmpty,
     takes: "the path of a PEM file",
     placeholder: "FILE",
-    help: "the certificate's private key in PEM",
+    help: "the certificate's private key (PEM)",
   },
   /**
    * Proxies whose X-Forwarded-For is trusted: addresses, CIDR ranges, `loopback`, `private`; or a single whole number, as
@@ -95,9 +95,9 @@ const OPTION_TABLE = {
     kind: "list",
     default: [],
     read: trustedProxy,
-    takes: "addresses, CIDR ranges, loopback, private, or one number of proxies from 1 to 32",
+    takes: "addresses, CIDR ranges, loopback, private, or a hop count from 1 to 32",
     placeholder: "LIST",
-    help: "proxies whose X-Forwarded-For is believed: addresses, ranges, loopback, private, or how many",
+    help: "trust X-Forwarded-For from these proxies: IPs, CIDR ranges, loopback, private, or a hop count",
   },
 
   /**
@@ -105,14 +105,14 @@ const OPTION_TABLE = {
    * `capacitor://localhost` for an app. When empty, all pages may. Programs, which send no origin, always may.
    */
   allowOrigins: {
-    heading: "Who may connect",
+    heading: "Access control",
     kind: "list",
     default: [],
     flag: "allow-origin",
     read: pageOrigin,
     takes: "origins such as https://www.example",
     placeholder: "URL",
-    help: "page origin that may connect; none: any may",
+    help: "allowed page origin; unset: any page",
   },
   /** Secret of tokens signed with HS256, at least 32 bytes. With it or `tokenJwks`, every client needs a token. */
   tokenSecret: {
@@ -122,7 +122,7 @@ const OPTION_TABLE = {
     read: minBytes(32),
     takes: "a secret of at least 32 bytes",
     placeholder: "SECRET",
-    help: "secret of tokens signed with HS256; clients need a token then",
+    help: "HS256 secret for access tokens (JWT); makes tokens mandatory",
   },
   /** File or https URL of the JSON Web Key Set whose keys sign tokens. */
   tokenJwks: {
@@ -130,20 +130,20 @@ const OPTION_TABLE = {
     default: undefined,
     read: keySetLocation,
     takes: "a path or an https URL",
-    placeholder: "PLACE",
-    help: "file or https URL of the key set that signs tokens; clients need a token then",
+    placeholder: "FILE|URL",
+    help: "JWKS that verifies access tokens, as a file or an https URL; makes tokens mandatory",
   },
   /** The `aud` that a token must have. */
   tokenAudience: {
     kind: "text",
     default: "rivulet",
     read: nonEmpty,
-    takes: "the audience that tokens name",
+    takes: "the value of the aud claim",
     placeholder: "TEXT",
-    help: "the aud that a token must have",
+    help: "required aud claim",
   },
   /** Open WebSocket connections of one token holder. */
-  maxConnectionsPerToken: { ...count, default: 10, help: "open connections of one token holder" },
+  maxConnectionsPerToken: { ...count, default: 10, help: "open connections per token holder" },
 
   /** Open WebSocket connections in total. */
   maxConnections: { heading: "Limits", ...count, default: 10_000, help: "open connections" },
@@ -151,12 +151,12 @@ const OPTION_TABLE = {
   maxConnectionsPerAddress: {
     ...count,
     default: 100,
-    help: "open connections from one address or IPv6 /64",
+    help: "open connections per address or IPv6 /64",
   },
   /** New connections per second from one address, in the long run. */
-  addressConnectRate: { ...count, default: 20, help: "new connections a second from one address" },
+  addressConnectRate: { ...count, default: 20, help: "new connections per second per address" },
   /** New connections at once from one address. */
-  addressConnectBurst: { ...count, default: 200, help: "new connections at once from one address" },
+  addressConnectBurst: { ...count, default: 200, help: "burst size for --address-connect-rate" },
   /** Size of one message, bytes. A longer one is refused; one of more than four times the size closes the connection. */
   maxMessageBytes: {
     ...size,
@@ -164,30 +164,30 @@ const OPTION_TABLE = {
     // A hello takes 150 bytes; four times the maximum still fits what a WebSocket frame is read into.
     min: 256,
     max: 16 * MIB,
-    help: "size of one message",
+    help: "maximum message size",
   },
   /** Messages per second from one connection, in the long run. */
-  messageRate: { ...count, default: 50, help: "messages a second from one connection" },
+  messageRate: { ...count, default: 50, help: "messages per second per connection" },
   /** Messages at once from one connection. */
-  messageBurst: { ...count, default: 500, help: "messages at once from one connection" },
+  messageBurst: { ...count, default: 500, help: "burst size for --message-rate" },
   /** Messages over the rate that are refused before the connection is closed; they are forgiven at the same rate. */
   maxRefusedMessages: {
     ...count,
     default: 5_000,
     min: 0,
-    help: "messages beyond the rate before the connection is closed",
+    help: "rate-limited messages before the connection is closed",
   },
   /** Messages per second from all connections of one address, and of one token holder, in the long run. */
   addressMessageRate: {
     ...count,
     default: 1_000,
-    help: "messages a second from one address, and from one token holder",
+    help: "messages per second per address, and per token holder",
   },
   /** Messages at once from all connections of one address, and of one token holder. */
   addressMessageBurst: {
     ...count,
     default: 20_000,
-    help: "messages at once from one address, and from one token holder",
+    help: "burst size for --address-message-rate",
   },
   /** Bytes that may wait for a client that does not read; with more than that it is cut off. */
   maxBufferedBytes: {
@@ -195,17 +195,17 @@ const OPTION_TABLE = {
     default: 512 * KIB,
     min: KIB,
     max: 1024 * MIB,
-    help: "bytes that wait for a client that does not read",
+    help: "send queue per client; a client that exceeds it is disconnected",
   },
   /** Milliseconds between two WebSocket pings. A connection that is silent from one to the next is cut off. */
   heartbeatMs: {
     ...duration,
     // The least patient proxies close a connection that is silent for 30 s.
     default: 25 * second,
-    help: "time between two pings",
+    help: "WebSocket ping interval",
   },
   /** Milliseconds that a client has for its hello before the connection is closed. */
-  greetingTimeoutMs: { ...duration, default: 10 * second, help: "time for a client to say hello" },
+  greetingTimeoutMs: { ...duration, default: 10 * second, help: "timeout for the client's hello" },
   /**
    * Milliseconds that an HTTP connection is kept open between two requests. It must be longer than the load balancer
    * keeps it: otherwise that sends requests to connections that are just being closed, and answers with 502.
@@ -214,26 +214,26 @@ const OPTION_TABLE = {
     ...duration,
     // Of the common load balancers, Google's keep connections the longest: 600 s.
     default: 620 * second,
-    help: "time that an idle HTTP connection is kept; longer than a load balancer does",
+    help: "HTTP keep-alive timeout; must exceed the load balancer's",
   },
   /** Milliseconds that a closing connection has for its goodbye, at shutdown too, before it is cut off. */
-  closeTimeoutMs: { ...duration, default: 2 * second, help: "time for a closing connection to say goodbye" },
+  closeTimeoutMs: { ...duration, default: 2 * second, help: "timeout for the closing handshake" },
 
   /** Swarms at a time. */
-  maxRooms: { heading: "Swarms", ...count, default: 10_000, help: "swarms at a time" },
+  maxRooms: { heading: "Swarms", ...count, default: 10_000, help: "concurrent swarms" },
   /** Swarms at a time that one address has opened. */
-  maxRoomsPerAddress: { ...count, default: 1000, help: "swarms at a time that one address has opened" },
+  maxRoomsPerAddress: { ...count, default: 1000, help: "concurrent swarms created by one address" },
   /** Members of one swarm. */
-  maxMembersPerRoom: { ...count, default: 10_000, flag: "max-members", help: "members of one swarm" },
+  maxMembersPerRoom: { ...count, default: 10_000, flag: "max-members", help: "members per swarm" },
   /** Swarms that one peer is in at a time. */
-  maxRoomsPerPeer: { ...count, default: 100, help: "swarms that one peer is in" },
+  maxRoomsPerPeer: { ...count, default: 100, help: "swarms per peer" },
   /** Peers in the answer to one announce. */
   maxPeersPerReply: {
     ...count,
     default: MAX_PEERS_PER_REPLY,
     min: 0,
     max: MAX_PEERS_PER_REPLY,
-    help: "peers that an announce is answered with",
+    help: "peers per announce response",
   },
   /** Percentage of each answer that is drawn at random rather than by nearness. */
   randomPeersPercent: {
@@ -241,7 +241,7 @@ const OPTION_TABLE = {
     default: 30,
     min: 0,
     max: 100,
-    help: "part of each answer that is drawn at random, not by nearness",
+    help: "percentage of those peers that is picked at random instead of ranked",
   },
   /** Request header by whose value clients count as near each other, such as a region's name. Needs `trustProxy`. */
   regionHeader: {
@@ -250,10 +250,10 @@ const OPTION_TABLE = {
     read: headerName,
     takes: "the name of a header",
     placeholder: "NAME",
-    help: "request header by which callers count as near each other; from a trusted proxy only",
+    help: "request header from a trusted proxy that groups nearby clients",
   },
   /** Milliseconds after which a peer is asked to announce again. */
-  announceIntervalMs: { ...duration, default: 2 * minute, help: "when peers announce again" },
+  announceIntervalMs: { ...duration, default: 2 * minute, help: "announce interval sent to peers" },
 
   /** Whether the WebTorrent tracker protocol is served at `/announce`. */
   webTorrent: {
@@ -268,7 +268,7 @@ const OPTION_TABLE = {
     default: 2 * minute,
     // The protocol counts in seconds.
     min: second,
-    help: "when WebTorrent clients announce again",
+    help: "announce interval sent to WebTorrent clients",
   },
   /** Offers of one WebTorrent announce that are passed on; the rest is dropped. */
   maxOffersPerAnnounce: {
@@ -276,10 +276,10 @@ const OPTION_TABLE = {
     default: 10,
     min: 0,
     max: 1_000,
-    help: "offers of one announce that are passed on",
+    help: "offers relayed per announce",
   },
   /** Info hashes in one scrape. */
-  maxScrapeHashes: { ...count, default: 50, max: 10_000, help: "info hashes in one scrape" },
+  maxScrapeHashes: { ...count, default: 50, max: 10_000, help: "info hashes per scrape" },
 
   /**
    * UDP port of the built-in STUN server; 0 takes a free one. Clients are given it with the host name under which they
@@ -292,7 +292,7 @@ const OPTION_TABLE = {
     min: 0,
     max: 65_535,
     placeholder: "PORT",
-    help: "serve STUN on this UDP port of all addresses, usually 3478, and tell clients of it",
+    help: "UDP port of the built-in STUN server, usually 3478; advertised to clients",
   },
   /** Addresses on which the STUN server listens. When empty, all of this machine, whatever `host` is. */
   stunListen: {
@@ -301,12 +301,12 @@ const OPTION_TABLE = {
     read: ipAddress,
     takes: "IP addresses of this machine",
     placeholder: "LIST",
-    help: "addresses on which STUN is served; none: all",
+    help: "IP addresses that serve STUN; unset: all",
   },
   /** STUN responses per second in total. */
-  stunRate: { ...count, default: 20_000, help: "STUN responses a second" },
+  stunRate: { ...count, default: 20_000, help: "STUN responses per second" },
   /** STUN responses per second to one IPv4 address or one IPv6 /64; twice as many in a burst. */
-  stunAddressRate: { ...count, default: 200, help: "STUN responses a second to one address or IPv6 /64" },
+  stunAddressRate: { ...count, default: 200, help: "STUN responses per second per address or IPv6 /64" },
   /** STUN servers that are announced to clients, such as `stun:stun.example:3478`, in place of the URL for `stunPort`. */
   stunUrls: {
     kind: "list",
@@ -314,7 +314,7 @@ const OPTION_TABLE = {
     read: stunUrl,
     takes: "URLs such as stun:stun.example:3478",
     placeholder: "LIST",
-    help: "STUN servers that clients are told of, in place of the URL for --stun-port",
+    help: "STUN URLs sent to clients; replaces the URL for --stun-port",
   },
   /** TURN servers that are announced to clients, each with a credential of its own. Needs `turnSecret`. */
   turnUrls: {
@@ -323,7 +323,7 @@ const OPTION_TABLE = {
     read: turnUrl,
     takes: "URLs such as turn:turn.example:3478?transport=udp",
     placeholder: "LIST",
-    help: "TURN servers that clients are told of; needs --turn-secret",
+    help: "TURN URLs sent to clients; needs --turn-secret",
   },
   /** The TURN server's `static-auth-secret`. */
   turnSecret: {
@@ -341,7 +341,7 @@ const OPTION_TABLE = {
     // The clocks of coturn and of the clients count in seconds, and may be some seconds apart.
     min: minute,
     max: 30 * 24 * hour,
-    help: "how long a TURN credential is good",
+    help: "lifetime of a TURN credential",
   },
 
   /** Origins whose resources the manifest service may fetch. When empty, there is no manifest service. */
@@ -352,7 +352,7 @@ const OPTION_TABLE = {
     read: webOrigin,
     takes: "origins such as https://www.example",
     placeholder: "LIST",
-    help: "origins whose resources it may fetch; none: there is no such service",
+    help: "origins that the service may fetch from; unset: disabled",
   },
   /** PEM file with the Ed25519 key (PKCS #8) that signs manifests. Without one, each process makes its own. */
   manifestKeyFile: {
@@ -361,13 +361,13 @@ const OPTION_TABLE = {
     read: nonEmpty,
     takes: "the path of a PEM file",
     placeholder: "FILE",
-    help: "Ed25519 key in PEM that signs manifests; without one each process makes its own",
+    help: "Ed25519 key (PEM) that signs manifests; unset: each process generates one",
   },
   /** Whether the name of an origin may resolve to private, loopback and link-local addresses. */
   manifestAllowPrivate: {
     kind: "boolean",
     default: false,
-    help: "let origins have private, loopback and link-local addresses",
+    help: "allow origins with private, loopback and link-local addresses (relaxes SSRF protection)",
   },
   /**
    * Query parameters of segments, as names or globs, that never change their bytes: a site's own tokens. The signatures of
@@ -379,98 +379,103 @@ const OPTION_TABLE = {
     read: (text: string) => (/^[^\s&=#]+$/.test(text) ? text : undefined),
     takes: "names of query parameters, or globs such as utm_*",
     placeholder: "LIST",
-    help: "query parameters that never change a segment's bytes, beside CDN signatures",
+    help: "query parameters to strip from segment URLs, besides CDN signatures",
   },
   /** URLs in one request. */
-  manifestMaxUrls: { ...count, default: 100, max: 1_000, help: "URLs in one request" },
+  manifestMaxUrls: { ...count, default: 100, max: 1_000, help: "URLs per request" },
   /** Size of one resource, bytes; a larger one is not listed. */
-  manifestMaxResourceBytes: { ...size, default: 256 * MIB, help: "size of one resource" },
+  manifestMaxResourceBytes: { ...size, default: 256 * MIB, help: "maximum size of one file" },
   /** Size of all resources of one manifest together, bytes. */
   manifestMaxTotalBytes: {
     ...size,
     default: 2048 * MIB,
-    help: "size of everything that one manifest lists",
+    help: "maximum total size of a manifest's files",
   },
   /** Size of one playlist, bytes. */
-  manifestMaxPlaylistBytes: { ...size, default: 4 * MIB, max: 64 * MIB, help: "size of one playlist" },
+  manifestMaxPlaylistBytes: {
+    ...size,
+    default: 4 * MIB,
+    max: 64 * MIB,
+    help: "maximum size of one playlist",
+  },
   /** Segments in the manifest of a stream that has ended. */
-  manifestMaxSegments: { ...count, default: 2000, help: "segments of a stream that has ended" },
+  manifestMaxSegments: { ...count, default: 2000, help: "segments of a VOD or ended stream" },
   /** Media playlists of one multivariant playlist; the rest is left out. */
   manifestMaxRenditions: {
     ...count,
     default: 16,
     max: 1_000,
-    help: "media playlists of one multivariant playlist",
+    help: "media playlists per multivariant playlist",
   },
   /** Live media playlists that are followed at a time. */
-  manifestMaxPlaylists: { ...count, default: 64, help: "live media playlists at a time" },
+  manifestMaxPlaylists: { ...count, default: 64, help: "live media playlists polled concurrently" },
   /** Live media playlists in use that one address was the first to ask for. */
   manifestMaxPlaylistsPerAddress: {
     ...count,
     default: 32,
-    help: "of those, how many one address asked for first",
+    help: "live media playlists first requested by one address",
   },
   /** Newest segments of each live media playlist that are listed. */
   manifestLiveSegments: {
     ...count,
     default: 12,
     max: 1_000,
-    help: "newest segments of a live playlist that are listed",
+    help: "newest segments listed per live playlist",
   },
   /** Milliseconds for which a live playlist is followed after the last request for its manifest. */
   manifestIdleMs: {
     ...fetchDuration,
     default: minute,
-    help: "how long a live playlist is followed after the last request",
+    help: "how long a live playlist is polled after the last request",
   },
   /** Milliseconds after which a resource is requested again, by its ETag or its date. */
   manifestMaxAgeMs: {
     ...fetchDuration,
     default: minute,
     min: 0,
-    help: "after this a resource is asked for again, by its ETag or date",
+    help: "age at which a file is revalidated by ETag or Last-Modified",
   },
   /** Bytes of memory for hashes and finished manifests; the least recently used go first. */
   manifestCacheBytes: {
     ...size,
     default: 64 * MIB,
     min: 0,
-    help: "memory for hashes and finished manifests",
+    help: "cache size for hashes and manifests",
   },
   /** Fetches from origins at a time. */
-  manifestConcurrentFetches: { ...count, default: 8, max: 1_000, help: "fetches from origins at a time" },
+  manifestConcurrentFetches: { ...count, default: 8, max: 1_000, help: "concurrent origin fetches" },
   /** Fetches that wait for their turn; the rest is refused. */
-  manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "fetches that wait for their turn" },
+  manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "queued origin fetches" },
   /** Milliseconds that one fetch may take in total. */
-  manifestFetchTimeoutMs: { ...fetchDuration, default: 2 * minute, help: "time for one fetch in all" },
+  manifestFetchTimeoutMs: { ...fetchDuration, default: 2 * minute, help: "total timeout of an origin fetch" },
   /** Milliseconds without a byte from the origin after which a fetch is given up. */
   manifestSilenceMs: {
     ...fetchDuration,
     default: 10 * second,
-    help: "time without a byte from the origin",
+    help: "idle timeout of an origin fetch",
   },
   /** Fetches per second that requests from one address may cause, in the long run. */
-  manifestFetchRate: { ...count, default: 5, help: "fetches a second that one address may cause" },
+  manifestFetchRate: { ...count, default: 5, help: "origin fetches per second that one address may trigger" },
   /** Fetches at once that requests from one address may cause. */
-  manifestFetchBurst: { ...count, default: 200, help: "fetches at once that one address may cause" },
+  manifestFetchBurst: { ...count, default: 200, help: "burst size for --manifest-fetch-rate" },
   /** Milliseconds that a request waits for its manifest before it is answered with "ask again". */
   manifestPatienceMs: {
     ...fetchDuration,
     // The SDK stops waiting for a manifest after 5 s of silence.
     default: 4 * second,
     max: 60 * second,
-    help: "how long a request waits for its manifest before it is told to come again",
+    help: "how long a request waits for its manifest before it gets 503",
   },
 
   /** Redis through which several processes share their swarms. Treated as a secret, as it may contain a password. */
   redisUrl: {
-    heading: "Several processes",
+    heading: "Clustering",
     kind: "secret",
     default: undefined,
     read: urlOf(["redis:", "rediss:"]),
     takes: "a URL such as redis://redis.example:6379",
     placeholder: "URL",
-    help: "Redis through which several processes share their swarms",
+    help: "Redis server through which processes share their swarms",
   },
   /** Prefix of the channels' names in Redis. */
   redisPrefix: {
@@ -479,7 +484,7 @@ const OPTION_TABLE = {
     read: matching(/^[\w:.-]{1,64}$/),
     takes: "up to 64 letters, digits and _ : . -",
     placeholder: "TEXT",
-    help: "what the channels' names begin with",
+    help: "prefix of the Redis channel names",
   },
 
   /** Milliseconds over which clients are sent away, a few at a time, when the server stops. */
@@ -490,7 +495,7 @@ const OPTION_TABLE = {
     default: 5 * second,
     min: 0,
     max: hour,
-    help: "time over which clients are told to leave when the server stops",
+    help: "time over which clients are disconnected at shutdown",
   },
   /** Bearer token for `/metrics`. Without one, everybody may read them. */
   metricsToken: {
@@ -508,7 +513,7 @@ const OPTION_TABLE = {
     read: oneOf(LOG_LEVELS),
     takes: `one of ${LOG_LEVELS.join(", ")}`,
     placeholder: "LEVEL",
-    help: `least grave lines that are logged: ${LOG_LEVELS.join(", ")}`,
+    help: `minimum log level: ${LOG_LEVELS.join(", ")}`,
   },
 } satisfies Readonly<Record<string, Row>>;
 

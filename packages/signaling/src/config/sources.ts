@@ -137,7 +137,7 @@ function readFlagName(rawName: string): { flag: string; target: Target; isNegate
 
 function switchText(flag: string, value: string | undefined, isNegated: boolean): string {
   if (value !== undefined)
-    throw badOption(`${flag} takes no value; to switch it off there is ${flag.replace("--", "--no-")}.`);
+    throw badOption(`${flag} takes no value; to disable it, use ${flag.replace("--", "--no-")}.`);
   return String(!isNegated);
 }
 
@@ -155,7 +155,7 @@ export function placeholderOf({ name, isFile }: Target): string {
 /** An argument that belongs to no flag. After a secret it may be the rest of one that has a space in it. */
 function strayArgument(value: string, previous: Target | undefined) {
   if (previous && rowOf(previous.name).kind === "secret" && !previous.isFile)
-    return badOption(`There is an argument too many after ${AS_FLAG.spell(previous)}.`);
+    return badOption(`Unexpected argument after ${AS_FLAG.spell(previous)}.`);
   const meant = /^\d+$/.test(value)
     ? `--port ${value}`
     : /\.jsonc?$/.test(value) && `${CONFIG_FLAG} ${value}`;
@@ -234,13 +234,11 @@ function parseJson(text: string, path: string): SavedJson {
 /** Refuses texts that are valid but cannot be meant. */
 function checkFileText({ name, isFile, label, value }: WrittenSetting): void {
   if (value === HIDDEN_SECRET)
-    throw badOption(
-      `${label} is what --print-config shows instead of a secret; write the secret itself there.`,
-    );
+    throw badOption(`${label} is the placeholder that --print-config prints; replace it with the secret.`);
   // "C:\new\tls.pem" is a line break, "ew", a tab and "ls.pem".
   const mayBePath = isFile || ["path", "text"].includes(rowOf(name).kind);
   if (mayBePath && typeof value === "string" && /\p{Cc}/u.test(value))
-    throw badOption(`${label} has a backslash that is written once; in JSON it is written twice, or as a /.`);
+    throw badOption(`${label} has an unescaped backslash; in JSON, double it or use a /.`);
 }
 
 /**
@@ -252,7 +250,7 @@ export function readSecrets(settings: readonly WrittenSetting[], readFile: ReadF
     const { isFile, ...given } = setting;
     const { label, value } = given;
     const twin = settings.slice(0, index).find(({ name }) => name === given.name);
-    if (twin) throw badOption(`${twin.label} and ${label} exclude each other: give one of them.`);
+    if (twin) throw badOption(`${twin.label} and ${label} are mutually exclusive: set only one.`);
     if (!isFile) return given;
     if (typeof value !== "string" || value === "") throw badOption(`${label} takes a path.`);
     return { ...given, value: readSecret(given, value, readFile) };
@@ -266,12 +264,12 @@ function readSecret({ name, label, spelling }: Setting, path: string, readFile: 
   if (name !== "tokenSecret") return text.trim();
   if (/-----BEGIN ([A-Z]+ )*(PUBLIC KEY|CERTIFICATE)-/.test(text))
     throw badOption(
-      `${label} is public, so that anybody could sign with it; public keys are given by ${spelling.spell({ name: "tokenJwks" })}, as a key set.`,
+      `${label} is a public key, so anyone could sign tokens with it; pass public keys as a JWKS with ${spelling.spell({ name: "tokenJwks" })}.`,
     );
   // The program that signs tokens may use the bytes of the same file: then no token would fit, and nothing would say why.
   if (!Buffer.from(text).equals(bytes))
     throw badOption(
-      `${label} is a file in UTF-16 or with a byte order mark, which others take for a part of the secret; save it as UTF-8 without one.`,
+      `${label} is UTF-16 or has a byte order mark, which other programs read as part of the secret; save it as plain UTF-8.`,
     );
   // Editors end a file with a line feed. Spaces before it may belong to the secret.
   return text.replace(/[\r\n]\s*$/, "");

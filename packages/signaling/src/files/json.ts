@@ -39,7 +39,7 @@ function lineAt(text: string, offset: number): number {
 }
 
 const CAUSES: Readonly<Record<ReturnType<typeof printParseErrorCode>, string>> = {
-  InvalidSymbol: "something there is neither a text in double quotes nor a number, true, false or null",
+  InvalidSymbol: "expected a string in double quotes, a number, true, false or null",
   InvalidNumberFormat: "a number is malformed",
   PropertyNameExpected: "a name in double quotes is missing",
   ValueExpected: "a value is missing",
@@ -47,28 +47,28 @@ const CAUSES: Readonly<Record<ReturnType<typeof printParseErrorCode>, string>> =
   CommaExpected: "a comma is missing after a value",
   CloseBraceExpected: "a } is missing",
   CloseBracketExpected: "a ] is missing",
-  EndOfFileExpected: "something stands outside of the one pair of { } that holds everything",
-  InvalidCommentToken: "a comment begins with // or stands between /* and */",
+  EndOfFileExpected: "there is content outside the outermost { }",
+  InvalidCommentToken: "a comment must begin with // or be enclosed in /* and */",
   UnexpectedEndOfComment: "a comment that begins with /* does not end",
-  UnexpectedEndOfString: "the closing double quote of a text is missing",
+  UnexpectedEndOfString: "the closing double quote of a string is missing",
   UnexpectedEndOfNumber: "a number is malformed",
-  InvalidUnicode: "a backslash is written twice, and paths may have / instead",
-  InvalidEscapeCharacter: "a backslash is written twice, and paths may have / instead",
-  InvalidCharacter: "a text holds a tab or another control character",
+  InvalidUnicode: "a backslash must be doubled; paths may use / instead",
+  InvalidEscapeCharacter: "a backslash must be doubled; paths may use / instead",
+  InvalidCharacter: "a string contains a tab or another control character",
   "<unknown ParseErrorCode>": "something is malformed",
 };
 
 /** What people often write that is not JSON, by how it begins. */
 const HABITS: readonly (readonly [begins: RegExp, cause: string])[] = [
-  [/^-----BEGIN|^```/, "what begins there is PEM, or the frame of a listing in a text"],
-  [/^['`\u2018-\u201f\u00ab\u00bb]/, 'quotes other than " are not taken'],
-  [/^#/, "a comment begins with //, not with #"],
-  [/^[=;]/, "names and values have a colon between them, and entries a comma"],
-  [/^(true|false|null)\b/i, "true, false and null are written in small letters"],
-  [/^[\d_+.]/, "a number has digits only, without signs between them"],
-  [/^[\w-]+\s*[:=]/, "a name stands in double quotes"],
-  [/^[a-z/]/i, "a text stands in double quotes"],
-  [/^[^\x20-\x7e]/, "there is a character that cannot be seen, such as a no-break space"],
+  [/^-----BEGIN|^```/, "this is PEM or a Markdown code fence"],
+  [/^['`\u2018-\u201f\u00ab\u00bb]/, 'only " is allowed as a quote'],
+  [/^#/, "a comment must begin with //, not with #"],
+  [/^[=;]/, "use a colon between name and value, and a comma between entries"],
+  [/^(true|false|null)\b/i, "true, false and null must be lower case"],
+  [/^[\d_+.]/, "a number must have digits only, without separators"],
+  [/^[\w-]+\s*[:=]/, "a name must be in double quotes"],
+  [/^[a-z/]/i, "a string must be in double quotes"],
+  [/^[^\x20-\x7e]/, "there is an invisible character, such as a no-break space"],
 ];
 
 /** Completes the sentence “… is not JSON”. */

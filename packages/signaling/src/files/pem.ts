@@ -15,7 +15,7 @@ export function readTlsPair(
   const cert = pemOf(certPath, readFile(certPath), "CERTIFICATE");
   const key = pemOf(keyPath, readFile(keyPath), "PRIVATE KEY");
   if (new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) return { cert, key };
-  throw wrong(`${keyPath} is not the key of the first certificate, which is to be the server's own`);
+  throw wrong(`${keyPath} is not the key of the first certificate, which must be the server's own`);
 }
 
 function pemOf(path: string, bytes: Uint8Array, kind: PemKind): string {
@@ -32,21 +32,21 @@ function pemOf(path: string, bytes: Uint8Array, kind: PemKind): string {
  */
 export function pemText(bytes: Uint8Array, kind: PemKind): string {
   if (isBinary(bytes))
-    throw wrong(`is in a binary form; make PEM of it with \`${conversionOf(bytes, kind)}\``);
+    throw wrong(`is in a binary format; convert it to PEM with \`${conversionOf(bytes, kind)}\``);
   // PEM that was copied from JSON or from a variable has `\n` written out.
   const text = savedText(bytes).replace(/\r\n?|\\n/g, "\n");
   const blocks = [...text.matchAll(/-----BEGIN ([A-Z\d ]+)-----/g)].map(([, label = ""]) => label);
   if (blocks.some((label) => label.startsWith("OPENSSH")))
-    throw wrong("is in a form that OpenSSH alone reads; make a key with openssl");
+    throw wrong("is in OpenSSH format; generate a key with openssl");
   const isWanted = (label: string) => label.endsWith(kind);
   if (
     blocks.filter(isWanted).some((label) => label.startsWith("ENCRYPTED")) ||
     /^Proc-Type: 4,ENC/m.test(text)
   )
-    throw wrong("is encrypted; make a key without a passphrase with `openssl pkey -in FILE -out key.pem`");
+    throw wrong("is encrypted; remove the passphrase with `openssl pkey -in FILE -out key.pem`");
   if (blocks.some(isWanted)) return text;
   const found = blocks[0] === undefined ? "no PEM" : `BEGIN ${blocks[0]}`;
-  throw wrong(text.trim() === "" ? "is empty" : `has ${found} in it, where BEGIN ${kind} is to stand`);
+  throw wrong(text.trim() === "" ? "is empty" : `contains ${found}; expected BEGIN ${kind}`);
 }
 
 /** Whether it is DER (X.690): a sequence whose length takes several bytes, or whose first member is an integer. */

@@ -11,7 +11,7 @@ export class ClientSockets {
   readonly #closing = new Map<ConnectionId, SignalCloseReason | "cut">();
   readonly #counts: Counts;
   readonly #logger: Pick<Logger, "debug">;
-  /** ClientSockets with frames that leave at the end of the turn. */
+  /** Sockets with frames that leave at the end of the turn. */
   #pending: ClientSocket[] = [];
   #turn = 0;
 
@@ -78,7 +78,7 @@ export class ClientSockets {
 
   #terminate(connection: ConnectionId, reason: "silent" | "slow-reader"): void {
     this.#counts.cut(reason);
-    this.#logger.debug({ connection, reason }, "A client was cut off.");
+    this.#logger.debug({ connection, reason }, "A connection was terminated.");
     this.#closing.set(connection, "cut");
   }
 }

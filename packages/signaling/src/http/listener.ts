@@ -114,9 +114,9 @@ export class SignalingListener {
   reloadCertificate(): void {
     const { logger } = this.#parts.runtime;
     try {
-      if (this.#web.reload()) logger.info({}, "The certificate was read again.");
+      if (this.#web.reload()) logger.info({}, "The certificate was reloaded.");
     } catch (error) {
-      logger.error({ error }, "The certificate could not be read again; the one before stays.");
+      logger.error({ error }, "The certificate could not be reloaded; the previous one stays in use.");
     }
   }
 
@@ -247,8 +247,7 @@ const OTHER_FILES = 64;
 function warnOfFewFiles(sockets: number, logger: Pick<Logger, "warn">): void {
   const files = readFileLimit();
   if (files === undefined || files >= sockets + OTHER_FILES) return;
-  const text =
-    "The system lets this process open too few files for --max-connections: raise that limit (ulimit -n, LimitNOFILE).";
+  const text = "The open file limit is too low for --max-connections: raise it (ulimit -n, LimitNOFILE).";
   logger.warn({ files, needed: sockets + OTHER_FILES }, text);
 }
 

@@ -193,7 +193,7 @@ export class HttpResponder {
         response.writeHead(reply.status, responseHeaders(reply)).end(bodyOf(reply));
       })
       .catch((error: unknown) => {
-        logger.error({ error }, "A request was not answered.");
+        logger.error({ error }, "An HTTP request failed.");
         if (response.headersSent) response.destroy();
         else response.writeHead(500).end();
       });
@@ -204,7 +204,7 @@ export class HttpResponder {
     if (this.#hasWarned || headers["sec-websocket-key"] === undefined) return;
     this.#hasWarned = true;
     const text =
-      "A proxy in front keeps clients from connecting: it has to pass on the heads Upgrade and Connection, by HTTP/1.1.";
+      "A reverse proxy blocks WebSocket upgrades: it must use HTTP/1.1 and forward the Upgrade and Connection headers.";
     this.#parts.logger.warn({}, text);
   }
 

@@ -160,7 +160,7 @@ export class WebSockets {
     const { logger } = this.#parts.runtime;
     if (this.#knownRefusals.has(code)) return logger.debug({ code, ...fields }, "A client was refused.");
     this.#knownRefusals.add(code);
-    const text = "A client was refused; others for the same reason are told at the level debug.";
+    const text = "A client was refused; further refusals for this reason are logged at debug level.";
     logger.info({ code, ...fields }, text);
   }
 
@@ -191,7 +191,7 @@ export class WebSockets {
     try {
       this.deliver(service.receive(connection, incoming, runtime.now()));
     } catch (error) {
-      runtime.logger.error({ error, connection }, "A message was not handled.");
+      runtime.logger.error({ error, connection }, "Failed to handle a message.");
       this.deliver(service.failed(connection));
     }
   }

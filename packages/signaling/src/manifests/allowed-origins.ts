@@ -13,15 +13,15 @@ export class AllowedOrigins {
   /** Reads a URL, absolute or relative to another, without its fragment. */
   read(text: string, relativeTo?: URL): AllowedUrl | Failure {
     if (!URL.canParse(text, relativeTo))
-      return failed("url-malformed", `${quoted(text)} is no absolute URL.`);
+      return failed("url-malformed", `${quoted(text)} is not an absolute URL.`);
     const url = new URL(text, relativeTo);
     url.hash = "";
     if (url.username !== "" || url.password !== "")
-      return failed("url-malformed", "A URL with a user name or a password in it is not fetched.");
+      return failed("url-malformed", "A URL must not contain a user name or a password.");
     if (!this.#origins.has(url.origin))
       return failed(
         "resource-origin-not-allowed",
-        `${quoted(url.origin)} is none of the server's --origins: scheme, host and port must be the same.`,
+        `${quoted(url.origin)} is not in the server's --origins: scheme, host and port must match.`,
       );
     return { type: "allowed", url };
   }

@@ -103,7 +103,7 @@ export class FileManifests {
         if (totalBytes > manifestMaxTotalBytes)
           stop = failed(
             "content-too-large",
-            `One manifest may list ${manifestMaxTotalBytes} bytes; ask for several.`,
+            `A manifest may list at most ${manifestMaxTotalBytes} bytes; split the request.`,
           );
       }
     };
@@ -130,12 +130,12 @@ function textOf({ origin, isVolatile }: FileRequest, listed: readonly ListedReso
   if (listed.length > MAX_RESOURCES || hashBytes / HASH_BYTES > MAX_PIECES)
     return failed(
       "content-too-large",
-      `A manifest may list ${MAX_RESOURCES} resources and ${MAX_PIECES} pieces.`,
+      `A manifest may list at most ${MAX_RESOURCES} resources and ${MAX_PIECES} pieces.`,
     );
   const resources = listed.map(({ path, resource }) => resourceAt(path, resource));
   const text = formatManifest({ base: `${origin}/`, isVolatile, resources });
   return text.length > MAX_MANIFEST_BYTES
-    ? failed("content-too-large", `The manifest would have over ${MAX_MANIFEST_BYTES} bytes.`)
+    ? failed("content-too-large", `The manifest would exceed ${MAX_MANIFEST_BYTES} bytes.`)
     : text;
 }
 

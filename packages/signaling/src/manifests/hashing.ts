@@ -108,8 +108,7 @@ export class ResourceDigests {
     const running = this.#fetching.get(key);
     if (running) return running;
     const fetching = this.#parts.slots.run(() => this.#fetch(source, cached), source.isLive);
-    if (!fetching)
-      return failed("too-many-fetches", "Too many fetches wait for their turn; try again later.");
+    if (!fetching) return failed("too-many-fetches", "The origin fetch queue is full; try again later.");
     this.#fetching.set(key, fetching);
     try {
       return await fetching;
@@ -145,10 +144,7 @@ export class ResourceDigests {
       }
       case "unchanged":
         if (isKnown) return this.#remember(source, cached.outcome, { validators: cached.validators });
-        return failed(
-          "origin-failed",
-          "The origin says that nothing has changed, although nothing was known.",
-        );
+        return failed("origin-failed", "The origin responded with 304 to an unconditional request.");
       case "failed": {
         const failures = (cached?.failures ?? 0) + 1;
         const backoffMs = source.isLive ? FIRST_LIVE_RETRY_MS * 2 ** (failures - 1) : RETRY_MS;

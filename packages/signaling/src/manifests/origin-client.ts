@@ -111,7 +111,7 @@ export class OriginClient {
         if (redirects === MAX_REDIRECTS)
           return failed(
             "too-many-redirects",
-            `${quoted(request.url.href)} is redirected over ${MAX_REDIRECTS} times.`,
+            `${quoted(request.url.href)} is redirected more than ${MAX_REDIRECTS} times.`,
           );
         const next = this.#origins.read(headers.location, url);
         if (next.type === "failed")
@@ -121,7 +121,7 @@ export class OriginClient {
     } catch (error) {
       if (codeOf(error) === ADDRESS_REFUSED) return addressRefused(url);
       if (isOverdue || codeOf(error) === SILENCE)
-        return failed("origin-timeout", `${quoted(url.href)} took too long.`);
+        return failed("origin-timeout", `${quoted(url.href)} timed out.`);
       return failed("origin-failed", `${quoted(url.href)} cannot be fetched (${codeOf(error) ?? "error"}).`);
     } finally {
       clearTimeout(timer);
@@ -202,7 +202,7 @@ function responseTo(request: ClientRequest): Promise<IncomingMessage> {
 const SILENCE = "RIVULET_ORIGIN_SILENT";
 
 function silence(): Error {
-  return Object.assign(new Error("The origin fell silent."), { code: SILENCE });
+  return Object.assign(new Error("The origin stopped sending."), { code: SILENCE });
 }
 
 async function receive(
@@ -224,14 +224,14 @@ async function receive(
     const code = GONE.has(statusCode) ? "resource-missing" : "origin-failed";
     const retryAfterMs = retryAfterOf(response);
     return refuse({
-      ...failed(code, `${name} answers ${statusCode}.`),
+      ...failed(code, `${name} responded with HTTP ${statusCode}.`),
       ...(retryAfterMs && { retryAfterMs }),
     });
   }
   const coding = response.headers["content-encoding"] ?? "identity";
   if (coding.toLowerCase() !== "identity")
-    return refuse(failed("content-encoded", `${name} comes compressed although that was not asked for.`));
-  const tooLarge = () => refuse(failed("resource-too-large", `${name} has over ${request.maxBytes} bytes.`));
+    return refuse(failed("content-encoded", `${name} is compressed despite Accept-Encoding: identity.`));
+  const tooLarge = () => refuse(failed("resource-too-large", `${name} exceeds ${request.maxBytes} bytes.`));
   const head = headOf(response);
   if ((head.sizeBytes ?? 0) > request.maxBytes) return tooLarge();
   const take = request.receive(head);
@@ -280,7 +280,7 @@ export function hasValidator(validators: Validators | undefined): boolean {
 function addressRefused(url: URL): Failure {
   return failed(
     "address-not-allowed",
-    `${quoted(url.host)} is at an address that is not public; an intranet needs --manifest-allow-private.`,
+    `${quoted(url.host)} has a non-public address, which SSRF protection blocks; for an intranet, set --manifest-allow-private.`,
   );
 }
 

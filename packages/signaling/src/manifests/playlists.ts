@@ -68,13 +68,13 @@ export class PlaylistReader {
     if (urls.size === 0)
       return failed(
         "resource-origin-not-allowed",
-        `${quoted(url.href)} names no playlist of an allowed origin.`,
+        `${quoted(url.href)} lists no playlist on an allowed origin.`,
       );
     const named = [...urls.values()];
     const surplus = named.splice(manifestMaxRenditions).map(({ href }) => href);
-    const limit = `a stream has ${manifestMaxRenditions} of them at most (manifestMaxRenditions)`;
+    const limit = `a stream may have at most ${manifestMaxRenditions} renditions (manifestMaxRenditions)`;
     omissions.report(url, surplus, limit);
-    omissions.report(url, foreign, "their origins are none of --origins");
+    omissions.report(url, foreign, "their origins are not in --origins");
     return this.readAll(named, root.playlist.variables);
   }
 
@@ -92,8 +92,7 @@ export class PlaylistReader {
     const chunks: Uint8Array[] = [];
     const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
     const response = await slots.run(() => client.get({ url, maxBytes, receive }), true);
-    if (!response)
-      return failed("too-many-fetches", "Too many fetches wait for their turn; try again later.");
+    if (!response) return failed("too-many-fetches", "The origin fetch queue is full; try again later.");
     if (response.type === "failed") return response;
     const foundAt = response.type === "complete" ? response.url : url;
     const context = { url: foundAt, ...(variables && { variables }) };
@@ -102,7 +101,7 @@ export class PlaylistReader {
     const version = hasValidator(validators) ? JSON.stringify(validators) : undefined;
     return playlist
       ? { url, foundAt, playlist, version }
-      : failed("playlist-malformed", `${quoted(url.href)} is no HLS playlist.`);
+      : failed("playlist-malformed", `${quoted(url.href)} is not an HLS playlist.`);
   }
 }
 
@@ -217,7 +216,7 @@ export class Omissions {
     const names = uris.slice(0, MAX_NAMED).map((uri) => quoted(textWithoutQuery(uri)));
     const more = uris.length > MAX_NAMED ? ` and ${uris.length - MAX_NAMED} more` : "";
     this.#warn(
-      `manifest service: of ${name}, ${uris.length} playlist(s) are left out, as ${reason}: ${names.join(", ")}${more}.`,
+      `manifest service: ${uris.length} playlist(s) of ${name} are left out, because ${reason}: ${names.join(", ")}${more}.`,
     );
   }
 }

@@ -26,9 +26,12 @@ export function readManifestRequest(
   allowed: { readonly origins: AllowedOrigins; readonly maxUrls: number },
 ): ManifestRequest | Failure {
   const texts = [...new Set(namedUrls(query))];
-  if (texts.length === 0) return failed("url-missing", "Name what the manifest is for: ?url=URL.");
+  if (texts.length === 0) return failed("url-missing", "The url parameter is missing: add ?url=URL.");
   if (texts.length > allowed.maxUrls)
-    return failed("too-many-urls", `A request may name ${allowed.maxUrls} URLs, not ${texts.length}.`);
+    return failed(
+      "too-many-urls",
+      `A request may have at most ${allowed.maxUrls} URLs, not ${texts.length}.`,
+    );
   const files = new Map<string, ListedFile>();
   let playlist: URL | undefined;
   let origin: string | undefined;
@@ -44,7 +47,7 @@ export function readManifestRequest(
     if (path === undefined)
       return failed(
         "url-malformed",
-        `${quoted(text)} cannot be listed: name a file, without "//" before it.`,
+        `${quoted(text)} cannot be listed: its path must name a file, and not begin with "//".`,
       );
     origin ??= url.origin;
     if (url.origin !== origin)
@@ -54,7 +57,7 @@ export function readManifestRequest(
   if (playlist !== undefined)
     return files.size === 1
       ? { type: "stream", url: playlist }
-      : failed("playlist-not-alone", "A playlist has a manifest of its own: name nothing else with it.");
+      : failed("playlist-not-alone", "A playlist has its own manifest: request it without other URLs.");
   return { type: "files", origin: origin ?? "", files: byPath(files.values()) };
 }
 
@@ -64,7 +67,7 @@ export function byPath<Item extends { readonly path: string }>(items: Iterable<I
 }
 
 export function dashUnsupported({ href }: URL): Failure {
-  return failed("playlist-unsupported", `${quoted(href)}: of streams, only HLS (.m3u8) is followed.`);
+  return failed("playlist-unsupported", `${quoted(href)}: only HLS (.m3u8) streams are supported, not DASH.`);
 }
 
 /**

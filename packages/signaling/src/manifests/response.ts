@@ -29,7 +29,7 @@ export class PageOrigins {
   /** Why a page of this origin may not read anything. Undefined when it may, and for programs, which send no origin. */
   refusal(origin: string | undefined): Failure | undefined {
     if (origin === undefined || this.#origins.isEmpty || this.#origins.has(origin)) return undefined;
-    return failed("origin-not-allowed", "Pages of this origin may not ask here; see --allow-origin.");
+    return failed("origin-not-allowed", "This page origin is not allowed; see --allow-origin.");
   }
 
   headersFor(origin: string | undefined): Readonly<Record<string, string>> {
@@ -71,7 +71,7 @@ export function chainResponse({ tails }: Served, accept: string | undefined): Ma
   const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");
   const response = body
     ? { status: 200, headers: { "content-type": LINKS_TYPE, "cache-control": "no-store" }, body }
-    : failureResponse(failed("links-missing", "These links are not kept; load the manifest."));
+    : failureResponse(failed("links-missing", "These chain entries are not available; reload the manifest."));
   return { ...response, headers: { ...response.headers, vary: "accept, origin" } };
 }
 

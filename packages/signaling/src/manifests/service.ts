@@ -79,8 +79,8 @@ export class ManifestService {
       return new ManifestService(parts, await ManifestSigner.fromFile(manifestKeyFile));
     const signer = ManifestSigner.withFreshKey();
     parts.warn(
-      `Manifests are signed with a key of this process alone, ${signer.publicKey.x}: ` +
-        "give --manifest-key-file to keep it, and to share it between processes.",
+      `Manifests are signed with a temporary key, ${signer.publicKey.x}: ` +
+        "set --manifest-key-file to use one key across restarts and processes.",
     );
     return new ManifestService(parts, signer);
   }
@@ -157,7 +157,7 @@ export class ManifestService {
     if (refusal) return failureResponse(refusal);
     if (method === "OPTIONS") return preflightResponse();
     if (method !== "GET" && method !== "HEAD")
-      return failureResponse(failed("method-not-allowed", "Manifests are read with GET."));
+      return failureResponse(failed("method-not-allowed", "Request manifests with GET."));
     if (path === KEY_PATH) return keyResponse(this.#signer.publicKey);
     const found = await this.#find(call);
     if (found.type === "failed") return failureResponse(found);
@@ -204,12 +204,12 @@ export class ManifestService {
   async #withDeadline(work: Promise<Served | Failure>): Promise<Served | Failure> {
     let cancel = () => {};
     const overdue = new Promise<Failure>((resolve) => {
-      const late = failed("manifest-preparing", "The manifest is being made; ask again in a moment.");
+      const late = failed("manifest-preparing", "The manifest is being built; retry in a moment.");
       cancel = this.#clock.after(this.#options.manifestPatienceMs, () => resolve(late));
     });
     const done = work.catch((error: unknown) => {
       this.#warn(`manifest service: ${error instanceof Error ? error.stack : String(error)}`);
-      return failed("internal", "The server failed to make this manifest.");
+      return failed("internal", "The server failed to build this manifest.");
     });
     try {
       return await Promise.race([done, overdue]);

@@ -63,7 +63,7 @@ export class ManifestSigner {
       key = createPrivateKey(pemText(bytes, "PRIVATE KEY"));
     } catch (error) {
       // Without the cause, which may quote the file.
-      const what = error instanceof RivuletError ? error.message : "is no private key in PEM form";
+      const what = error instanceof RivuletError ? error.message : "is not a private key in PEM format";
       throw new RivuletError("bad-option", `"${path}" ${what}. If there is none yet, ${HOW_TO_MAKE}`);
     }
     return new ManifestSigner(key);
@@ -90,4 +90,4 @@ export function newChainWriter(): ChainWriter {
   return new ChainWriter({ newSigner, sha256: (bytes) => createHash("sha256").update(bytes).digest() });
 }
 
-const HOW_TO_MAKE = "make one with `openssl genpkey -algorithm ed25519`.";
+const HOW_TO_MAKE = "generate one with `openssl genpkey -algorithm ed25519`.";

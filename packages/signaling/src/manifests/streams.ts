@@ -123,7 +123,9 @@ export class StreamManifests {
 
   async #inTurn<Result>(work: () => Promise<Result>): Promise<Result | Failure> {
     const result = await this.#vodSlots.run(work);
-    return result ?? failed("too-many-fetches", "Too many films wait to be hashed; try again later.");
+    return (
+      result ?? failed("too-many-fetches", "Too many VOD streams are queued for hashing; try again later.")
+    );
   }
 
   /** Whether the first playlist still names the same segments, and no more follow. True while the origin fails. */
@@ -214,7 +216,7 @@ export class StreamManifests {
       else
         return failed(
           "too-many-segments",
-          `The stream has ${more.size} segments, a manifest may list ${manifestMaxSegments}.`,
+          `The stream has ${more.size} segments; a manifest may list at most ${manifestMaxSegments}.`,
         );
     }
     const files = [...listed.values()].map((segment) => ({
@@ -222,7 +224,7 @@ export class StreamManifests {
       // Not the plain URL: the hashes of a signed one are not for requests without the signature.
       key: `segment ${origin}/${segment.path} ${names}`,
     }));
-    const limit = `a manifest lists ${manifestMaxSegments} segments at most (manifestMaxSegments)`;
+    const limit = `a manifest may list at most ${manifestMaxSegments} segments (manifestMaxSegments)`;
     omissions.report(url, leftOut, limit);
     const isVolatile = media.some(({ playlist }) => !playlist.isVod);
     return { type: "files", origin, files: byPath(files), isVolatile };
@@ -266,13 +268,13 @@ class LiveStreams {
     if (own + added > manifestMaxPlaylistsPerAddress)
       return failed(
         "too-many-playlists-from-address",
-        `Your address has live playlists followed already, of ${manifestMaxPlaylistsPerAddress} at most; try again later.`,
+        `Your address would exceed its limit of ${manifestMaxPlaylistsPerAddress} live playlists; try again later.`,
       );
     this.#closeIdle(manifestMaxPlaylists - added);
     if (this.playlists + added > manifestMaxPlaylists)
       return failed(
         "too-many-playlists",
-        `${manifestMaxPlaylists} live playlists are followed already; try again later.`,
+        `The server would exceed its limit of ${manifestMaxPlaylists} live playlists; try again later.`,
       );
     const follower = new LiveFollower(this.#parts, url, found);
     this.#streams.set(url.href, { follower, address });

@@ -25,14 +25,14 @@ export function liveness(stats: Readonly<Record<string, unknown>>): HealthRespon
 export function readiness({ phase, connections, maxConnections, backplane }: Condition): HealthResponse {
   switch (phase) {
     case "starting":
-      return notReady("starting", "The server does not listen yet.");
+      return notReady("starting", "The server is not listening yet.");
     case "draining":
       return notReady("draining", "The server is stopping.");
     case "serving":
       if (connections >= maxConnections)
         return notReady("full", `All ${maxConnections} connections are taken.`);
       if (backplane === "down")
-        return { status: 200, body: { status: "degraded", reason: "Other processes are out of reach." } };
+        return { status: 200, body: { status: "degraded", reason: "The other processes are unreachable." } };
       return { status: 200, body: { status: "ready" } };
     default:
       return phase satisfies never;

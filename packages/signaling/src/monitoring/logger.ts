@@ -128,7 +128,7 @@ export class LogOutput {
 
 function lossLine(lines: number): Buffer {
   const time = new Date().toISOString();
-  const msg = "Lines of this log were lost: nobody read them, or the disk was full.";
+  const msg = "Log lines were dropped: the reader was too slow, or the disk was full.";
   return Buffer.from(`${JSON.stringify({ level: "warn", time, lines, msg })}\n`);
 }
 

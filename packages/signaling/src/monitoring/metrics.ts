@@ -87,16 +87,16 @@ interface Metric {
 export const METRIC_TABLE: readonly Metric[] = [
   byPath("gauge", "rivulet_connections", "Open WebSocket connections.", (f, path) => f.connections[path]),
   single("gauge", "rivulet_connections_max", "The option maxConnections.", (f) => f.maxConnections),
-  single("gauge", "rivulet_peers", "Peers that have said hello.", (f) => f.peers),
+  single("gauge", "rivulet_peers", "Peers that have sent hello.", (f) => f.peers),
   byPath("gauge", "rivulet_rooms", "Swarms that have a member.", (f, path) => f.swarms[path]),
-  byPath("gauge", "rivulet_members", "Memberships in all swarms together.", (f, path) => f.members[path]),
-  single("gauge", "rivulet_draining", "1 while clients are told to leave.", (f) => Number(f.draining)),
+  byPath("gauge", "rivulet_members", "Memberships across all swarms.", (f, path) => f.members[path]),
+  single("gauge", "rivulet_draining", "1 while draining connections.", (f) => Number(f.draining)),
   countedByPath("rivulet_messages_received_total", "Messages received.", (c) => c.messagesReceived),
   single("counter", "rivulet_messages_sent_total", "Messages sent.", (f) => f.counts.messagesSent),
-  countedByPath("rivulet_announces_total", "Announces that were answered.", (c) => c.announces),
+  countedByPath("rivulet_announces_total", "Announces served.", (c) => c.announces),
   {
     name: "rivulet_introductions_total",
-    help: "Relayed steps of introductions.",
+    help: "Relayed signaling messages.",
     kind: "counter",
     labelNames: ["path", "step"],
     read: ({ counts }) =>
@@ -109,28 +109,28 @@ export const METRIC_TABLE: readonly Metric[] = [
   },
   countedByPath(
     "rivulet_introductions_answered_total",
-    "Offers whose answer was passed back.",
+    "SDP offers whose answer was relayed back.",
     (c) => c.introductionsAnswered,
   ),
-  countedBy("rivulet_refusals_total", "Messages that were answered with an error.", "code", ({ counts }) =>
+  countedBy("rivulet_refusals_total", "Messages rejected with an error.", "code", ({ counts }) =>
     SIGNAL_ERROR_CODES.map((code) => [code, counts.refusals.get(code)]),
   ),
-  countedBy("rivulet_upgrades_refused_total", "Refused requests for a WebSocket.", "code", ({ counts }) =>
+  countedBy("rivulet_upgrades_refused_total", "Rejected WebSocket upgrades.", "code", ({ counts }) =>
     [...new Set([...UPGRADE_REFUSALS, ...counts.upgradesRefused.words])].map((code) => [
       code,
       counts.upgradesRefused.get(code),
     ]),
   ),
-  countedBy("rivulet_connections_cut_total", "Connections cut without a goodbye.", "reason", ({ counts }) =>
+  countedBy("rivulet_connections_cut_total", "Terminated connections.", "reason", ({ counts }) =>
     CUT_REASONS.map((reason) => [reason, counts.cuts.get(reason)]),
   ),
-  countedBy("rivulet_connections_closed_total", "Connections that ended.", "reason", ({ counts }) =>
+  countedBy("rivulet_connections_closed_total", "Closed connections.", "reason", ({ counts }) =>
     END_REASONS.map((reason) => [reason, counts.ends.get(reason)]),
   ),
   single(
     "counter",
     "rivulet_ice_credentials_total",
-    "TURN credentials that were made.",
+    "TURN credentials issued.",
     (f) => f.counts.iceCredentials,
   ),
   countedBy(
@@ -147,8 +147,8 @@ export const METRIC_TABLE: readonly Metric[] = [
   ),
   ofManifests("rivulet_manifest_requests_total", "Requests for a manifest.", (m) => m.requests),
   ofManifests("rivulet_manifest_fetches_total", "Fetches from origins.", (m) => m.originFetches),
-  ofManifests("rivulet_manifest_cache_hits_total", "Resources whose hashes were known.", (m) => m.cacheHits),
-  ofManifests("rivulet_manifest_origin_bytes_total", "Bytes that came from origins.", (m) => m.originBytes),
+  ofManifests("rivulet_manifest_cache_hits_total", "Files whose hashes were cached.", (m) => m.cacheHits),
+  ofManifests("rivulet_manifest_origin_bytes_total", "Bytes received from origins.", (m) => m.originBytes),
   ofCluster("gauge", "rivulet_cluster_processes", "Processes known to be alive.", (c) => c.processes),
   ofCluster("gauge", "rivulet_cluster_up", "1 while the backplane is connected.", (c) => Number(c.up)),
   ofCluster("counter", "rivulet_cluster_messages_in_total", "Messages from others.", (c) => c.messagesIn),

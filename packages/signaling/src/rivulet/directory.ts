@@ -110,13 +110,10 @@ export class Directory {
     if (swarm?.get(peer)) return undefined;
     const { maxMembersPerRoom, maxRoomsPerPeer } = this.#limits;
     if ((this.#contentsOf.get(peer)?.length ?? 0) >= maxRoomsPerPeer) {
-      return refused(
-        "too-many-rooms",
-        `A peer is in at most ${maxRoomsPerPeer} swarms here; leave one first.`,
-      );
+      return refused("too-many-rooms", `A peer may join at most ${maxRoomsPerPeer} swarms; leave one first.`);
     }
     if (swarm && swarm.size >= maxMembersPerRoom) {
-      return refused("room-full", `This swarm has its ${maxMembersPerRoom} members; try again later.`);
+      return refused("room-full", `This swarm is full (${maxMembersPerRoom} members); try again later.`);
     }
     const overBudget = swarm ? undefined : this.#budget.refusal(address);
     return overBudget === undefined ? undefined : refused("too-many-rooms", overBudget);

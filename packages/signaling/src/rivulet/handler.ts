@@ -73,7 +73,7 @@ export class RivuletHandler implements ProtocolHandler {
     if (message.type === "hello") return this.#greet(sender, message);
     if (message.type === "ping") return this.#ping(sender, message);
     if (peer === undefined) {
-      return this.#refuse(connection, { code: "not-greeted", message: "Say hello first." });
+      return this.#refuse(connection, { code: "not-greeted", message: "Send hello first." });
     }
     switch (message.type) {
       case "announce":
@@ -102,14 +102,17 @@ export class RivuletHandler implements ProtocolHandler {
   ): Outgoing[] {
     const { options, sessions, ice, peerOfSecret } = this.#parts;
     if (version !== SIGNAL_VERSION) {
-      const message = `This server speaks version ${SIGNAL_VERSION}, not ${version}.`;
+      const message = `This server supports protocol version ${SIGNAL_VERSION}, not ${version}.`;
       return this.#refuse(connection, { code: "version", message });
     }
     if (peerOfSecret(secret) !== peer) {
-      return this.#refuse(connection, { code: "bad-secret", message: "The secret is not this peer's." });
+      return this.#refuse(connection, {
+        code: "bad-secret",
+        message: "The secret does not match the peer id.",
+      });
     }
     if (known !== undefined && known !== peer) {
-      const message = "A connection has one peer id for life; open another.";
+      const message = "A connection cannot change its peer id; open a new one.";
       return this.#refuse(connection, { code: "already-greeted", message });
     }
     const servers = ice.issue(connection, { peer, host: caller.host }, now);
@@ -208,7 +211,7 @@ function readMessage(
   maxBytes: number,
 ): { readonly message: ClientMessage } | { readonly refusal: Refusal } {
   if (incoming.isBinary) {
-    return { refusal: { code: "malformed", message: "A message is a text frame, not a binary one." } };
+    return { refusal: { code: "malformed", message: "A message must be a text frame, not a binary one." } };
   }
   try {
     return { message: decodeClientMessage(incoming.data.toString(), maxBytes) };

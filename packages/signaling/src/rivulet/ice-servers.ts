@@ -22,11 +22,11 @@ export function checkIceOptions({ stunUrls, turnUrls, turnSecret }: IceOptions):
   if (Math.max(stunUrls.length, turnUrls.length) > MAX_ICE_SERVERS) {
     throw new RivuletError(
       "bad-option",
-      `Clients take at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`,
+      `Clients accept at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`,
     );
   }
   if (turnUrls.length > 0 && !turnSecret) {
-    throw new RivuletError("bad-option", "A TURN server needs a secret, from which credentials are made.");
+    throw new RivuletError("bad-option", "TURN URLs need a secret to generate credentials.");
   }
 }
 

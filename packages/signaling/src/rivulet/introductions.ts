@@ -101,7 +101,7 @@ export class Introductions {
 }
 
 function unknown(about: NonNullable<Refusal["about"]>): Refusal {
-  return { code: "unknown-peer", message: "There is no other peer of that id in this swarm.", about };
+  return { code: "unknown-peer", message: "No other peer in this swarm has that id.", about };
 }
 
 /** An introduction that the protocol's decoder has read. */

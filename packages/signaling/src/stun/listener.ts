@@ -99,7 +99,7 @@ export class StunListener {
     for (const address of this.addresses) if (!wanted.includes(address)) await this.#release(address);
     for (const address of wanted) {
       if (this.#sockets.has(address) || (await this.#bind(address))) continue;
-      this.#parts.runtime.logger.info({ port: this.#port, address }, "Serving STUN on a further address.");
+      this.#parts.runtime.logger.info({ port: this.#port, address }, "Serving STUN on a new address.");
     }
   }
 
@@ -112,7 +112,7 @@ export class StunListener {
       if (!this.#listed) {
         const text =
           "The network interfaces cannot be listed, so STUN may respond from the wrong one of several addresses. " +
-          "Allow AF_NETLINK (RestrictAddressFamilies of systemd), or name the addresses by --stun-listen.";
+          "Allow AF_NETLINK (RestrictAddressFamilies of systemd), or list the addresses in --stun-listen.";
         runtime.logger.warn({ error }, text);
       }
       this.#listed ??= WILDCARDS;
@@ -161,7 +161,7 @@ function interfaceAddresses(): string[] {
 
 const ADVICE: Readonly<Record<string, string>> = {
   EADDRINUSE:
-    "the port is in use. Choose another --stun-port; if a STUN server such as coturn has it, name that by --stun-urls instead",
+    "the port is in use. Choose another --stun-port; if a STUN server such as coturn has it, set --stun-urls to that server instead",
   EACCES: "this user may not open the port. Choose a --stun-port above 1023, such as 3478",
   EADDRNOTAVAIL: "this machine has no such address. Correct --stun-listen",
 };

@@ -37,8 +37,8 @@ export class PublicHosts {
     if (scopeOf(host) >= Math.max(scopeOf(address), scopeOf(page))) return host;
     if (!this.#hasWarned) {
       const text =
-        "Requests name a host that visitors cannot reach, so pages of Rivulet 0.2.0 and older get no STUN server. " +
-        "Let the proxy pass the Host header on (nginx: proxy_set_header Host $host), or set --stun-urls.";
+        "The Host header has a name that visitors cannot reach, so pages of Rivulet 0.2.0 and older get no STUN server. " +
+        "Make the proxy forward the Host header (nginx: proxy_set_header Host $host), or set --stun-urls.";
       this.#logger.warn({ host }, text);
     }
     this.#hasWarned = true;

@@ -96,7 +96,7 @@ export class OfferCarrier {
     if (carried.length > 0) return { outgoing: [] };
     const refusal = {
       code: "unknown-peer",
-      message: "No such offer waits for an answer of yours.",
+      message: "No pending offer matches this answer.",
       infoHash,
     } as const;
     return { refusal };

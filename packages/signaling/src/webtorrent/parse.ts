@@ -36,27 +36,27 @@ const EVENTS: ReadonlyMap<unknown, AnnounceMessage["event"]> = new Map([
 /** Never throws, whatever the message contains. */
 export function readTrackerMessage({ data, isBinary }: Incoming, limits: ReadLimits): Read<TrackerMessage> {
   if (data.length > limits.maxMessageBytes)
-    return refused("too-large", `A message is at most ${limits.maxMessageBytes} bytes.`);
+    return refused("too-large", `A message must be at most ${limits.maxMessageBytes} bytes.`);
   if (isBinary && !isUtf8(data)) return refused("malformed", "The message is not UTF-8.");
   const fields = new MessageFields(data, limits.maxOffersPerAnnounce);
   if (!fields.wellFormed) return refused("malformed", "The message is not a JSON object.");
   const { action } = fields;
   if (action === "announce") return readAnnounce(fields);
   if (action === "scrape") return readScrape(fields, limits);
-  return refused("unknown-type", `"action" is "announce" or "scrape".`);
+  return refused("unknown-type", `"action" must be "announce" or "scrape".`);
 }
 
 function readAnnounce(fields: MessageFields): Read<AnnounceMessage | AnswerMessage> {
   const infoHash = fields.id(fields.infoHash);
   const peerId = fields.id(fields.peerId);
   const about = { action: "announce", infoHash } as const;
-  if (infoHash === undefined) return refused("malformed", `"info_hash" is 20 bytes.`, about);
-  if (peerId === undefined) return refused("malformed", `"peer_id" is 20 bytes.`, about);
+  if (infoHash === undefined) return refused("malformed", `"info_hash" must be 20 bytes.`, about);
+  if (peerId === undefined) return refused("malformed", `"peer_id" must be 20 bytes.`, about);
   if (fields.answer !== undefined) return readAnswer(fields, { infoHash, peerId, answer: fields.answer });
   const event = EVENTS.get(fields.value(fields.event));
-  if (event === undefined) return refused("malformed", `"event" is none of the protocol's.`, about);
+  if (event === undefined) return refused("malformed", `"event" has an unknown value.`, about);
   const { offers } = fields;
-  if (!offers) return refused("malformed", `"offers" is a list of {offer, offer_id}.`, about);
+  if (!offers) return refused("malformed", `"offers" must be a list of {offer, offer_id}.`, about);
   return {
     message: {
       type: "announce",
@@ -81,7 +81,7 @@ function readAnswer(
   const toPeerId = fields.id(fields.toPeerId);
   const offerId = fields.id(fields.offerId);
   if (toPeerId === undefined || offerId === undefined) {
-    const message = `An answer has "to_peer_id" and "offer_id" of 20 bytes.`;
+    const message = `An answer needs "to_peer_id" and "offer_id" of 20 bytes.`;
     return refused("malformed", message, { action: "announce", infoHash: about.infoHash });
   }
   const offerIdText = fields.text(fields.offerId);
@@ -93,11 +93,11 @@ function readScrape(fields: MessageFields, { maxScrapeHashes }: ReadLimits): Rea
   const infoHashes = one === undefined ? fields.ids(fields.infoHash) : [one];
   const about = { action: "scrape" } as const;
   if (!infoHashes) {
-    const message = `"info_hash" is 20 bytes, or a list of such; nobody is told of all swarms.`;
+    const message = `"info_hash" must be 20 bytes, or a list of such hashes; a full scrape is not supported.`;
     return refused("malformed", message, about);
   }
   if (infoHashes.length > maxScrapeHashes)
-    return refused("too-large", `A scrape asks for at most ${maxScrapeHashes} swarms.`, about);
+    return refused("too-large", `A scrape may have at most ${maxScrapeHashes} info hashes.`, about);
   return { message: { type: "scrape", infoHashes } };
 }
 

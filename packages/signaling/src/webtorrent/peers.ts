@@ -94,7 +94,7 @@ export class Identities {
       sentOffers: new SentOffers(),
     };
     if (!this.#peerIds.claim(peerId, identity))
-      return { outcome: "refused", message: "Too many others have this peer id; take another." };
+      return { outcome: "refused", message: "Too many addresses use this peer id; choose another." };
     const isFull = open.identities.length >= MAX_IDS_PER_CONNECTION;
     const replaced = isFull ? longestSilent(open.identities) : undefined;
     if (replaced) this.#forget(replaced);

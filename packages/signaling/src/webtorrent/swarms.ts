@@ -85,10 +85,10 @@ export class Swarms {
     if (held >= maxRoomsPerPeer)
       return refused(
         "too-many-rooms",
-        `A connection is in at most ${maxRoomsPerPeer} swarms here; leave one first.`,
+        `A connection may join at most ${maxRoomsPerPeer} swarms; leave one first.`,
       );
     if (swarm && swarm.size >= maxMembersPerRoom)
-      return refused("room-full", `This swarm has its ${maxMembersPerRoom} members; try again later.`);
+      return refused("room-full", `This swarm is full (${maxMembersPerRoom} members); try again later.`);
     const overBudget = swarm ? undefined : this.#budget.refusal(address);
     return overBudget === undefined ? undefined : refused("too-many-rooms", overBudget);
   }

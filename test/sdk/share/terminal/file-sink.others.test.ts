@@ -217,7 +217,7 @@ test("a part that was removed is an error at the end, and is received again at t
   rmSync(join(folder, "photo.jpg.part"));
   await assert.rejects(sink.finish(), {
     code: "file-unwritable",
-    message: /^"photo\.jpg\.part" was removed while it was received\. Run this again/,
+    message: /^"photo\.jpg\.part" was removed during the download\. Run this again/,
   });
   await sink.close();
   assert.ok(!existsSync(join(folder, "photo.jpg")));
@@ -259,7 +259,7 @@ test("a part whose length somebody has changed is not finished", async (context)
     writeFileSync(join(folder, "photo.jpg.part"), new Uint8Array(length));
     await assert.rejects(sink.finish(), {
       code: "file-unwritable",
-      message: /^"photo\.jpg\.part" was changed while it was received\. Delete it and run this again/,
+      message: /^"photo\.jpg\.part" was changed during the download\. Delete it and run this again/,
     });
     await sink.close();
     assert.ok(!existsSync(join(folder, "photo.jpg")));

@@ -216,7 +216,7 @@ test("without enough space nothing is created, and the error says how much is mi
     checkFreeSpace("x", 3 * 1024 ** 3, async () => 1024 ** 3),
     {
       code: "storage-full",
-      message: /3\.0 GiB are needed, 1\.0 GiB are free\. Make room for 2\.0 GiB/,
+      message: /3\.0 GiB are needed, 1\.0 GiB are free\. Free 2\.0 GiB/,
     },
   );
   const folder = plant(context);

@@ -148,7 +148,7 @@ test("empty folders and executable files are listed, and what is no file is repo
   assert.deepEqual(source.folders, ["project/uploads/new"]);
   assert.deepEqual(
     source.leftOut.map(({ message }) => message),
-    ['"project/socket" is left out: it is no file.'],
+    ['"project/socket" is left out: it is not a regular file.'],
   );
   assert.equal(source.skippedLinks, 1);
   await source.close();

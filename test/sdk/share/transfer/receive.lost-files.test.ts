@@ -25,7 +25,7 @@ for (const when of ["before it is hashed", "after it is hashed"])
       await sender.done;
       source.gone.add(1);
       const receiver = await lab.receive(sender.token);
-      await assert.rejects(receiver.done, incomplete("1 of 4 files did not come"));
+      await assert.rejects(receiver.done, incomplete("1 of 4 files did not arrive"));
       await assert.rejects(receiver.done, incomplete('"b.bin"'));
       assert.deepEqual(receiver.lost, [1]);
       assert.deepEqual(
@@ -63,5 +63,5 @@ test("a file that changed after it was read arrives as it was shared, and receiv
     await receiver.done;
     assert.deepEqual(receiver.sink.file(2), FILES["c.bin"]);
     for (let look = 0; look < 100 && receiver.problems.length === 0; look++) await pause(20);
-    assert.match(receiver.problems[0]?.message ?? "", /^Changed at the sender since.*"c\.bin"/);
+    assert.match(receiver.problems[0]?.message ?? "", /^Received as originally shared.*"c\.bin"/);
   }));

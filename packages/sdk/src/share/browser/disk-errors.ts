@@ -26,7 +26,7 @@ export function writeProblem(what: string, cause: unknown): RivuletError {
   if (nameOfError(cause) === "QuotaExceededError") {
     return new RivuletError(
       "storage-full",
-      `${what} could not be written: the disk, or what the browser lets this site have of it, is full. Free some space and open the link again.`,
+      `${what} could not be written: the disk or this site's storage quota is full. Free some space and open the link again.`,
       { cause },
     );
   }

@@ -36,7 +36,7 @@ export class MemoryShareSink {
     if (missingBytes > 0) {
       throw new RivuletError(
         "storage-full",
-        `These files take ${stream.totalBytes} bytes, ${missingBytes} too many: in this window the browser keeps no files for a page, and its memory takes ${Math.floor(this.#limitBytes / MIB)} MiB. Open the link in a window that is not private.`,
+        `These files need ${stream.totalBytes} bytes, ${missingBytes} too many: this window has no disk storage (OPFS), and the memory fallback holds ${Math.floor(this.#limitBytes / MIB)} MiB. Open the link in a window that is not private.`,
         { cause: this.#cause },
       );
     }

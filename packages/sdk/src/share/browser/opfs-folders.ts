@@ -40,7 +40,7 @@ export async function claimFolder(id: string): Promise<ClaimedFolder> {
     if (nameOfError(cause) === "NoModificationAllowedError") {
       throw new RivuletError(
         "share-open-elsewhere",
-        "These files are open in another tab of this browser. Go on there, or close it.",
+        "These files are open in another tab of this browser. Continue there, or close it.",
         { cause },
       );
     }
@@ -122,9 +122,13 @@ async function rootFolder(): Promise<FileSystemDirectoryHandle> {
 /** The error for a browser that has no disk for this page. A full disk is another error. */
 function noDisk(cause: unknown): unknown {
   if (cause instanceof RivuletError || nameOfError(cause) === "QuotaExceededError") return cause;
-  return new RivuletError("storage-unavailable", `This browser keeps no files for this page: ${cause}`, {
-    cause,
-  });
+  return new RivuletError(
+    "storage-unavailable",
+    `Disk storage (OPFS) is unavailable to this page: ${cause}`,
+    {
+      cause,
+    },
+  );
 }
 
 /**
@@ -150,12 +154,12 @@ export async function syncHandle(file: FileSystemFileHandle): Promise<SyncHandle
   }
   throw new RivuletError(
     "storage-unavailable",
-    "This browser cannot write files of its own from a worker. Update it: Chrome 102, Firefox 111 and Safari 15.2 can.",
+    "This browser cannot write to OPFS from a worker. Update to Chrome 102, Firefox 111, Safari 15.2 or later.",
   );
 }
 
 /** @throws DOMException `QuotaExceededError`, also where the browser only writes less than it should. */
 export function writeAt(handle: SyncHandle, bytes: Uint8Array, at: number): void {
   if (handle.write(bytes, { at }) !== bytes.byteLength)
-    throw new DOMException("Not all was written.", "QuotaExceededError");
+    throw new DOMException("The write was incomplete.", "QuotaExceededError");
 }

@@ -183,7 +183,7 @@ async function ensureQuota(
   if (missingBytes > 0)
     throw new RivuletError(
       "storage-full",
-      `There is no room for these files: ${missingBytes} bytes are missing. Free some space and open the link again.`,
+      `There is not enough storage for these files: ${missingBytes} bytes are missing. Free some space and open the link again.`,
     );
 }
 

@@ -43,7 +43,7 @@ export class OpfsShare {
   }
 
   readManifest(): Promise<Uint8Array | undefined> {
-    return this.#inTurn("the description", async () => {
+    return this.#inTurn("The share's manifest", async () => {
       const file = await this.#claimed.folder
         .getFileHandle(MANIFEST_FILE)
         .catch((cause: unknown) =>
@@ -58,7 +58,7 @@ export class OpfsShare {
   }
 
   writeManifest(manifest: Uint8Array): Promise<void> {
-    return this.#inTurn("the description", async () => {
+    return this.#inTurn("The share's manifest", async () => {
       // The length comes first, because the rest of a longer manifest may stay behind this one.
       const bytes = new Uint8Array(LENGTH_BYTES + manifest.byteLength);
       new DataView(bytes.buffer).setUint32(0, manifest.byteLength);
@@ -76,7 +76,7 @@ export class OpfsShare {
 
   /** Resolves with the number of pieces, counted from the first, that may be there. */
   open(volumeSizes: readonly number[], pieceBytes: number): Promise<number> {
-    return this.#inTurn("the files", async () => {
+    return this.#inTurn("The files", async () => {
       const folder = await this.#claimed.folder.getDirectoryHandle("data", { create: true });
       const volumes = await VolumeFiles.in(folder, () => void writeUseTime(this.#claimed.used));
       // A piece is found in the volumes as it is in files.
@@ -94,7 +94,7 @@ export class OpfsShare {
   }
 
   storedBytes(): Promise<number> {
-    return this.#inTurn("the files", async () => {
+    return this.#inTurn("The files", async () => {
       const { stream, volumes } = this.#files();
       let sum = 0;
       for (let volume = 0; volume < stream.files.length; volume++) sum += await volumes.sizeOf(volume);

@@ -146,7 +146,7 @@ class FileCollector {
     this.firstProblem ??= readProblem(path, cause);
     this.leftOut.push({
       name: path,
-      why: nameOfError(cause) === "NotFoundError" ? "it is gone" : `${cause}`,
+      why: nameOfError(cause) === "NotFoundError" ? "it no longer exists" : `${cause}`,
     });
   }
 

@@ -85,7 +85,7 @@ export class ShareWorker {
 
   /** Ends the worker. Pending calls fail with `aborted`; what is on disk stays, and other tabs can open it. */
   close(): void {
-    this.#fail(new RivuletError("aborted", "The share's worker was closed."));
+    this.#fail(new RivuletError("aborted", "The share worker was closed."));
   }
 
   #request(id: number, name: CallName, args: CallArgs<CallName>): void {
@@ -151,7 +151,7 @@ export class ShareWorker {
   #unavailable(why: string, cause?: unknown): RivuletError {
     return new RivuletError(
       "worker-unavailable",
-      `The worker script ${this.#url} does not run: ${why}. Serve @rivulet/sdk/dist/rivulet-share-worker.js from the page's own origin as text/javascript, write \`workerUrl: "/rivulet-share-worker.js"\`, and let a Content-Security-Policy allow it in worker-src, and \`rivulet\` in trusted-types.`,
+      `The share worker ${this.#url} does not run: ${why}. Serve @rivulet/sdk/dist/rivulet-share-worker.js from the page's own origin as text/javascript, and set \`workerUrl: "/rivulet-share-worker.js"\`. A Content-Security-Policy (CSP) must allow it in worker-src, and \`rivulet\` in trusted-types.`,
       { cause },
     );
   }

@@ -94,6 +94,6 @@ export class ShareWorkerHost {
 function unknownCall(name: string): RivuletError {
   return new RivuletError(
     "worker-unavailable",
-    `rivulet-share-worker.js is of another version than the page: it does not know "${name}". Publish both together.`,
+    `rivulet-share-worker.js is from another version than the page, and has no "${name}" call. Deploy both together.`,
   );
 }

@@ -52,15 +52,15 @@ export function readListing(bytes: Uint8Array): FileStream {
     folders = [],
     executable = [],
   } = (value ?? {}) as Readonly<Record<string, unknown>>;
-  if (rivuletShare !== VERSION) throw malformed("is of another version");
+  if (rivuletShare !== VERSION) throw malformed("has an unsupported version");
   if (
     !isNatural(pieceLength) ||
     pieceLength < MIN_PIECE_BYTES ||
     pieceLength > MAX_PIECE_BYTES ||
     pieceLength & (pieceLength - 1)
   )
-    throw malformed("has a wrong piece length");
-  if (!Array.isArray(files) || files.length === 0) throw malformed("names no files");
+    throw malformed("has an invalid piece length");
+  if (!Array.isArray(files) || files.length === 0) throw malformed("is empty");
   if (!Array.isArray(folders) || !folders.every((path): path is string => typeof path === "string"))
     throw malformed("has a folder without a name");
   const programs = new Set(Array.isArray(executable) ? executable : []);
@@ -73,10 +73,10 @@ export function readListing(bytes: Uint8Array): FileStream {
 }
 
 function readFile(row: unknown, executable: boolean): SharedFile {
-  if (!Array.isArray(row)) throw malformed("has a file that is no list");
+  if (!Array.isArray(row)) throw malformed("has a file entry that is not an array");
   const [path, sizeBytes, modifiedAt]: readonly unknown[] = row;
   if (typeof path !== "string" || !isNatural(sizeBytes)) throw malformed("has a file without name or size");
-  if (modifiedAt !== undefined && !isNatural(modifiedAt)) throw malformed("has a file with a wrong date");
+  if (modifiedAt !== undefined && !isNatural(modifiedAt)) throw malformed("has a file with an invalid date");
   return {
     path,
     sizeBytes,
@@ -99,7 +99,7 @@ export function checkFiles(files: readonly SharedFile[], emptyFolders: readonly 
   const paths = new Set<string>();
   const folders = new Set<string>(emptyFolders);
   const checkPath = (path: string) => {
-    if (!isSafePath(path)) throw malformed(`has a name that cannot be a file's: ${JSON.stringify(path)}`);
+    if (!isSafePath(path)) throw malformed(`has an invalid file name: ${JSON.stringify(path)}`);
     for (let at = path.indexOf("/"); at >= 0; at = path.indexOf("/", at + 1)) folders.add(path.slice(0, at));
   };
   for (const { path } of files) {

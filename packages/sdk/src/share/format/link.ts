@@ -93,7 +93,7 @@ function incomplete(tail: string): RivuletError {
   const [{ length }] = /^[\w-]*(?![\w:-])/.exec(tail.trim()) ?? [""];
   return badLink(
     length > 0 && length < 44
-      ? `was cut off after ${length} of the 44 characters that are behind its #: copy all of it`
+      ? `was cut off after ${length} of the 44 characters that follow its #: copy all of it`
       : "is incomplete or mistyped: copy all of it",
   );
 }

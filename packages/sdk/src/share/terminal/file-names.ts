@@ -176,7 +176,7 @@ export function localPath(path: string, platform: NodeJS.Platform): string {
  */
 function safePath(path: string, platform: NodeJS.Platform): string {
   if (!isSafePath(path))
-    throw new RivuletError("share-malformed", `A file cannot be called ${JSON.stringify(path)}.`);
+    throw new RivuletError("share-malformed", `Invalid file name: ${JSON.stringify(path)}.`);
   return platform === "win32" ? path.split("/").map(windowsName).join("/") : path;
 }
 

@@ -150,7 +150,7 @@ function writeError(name: string, cause: unknown): RivuletError {
   if (cause instanceof RivuletError) return cause;
   const { code, message } = cause as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT") {
-    const advice = "Make room and run this again: it goes on where it stopped.";
+    const advice = "Free some space and run this again to resume.";
     return new RivuletError("storage-full", `The disk is full. ${advice}`, { cause });
   }
   return new RivuletError("file-unwritable", `"${name}" cannot be written (${message}).`, { cause });

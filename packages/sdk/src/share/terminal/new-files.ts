@@ -91,7 +91,10 @@ export class FoldersWithin {
   async #checkWithin(folder: string): Promise<void> {
     const path = relative(this.#root, await realpath(folder));
     if (path !== ".." && !path.startsWith(`..${sep}`) && !isAbsolute(path)) return;
-    throw new RivuletError("file-unwritable", `"${folder}" is a link that leads out of the folder.`);
+    throw new RivuletError(
+      "file-unwritable",
+      `"${folder}" is a symbolic link that leads out of the target folder.`,
+    );
   }
 }
 

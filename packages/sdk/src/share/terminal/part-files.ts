@@ -207,7 +207,7 @@ export class PartFiles {
     if (stats.size === sizeBytes) return;
     throw new RivuletError(
       "file-unwritable",
-      `"${this.#pathOf(file)}${PART_SUFFIX}" was changed while it was received. Delete it and run this again: it is received anew.`,
+      `"${this.#pathOf(file)}${PART_SUFFIX}" was changed during the download. Delete it and run this again to download it again.`,
     );
   }
 
@@ -257,7 +257,7 @@ export class PartFiles {
 function removedPart(path: string): RivuletError {
   return new RivuletError(
     "file-unwritable",
-    `"${path}${PART_SUFFIX}" was removed while it was received. Run this again: it is received anew.`,
+    `"${path}${PART_SUFFIX}" was removed during the download. Run this again to download it again.`,
   );
 }
 
@@ -288,8 +288,8 @@ export async function checkFreeSpace(
   if (free >= neededBytes) return;
   throw new RivuletError(
     "storage-full",
-    `There is not enough room in "${folder}": ${formatBytes(neededBytes)} are needed, ${formatBytes(free)} are free. ` +
-      `Make room for ${formatBytes(neededBytes - free)}, or choose another folder with --out.`,
+    `There is not enough space in "${folder}": ${formatBytes(neededBytes)} are needed, ${formatBytes(free)} are free. ` +
+      `Free ${formatBytes(neededBytes - free)}, or choose another folder with --out.`,
   );
 }
 

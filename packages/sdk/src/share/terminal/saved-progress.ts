@@ -75,7 +75,7 @@ export class SavedProgress {
     }
     throw new RivuletError(
       "share-open-elsewhere",
-      `The same files are being received into this folder by process ${holder}. If that is something else, delete ${file}.`,
+      `The same files are being received into this folder by process ${holder}. If that process is not Rivulet, delete ${file}.`,
     );
   }
 

@@ -45,7 +45,8 @@ export async function listShared(
     if (locations.has(location)) continue;
     locations.add(location);
     const ownName = basename(resolve(path));
-    if (ownName === "") throw new RivuletError("bad-option", `"${path}" has no name; name what is in it.`);
+    if (ownName === "")
+      throw new RivuletError("bad-option", `"${path}" has no name; pass the files or folders in it instead.`);
     const name = names.take(ownName);
     const file = await fileAt(location, name);
     if ("why" in file) throw new RivuletError("file-unreadable", `"${path}" cannot be sent: ${file.why}.`);
@@ -153,7 +154,7 @@ async function fileAt(
   try {
     const stats = await stat(location, { bigint: true });
     if (stats.isDirectory()) return { isFolder: true };
-    if (!stats.isFile()) return { name, why: "it is no file" };
+    if (!stats.isFile()) return { name, why: "it is not a regular file" };
     if (name.length > MAX_SHARED_PATH_LENGTH) return { name, why: "its path is too long" };
     await access(location, constants.R_OK);
     return {
@@ -168,8 +169,8 @@ async function fileAt(
 }
 
 function reasonOf({ code, message }: NodeJS.ErrnoException): string {
-  if (code === "EACCES" || code === "EPERM") return "you may not read it";
-  return code === "ENOENT" ? "it is gone" : message;
+  if (code === "EACCES" || code === "EPERM") return "permission denied";
+  return code === "ENOENT" ? "it no longer exists" : message;
 }
 
 /** A file, folder or link in a folder. */

@@ -76,7 +76,7 @@ export class ManifestExchange {
       case "ask":
         if (peer.bufferedBytes > MAX_UNSENT_BYTES)
           return peer.disconnect(
-            new RivuletError("protocol-violation", "The other end asks for more, and takes nothing."),
+            new RivuletError("protocol-violation", "The peer keeps requesting data without reading it."),
           );
         if (message.listingFrom === undefined) this.#hashes.respond(peer, message.hashesFrom);
         else this.#listing.respond(peer, message.listingFrom);
@@ -331,7 +331,7 @@ export class ListingExchange {
       expectedBytes === 0
     )
       return peer.disconnect(
-        new RivuletError("protocol-violation", "A part of the list of files came out of turn."),
+        new RivuletError("protocol-violation", "A part of the file list arrived out of order."),
       );
     state.parts.push(bytes);
     state.receivedBytes += bytes.byteLength;

@@ -144,7 +144,7 @@ export class ReceiverPieces {
       this.#options.onFailure(
         cause instanceof RivuletError
           ? cause
-          : new RivuletError("file-unwritable", "The disk takes no more.", { cause }),
+          : new RivuletError("file-unwritable", "Writing to disk failed.", { cause }),
       );
       return NEVER;
     }
@@ -196,7 +196,7 @@ export class ReceiverPieces {
     this.#options.onProblem(
       new RivuletError(
         "storage-corrupt",
-        "What was received was changed or damaged on disk since, and that part is not passed on any more.",
+        "A received piece was changed or corrupted on disk, and is no longer uploaded to peers.",
       ),
     );
     return undefined;

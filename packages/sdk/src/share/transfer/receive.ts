@@ -317,14 +317,14 @@ function incomplete({ files }: FileStream, missing: readonly number[]): RivuletE
   const count = `${missing.length} of ${files.length} files`;
   return new RivuletError(
     "files-missing",
-    `${count} did not come, as they or a neighbour were changed or removed at the sender: ${pathsOf(files, missing)}. Ask for a new link.`,
+    `${count} did not arrive, because the sender changed or removed them or an adjacent file: ${pathsOf(files, missing)}. Ask for a new link.`,
   );
 }
 
 function outdated({ files }: FileStream, changed: readonly number[]): RivuletError {
   return new RivuletError(
     "file-changed",
-    `Changed at the sender since, and here as shared: ${pathsOf(files, changed)}.`,
+    `Received as originally shared, but since changed at the sender: ${pathsOf(files, changed)}.`,
   );
 }
 

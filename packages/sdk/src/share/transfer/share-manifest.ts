@@ -128,7 +128,7 @@ export class ShareManifest {
     const signature = listing.subarray(PUBLIC_KEY_BYTES, LISTING_HEAD_BYTES);
     const list = listing.subarray(LISTING_HEAD_BYTES);
     if (!(await checkSignature?.(this.#signedBytes("listing", list), signature)))
-      throw forged("list of files");
+      throw forged("a list of files");
     const stream = readListing(list);
     this.#checkSignature = checkSignature;
     this.#listing = listing.slice();
@@ -191,7 +191,7 @@ export class ShareManifest {
 }
 
 function forged(what: string): RivuletError {
-  return new RivuletError("peer-untrusted", `Somebody passed on a ${what} that the sender did not sign.`);
+  return new RivuletError("peer-untrusted", `A peer sent ${what} that the sender did not sign.`);
 }
 
 /*

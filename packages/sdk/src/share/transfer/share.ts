@@ -116,7 +116,7 @@ const DEFAULTS: Omit<ShareSettings, "signal"> = {
 
 const RULES: readonly OptionRule<keyof typeof DEFAULTS>[] = [
   ...CONNECTION_RULES,
-  ["password", (given) => given === undefined || typeof given === "string", "a text"],
+  ["password", (given) => given === undefined || typeof given === "string", "a string"],
 ];
 
 /** An option that is `undefined` counts as left out. */
