@@ -32,11 +32,11 @@ async function main(args: readonly string[]): Promise<number | undefined> {
   }
 }
 
-/** The first signal sends the clients away a few at a time, the second all at once. */
+/** The first signal drains connections gradually; the second closes them immediately. */
 function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: SignalingOptions): void {
   let isStopping = false;
   const stop = () => {
-    // Somebody at a terminal would think that the server hangs.
+    // Otherwise a user at a terminal would think that the server hangs.
     if (!isStopping && process.stdout.isTTY && server.stats().connections > 0)
       print(`Draining connections over ${drainMs / second} s. Press Ctrl-C again to stop immediately.`);
     // A restart must not wait for sockets that stay open for whatever reason.

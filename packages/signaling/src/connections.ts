@@ -87,7 +87,7 @@ export class SignalingService {
     return [];
   }
 
-  /** Refuses a client on its WebSocket, because a page cannot read the answer to a refused upgrade. */
+  /** Refuses a client on its WebSocket, because a page cannot read the response to a refused upgrade. */
   refuse(id: ConnectionId, protocol: Protocol, refusal: Refusal): Outgoing[] {
     this.#parts.counts.refused(refusal.code);
     return [
@@ -119,7 +119,7 @@ export class SignalingService {
     return this.#handlerOf(connection).receive(id, incoming, now);
   }
 
-  /** The answer to a message that led to an exception in the server. */
+  /** The response to a message that led to an exception in the server. */
   failed(id: ConnectionId): Outgoing[] {
     const connection = this.#connections.get(id);
     const message = "The server failed to handle this message.";
@@ -164,7 +164,7 @@ export class SignalingService {
     this.#parts.admission.exitWithToken(connection.caller, now);
   }
 
-  /** Sends away this many clients of a server that is about to stop, the oldest connections first. */
+  /** Disconnects this many clients of a server that is about to stop, the oldest connections first. */
   drain(count: number, now: number): Outgoing[] {
     const leaving: ConnectionId[] = [];
     for (const id of this.#connections.keys()) {
@@ -175,7 +175,7 @@ export class SignalingService {
     return leaving.flatMap((id) => this.#close(id, { reason: "draining", code: "draining", message }, now));
   }
 
-  /** WebTorrent clients are often given no path, because other trackers answer on every path. */
+  /** WebTorrent clients are often given no path, because other trackers respond on every path. */
   #detectProtocol(id: ConnectionId, connection: Connection, first: Incoming): void {
     if (connection.protocol === "webtorrent") return;
     if (!this.#parts.protocols.webtorrent.recognizes?.(first)) return;

@@ -77,7 +77,7 @@ export function wireText(text: string): WireText {
   return isAscii(text) ? text : asWireText(Buffer.from(text, "utf8").toString("latin1"));
 }
 
-/** For a text that is wire text already: joined from wire texts and ASCII, or cut out of a received message. */
+/** For a string that is wire text already: joined from wire texts and ASCII, or cut out of a received message. */
 export function asWireText(text: string): WireText {
   return text as WireText;
 }

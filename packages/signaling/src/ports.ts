@@ -50,7 +50,7 @@ export interface ClusterPort {
   carry(home: ProcessId, payload: Entry): boolean;
 }
 
-/** The link of a server that is the only process. */
+/** For a server that is the only process. */
 export const NO_CLUSTER: ClusterPort = {
   opened: () => {},
   emptied: () => {},
@@ -69,7 +69,7 @@ export interface Runtime {
   readonly random: Random;
   /** The first 16 bytes of SHA-256 of the secret's 32 bytes; the secret is 64 lower-case hex digits. */
   readonly peerOfSecret: (secret: string) => PeerId;
-  /** HMAC-SHA1 of a text, with the key and the text as UTF-8, in base64 with padding. */
+  /** HMAC-SHA1 of a string, with the key and the string as UTF-8, in base64 with padding. */
   readonly hmacSha1: (key: string, text: string) => string;
   /** The name of this run of the server among the processes that share its swarms: 16 hex digits. */
   readonly processId: ProcessId;

@@ -40,11 +40,11 @@ export interface SignalingServer {
   readonly port: number;
   /** The UDP port of the built-in STUN server; undefined without the option `stunPort`. */
   readonly stunPort?: number | undefined;
-  /** Sends all clients away at once, and resolves when they are gone, after `closeTimeoutMs` at the latest. */
+  /** Disconnects all clients immediately, and resolves when they are gone, after `closeTimeoutMs` at the latest. */
   close(): Promise<void>;
-  /** Like `close`, but sends the clients away a few at a time, over `drainMs`. */
+  /** Like `close`, but disconnects clients gradually, over `drainMs`. */
   drain(): Promise<void>;
-  /** Reads the TLS certificate again. When it cannot be used, the old one stays, and the log says why. */
+  /** Reloads the TLS certificate. When it cannot be used, the old one stays, and the log says why. */
   reloadCertificate(): void;
   stats(): SignalingStats;
 }

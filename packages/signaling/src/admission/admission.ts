@@ -17,7 +17,7 @@ export type AdmissionOptions = AllowanceOptions &
 
 /** Where a request for a WebSocket comes from. */
 interface Arrival {
-  /** The name under which its connections are counted. */
+  /** Its rate-limit key; see `addressKey`. */
   readonly address: string;
   /** Callers of one group are near each other. */
   readonly group: string;
@@ -25,7 +25,7 @@ interface Arrival {
   readonly origin: string | undefined;
 }
 
-/** The HTTP status and the protocol's code that answer a refused upgrade. */
+/** The HTTP status and the protocol's error code for a refused upgrade. */
 interface AdmissionRefusal {
   readonly status: 403 | 429 | 503;
   readonly code: SignalErrorCode;
@@ -38,7 +38,7 @@ const MAX_REGION_LENGTH = 64;
 
 /**
  * Decides who may connect, and how much the clients of one address and of one token may do. Most refusals happen
- * before there is a WebSocket, and cost one HTTP answer.
+ * before there is a WebSocket, and cost one HTTP response.
  */
 export class Admission {
   readonly #options: AdmissionOptions;
@@ -161,7 +161,7 @@ export interface GuardedSocket {
 
 /**
  * Bounds the TCP sockets of one address. `Admission` counts only requests for a WebSocket, so a client that opens
- * sockets and asks for nothing could otherwise take all that the server accepts. Idle sockets are kept until half of
+ * sockets and sends no request could otherwise take all that the server accepts. Idle sockets are kept until half of
  * the headroom is used.
  */
 export class SocketGuard {

@@ -3,9 +3,9 @@ import { BlockList, isIPv4, isIPv6 } from "node:net";
 import { RivuletError } from "@rivulet/sdk/protocol";
 
 /**
- * The name under which connections from one address are counted. IPv4 is counted by address, also when it is mapped
- * into IPv6. IPv6 is counted by its first 64 bits, because every subscriber has at least 2^64 addresses. A text that
- * is no address is counted as it is.
+ * The rate-limit key of an address. IPv4 is counted by address, also when it is mapped
+ * into IPv6. IPv6 is counted by its first 64 bits, because every subscriber has at least 2^64 addresses. A string that
+ * is not an address is counted as it is.
  */
 export function addressKey(address: string): string {
   const plain = plainAddress(address) ?? address;
@@ -19,7 +19,7 @@ export function addressGroup(address: string): string {
   return plain === "" ? "" : `${groups(plain).slice(0, 2).join(":")}::/32`;
 }
 
-/** An address without its zone, and IPv4 that is mapped into IPv6 as IPv4; undefined for a text that is no address. */
+/** An address without its zone, and IPv4 that is mapped into IPv6 as IPv4; undefined for a string that is not an address. */
 export function plainAddress(text: string): string | undefined {
   const bare = text.split("%")[0] ?? "";
   if (isIPv4(bare)) return bare;
@@ -175,12 +175,12 @@ export class UnknownProxyDetector {
   readonly #onDetected: (proxy: string) => void;
   #clients: Set<string> | undefined = new Set();
 
-  /** `onDetected` is called once, with the name under which the clients' connections are counted. */
+  /** `onDetected` is called once, with the proxy's `addressKey`. */
   constructor(onDetected: (proxy: string) => void) {
     this.#onDetected = onDetected;
   }
 
-  /** To be called for each request for a WebSocket, with the name under which its address is counted. */
+  /** To be called for each request for a WebSocket, with its `addressKey`. */
   observe(address: string, headers: IncomingHttpHeaders): void {
     if (this.#clients === undefined) return;
     const client = namedClient(address, headers) ?? likelyClient(address, headers);
@@ -221,7 +221,7 @@ function likelyClient(address: string, headers: IncomingHttpHeaders): string | u
   return isLoopback(address) && isOfSite ? agent?.slice(0, MAX_AGENT_LENGTH) : undefined;
 }
 
-/** Like `isLoopback`, of a name under which connections are counted. */
+/** Like `isLoopback`, takes an `addressKey`. */
 function isInside(address: string): boolean {
   return isLoopback(address) || PRIVATE.clientOf(address.replace("/64", ""), undefined).throughProxy;
 }

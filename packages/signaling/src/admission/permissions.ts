@@ -2,7 +2,7 @@ import type { SignalErrorCode } from "@rivulet/sdk/protocol";
 
 /** A client that was let in. */
 export interface Caller {
-  /** The name under which its address is counted. */
+  /** Its rate-limit key; see `addressKey`. */
   readonly address: string;
   /** Callers of one group are near each other: the region header's value, or the address's network. */
   readonly group: string;
@@ -15,7 +15,7 @@ type Role = "viewer" | "super-peer";
 
 /** What a client's token allows. */
 export interface Permissions {
-  /** The name under which the token's holder is counted: the token's subject, else its id, else its hash. */
+  /** The token holder's rate-limit key: the token's subject, else its id, else its hash. */
   readonly holder: string | undefined;
   /** Content ids (64 hex digits) and info hashes (40), in lower case; undefined: all. */
   readonly contents: ReadonlySet<string> | undefined;
@@ -81,7 +81,7 @@ export function readClaims(
   }
   return {
     permissions: {
-      // With the claim's name, as one holder's subject may be the same text as another one's token id.
+      // With the claim's name, as one holder's subject may be the same string as another one's token id.
       holder: holder === undefined ? `hash ${hash}` : `${name} ${holder}`,
       contents: contents && new Set(contents.map((content) => content.toLowerCase())),
       role: ownRole ?? (isRole(role) ? role : "viewer"),

@@ -12,7 +12,7 @@ interface Rate {
 const ROUNDING_MS = 0.001;
 
 /**
- * A token bucket: `burst` at once, `perSecond` in the long run. It keeps one time, at which it will be full again (the
+ * A token bucket: `burst` is its size, `perSecond` the sustained rate. It keeps one time, at which it will be full again (the
  * generic cell rate algorithm, ITU-T I.371), so it needs no timer.
  */
 export class TokenBucket {
@@ -56,7 +56,7 @@ export type MessageRateOptions = Pick<
 >;
 
 /**
- * One connection's messages. Messages beyond the rate are refused; as each refusal costs an answer, a client that
+ * One connection's messages. Messages beyond the rate are refused; as each refusal costs a response, a client that
  * keeps sending loses its connection.
  */
 export class MessageRate {

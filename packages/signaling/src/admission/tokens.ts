@@ -154,7 +154,7 @@ async function openKeys(
 /** `jose` fetches only URLs, so a file gets this one. */
 const FILE_URL = new URL("https://file.invalid");
 
-/** `location` is an http or https URL, or the path of a file, which is checked at once. */
+/** `location` is an http or https URL, or the path of a file, which is checked immediately. */
 async function openKeySet(location: string, context: TokenContext): Promise<Keys> {
   if (/^https?:\/\//i.test(location)) return fetchedKeySet(new URL(location), fetchText, context);
   // Through `jose` like a URL, so that a file is cached and read again in the same way.

@@ -43,7 +43,7 @@ export class Channels {
     return `${this.#prefix}:all`;
   }
 
-  /** The members of a swarm. A process subscribes to it while it has a member of its own there. */
+  /** A swarm's membership, subscribed to while it has a local member. Other releases expect `room` in the name. */
   swarm(swarm: string): string {
     return `${this.#prefix}:room:${swarm}`;
   }

@@ -36,7 +36,7 @@ const NO_EFFECTS: readonly BackplaneEffect[] = [];
 
 /**
  * Swarms that span several processes. Each process publishes which members of a swarm are connected to it, and keeps a copy
- * of what the others publish. The backplane stores nothing, so an announce is answered from memory, and without a
+ * of what the others publish. The backplane stores nothing, so an announce is served from memory, and without a
  * backplane swarms are only smaller. This class does no input or output: `take` returns what is to be done.
  */
 export class Cluster implements ClusterPort {
@@ -319,7 +319,7 @@ export class Cluster implements ClusterPort {
     this.#send(this.#channels.all, { type: "beat", epoch: this.#epoch });
   }
 
-  /** Sends the versions that are known here; the process answers with its own where they differ. */
+  /** Sends the versions that are known here; the process responds with its own where they differ. */
   #compare(process: RemoteProcess, swarms: Iterable<string>): void {
     const versions = [...swarms].map((swarm) => [swarm, process.swarms.get(swarm)?.version ?? 0] as const);
     for (const some of chunks(versions, MAX_LISTED_SWARMS))

@@ -52,7 +52,7 @@ type ToSwarm =
   /** Asks all of them for snapshots. */
   { readonly type: "who" } | News | Snapshot;
 
-/** Sent to one process. */
+/** Sent to one process. `rooms` lists swarms; other releases read the field by that name. */
 type ToProcess =
   /** The versions that the sender has of the receiver's swarms. */
   | { readonly type: "check"; readonly rooms: readonly SwarmVersion[] }
@@ -62,7 +62,7 @@ type ToProcess =
   | { readonly type: "ask"; readonly rooms: readonly string[] }
   /** Asks for these members once more. */
   | { readonly type: "again"; readonly members: readonly SwarmMember[] }
-  /** Something for the protocols, such as an introduction. */
+  /** Something for the protocols, such as a relayed signaling message. */
   | { readonly type: "carry"; readonly payload: unknown };
 
 export type ClusterMessage = ToAll | ToSwarm | ToProcess;
@@ -213,7 +213,7 @@ class MessageReader {
     return this.#fields.get(name);
   }
 
-  /** A whole number of at least `min`. */
+  /** An integer of at least `min`. */
   integer(name: string, min: number): number | undefined {
     const value = this.raw(name);
     return typeof value === "number" && Number.isSafeInteger(value) && value >= min ? value : undefined;

@@ -106,7 +106,7 @@ function connectionFailed(cause: unknown): RivuletError {
 }
 
 const CONNECT_TIMEOUT_MS = 5 * second;
-/** Time between two pings. A server that has not answered by the next one is gone, even if its connection is open. */
+/** Time between two pings. A server that has not responded by the next one is gone, even if its connection is open. */
 const PING_MS = 2 * second;
 /** Commands that wait for Redis. With more than that it does not keep up, and the connections are dropped. */
 const MAX_WAITING_COMMANDS = 20_000;
@@ -142,7 +142,7 @@ class RedisSession {
   async open(channels: ReadonlySet<string>): Promise<void> {
     try {
       await Promise.all([this.#publisher.connect(), this.#subscriber.connect()]);
-      // More channels may be subscribed to before Redis has answered.
+      // More channels may be subscribed to before Redis has responded.
       this.#isOpen = true;
       if (channels.size > 0) await this.#subscriber.subscribe([...channels], this.#onMessage);
       this.#ping();

@@ -152,7 +152,7 @@ export class RemoteSwarm {
     return { puts, gone: left };
   }
 
-  /** Adds the members of each part at once. Members that no part names are removed with the last part. */
+  /** Adds the members of each part immediately. Members that no part names are removed with the last part. */
   snapshot({ version, part, parts, puts }: Snapshot): Change | "old" {
     if (version <= this.#version || version < (this.#partial?.version ?? 0)) return "old";
     if (this.#partial?.version !== version) this.#partial = { version, parts: new Set(), peers: new Set() };

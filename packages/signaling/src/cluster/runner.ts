@@ -4,7 +4,7 @@ import type { Backplane, ConnectBackplane } from "./backplane.ts";
 import type { Cluster } from "./cluster.ts";
 
 const BEAT_MS = 1 * second;
-/** How long changes wait for more of them, to share a message. Introductions do not wait. */
+/** How long changes wait for more of them, to share a message. Relayed signaling messages do not wait. */
 const FLUSH_MS = 20;
 
 interface ClusterRunnerParts {
@@ -77,7 +77,7 @@ export class ClusterRunner {
     }, FLUSH_MS);
   }
 
-  /** Says goodbye to the other processes, so that they need not wait for the silence. */
+  /** Sends `goodbye` to the other processes, so that they need not wait for the silence. */
   async stop(): Promise<void> {
     clearInterval(this.#beats);
     clearTimeout(this.#flush);

@@ -19,7 +19,7 @@ interface ValueRow extends RowBase {
   readonly placeholder: string;
 }
 
-/** A whole number. */
+/** An integer. */
 interface NumberRow extends ValueRow {
   readonly kind: "number";
   readonly default: number | undefined;
@@ -27,7 +27,7 @@ interface NumberRow extends ValueRow {
   readonly max: number;
 }
 
-/** Returns a text as the server uses it, or undefined for a text that the option does not accept. */
+/** Returns the normalized string, or undefined if the option does not accept it. */
 export type ReadText<Text extends string = string> = (text: string) => Text | undefined;
 
 interface ListRow extends ValueRow {
@@ -145,7 +145,7 @@ export function oneOf<Word extends string>(words: readonly Word[]): ReadText<Wor
   return (text) => words.find((word) => word === text.toLowerCase());
 }
 
-/** A text of at least this many bytes in UTF-8. */
+/** A string of at least this many bytes in UTF-8. */
 export function minBytes(bytes: number): ReadText {
   return (text) => (Buffer.byteLength(text) >= bytes ? text : undefined);
 }

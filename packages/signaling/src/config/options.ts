@@ -39,7 +39,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 /** Every option, in the order of the help. Flags, variables, keys of the file, checks and defaults all come from here. */
 const OPTION_TABLE = {
-  /** TCP port to listen on; 0 takes a free one. */
+  /** TCP port to listen on; 0 picks a free one. */
   port: {
     heading: "Listening",
     ...count,
@@ -58,8 +58,7 @@ const OPTION_TABLE = {
     help: "address to listen on",
   },
   /**
-   * Path in front of all others, such as `/rivulet`, for a proxy that passes on a site's own paths. The paths are served
-   * without it too.
+   * Path prefix that the proxy does not strip, such as `/rivulet`. Requests without the prefix work too.
    */
   basePath: {
     kind: "text",
@@ -69,7 +68,7 @@ const OPTION_TABLE = {
     placeholder: "PATH",
     help: "path prefix that the proxy does not strip",
   },
-  /** PEM file with the certificate and its chain; with `tlsKey` the server speaks TLS itself. Read again when renewed. */
+  /** PEM file with the certificate and its chain; with `tlsKey` the server terminates TLS. Reloaded when it changes. */
   tlsCert: {
     kind: "path",
     default: undefined,
@@ -88,8 +87,8 @@ const OPTION_TABLE = {
     help: "the certificate's private key (PEM)",
   },
   /**
-   * Proxies whose X-Forwarded-For is trusted: addresses, CIDR ranges, `loopback`, `private`; or a single whole number, as
-   * text: how many proxies stand between every client and this server. When empty, the header is ignored.
+   * Proxies whose X-Forwarded-For is trusted: addresses, CIDR ranges, `loopback`, `private`; or a single hop count, as a
+   * string: the number of proxies between every client and this server. When empty, the header is ignored.
    */
   trustProxy: {
     kind: "list",
@@ -153,9 +152,9 @@ const OPTION_TABLE = {
     default: 100,
     help: "open connections per address or IPv6 /64",
   },
-  /** New connections per second from one address, in the long run. */
+  /** Sustained new connections per second from one address. */
   addressConnectRate: { ...count, default: 20, help: "new connections per second per address" },
-  /** New connections at once from one address. */
+  /** Burst size for `addressConnectRate`. */
   addressConnectBurst: { ...count, default: 200, help: "burst size for --address-connect-rate" },
   /** Size of one message, bytes. A longer one is refused; one of more than four times the size closes the connection. */
   maxMessageBytes: {
@@ -166,30 +165,30 @@ const OPTION_TABLE = {
     max: 16 * MIB,
     help: "maximum message size",
   },
-  /** Messages per second from one connection, in the long run. */
+  /** Sustained messages per second from one connection. */
   messageRate: { ...count, default: 50, help: "messages per second per connection" },
-  /** Messages at once from one connection. */
+  /** Burst size for `messageRate`. */
   messageBurst: { ...count, default: 500, help: "burst size for --message-rate" },
-  /** Messages over the rate that are refused before the connection is closed; they are forgiven at the same rate. */
+  /** Rate-limited messages before the connection is closed; refills at `messageRate`. */
   maxRefusedMessages: {
     ...count,
     default: 5_000,
     min: 0,
     help: "rate-limited messages before the connection is closed",
   },
-  /** Messages per second from all connections of one address, and of one token holder, in the long run. */
+  /** Sustained messages per second from all connections of one address, and of one token holder. */
   addressMessageRate: {
     ...count,
     default: 1_000,
     help: "messages per second per address, and per token holder",
   },
-  /** Messages at once from all connections of one address, and of one token holder. */
+  /** Burst size for `addressMessageRate`. */
   addressMessageBurst: {
     ...count,
     default: 20_000,
     help: "burst size for --address-message-rate",
   },
-  /** Bytes that may wait for a client that does not read; with more than that it is cut off. */
+  /** Send queue per client, bytes. A client that exceeds it is disconnected. */
   maxBufferedBytes: {
     ...size,
     default: 512 * KIB,
@@ -197,10 +196,10 @@ const OPTION_TABLE = {
     max: 1024 * MIB,
     help: "send queue per client; a client that exceeds it is disconnected",
   },
-  /** Milliseconds between two WebSocket pings. A connection that is silent from one to the next is cut off. */
+  /** Milliseconds between two WebSocket pings. A connection that is silent for a whole interval is terminated. */
   heartbeatMs: {
     ...duration,
-    // The least patient proxies close a connection that is silent for 30 s.
+    // The strictest proxies close a connection that is silent for 30 s.
     default: 25 * second,
     help: "WebSocket ping interval",
   },
@@ -208,7 +207,7 @@ const OPTION_TABLE = {
   greetingTimeoutMs: { ...duration, default: 10 * second, help: "timeout for the client's hello" },
   /**
    * Milliseconds that an HTTP connection is kept open between two requests. It must be longer than the load balancer
-   * keeps it: otherwise that sends requests to connections that are just being closed, and answers with 502.
+   * keeps it, or the load balancer sends requests on closing connections and responds with 502.
    */
   keepAliveMs: {
     ...duration,
@@ -216,18 +215,18 @@ const OPTION_TABLE = {
     default: 620 * second,
     help: "HTTP keep-alive timeout; must exceed the load balancer's",
   },
-  /** Milliseconds that a closing connection has for its goodbye, at shutdown too, before it is cut off. */
+  /** Timeout of the closing handshake, ms, also at shutdown. */
   closeTimeoutMs: { ...duration, default: 2 * second, help: "timeout for the closing handshake" },
 
-  /** Swarms at a time. */
+  /** Concurrent swarms. "Room" means swarm in the names of options, metrics and error codes. */
   maxRooms: { heading: "Swarms", ...count, default: 10_000, help: "concurrent swarms" },
-  /** Swarms at a time that one address has opened. */
+  /** Concurrent swarms created by one address. */
   maxRoomsPerAddress: { ...count, default: 1000, help: "concurrent swarms created by one address" },
   /** Members of one swarm. */
   maxMembersPerRoom: { ...count, default: 10_000, flag: "max-members", help: "members per swarm" },
   /** Swarms that one peer is in at a time. */
   maxRoomsPerPeer: { ...count, default: 100, help: "swarms per peer" },
-  /** Peers in the answer to one announce. */
+  /** Peers per announce response. */
   maxPeersPerReply: {
     ...count,
     default: MAX_PEERS_PER_REPLY,
@@ -235,7 +234,7 @@ const OPTION_TABLE = {
     max: MAX_PEERS_PER_REPLY,
     help: "peers per announce response",
   },
-  /** Percentage of each answer that is drawn at random rather than by nearness. */
+  /** Percentage of each announce response that is picked at random instead of ranked. */
   randomPeersPercent: {
     ...count,
     default: 30,
@@ -252,7 +251,7 @@ const OPTION_TABLE = {
     placeholder: "NAME",
     help: "request header from a trusted proxy that groups nearby clients",
   },
-  /** Milliseconds after which a peer is asked to announce again. */
+  /** Announce interval sent to peers, ms. */
   announceIntervalMs: { ...duration, default: 2 * minute, help: "announce interval sent to peers" },
 
   /** Whether the WebTorrent tracker protocol is served at `/announce`. */
@@ -262,7 +261,7 @@ const OPTION_TABLE = {
     default: true,
     help: "serve the WebTorrent tracker protocol at /announce",
   },
-  /** Milliseconds after which a WebTorrent client is asked to announce again. */
+  /** Announce interval sent to WebTorrent clients, ms. */
   webTorrentIntervalMs: {
     ...duration,
     default: 2 * minute,
@@ -270,7 +269,7 @@ const OPTION_TABLE = {
     min: second,
     help: "announce interval sent to WebTorrent clients",
   },
-  /** Offers of one WebTorrent announce that are passed on; the rest is dropped. */
+  /** Offers of one WebTorrent announce that are relayed; the rest are dropped. */
   maxOffersPerAnnounce: {
     ...count,
     default: 10,
@@ -282,7 +281,7 @@ const OPTION_TABLE = {
   maxScrapeHashes: { ...count, default: 50, max: 10_000, help: "info hashes per scrape" },
 
   /**
-   * UDP port of the built-in STUN server; 0 takes a free one. Clients are given it with the host name under which they
+   * UDP port of the built-in STUN server; 0 picks a free one. Clients are given it with the host name under which they
    * reached this server, unless `stunUrls` is set.
    */
   stunPort: {
@@ -398,7 +397,7 @@ const OPTION_TABLE = {
     max: 64 * MIB,
     help: "maximum size of one playlist",
   },
-  /** Segments in the manifest of a stream that has ended. */
+  /** Segments in the manifest of a VOD or ended stream. */
   manifestMaxSegments: { ...count, default: 2000, help: "segments of a VOD or ended stream" },
   /** Media playlists of one multivariant playlist; the rest is left out. */
   manifestMaxRenditions: {
@@ -407,9 +406,9 @@ const OPTION_TABLE = {
     max: 1_000,
     help: "media playlists per multivariant playlist",
   },
-  /** Live media playlists that are followed at a time. */
+  /** Live media playlists that are polled concurrently. */
   manifestMaxPlaylists: { ...count, default: 64, help: "live media playlists polled concurrently" },
-  /** Live media playlists in use that one address was the first to ask for. */
+  /** Live media playlists in use that one address was the first to request. */
   manifestMaxPlaylistsPerAddress: {
     ...count,
     default: 32,
@@ -422,13 +421,13 @@ const OPTION_TABLE = {
     max: 1_000,
     help: "newest segments listed per live playlist",
   },
-  /** Milliseconds for which a live playlist is followed after the last request for its manifest. */
+  /** Milliseconds for which a live playlist is polled after the last request for its manifest. */
   manifestIdleMs: {
     ...fetchDuration,
     default: minute,
     help: "how long a live playlist is polled after the last request",
   },
-  /** Milliseconds after which a resource is requested again, by its ETag or its date. */
+  /** Milliseconds after which a resource is revalidated by ETag or Last-Modified. */
   manifestMaxAgeMs: {
     ...fetchDuration,
     default: minute,
@@ -442,9 +441,9 @@ const OPTION_TABLE = {
     min: 0,
     help: "cache size for hashes and manifests",
   },
-  /** Fetches from origins at a time. */
+  /** Concurrent origin fetches. */
   manifestConcurrentFetches: { ...count, default: 8, max: 1_000, help: "concurrent origin fetches" },
-  /** Fetches that wait for their turn; the rest is refused. */
+  /** Queued origin fetches; further ones are refused. */
   manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "queued origin fetches" },
   /** Milliseconds that one fetch may take in total. */
   manifestFetchTimeoutMs: { ...fetchDuration, default: 2 * minute, help: "total timeout of an origin fetch" },
@@ -454,11 +453,11 @@ const OPTION_TABLE = {
     default: 10 * second,
     help: "idle timeout of an origin fetch",
   },
-  /** Fetches per second that requests from one address may cause, in the long run. */
+  /** Sustained origin fetches per second that one address may trigger. */
   manifestFetchRate: { ...count, default: 5, help: "origin fetches per second that one address may trigger" },
-  /** Fetches at once that requests from one address may cause. */
+  /** Burst size for `manifestFetchRate`. */
   manifestFetchBurst: { ...count, default: 200, help: "burst size for --manifest-fetch-rate" },
-  /** Milliseconds that a request waits for its manifest before it is answered with "ask again". */
+  /** Milliseconds that a request waits for its manifest before it gets 503 `manifest-preparing`. */
   manifestPatienceMs: {
     ...fetchDuration,
     // The SDK stops waiting for a manifest after 5 s of silence.
@@ -487,7 +486,7 @@ const OPTION_TABLE = {
     help: "prefix of the Redis channel names",
   },
 
-  /** Milliseconds over which clients are sent away, a few at a time, when the server stops. */
+  /** Milliseconds over which clients are gradually disconnected at shutdown. */
   drainMs: {
     heading: "Operation",
     ...duration,
@@ -520,7 +519,7 @@ const OPTION_TABLE = {
 /** All options of a server, checked and complete. */
 export interface SignalingOptions extends OptionValues<typeof OPTION_TABLE> {}
 
-/** The options that bound the manifest service. Which origins it may ask is the option `origins`. */
+/** The options that bound the manifest service. Its allowlist is the option `origins`. */
 export type ManifestOptions = Pick<SignalingOptions, Extract<keyof SignalingOptions, `manifest${string}`>>;
 
 export type OptionName = keyof SignalingOptions;

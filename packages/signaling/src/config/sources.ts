@@ -113,7 +113,7 @@ const INFORMATION_FLAGS: ReadonlyMap<string | undefined, Action> = new Map([
   ["-V", "version"],
 ]);
 
-/** A request for help is answered whatever comes before it: a mistake, or a flag that lacks its value. */
+/** `--help` works whatever comes before it: a mistake, or a flag that lacks its value. */
 function informationIn(token: ReturnType<typeof tokensOf>[number]): Action | undefined {
   if (token.kind !== "option") return undefined;
   const lacksValue = !token.inlineValue && token.value?.startsWith("--") === true;
@@ -231,7 +231,7 @@ function parseJson(text: string, path: string): SavedJson {
   }
 }
 
-/** Refuses texts that are valid but cannot be meant. */
+/** Refuses strings that are valid but cannot be meant. */
 function checkFileText({ name, isFile, label, value }: WrittenSetting): void {
   if (value === HIDDEN_SECRET)
     throw badOption(`${label} is the placeholder that --print-config prints; replace it with the secret.`);
@@ -285,7 +285,7 @@ function readable<Value>(label: string, read: () => Value): Value {
 }
 
 /**
- * Turns the texts of a command line or a variable into the option's type. A text that does not fit stays as it is, so
+ * Turns the strings of a command line or a variable into the option's type. A string that does not fit stays as it is, so
  * that the check of the option can quote it.
  */
 function fromTexts(name: OptionName, texts: readonly string[]): unknown {
@@ -327,7 +327,7 @@ function unquoted(text: string): string {
   return /^(["']).*\1$/.exec(bare)?.[0].slice(1, -1) ?? bare;
 }
 
-/** Turns a value of a JSON file into the option's type: a text means the same there as on a command line. */
+/** Turns a value of a JSON file into the option's type: a string means the same there as on a command line. */
 function fromJson(name: OptionName, value: unknown): unknown {
   const { kind } = rowOf(name);
   if (kind === "secret") return value;

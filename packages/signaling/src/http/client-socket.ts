@@ -23,7 +23,7 @@ export interface WsSocket {
   resume(): void;
   ping(): void;
   close(code: number, reason: string): void;
-  /** Cuts the connection without a close frame, and frees what waits to be sent. */
+  /** Ends the connection without a close frame, and frees what waits to be sent. */
   terminate(): void;
 }
 
@@ -31,7 +31,7 @@ export type ClientSocketOptions = Pick<SignalingOptions, "maxBufferedBytes" | "c
 
 interface ClientSocketParts {
   readonly connection: ConnectionId;
-  /** The name under which its address is counted. */
+  /** Its rate-limit key; see `addressKey`. */
   readonly address: string;
   readonly socket: WsSocket;
   readonly raw: RawSocket;
@@ -129,9 +129,9 @@ export class ClientSocket {
     return this.#pending !== undefined;
   }
 
-  /** Returns false when the client reads too slowly, and was cut off for it. */
+  /** Returns false when the client reads too slowly, and was disconnected for it. */
   send(message: WireMessage): boolean {
-    // A socket passes nothing on during a turn, so it is asked once; asking reads four objects far apart in memory.
+    // A socket passes nothing on during a turn, so it is checked once; the check reads four objects far apart in memory.
     if (!this.#pending) {
       if (this.#socket.readyState !== OPEN) return true;
       this.#freeBytes = this.#options.maxBufferedBytes - this.#socket.bufferedAmount;
@@ -156,7 +156,7 @@ export class ClientSocket {
     else this.#holdsWrites = frames.lendTo(this.#raw);
   }
 
-  /** Sends a ping; returns false when nothing has arrived since the last one, and the client was cut off for it. */
+  /** Sends a ping; returns false when nothing has arrived since the last one, and the client was disconnected for it. */
   beat(): boolean {
     const socket = this.#socket;
     if (!this.#isAlive) {
@@ -168,7 +168,7 @@ export class ClientSocket {
     return true;
   }
 
-  /** Says goodbye. A client that does not answer is cut off after `closeTimeoutMs`. */
+  /** Sends a close frame. A client that does not respond is terminated after `closeTimeoutMs`. */
   close(reason: SignalCloseReason): void {
     const socket = this.#socket;
     this.flush();
@@ -186,7 +186,7 @@ export class ClientSocket {
 }
 
 /**
- * A WebSocket that gives its events to its link. It has no listeners, whose table every idle connection would pay for.
+ * A WebSocket that forwards events to its `ClientSocket`. It has no listeners, whose table every idle connection would pay for.
  * Errors are dropped: after broken or oversized frames `ws` closes the connection itself, with the code of RFC 6455.
  */
 export class ForwardingWebSocket extends WebSocket {

@@ -7,7 +7,7 @@ import type { ClientSocket } from "./client-socket.ts";
 /** The open connections. Performs what was decided: sends and closes. */
 export class ClientSockets {
   readonly #clients = new Map<ConnectionId, ClientSocket>();
-  /** Why the server closes or cut a connection that is still here. */
+  /** Why the server closes or terminated a connection that is still here. */
   readonly #closing = new Map<ConnectionId, SignalCloseReason | "cut">();
   readonly #counts: Counts;
   readonly #logger: Pick<Logger, "debug">;
@@ -59,13 +59,13 @@ export class ClientSockets {
     }
   }
 
-  /** Sends every client a ping, and cuts off those from which nothing has arrived since the last one. */
+  /** Sends every client a ping, and terminates those from which nothing has arrived since the last one. */
   beat(): void {
     for (const [connection, client] of this.#clients)
       if (!client.beat()) this.#terminate(connection, "silent");
   }
 
-  /** Flushes once all messages that have arrived by now are handled, so that their answers leave in one write. */
+  /** Flushes once all messages that have arrived by now are handled, so that their responses leave in one write. */
   #flushLater(client: ClientSocket): void {
     if (this.#pending.push(client) > 1) return;
     setImmediate(() => {

@@ -23,9 +23,9 @@ function frameBytes(message: WireMessage): number {
   return length + (length < 126 ? 2 : length < 0x10000 ? 4 : 10);
 }
 
-/** Nearly all writes fit: a link writes when it has 16 KiB. */
+/** Nearly all writes fit: a `ClientSocket` flushes at 16 KiB. */
 const SHARED_BYTES = 32 * 1024;
-/** Frames are joined here for all sockets, as the system usually takes a write at once. */
+/** Frames are joined here for all sockets, as the system usually accepts a write immediately. */
 let shared = Buffer.allocUnsafeSlow(SHARED_BYTES);
 
 /** Whole frames for one socket, which leave in one write. `ws` writes each by itself. */
@@ -48,7 +48,7 @@ export class Frames {
   }
 
   /**
-   * Writes without allocating. Returns true when the socket could not pass everything on at once: it keeps the
+   * Writes without allocating. Returns true when the socket could not send everything immediately: it keeps the
    * buffer then, which is much larger than most writes, so it should get copies from now on.
    */
   lendTo(socket: RawSocket): boolean {

@@ -120,7 +120,7 @@ export class SignalingListener {
     }
   }
 
-  /** Sends clients away a few at a time, so that they do not all connect elsewhere at once. Then closes. */
+  /** Disconnects clients gradually, so that they do not all reconnect elsewhere simultaneously. Then closes. */
   async drain(): Promise<void> {
     const { options, service, runtime, webSockets } = this.#parts;
     const { drainMs } = options;
@@ -153,7 +153,7 @@ export class SignalingListener {
     this.#stopAccepting();
     for (const timer of this.#timers) clearInterval(timer);
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-    // Plain requests have as long to get their answers as WebSockets have to close.
+    // Plain requests have as long to get their responses as WebSockets have to close.
     await Promise.all([webSockets.close(), this.#responder.done(options.closeTimeoutMs)]);
     server.closeAllConnections();
     await closed;
@@ -213,7 +213,7 @@ function webServer(
   return { server, isSecure: true, reload, isRenewed };
 }
 
-/** Another text when one of the files was written, replaced or removed. */
+/** Changes when one of the files was written, replaced or removed. */
 function versionOf(...paths: readonly string[]): string {
   return paths.map(fileVersion).join();
 }

@@ -12,13 +12,13 @@ const METRICS_PATH = "/metrics";
 interface RoutesParts {
   readonly options: Pick<SignalingOptions, "basePath" | "metricsToken">;
   readonly condition: () => Condition;
-  /** ServerStats of the server for `/healthz`. */
+  /** The stats for `/healthz`. */
   readonly stats: () => Readonly<Record<string, unknown>>;
-  /** Which protocol is spoken on which path. */
+  /** The protocol of each WebSocket path. */
   readonly paths: ReadonlyMap<string, Protocol>;
   readonly metrics: Metrics;
   readonly manifests: ManifestEndpoint;
-  /** The name under which a client's address is counted. */
+  /** A client's rate-limit key; see `addressKey`. */
   readonly addressOf: (request: IncomingMessage) => string;
 }
 
@@ -41,7 +41,7 @@ export class Routes {
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
     const isMisspelled = path === METRICS_PATH && !/^\/metrics(\?|$)/.test(url ?? "");
     if (!handler || isMisspelled) return NOT_FOUND;
-    // Node leaves the body out of the answer to HEAD.
+    // Node leaves the body out of the response to HEAD.
     return method === "GET" || method === "HEAD" ? handler(headers.authorization) : METHOD_NOT_ALLOWED;
   }
 
@@ -68,14 +68,14 @@ export class Routes {
   }
 }
 
-/** An object is sent as JSON; a text or bytes need a `content-type` among the headers. */
+/** An object is sent as JSON; a string or bytes need a `content-type` among the headers. */
 interface HttpResponse {
   readonly status: number;
   readonly body: Readonly<Record<string, unknown>> | string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Which protocol is spoken on which path. */
+/** The protocol of each WebSocket path. */
 export function pathsOf({ webTorrent }: Pick<SignalingOptions, "webTorrent">): ReadonlyMap<string, Protocol> {
   const paths = new Map<string, Protocol>([["/", "rivulet"]]);
   return webTorrent ? paths.set("/announce", "webtorrent") : paths;
@@ -99,7 +99,7 @@ export function refusedUpgrade(status: number, code: UpgradeRefusal): HttpRespon
   return { status, body: { code } };
 }
 
-/** The whole answer as a text, for the socket of an upgrade, which has no response object. */
+/** The whole response as a string, for the socket of an upgrade, which has no response object. */
 export function rawResponse(reply: HttpResponse): string {
   const headers = Object.entries({ ...responseHeaders(reply), connection: "close" });
   const lines = headers.map(([name, value]) => `${name}: ${value}`);
@@ -112,7 +112,7 @@ export function bodyOf({ body }: HttpResponse): string | Uint8Array {
 }
 
 export function responseHeaders(reply: HttpResponse): Record<string, string> {
-  // Answers without a body may have no headers about one (RFC 9110 §8.6).
+  // Responses without a body may have no headers about one (RFC 9110 §8.6).
   if (reply.status === 204 || reply.status === 304) return { ...reply.headers };
   return {
     "content-type": "application/json",
@@ -129,7 +129,7 @@ interface ManifestRequest {
   /** As it was sent, without its question mark. */
   readonly query: string;
   readonly headers: IncomingMessage["headers"];
-  /** The name under which the client's address is counted. */
+  /** The client's rate-limit key; see `addressKey`. */
   readonly address: string;
 }
 
@@ -155,7 +155,7 @@ interface HttpResponderParts {
   readonly isDraining: () => boolean;
 }
 
-/** Sends the answers of `Routes`. */
+/** Sends the responses of `Routes`. */
 export class HttpResponder {
   readonly #parts: HttpResponderParts;
   readonly #open = new Set<ServerResponse>();
@@ -166,7 +166,7 @@ export class HttpResponder {
     this.#parts = parts;
   }
 
-  /** Resolves when all answers are sent. After `withinMs` the rest is cut off. To be called once. */
+  /** Resolves when all responses are sent. After `withinMs` the rest are aborted. To be called once. */
   async done(withinMs: number): Promise<void> {
     if (this.#open.size === 0) return;
     const deadline = setTimeout(() => {
@@ -209,8 +209,8 @@ export class HttpResponder {
   }
 
   /**
-   * Answers a request to upgrade to another protocol, such as h2c, as if it were a plain one (RFC 9110 §7.8). Node no
-   * longer handles the socket after such a request, so this is the last answer on it.
+   * Handles a request to upgrade to another protocol, such as h2c, as if it were a plain one (RFC 9110 §7.8). Node no
+   * longer handles the socket after such a request, so this is the last response on it.
    */
   respondWithoutUpgrade(request: IncomingMessage): void {
     const { socket } = request;
@@ -218,7 +218,7 @@ export class HttpResponder {
     response.shouldKeepAlive = false;
     response.assignSocket(socket);
     response.on("finish", () => socket.destroySoon());
-    // Unread bytes would cut the answer when the socket is closed.
+    // Unread bytes would truncate the response when the socket is closed.
     socket.on("error", destroyOnError).resume();
     socket.once("timeout", () => socket.destroy());
     this.respond(request, response);

@@ -32,7 +32,7 @@ interface WebSocketsParts {
   readonly hostOf?: ((request: IncomingMessage) => string | undefined) | undefined;
   readonly tokens: TokenVerifier;
   readonly counts: Counts;
-  /** Which protocol is spoken on which path. */
+  /** The protocol of each WebSocket path. */
   readonly paths: ReadonlyMap<string, Protocol>;
   /** Called after everything that may lead to messages for other processes. */
   readonly afterTurn: () => void;
@@ -40,7 +40,7 @@ interface WebSocketsParts {
 
 /** A request that gets a WebSocket, if only to send the client there why its token is refused. */
 type Upgrade = {
-  /** The name under which its address is counted. */
+  /** Its rate-limit key; see `addressKey`. */
   readonly address: string;
   /** Removes the connection from the count of its address when the socket closes. */
   readonly onClose: () => void;
@@ -49,18 +49,18 @@ type Upgrade = {
   | { readonly outcome: "refused"; readonly protocol: Protocol; readonly refusal: TokenRefusal }
 );
 
-/** Messages up to this many times `maxMessageBytes` are answered with an error; `ws` closes after longer ones. */
+/** Messages up to this many times `maxMessageBytes` get an error response; `ws` closes after longer ones. */
 const HARD_LIMIT_FACTOR = 4;
 /** Bounds what a message costs in addition to its bytes when it is sent in tiny frames or segments. */
 const FRAGMENTS = { maxFragments: 128, maxBufferedChunks: 4096 };
 /** How much of a page's origin is logged. */
 const MAX_LOGGED_CHARACTERS = 200;
 
-/** Upgrades requests to WebSockets, passes the clients' messages to the service, and delivers its answers. */
+/** Upgrades requests to WebSockets, passes the clients' messages to the service, and delivers its responses. */
 export class WebSockets {
   readonly #parts: WebSocketsParts;
   readonly #server: Server<typeof ForwardingWebSocket>;
-  /** Sockets whose requests for a WebSocket are not answered yet. */
+  /** Sockets whose upgrade request has no response yet. */
   readonly #pendingUpgrades = new Set<Duplex>();
   /** Reasons for a refusal that were logged already, or that need no log line. */
   readonly #knownRefusals = new Set<UpgradeRefusal>(["not-found", "draining"]);
@@ -104,7 +104,7 @@ export class WebSockets {
     { head, upgrade }: { readonly head: Buffer; readonly upgrade: Upgrade },
   ): void {
     let isOpen = false;
-    // Before `ws` adds its own: with a third listener the list would grow to 19 places, and keep them.
+    // Before `ws` adds its own: with a third listener the list would grow to 19 slots, and keep them.
     socket.off("close", upgrade.onClose);
     try {
       this.#server.handleUpgrade(request, socket, head, (webSocket) => {
@@ -116,7 +116,7 @@ export class WebSockets {
     }
   }
 
-  /** Undefined when the request was refused, and answered. */
+  /** Undefined when the request was refused; the response is sent. */
   async #admit(request: IncomingMessage, socket: Duplex): Promise<Upgrade | undefined> {
     const { options, runtime, admission, proxyDetector, tokens, paths } = this.#parts;
     const { now, epochNow } = runtime;
@@ -127,7 +127,7 @@ export class WebSockets {
     if (!protocol) return this.#refuse(socket, { status: 404, code: "not-found" }, { address, origin });
     const refusal = admission.refusal(arrival, protocol, now());
     if (refusal) return this.#refuse(socket, refusal, { address, origin });
-    // Counted before the token is verified, so that many requests at once cannot all pass.
+    // Counted before the token is verified, so that many concurrent requests cannot all pass.
     admission.enter(address, now());
     const onClose = () => admission.exit(address, now());
     socket.on("close", onClose);
@@ -211,7 +211,7 @@ export class WebSockets {
     if (clients.size === 0) this.#onEmpty();
   }
 
-  /** Accepts no more clients, sends all away, and resolves when their connections are closed. */
+  /** Accepts no more clients, disconnects all, and resolves when their connections are closed. */
   async close(): Promise<void> {
     const { clients, service, runtime } = this.#parts;
     this.#isOpen = false;

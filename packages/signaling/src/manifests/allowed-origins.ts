@@ -1,7 +1,7 @@
 import { isBelowBase, MAX_PATH_LENGTH, normalizePath } from "@rivulet/sdk/content";
 import { type Failure, failed } from "./failure.ts";
 
-/** The origins that the operator named. Nothing else is ever fetched, whoever asks for it. */
+/** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
   readonly #origins: ReadonlySet<string>;
 

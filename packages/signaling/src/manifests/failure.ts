@@ -36,12 +36,12 @@ const STATUSES = {
 
 export type FailureCode = keyof typeof STATUSES;
 
-/** Why there is no manifest. The message is for people, and never quotes the origin's answer. */
+/** Why there is no manifest. The message is for people, and never quotes the origin's response. */
 export interface Failure {
   readonly type: "failed";
   readonly code: FailureCode;
   readonly message: string;
-  /** How long the origin asked to be left alone, by `Retry-After`. */
+  /** The origin's `Retry-After`. */
   readonly retryAfterMs?: number;
 }
 
@@ -61,7 +61,7 @@ export function isTransient({ code }: Failure): boolean {
   return TRANSIENT.has(code);
 }
 
-/** Whether the cause is the origin, so that asking it again at once is useless. */
+/** Whether the cause is the origin, so that an immediate retry is useless. */
 export function isOfOrigin({ code }: Failure): boolean {
   return !OWN.has(code);
 }

@@ -14,7 +14,7 @@ import { playlistKind } from "./playlists.ts";
 import type { FileRequest } from "./request.ts";
 import type { ManifestSigner, SealedManifest } from "./signer.ts";
 
-/** A manifest to answer with. */
+/** A manifest to respond with. */
 export interface Served {
   readonly type: "served";
   readonly manifest: SealedManifest;

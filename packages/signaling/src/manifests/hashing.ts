@@ -36,7 +36,7 @@ interface CachedDigest {
   readonly failures: number;
 }
 
-/** Time for which an origin that has failed is not asked again, unless it sends `Retry-After`. */
+/** Delay before a failed fetch is retried, unless the origin sends `Retry-After`. */
 export const RETRY_MS = 10 * second;
 /** For a live segment it begins at this and doubles: a playlist often reaches a CDN before its segment. */
 const FIRST_LIVE_RETRY_MS = second / 2;
@@ -51,7 +51,7 @@ interface ResourceDigestsParts {
   readonly cacheBytes: number;
 }
 
-/** Hashes the pieces of resources and caches the result. However many clients ask at a time, each is fetched once. */
+/** Hashes the pieces of resources and caches the result. Concurrent requests share one fetch. */
 export class ResourceDigests {
   readonly #parts: ResourceDigestsParts;
   readonly #cache: ByteCache<CachedDigest>;

@@ -6,7 +6,7 @@ import type { MediaPlaylist, StreamPlaylists } from "./playlists.ts";
 import { newChainWriter } from "./signer.ts";
 
 type State =
-  /** Nobody asks for the manifest. */
+  /** Nobody requests the manifest. */
   | { readonly type: "idle" }
   | { readonly type: "waiting"; readonly cancel: () => void }
   | { readonly type: "reading" }
@@ -16,7 +16,7 @@ type State =
 
 export type Wanted = "manifest" | "links";
 
-/** Follows one live stream while clients ask for its manifest, and continues when they ask again. */
+/** Follows one live stream while clients request its manifest, and resumes when they return. */
 export class LiveFollower {
   readonly #parts: LiveParts;
   readonly #url: URL;
@@ -54,7 +54,7 @@ export class LiveFollower {
     return this.#urls.length;
   }
 
-  /** Whether nobody has asked for the manifest lately. */
+  /** Whether nobody has requested the manifest lately. */
   get isIdle(): boolean {
     return this.#parts.clock.now() - this.#requestedAtMs >= this.#parts.options.manifestIdleMs;
   }
@@ -65,7 +65,7 @@ export class LiveFollower {
 
   /**
    * The current manifest. The first one waits until it lists something.
-   * @param wanted `links` only add segments. A `manifest` also vouches for older ones, so it waits for a fresh reading
+   * @param wanted `links` (chain entries) only add segments. A `manifest` also vouches for older ones, so it waits for a fresh reading
    */
   async manifest(wanted: Wanted = "manifest"): Promise<Served> {
     const now = this.#parts.clock.now();

@@ -69,7 +69,7 @@ function refusal(message: string): Error {
 }
 
 /*
- * Without these checks, anybody who may name URLs could reach what only this machine can: its own loopback, the machines
+ * SSRF protection. Otherwise anyone who names a URL could reach what only this machine can: its own loopback, the machines
  * beside it, and the metadata service of its cloud (169.254.169.254). The ranges are IANA's special-purpose registries
  * (RFC 6890).
  */
@@ -133,7 +133,7 @@ for (const [network, prefix] of GLOBAL_IPV6) global6.addSubnet(network, prefix, 
 const localNat64 = new BlockList();
 localNat64.addSubnet("64:ff9b:1::", 48, "ipv6");
 
-/** Whether a text is an address that is the same machine for everybody on the Internet. */
+/** Whether a string is an address that is the same machine for everybody on the Internet. */
 export function isPublicAddress(address: string): boolean {
   if (isIPv4(address)) return !special.check(address, "ipv4");
   return isIPv6(address) && global6.check(address, "ipv6") && !special.check(address, "ipv6");
@@ -142,7 +142,7 @@ export function isPublicAddress(address: string): boolean {
 /** This name has IPv4 addresses only. An IPv6 address for it shows the network's NAT64 prefix (RFC 7050). */
 const PROBE = "ipv4only.arpa";
 const PROBE_ADDRESSES: ReadonlySet<string> = new Set(["192.0.0.170", "192.0.0.171"]);
-/** A resolver that does not answer this question must not keep anybody from the origin. */
+/** A resolver that does not respond to this query must not block the fetch. */
 const PROBE_TIMEOUT_MS = 2 * second;
 /** Lengths that a prefix may have, bytes (RFC 6052 §2.2). */
 const PREFIX_LENGTHS = [12, 8, 7, 6, 5, 4];
@@ -163,7 +163,7 @@ export async function ipv4Behind(address: string, resolve: Resolve): Promise<str
   return undefined;
 }
 
-/** No addresses when the answer is late, or an error. */
+/** No addresses when the response is late, or an error. */
 async function withinLimit(response: ReturnType<Resolve>): ReturnType<Resolve> {
   let cancel = () => {};
   const late = new Promise<readonly ResolvedAddress[]>((settle) => {

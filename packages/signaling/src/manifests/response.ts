@@ -17,7 +17,7 @@ const LEFT_OUT_HEADER = "rivulet-left-out";
 const RETRY_AFTER_SECONDS = "2";
 const EMPTY = new Uint8Array();
 
-/** The origins whose pages may read the answers. */
+/** The origins whose pages may read the responses (CORS). */
 export class PageOrigins {
   readonly #origins: PageOriginList;
 
@@ -65,7 +65,7 @@ export function wantsChain(accept: string | undefined): accept is string {
   return accept?.startsWith(LINKS_TYPE) ?? false;
 }
 
-/** The links that an Accept header asks for; undefined when it asks for none. */
+/** The chain entries that an Accept header requests; undefined when it requests none. */
 export function chainResponse({ tails }: Served, accept: string | undefined): ManifestResponse | undefined {
   if (!wantsChain(accept)) return undefined;
   const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");

@@ -46,7 +46,7 @@ interface ManifestCall {
   /** As it was sent, without its question mark. */
   readonly query: string;
   readonly headers: Pick<IncomingHttpHeaders, "origin" | "accept" | "if-none-match">;
-  /** The name under which the client's address is counted. */
+  /** The client's rate-limit key; see `addressKey`. */
   readonly address: string;
 }
 

@@ -45,11 +45,11 @@ interface StreamParts extends LiveParts {
 
 /** The next broadcast may begin at any time, so a recording is served unchecked for no longer than this. */
 const RECHECK_MS = second / 2;
-/** Segments do not change once they are in a playlist (RFC 8216 §6.2.1), and a film has many. */
+/** Segments do not change once they are in a playlist (RFC 8216 §6.2.1), and a VOD stream has many. */
 const SEGMENT_MAX_AGE_MS = 60 * minute;
 /** What a request for an unknown stream counts as, in fetches. */
 const NEW_STREAM_COST = 10;
-/** Films that are hashed as a whole at a time: each takes long, and much of the connection to the origin. */
+/** VOD streams that are hashed concurrently: each takes long, and much of the bandwidth to the origin. */
 const VOD_HASHING = { concurrent: 2, queued: 16 };
 /** Memory of one cached file name, about. */
 const FILE_BYTES = 512;
@@ -233,11 +233,11 @@ export class StreamManifests {
 
 interface LiveStream {
   readonly follower: LiveFollower;
-  /** The address that asked for it first. */
+  /** The address that requested it first. */
   readonly address: string;
 }
 
-/** The live streams that are followed. Their number is limited, in total and by the address that asked first. */
+/** The live streams that are followed. Their number is limited, in total and by the address that requested them first. */
 class LiveStreams {
   readonly #parts: LiveParts;
   readonly #streams = new Map<string, LiveStream>();
@@ -260,7 +260,7 @@ class LiveStreams {
     return follower?.isClosed ? undefined : follower;
   }
 
-  /** Starts to follow a stream. Streams that nobody asks for any more make room for it. */
+  /** Starts to follow a stream. Idle streams are evicted for it. */
   follow(url: URL, found: StreamPlaylists, address: string): LiveFollower | Failure {
     const { manifestMaxPlaylists, manifestMaxPlaylistsPerAddress } = this.#parts.options;
     const added = found.urls.length;

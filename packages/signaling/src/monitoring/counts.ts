@@ -12,11 +12,11 @@ export type Protocol = (typeof PROTOCOLS)[number];
 export const INTRODUCTION_STEPS = ["offer", "answer", "candidate", "other"] as const;
 export type IntroductionStep = (typeof INTRODUCTION_STEPS)[number];
 
-/** Why the server closed a connection without a goodbye. */
+/** Why the server terminated a connection without a close frame. */
 export const CUT_REASONS = ["silent", "slow-reader"] as const;
 type CutReason = (typeof CUT_REASONS)[number];
 
-/** How a connection ended: closed by the server for a reason, cut off, or ended by the client or its network. */
+/** How a connection ended: closed by the server for a reason, terminated (`cut`), or ended by the client or its network. */
 type EndReason = SignalCloseReason | "cut" | "client";
 export const END_REASONS: readonly string[] = [...Object.keys(SIGNAL_CLOSE_CODES), "cut", "client"];
 
@@ -65,11 +65,11 @@ class Tally<Word extends string> {
 export class ProtocolCounts {
   messagesReceived = 0;
   announces = 0;
-  /** Offers whose answer was passed back. */
+  /** SDP offers whose answer was relayed back. */
   introductionsAnswered = 0;
   readonly introductions: Record<IntroductionStep, number> = { offer: 0, answer: 0, candidate: 0, other: 0 };
 
-  /** One relayed step of an introduction. */
+  /** One relayed message of a signaling exchange. */
   introduced(step: IntroductionStep): void {
     this.introductions[step] += 1;
     if (step === "answer") this.introductionsAnswered += 1;
@@ -91,7 +91,7 @@ export class Counts {
   readonly cuts = new Tally<CutReason>();
   readonly ends = new Tally<EndReason>();
 
-  /** A message that was answered with an error. */
+  /** A message that was rejected with an error. */
   refused(code: SignalErrorCode): void {
     this.refusals.add(code);
   }
@@ -101,7 +101,7 @@ export class Counts {
     this.upgradesRefused.add(code);
   }
 
-  /** A connection that the server cut. Its end is counted as well. */
+  /** A connection that the server terminated. Its end is counted as well. */
   cut(reason: CutReason): void {
     this.cuts.add(reason);
   }

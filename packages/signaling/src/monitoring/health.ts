@@ -13,14 +13,14 @@ interface HealthResponse {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** `/healthz`. Any answer means that the process works; without one it should be restarted. */
+/** `/healthz`. Any response means that the process works; without one it should be restarted. */
 export function liveness(stats: Readonly<Record<string, unknown>>): HealthResponse {
   return { status: 200, body: { status: "ok", ...stats } };
 }
 
 /**
- * `/readyz`: whether new clients should be sent here. They should without a backplane too: the process still introduces
- * its own clients to each other.
+ * `/readyz`: whether new clients should be sent here. They should without a backplane too: the process still relays
+ * between its own clients.
  */
 export function readiness({ phase, connections, maxConnections, backplane }: Condition): HealthResponse {
   switch (phase) {
@@ -48,14 +48,14 @@ interface Draining {
   readonly atStart: number;
   /** Connections that are still open. */
   readonly open: number;
-  /** Milliseconds over which clients are sent away; with 0, all at once. */
+  /** Milliseconds over which clients are disconnected; with 0, immediately. */
   readonly drainMs: number;
   /** Milliseconds since the start of draining. */
   readonly elapsedMs: number;
 }
 
 /**
- * How many clients to send away now. They leave evenly, so that they do not all connect to the remaining servers at the
+ * How many clients to disconnect now. They leave evenly, so that they do not all connect to the remaining servers at the
  * same moment. Clients that leave by themselves count too.
  */
 export function leavingNow({ atStart, open, drainMs, elapsedMs }: Draining): number {
@@ -66,7 +66,7 @@ export function leavingNow({ atStart, open, drainMs, elapsedMs }: Draining): num
 const DRAIN_STEPS = 100;
 const MIN_DRAIN_STEP_MS = 20;
 
-/** Milliseconds between two groups of clients that are sent away. */
+/** Milliseconds between two groups of clients that are disconnected. */
 export function drainStepMs(drainMs: number): number {
   return Math.max(MIN_DRAIN_STEP_MS, Math.ceil(drainMs / DRAIN_STEPS));
 }

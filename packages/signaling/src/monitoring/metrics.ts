@@ -15,12 +15,12 @@ import {
   UPGRADE_REFUSALS,
 } from "./counts.ts";
 
-/** The answer of `/metrics`, in Prometheus' text format. */
+/** The response of `/metrics`, in Prometheus' text format. */
 export class Metrics {
   readonly #read: () => ServerStats;
   readonly contentType = Registry.PROMETHEUS_CONTENT_TYPE;
 
-  /** `read` is called once for each answer. */
+  /** `read` is called once for each scrape. */
   constructor(read: () => ServerStats) {
     this.#read = read;
     // Starts to measure the event loop and the garbage collection.
@@ -29,7 +29,7 @@ export class Metrics {
 
   async text(): Promise<string> {
     const stats = this.#read();
-    // A registry for each answer keeps two requests at a time, and two servers in one process, apart.
+    // A registry for each scrape keeps concurrent requests, and two servers in one process, apart.
     const own = new Registry();
     for (const metric of METRIC_TABLE) register(own, metric, metric.read(stats));
     const texts = await Promise.all([own.metrics(), processRegistry().metrics()]);
@@ -227,7 +227,7 @@ export function mayReadMetrics(authorization: string | undefined, token: string 
   return given !== undefined && timingSafeEqual(digest(given), digest(token));
 }
 
-/** The answer to other requests (RFC 6750 §3). */
+/** The response to other requests (RFC 6750 §3). */
 export const METRICS_FORBIDDEN = {
   status: 401,
   body: { code: "unauthorized" },

@@ -14,7 +14,7 @@ export interface SignalingStats {
   readonly messagesReceived: number;
   readonly messagesRefused: number;
   readonly messagesSent: number;
-  /** Connections cut off since the start, because they were silent or read too slowly. */
+  /** Connections terminated since the start, because they were silent or read too slowly. */
   readonly connectionsCut: number;
   readonly uptimeMs: number;
 }

@@ -27,7 +27,7 @@ export interface DirectoryNews {
 /** The peer that announces, as the server knows it. */
 interface Announcer {
   readonly peer: PeerId;
-  /** The name under which its address is counted. */
+  /** Its rate-limit key; see `addressKey`. */
   readonly address: string;
   readonly group: string;
   readonly isSuperPeer: boolean;
@@ -68,7 +68,7 @@ export class Directory {
     return this.#contentsOf.size;
   }
 
-  /** Joins a swarm or updates a member, and chooses peers for the answer. */
+  /** Joins a swarm or updates a member, and chooses peers for the response. */
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
     const { peer, group, isSuperPeer } = announcer;
     const { content, want, complete, have, free } = message;
@@ -151,7 +151,7 @@ export class Directory {
     return this.#swarms.get(content)?.get(peer);
   }
 
-  /** `content` may be a text that is no content id. */
+  /** `content` may be any string. */
   swarm(content: string): Swarm | undefined {
     return this.#swarms.get(content);
   }

@@ -37,7 +37,7 @@ interface Sender extends Session {
   readonly now: number;
 }
 
-/** Rivulet's own protocol: greetings, announces, introductions. See docs/protocol/signaling.md. */
+/** Rivulet's own protocol: `hello`, `announce`, `introduce`. See docs/protocol/signaling.md. */
 export class RivuletHandler implements ProtocolHandler {
   readonly #parts: RivuletParts;
   /** Connections that reported unreachable peers: each counts once. */
@@ -56,7 +56,7 @@ export class RivuletHandler implements ProtocolHandler {
     if (!session) return [];
     const { peer } = session;
     const { maxMessageBytes } = this.#parts.options;
-    // Introductions are most of all messages and most of all bytes, so they are passed on without being parsed.
+    // `introduce` accounts for most messages and bytes, so it is relayed without being parsed.
     if (peer !== undefined && !incoming.isBinary && incoming.data.length <= maxMessageBytes) {
       const introduction = scanIntroduction(incoming.data);
       const outgoing = introduction && this.#parts.introductions.relay(peer, introduction);
@@ -147,7 +147,7 @@ export class RivuletHandler implements ProtocolHandler {
     return servers ? [...send(connection, { type: "ice", ice: servers }), ...response] : response;
   }
 
-  /** Introductions that `scanIntroduction` left to the decoder, and those that could not be relayed. */
+  /** `introduce` messages that `scanIntroduction` left to the decoder, and those that could not be relayed. */
   #introduce(connection: ConnectionId, from: PeerId, message: IntroduceMessage): Outgoing[] {
     const { introductions } = this.#parts;
     const outgoing = introductions.relay(from, introductionOf(message));

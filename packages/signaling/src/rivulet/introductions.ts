@@ -23,9 +23,9 @@ import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import type { Directory } from "./directory.ts";
 import type { Sessions } from "./sessions.ts";
 
-/** An introduction as it is passed on. */
+/** An `introduce` message as it is relayed: one SDP offer, answer or ICE candidate of a signaling exchange. */
 interface Introduction {
-  /** A peer id and a content id. They are not checked: any other text names no swarm and no member. */
+  /** A peer id and a content id. They are not checked: any other string names no swarm and no member. */
   readonly to: string;
   readonly content: string;
   readonly dial: string;
@@ -43,7 +43,7 @@ interface IntroductionsParts {
 
 const BEFORE_FROM = wireBytes(`{"type":"introduce","from":"`);
 
-/** Passes offers, answers and candidates on between two members of a swarm, in whichever processes they are. */
+/** Relays SDP offers, answers and ICE candidates between two members of a swarm, in whichever processes they are. */
 export class Introductions {
   readonly #parts: IntroductionsParts;
 
@@ -148,7 +148,7 @@ function isLowerHex(bytes: Uint8Array, { start, end }: Field): boolean {
 
 type Context = "signal" | "within";
 
-/** Names with which a receiver that merges or clones a signal carelessly would change the prototype of all objects. */
+/** Names that cause prototype pollution in a receiver that merges or clones a signal carelessly. */
 const POISONED = new NameTable(["__proto__", "constructor", "prototype"]);
 const TYPE = new NameTable(["type"]);
 const STEPS = new NameTable(["offer", "answer", "candidate"]);

@@ -2,7 +2,7 @@ import { minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
 import { randomOrder } from "../random-set.ts";
 import { gain, type Member, type Swarm } from "./swarm.ts";
 
-/** Chooses up to `want` members for the answer to an announce, all of them of use to the one that asks. */
+/** Chooses up to `want` members for an announce response, all of them useful to the announcing peer. */
 export type PeerChoice = (
   swarm: Swarm,
   asker: { readonly member: Member; readonly want: number; readonly now: number },
@@ -21,7 +21,7 @@ const LEAST_SAMPLE = 64;
 
 /**
  * Prefers peers that have what the asker lacks, are near, accept connections, and have stayed. `randomShare` (0 to 1)
- * of each answer is drawn from all candidates instead: without it a swarm would fall apart into groups that never
+ * of each response is drawn from all candidates instead: without it a swarm would fall apart into groups that never
  * learn of each other.
  */
 export function rankedPeers({
@@ -47,7 +47,7 @@ export function rankedPeers({
 
 const SMALL_SWARM = 16;
 
-/** An answer names all of a small swarm, and at most half of a larger one, so that nobody can list a whole crowd. */
+/** A response lists all of a small swarm, and at most half of a larger one, so that nobody can enumerate a large audience. */
 function mostOf(others: number): number {
   return others <= SMALL_SWARM ? others : Math.max(SMALL_SWARM, Math.floor(others / 2));
 }
@@ -98,7 +98,7 @@ function gainOf(other: Member, asker: Member): number {
   return other.have && asker.have ? gain(asker.have, other.have) : UNKNOWN;
 }
 
-/** Bounds the work for an answer in a swarm where nearly nobody accepts connections. */
+/** Bounds the work for a response in a swarm where nearly nobody accepts connections. */
 const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */

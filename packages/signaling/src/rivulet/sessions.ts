@@ -9,7 +9,7 @@ export interface Session {
   readonly peer: PeerId | undefined;
 }
 
-/** Which connection has which peer id. Only the last connection that greeted with a peer id has it. */
+/** Which connection has which peer id. Only the last connection that sent `hello` with a peer id has it. */
 export class Sessions {
   readonly #sessions = new Map<ConnectionId, Session>();
   readonly #connectionOf = new Map<PeerId, ConnectionId>();

@@ -60,7 +60,7 @@ export class Swarm {
     return [...this.#members.values()];
   }
 
-  /** `peer` may be a text that is no peer id. */
+  /** `peer` may be any string. */
   get(peer: string): Member | undefined {
     return this.#members.get(peer);
   }

@@ -211,7 +211,7 @@ export class SmallMap<Key extends string, Value> {
 
 /** WebTorrent's clients drop an offer after 50 s without an answer. The rest is for answers that are on their way. */
 const OFFER_LIFE_MS = 60 * second;
-/** How many offers of a peer are remembered. A client announces all its torrents at once, so each swarm adds to it. */
+/** How many offers of a peer are remembered. A client announces all its torrents in a burst, so each swarm adds to it. */
 const MIN_OFFERS = 64;
 const OFFERS_PER_SWARM = 16;
 /** Numbers for each offer in the list: the hash of its id, the receiver's location, and the time in seconds. */
@@ -221,7 +221,7 @@ const ANSWERED = 0;
 
 /**
  * The offers of one peer that may still be answered. Each takes one answer, and only from the peer that received it,
- * so that nobody can put himself between two others. They are kept as plain numbers, because a busy server passes on
+ * so that nobody can become a man in the middle. They are kept as plain numbers, because a busy server passes on
  * tens of thousands a second, and objects that live for a minute are the slowest to collect.
  */
 export class SentOffers {

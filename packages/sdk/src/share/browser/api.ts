@@ -11,7 +11,7 @@ export interface ShareOptions {
   readonly iceServers?: readonly RTCIceServer[];
   /** `relay`: connects through TURN servers only, so that peers do not learn this user's address. */
   readonly iceTransportPolicy?: "all" | "relay";
-  /** Needed in addition to the link. Both ends must give the same. */
+  /** Required in addition to the share URL. Sender and receivers must pass the same password. */
   readonly password?: string;
   /** The URL of `rivulet-share-worker.js`; by default it is beside this module. */
   readonly workerUrl?: string | URL;
@@ -26,13 +26,13 @@ export interface ShareOptions {
 
 /** Options of `share`. */
 export interface SendOptions extends ShareOptions {
-  /** The page that receives the files, to which the link leads; by default this one. */
+  /** The page that the share URL opens; by default the current one. */
   readonly page?: string;
 }
 
 /** Options of `receive`. */
 export interface ReceiveOptions extends ShareOptions {
-  /** `false` stops uploads once everything is there. By default, others can get it from here while the page is open. */
+  /** `false` stops uploads once the download is complete. By default, this page seeds while it is open. */
   readonly seed?: boolean;
 }
 
@@ -53,13 +53,13 @@ export interface OpenShare {
   readonly progress: ShareProgress;
   /** Adds a listener; the function it returns removes it. */
   on<Name extends keyof ShareEvents>(name: Name, listener: (event: ShareEvents[Name]) => void): () => void;
-  /** Closes all connections. What a receiver has stays on disk, and opening the link again continues from there. */
+  /** Closes all connections. Received data stays on disk, and opening the share URL again resumes the download. */
   stop(): Promise<void>;
 }
 
 /** Files being sent. */
 export interface SentShare extends OpenShare {
-  /** The URL to give to receivers. Servers do not see the part behind its `#`. */
+  /** The share URL, to give to receivers. Servers never see its fragment. */
   readonly link: string;
 }
 
@@ -75,7 +75,7 @@ export interface ReceivedShare extends OpenShare {
    * @throws RivuletError `file-unwritable`, `storage-full`.
    */
   saveTo(folder: FileSystemDirectoryHandle): Promise<void>;
-  /** Waits until everything is there, and returns it as an uncompressed ZIP archive, backed by the disk. */
+  /** Waits for the download to complete, and returns the files as an uncompressed ZIP archive, backed by the disk. */
   zip(): Promise<File>;
   /** Closes all connections and deletes what is on disk. */
   discard(): Promise<void>;

@@ -29,7 +29,7 @@ export class BrowserShareSource {
   readonly leftOut: readonly RivuletError[];
   readonly #selected: readonly SelectedFile[];
   readonly #worker: Pick<ShareWorker, "hash">;
-  /** A small share, with the start and end of each block that is there. */
+  /** A small share, with the start and end of each cached block. */
   #cache: { readonly bytes: Uint8Array; readonly blocks: Map<number, number> } | undefined;
   readonly #lost = new Set<number>();
   #onLost: OnLost = async () => undefined;
@@ -197,7 +197,7 @@ const BATCH_INTERVAL_MS = 0.2 * second;
 const MAX_BATCH_HASHES = 512;
 
 /**
- * Runs in the worker. Returns the SHA-256 of each piece in order, 32 bytes each: the first at once, the others in batches.
+ * Runs in the worker. Returns the SHA-256 of each piece in order, 32 bytes each: the first immediately, the others in batches.
  * `NO_HASH` stands for a piece that cannot be read.
  */
 export async function* hashPieces(

@@ -87,7 +87,7 @@ export async function share(
 const MAX_UNUSED_MS = 14 * 24 * 60 * minute;
 
 /**
- * Receives the files of a link, or continues where an earlier visit stopped.
+ * Receives the files of a share URL, or resumes an earlier download.
  * @throws RivuletError `bad-link`, `password-needed`, `bad-option`, `insecure-context`, `unsupported-browser`,
  * `share-open-elsewhere`, `worker-unavailable`.
  */
@@ -125,7 +125,7 @@ function checkOptions(options: ShareOptions, others: readonly string[]): ShareSe
 /** The code of `rivulet-share-worker.js`, which the package's build fills in. */
 declare const SHARE_WORKER_CODE: string | undefined;
 
-/** Some bundlers leave the worker's file behind. It is tried first all the same: a content policy may forbid `blob:`. */
+/** Some bundlers leave the worker's file behind. It is tried first all the same: a CSP may forbid `blob:`. */
 function openWorker({ workerUrl }: ShareOptions): ShareWorker {
   if (workerUrl) return new ShareWorker(workerUrl);
   return new ShareWorker(

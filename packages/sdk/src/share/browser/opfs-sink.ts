@@ -161,9 +161,9 @@ export type StorageQuota = Pick<StorageManager, "estimate" | "persist">;
 const PERSIST_TIMEOUT_MS = 30 * second;
 
 /**
- * Checks that the disk has room for the share. If not, it asks the browser to store this site's files persistently, which gives
- * the site more room in some browsers.
- * @param storedBytes how much of the share is on disk already; only called when there is no room for all of it, as it is slow
+ * Checks that the share fits into the storage quota. If not, it requests persistent storage, which raises the quota in
+ * some browsers.
+ * @param storedBytes how much of the share is on disk already; only called when the whole share does not fit, as it is slow
  * @throws RivuletError `storage-full`, saying how many bytes are missing.
  */
 async function ensureQuota(
@@ -177,7 +177,7 @@ async function ensureQuota(
   try {
     await within(PERSIST_TIMEOUT_MS, storage.persist());
   } catch {
-    // Only the room afterwards matters.
+    // Only the quota afterwards matters.
   }
   const missingBytes = neededBytes - (await freeBytes(storage));
   if (missingBytes > 0)

@@ -2,7 +2,7 @@ import { fromBase64Url, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { KEY_PRINT_BYTES } from "../../protocol/handshake.ts";
 
-/** The part of a link behind its `#`, which browsers do not send to any server. */
+/** The fragment of a share URL, which browsers do not send to any server. */
 export interface ShareToken {
   /** Random bytes, known only to people with the link. */
   readonly secret: Uint8Array;
@@ -40,9 +40,9 @@ export function readShareToken(text: string): ShareToken {
   };
 }
 
-/** A link that somebody opened or pasted. */
+/** A share URL that a user opened or pasted. */
 export interface ShareLink {
-  /** The part behind the `#`. */
+  /** The URL's fragment, without the `#`. */
   readonly token: string;
   readonly needsPassword: boolean;
   /** The URL in front of the `#`; undefined when only the token was given. */
@@ -52,7 +52,7 @@ export interface ShareLink {
 const TOKEN_AMONG_WORDS = /(?:^|[^\w/-])([\w-]{44})(?![\w-])/;
 
 /**
- * Finds the link in a text from a mail or a chat, which may have added punctuation, quotes, words or line breaks.
+ * Finds the share URL in text from an email or a chat, which may have added punctuation, quotes, words or line breaks.
  * @throws RivuletError `bad-link`.
  */
 export function readShareLink(text: string): ShareLink {

@@ -100,7 +100,7 @@ export class ReceivedNames {
     const parent = await this.folderFor(dirname(path));
     for (let number = 1; ; number++) {
       const folder = posix.join(parent, numbered(basename(path), number));
-      // `FoldersWithin` checks where links lead when something is written there.
+      // `FoldersWithin` checks where symlinks lead when something is written there.
       const stats = await stat(join(this.#folder, folder)).catch(() => undefined);
       if (!stats || stats.isDirectory()) return folder;
     }
@@ -157,8 +157,8 @@ const MAX_NAME_BYTES = 255;
 const MAX_FILE_NAME_BYTES = MAX_NAME_BYTES - ` (999)${PART_SUFFIX}`.length;
 
 /**
- * The path of a shared file as this system allows it, with forward slashes; long names are shortened. The path comes from a
- * stranger, so it must not lead out of the target folder.
+ * The path of a shared file as this system allows it, with forward slashes; long names are shortened. The path comes from an
+ * untrusted peer, so it must not lead out of the target folder.
  * @throws RivuletError `share-malformed`.
  */
 export function localPath(path: string, platform: NodeJS.Platform): string {

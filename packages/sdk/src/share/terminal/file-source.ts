@@ -23,7 +23,7 @@ export async function openFileSource(
   return new FileSource(await listShared(paths, options));
 }
 
-/** The first hashes are passed on at once, later ones this often. */
+/** The first hashes are yielded immediately, later ones this often. */
 const HASHES_INTERVAL_MS = second / 4;
 /** How much of the pieces that contain several files is kept in memory as it was hashed. */
 const MAX_KEPT_BYTES = 64 * MIB;
@@ -34,7 +34,7 @@ export class FileSource implements ShareSource {
   readonly folders: readonly string[];
   /** How many names were left out because they start with a dot. */
   readonly hiddenCount: number;
-  /** How many links were left out because they lead out of their folder, or nowhere. */
+  /** How many symlinks were left out because they lead out of their folder, or nowhere. */
   readonly skippedLinks: number;
   readonly leftOut: readonly RivuletError[];
   readonly #listed: readonly FileToShare[];

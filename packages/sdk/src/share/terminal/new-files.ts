@@ -54,7 +54,7 @@ async function isSameFile(one: string, other: string): Promise<boolean> {
   return a !== undefined && b !== undefined && a.nlink > 1n && a.ino === b.ino && a.dev === b.dev;
 }
 
-/** Undefined when nothing has this name. Of a link, the stats of the link itself. */
+/** Undefined when nothing has this name. Does not follow a symlink. */
 export function statsOf(location: string): Promise<Stats | undefined> {
   return lstat(location).catch(() => undefined);
 }
@@ -68,7 +68,7 @@ export class FoldersWithin {
     this.#root = root;
   }
 
-  /** @throws RivuletError `file-unwritable` when a link on the way leads out of the root. */
+  /** @throws RivuletError `file-unwritable` when a symlink on the way leads out of the root. */
   create(folder: string): Promise<void> {
     const known = this.#created.get(folder);
     if (known) return known;
@@ -80,7 +80,7 @@ export class FoldersWithin {
   }
 
   async #create(folder: string): Promise<void> {
-    // The existing part first, so that nothing is created behind a link that leads out.
+    // The existing part first, so that nothing is created behind a symlink that leads out.
     let existing = folder;
     while (existing !== this.#root && !(await exists(existing))) existing = dirname(existing);
     await this.#checkWithin(existing);

@@ -276,7 +276,7 @@ function occupiedBytes({ size, blocks }: Stats): number {
 }
 
 /**
- * Checks that the disk of a folder has room.
+ * Checks that the disk of a folder has enough free space.
  * @throws RivuletError `storage-full`, saying how much is missing.
  */
 export async function checkFreeSpace(

@@ -13,7 +13,7 @@ export interface FolderToShare {
   readonly folders: readonly string[];
   /** How many names were left out because they start with a dot, not counting what is in such folders. */
   readonly hiddenCount: number;
-  /** How many links were left out because they lead out of the folder, or nowhere. */
+  /** How many symlinks were left out because they lead out of the folder, or nowhere. */
   readonly skippedLinks: number;
   readonly leftOut: readonly LeftOut[];
 }
@@ -79,7 +79,7 @@ const PARALLEL_ENTRIES = 32;
 interface Folder {
   readonly name: string;
   readonly location: Location;
-  /** The real locations of the folders above it. A link to one of them would never end. */
+  /** The real locations of the folders above it. A symlink to one of them would never end. */
   readonly above: readonly string[];
 }
 
@@ -173,7 +173,7 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
   return code === "ENOENT" ? "it no longer exists" : message;
 }
 
-/** A file, folder or link in a folder. */
+/** A file, folder or symlink in a folder. */
 interface Entry {
   /** The path in the share. */
   readonly name: string;

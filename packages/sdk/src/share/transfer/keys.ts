@@ -17,11 +17,11 @@ import type { ShareToken } from "../format/link.ts";
  * The keys of a share, made with Web Crypto. docs/protocol/share.md describes what is derived from what.
  */
 
-/** What follows from a link and its password. */
+/** What is derived from a share URL and its password. */
 export interface ShareKeys {
   /** The id under which the peers of the share announce themselves: all that the signaling server learns about it. */
   readonly content: ContentId;
-  /** Makes a MAC with a key that follows from the link and the password. */
+  /** Makes a MAC with a key derived from the share URL and the password. */
   prove(message: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -39,7 +39,7 @@ export async function deriveShareKeys(token: ShareToken, password = ""): Promise
   return { content, prove: await createProver("share", proofKey) };
 }
 
-/** OWASP's figure for PBKDF2-HMAC-SHA-256 (Password Storage Cheat Sheet, 2023). */
+/** OWASP's recommendation for PBKDF2-HMAC-SHA-256 (Password Storage Cheat Sheet, 2023). */
 const PASSWORD_ITERATIONS = 600_000;
 
 /** PBKDF2 (RFC 8018). NFKC makes a password the same on every keyboard. */

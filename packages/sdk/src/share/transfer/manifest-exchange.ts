@@ -29,7 +29,7 @@ interface ExchangeEvents {
 
 /**
  * A peer that asks for more while this much waits for it is not receiving anything. An honest one never has more waiting than
- * the answers to two requests, about 500 kB.
+ * the responses to two requests, about 500 kB.
  */
 const MAX_UNSENT_BYTES = 2 * MIB;
 
@@ -200,7 +200,7 @@ class HashExchange {
     return state;
   }
 
-  /** Also when all hashes are known: the answer includes files that are lost later. */
+  /** Also when all hashes are known: the response includes files that are lost later. */
   #ask(peer: ExchangePeer, state: HashPeer): void {
     state.weAskedFrom = this.#manifest.hashedPieces;
     peer.sendMessage({ type: "ask", listingFrom: undefined, hashesFrom: state.weAskedFrom });
@@ -221,7 +221,7 @@ class HashExchange {
   }
 }
 
-/** How many parts of the listing answer one request. This bounds what waits in a channel. */
+/** How many parts of the listing are sent per request. This bounds what waits in a channel. */
 const PARTS_PER_REQUEST = 4;
 /** How often the download of the listing is checked. When it is too slow, another peer is asked as well. */
 const CHECK_INTERVAL_MS = 5 * second;
@@ -236,7 +236,7 @@ interface ListingPeer {
   isAsked: boolean;
   /** Checks since then. */
   checks: number;
-  /** It answered that it does not know the listing yet. It sends it once it does. */
+  /** It responded that it does not know the listing yet. It sends it once it does. */
   lacksListing: boolean;
   parts: Uint8Array[];
   receivedBytes: number;

@@ -88,7 +88,7 @@ export class ShareStatus {
     };
   }
 
-  /** Everything is there. */
+  /** All pieces are done. */
   get isComplete(): boolean {
     return this.#fileProgress !== undefined && this.#fileProgress.doneBytes === this.#stream?.totalBytes;
   }
@@ -142,7 +142,7 @@ export class ShareStatus {
     else if (this.#earlyProblems.length < MAX_EARLY_PROBLEMS) this.#earlyProblems.push(error);
   };
 
-  /** The piece is there; `transferredBytes` count towards the speed. */
+  /** The piece is done; `transferredBytes` count towards the speed. */
   addPiece(piece: number, transferredBytes: number): void {
     this.#rate.add(transferredBytes, this.#now());
     for (const file of this.#fileProgress?.add(piece) ?? []) this.#emitter.emit("file", { file });
@@ -231,7 +231,7 @@ export function runningShare(
   };
 }
 
-/** How much of each file is there. */
+/** How much of each file is done. */
 class FileProgress {
   readonly #stream: FileStream;
   readonly #pieces: Uint8Array;

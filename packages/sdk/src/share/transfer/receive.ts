@@ -17,13 +17,13 @@ import { encodeManifest, ShareManifest } from "./share-manifest.ts";
 import { findPeers, openShareSwarm, openStream } from "./swarm.ts";
 
 interface ReceiveOptions<Sink extends ShareSink> {
-  /** The part of the link behind the `#`. */
+  /** The fragment of the share URL. */
   readonly token: string;
   /** Opens the place for the files; `id` is the share's, 64 hex digits. */
   readonly openSink: (id: string) => Promise<Sink>;
   readonly settings: ShareSettings;
   readonly platform: PeerPlatform;
-  /** False: closes the connections as soon as everything is there. */
+  /** False: closes the connections as soon as the download is complete. */
   readonly seed: boolean;
 }
 
@@ -31,7 +31,7 @@ interface ReceiveOptions<Sink extends ShareSink> {
 export type ReceivingShare<Sink extends ShareSink> = RunningShare & { readonly sink: Sink };
 
 /**
- * Starts to receive, or continues where an earlier visit stopped.
+ * Starts or resumes a download.
  * @throws RivuletError `bad-link`, `password-needed`, `insecure-context`, and what `openSink` throws.
  */
 export async function receiveShare<Sink extends ShareSink>(

@@ -17,7 +17,7 @@ import type { RunningShare, ShareSettings } from "./share.ts";
 import { ShareManifest } from "./share-manifest.ts";
 import { openShareSwarm, openStream } from "./swarm.ts";
 
-/** Files being sent. `token` is the part of the link behind the `#`. */
+/** Files being sent. `token` is the fragment of the share URL. */
 export type SendingShare = RunningShare & { readonly token: string };
 
 /** How long to wait for the signaling server. Without it there is a link all the same, and the announce is repeated. */
@@ -104,7 +104,7 @@ export async function sendShare({
     swarm.close();
     await source.close();
   };
-  // The link may be opened at once, and then somebody should be there.
+  // A receiver may open the share URL immediately, and should then find the sender.
   await within(ANNOUNCE_TIMEOUT_MS, swarm.announced);
   return Object.assign(
     runningShare(status, manifest, { done, leave: () => swarm.leave(), stop, discard: stop }),

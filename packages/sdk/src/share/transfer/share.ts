@@ -24,7 +24,7 @@ export interface RunningShare {
   readonly lost: readonly number[];
   /** True for a file that is complete here; at a sender, for one that is hashed. */
   has(file: number): boolean;
-  /** Closes the connections at once, for a program that is about to end: peers take seconds to notice a silent end. */
+  /** Closes the connections immediately, for a program that is about to end: peers take seconds to notice a silent end. */
   leave(): void;
   /** Closes the connections and the files; what a receiver has stays on disk. */
   stop(): Promise<void>;
@@ -55,7 +55,7 @@ export interface ShareProgress {
   readonly uploadedBytes: number;
   /** Average of the last four seconds. Sender: hashing speed, then upload speed. Receiver: download speed. */
   readonly bytesPerSecond: number;
-  /** Receiver: time until everything is there at this speed; undefined when that is unknown, or everything is there. */
+  /** Receiver: estimated time to completion; undefined when that is unknown, or the download is complete. */
   readonly remainingMs: number | undefined;
   /** Receiver: missing bytes that no connected peer has. */
   readonly missingBytes: number;
@@ -76,13 +76,13 @@ export type ShareState =
   | "waiting"
   /** A sender that is still hashing. It already sends what is hashed. */
   | "hashing"
-  /** Everything is there, and peers can get it from here. */
+  /** All files are complete, and peers can download them from here. */
   | "seeding"
   /** A sender whose files cannot be read, or a receiver that cannot write or complete them. See `error`. */
   | "failed"
   | "stopped";
 
-/** A connected peer that has proved to know the link. */
+/** A connected peer that has proved that it knows the share URL. */
 export interface SharePeer {
   /** 32 hex digits, new for each visit. */
   readonly id: string;

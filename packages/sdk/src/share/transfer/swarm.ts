@@ -57,7 +57,7 @@ interface ShareSwarmOptions {
   readonly onEvent?: (event: EngineEvent) => void;
 }
 
-/** Starts an engine that exchanges data only with peers that have proved to know the link. */
+/** Starts an engine that exchanges data only with peers that have proved that they know the share URL. */
 export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmSession> {
   const { settings, platform, keys, exchange, pieces, status, onEvent } = options;
   const { signal: url, token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = settings;

@@ -10,7 +10,7 @@ export const MAX_STRIPES = 5;
 /** A further connection to a proven peer. Its dialler sends requests on it, and gets their responses there. */
 export type Stripe = ReturnType<Transport["connect"]>;
 
-/** The connection on which the peer has proved to know the link. */
+/** The connection on which the peer has proved that it knows the share URL. */
 export interface ProvenConnection extends Connection {
   /** The only way of a stripe's signals: they name its certificates, so it is as authenticated as this connection. */
   sendMessage(message: StripeMessage): void;
