@@ -53,7 +53,7 @@ const NO_STUN =
   "Add --stun-port 3478 and open that UDP port, or set --stun-urls.";
 
 for (const signal of ["SIGTERM", "SIGINT"] as const) {
-  test(`${signal} sends every client away, and the process exits with 0`, async (t) => {
+  test(`${signal} disconnects every client, and the process exits with 0`, async (t) => {
     const run = rivuletSignal(t, "--port", "0", "--max-rooms-per-peer", "1", "--drain-ms", "50");
     const url = await listening(run);
     const client = await TestClient.greet(url, identity(1));
@@ -73,7 +73,7 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
   });
 }
 
-test("clients leave over the time that is set, and a second signal sends the others away at once", async (t) => {
+test("clients leave over the time that is set, and a second signal disconnects the others immediately", async (t) => {
   const run = rivuletSignal(t, "--port", "0", "--drain-ms", "20000");
   const url = await listening(run);
   const [first, second] = [
@@ -90,7 +90,7 @@ test("clients leave over the time that is set, and a second signal sends the oth
   assert.equal(await run.ended, 0);
 });
 
-test("a client that ignores the goodbye does not keep the process from exiting with 0", async (t) => {
+test("a client that ignores the close frame does not keep the process from exiting with 0", async (t) => {
   const run = rivuletSignal(t, "--port", "0", "--close-timeout-ms", "50", "--drain-ms", "0");
   const client = await TestClient.greet(await listening(run), identity(1));
   client.socket.pause();
@@ -117,7 +117,7 @@ test("a port that is taken is one line, and exit code 1", async (t) => {
   );
 });
 
-test("a reader that is gone ends neither a server nor an answer with a failure", async (t) => {
+test("a reader that is gone ends neither a server nor a printing command with a failure", async (t) => {
   const [help, server] = [rivuletSignal(t, "--help"), rivuletSignal(t, "--port", "0", "--drain-ms", "0")];
   for (const { child } of [help, server]) child.stdout?.destroy();
   assert.equal(await help.ended, 0);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { second } from "@rivulet/sdk/protocol";
 import { ann, messageOf, Stage, summarize } from "../support/signaling/stage.ts";
 
-test("messages beyond the rate are refused, one that goes on is closed, and its swarm is freed", () => {
+test("messages beyond the rate are refused, one that keeps sending is closed, and its swarm is freed", () => {
   const stage = new Stage({ messageRate: 1, messageBurst: 2, maxRefusedMessages: 1 });
   const connection = stage.member(ann);
   assert.deepEqual(summarize(stage.join(connection)), ["1 error: rate-limited"]);

@@ -4,7 +4,7 @@ import { second } from "@rivulet/sdk/protocol";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import { ann, bob, content, eve, messageOf, Stage, summarize } from "../support/signaling/stage.ts";
 
-test("a connection that never says hello is closed, and a greeted one is left alone", () => {
+test("a connection that never says hello is closed, and one that does is left alone", () => {
   const stage = new Stage();
   stage.connect();
   stage.member(ann);
@@ -16,7 +16,7 @@ test("a connection that never says hello is closed, and a greeted one is left al
   assert.equal(stage.service.connections, 1);
 });
 
-test("a server that stops notifies every client, greeted or not", () => {
+test("a server that stops notifies every client, before or after its hello", () => {
   const stage = new Stage();
   stage.member(ann);
   stage.connect();
@@ -25,7 +25,7 @@ test("a server that stops notifies every client, greeted or not", () => {
   assert.deepEqual(stage.service.drain(Number.POSITIVE_INFINITY, stage.now), []);
 });
 
-test("the oldest connections are sent away first, as many as asked for", () => {
+test("the oldest connections are disconnected first, as many as asked for", () => {
   const stage = new Stage();
   const connections = [ann, bob, eve].map((who) => stage.member(who));
   assert.deepEqual(summarize(stage.service.drain(2, 0)), [
@@ -39,7 +39,7 @@ test("the oldest connections are sent away first, as many as asked for", () => {
   assert.equal(stage.service.connections, 0);
 });
 
-test("a sweep closes connections that have not greeted, in the order in which they were due, then those whose token has expired", () => {
+test("a sweep closes connections that have sent no hello, in the order in which they were due, then those whose token has expired", () => {
   const stage = new Stage({ greetingTimeoutMs: 1000 });
   stage.member(ann, { expiresAt: 1500 });
   stage.connect();
@@ -57,7 +57,7 @@ test("a sweep closes connections that have not greeted, in the order in which th
   assert.equal(stage.service.connections, 2);
 });
 
-test("sweeps come often enough for the shortest greeting, and never more than once in a millisecond", () => {
+test("sweeps come often enough for the shortest hello timeout, and never more than once in a millisecond", () => {
   assert.equal(new Stage({ greetingTimeoutMs: 100 }).service.sweepMs, 25);
   assert.equal(new Stage({ greetingTimeoutMs: 1 }).service.sweepMs, 1);
   assert.equal(new Stage({ greetingTimeoutMs: 60 * second }).service.sweepMs, 1 * second);
@@ -116,7 +116,7 @@ for (const protocol of ["rivulet", "webtorrent"] as const) {
     assert.equal(stage.counts.refusals.get("token-missing"), 1);
   });
 
-  test(`on the ${protocol} path an exception in the server is answered with the error \`internal\``, () => {
+  test(`on the ${protocol} path an exception in the server gets the error \`internal\``, () => {
     const stage = new Stage();
     assert.deepEqual(summarize(stage.service.failed(stage.connect({ protocol }))), [`1 ${error}: internal`]);
   });

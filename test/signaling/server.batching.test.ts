@@ -8,7 +8,7 @@ import { hashNo, offers, peerIdNo } from "../support/signaling/tracker-texts.ts"
 
 const content = contentNo(1);
 
-test("messages that come in one turn are handed on in order, among answers and pongs", async (t) => {
+test("messages that come in one turn are handed on in order, among responses and pongs", async (t) => {
   const server = await runningServer(t, { messageBurst: 10_000 });
   const a = await TestClient.greet(server.url, identity(1));
   const b = await TestClient.greet(server.url, identity(2));
@@ -32,7 +32,7 @@ test("messages that come in one turn are handed on in order, among answers and p
   );
 });
 
-test("the answer to an announce comes before the offers that later ones bring", async (t) => {
+test("the response to an announce comes before the offers that later ones bring", async (t) => {
   const server = await runningServer(t);
   const clients = await Promise.all([1, 2, 3].map(() => TrackerClient.connect(server.url)));
   for (const [n, client] of clients.entries()) await client.announce(n);

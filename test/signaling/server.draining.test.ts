@@ -10,7 +10,7 @@ import { waitFor } from "../support/wait-for.ts";
 
 const goodbye = { code: 1001, reason: "draining" };
 
-test("a draining server sends its clients away a few at a time, lets nobody in, and closes when all are gone", async (t) => {
+test("a draining server disconnects its clients gradually, lets nobody in, and closes when all are gone", async (t) => {
   let now = 0;
   const server = await runningServer(t, { drainMs: 1000 }, { now: () => now });
   const clients: TestClient[] = [];
@@ -31,7 +31,7 @@ test("a draining server sends its clients away a few at a time, lets nobody in, 
   await assert.rejects(TestClient.connect(server.url), /ECONNREFUSED/);
 });
 
-test("a server that is closed while it drains sends everybody else away at once, on both paths", async (t) => {
+test("a server that is closed while it drains disconnects the rest immediately, on both paths", async (t) => {
   const server = await runningServer(t, { drainMs: 60_000 }, { now: () => 0 });
   const own = await TestClient.greet(server.url, identity(1));
   const tracker = await TrackerClient.connect(server.url);

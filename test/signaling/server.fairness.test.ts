@@ -31,7 +31,7 @@ function connected() {
 const HALF_A_TURN = 4 * 1024;
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 
-test("of a client that sends much at once a little is handled in each turn, in order, and its socket is paused until all is", async () => {
+test("of a client that sends a large burst a little is handled in each turn, in order, and its socket is paused until all is", async () => {
   const { send, handled } = connected();
   send("a", "b", "c", "d", "e");
   assert.deepEqual(handled(), ["a", "b", "pause"]);
@@ -45,7 +45,7 @@ test("of a client that sends much at once a little is handled in each turn, in o
   assert.deepEqual(handled(), ["resume"]);
 });
 
-test("a client that sends little in each turn is handled at once, however long it goes on", () => {
+test("a client that sends little in each turn is handled immediately, however long it continues", () => {
   const { host, send, handled } = connected();
   for (host.turn = 0; host.turn < 10; host.turn++) send(`${host.turn}`);
   assert.equal(handled().join(""), "0123456789");

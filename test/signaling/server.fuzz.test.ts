@@ -107,7 +107,7 @@ function seedOf(t: TestContext): number {
   return seed;
 }
 
-test(`a server under ${2 * MESSAGES} hostile messages stays alive, answers in known codes, and serves on`, async (t) => {
+test(`a server under ${2 * MESSAGES} hostile messages stays alive, responds with known codes, and serves on`, async (t) => {
   const { logger, lines } = keptLog();
   const server = await runningServer(t, { ...LIMITS, stunUrls: ["stun:stun.example"] }, { logger });
   const size = { count: MESSAGES, ending: ENDING, maxMessageBytes: LIMITS.maxMessageBytes, seed: seedOf(t) };

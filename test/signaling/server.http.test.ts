@@ -28,7 +28,7 @@ async function ownSite(t: TestContext) {
   return { origin, site: `http://127.0.0.1:${address.port}` };
 }
 
-test("HEAD is answered as GET is, without the body", async (t) => {
+test("HEAD is served like GET, without the body", async (t) => {
   const { origin, site } = await ownSite(t);
   origin.on("request", (_, response) => response.end("film"));
   const server = await runningServer(t, { origins: [site], manifestAllowPrivate: true });
@@ -47,7 +47,7 @@ test("HEAD is answered as GET is, without the body", async (t) => {
   assert.deepEqual([posted.status, posted.headers.get("allow")], [405, "GET, HEAD"]);
 });
 
-test("an answer that has no body speaks of none", async (t) => {
+test("a response without a body has no content headers", async (t) => {
   const server = await runningServer(t, { origins: ["https://www.example"] });
   const response = await fetch(httpUrl(server, "/manifest"), { method: "OPTIONS" });
   const { headers } = response;
@@ -57,7 +57,7 @@ test("an answer that has no body speaks of none", async (t) => {
   );
 });
 
-test("a request to upgrade to another protocol than WebSocket gets the plain answer", async (t) => {
+test("a request to upgrade to another protocol than WebSocket gets the plain response", async (t) => {
   const server = await runningServer(t);
   const ask = (head: string, upgrade: string) =>
     closedAfter(
@@ -100,7 +100,7 @@ test("an idle connection is kept for longer than any load balancer keeps it, or 
   assert.equal(await stated({ keepAliveMs: 90_000 }), "timeout=90");
 });
 
-test("a request that is being answered when the server closes gets its answer, and its connection is not kept open", async (t) => {
+test("a request that is in progress when the server closes gets its response, and its connection is not kept open", async (t) => {
   const { origin, site } = await ownSite(t);
   const server = await runningServer(t, {
     origins: [site],
@@ -119,7 +119,7 @@ test("a request that is being answered when the server closes gets its answer, a
   await closing;
 });
 
-test("an answer that never comes does not keep the server from closing", async (t) => {
+test("a response that never comes does not keep the server from closing", async (t) => {
   const { origin, site } = await ownSite(t);
   const server = await runningServer(t, { origins: [site], manifestAllowPrivate: true, closeTimeoutMs: 20 });
   for (const upgrade of ["", "Connection: Upgrade\r\nUpgrade: h2c\r\n"]) {

@@ -20,7 +20,7 @@ test("the messages of one address are counted together on both paths, and each p
   assert.equal(await tracker.failure(), "rate-limited");
 });
 
-test("on the WebTorrent path a client beyond its rate is refused, and closed when it goes on", async (t) => {
+test("on the WebTorrent path a client beyond its rate is refused, and closed when it keeps sending", async (t) => {
   const server = await runningServer(t, { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 });
   const client = await TrackerClient.connect(server.url);
   for (let n = 0; n < 30; n++) client.send(scrapeText(hashNo(1)));
@@ -38,7 +38,7 @@ test("on the WebTorrent path a message over the limit is refused; far over it, w
   assert.equal((await client.closed).code, 1009);
 });
 
-test("on the WebTorrent path a client that does not read is cut off by the bytes that wait for it", async (t) => {
+test("on the WebTorrent path a client that does not read is disconnected by the bytes that wait for it", async (t) => {
   const server = await runningServer(t, {
     maxBufferedBytes: 64 * 1024,
     messageBurst: 100_000,
@@ -103,7 +103,7 @@ test("without the WebTorrent path there is nothing there to connect to", async (
   });
 });
 
-test("readiness says when the server is full and when it stops; liveness goes on", async (t) => {
+test("readiness says when the server is full and when it stops; liveness stays OK", async (t) => {
   const server = await runningServer(t, { maxConnections: 1, closeTimeoutMs: 5000 });
   const ask = async (path: string) => {
     const response = await fetch(httpUrl(server, path));

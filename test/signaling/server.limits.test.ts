@@ -81,7 +81,7 @@ test("a message cut into very many fragments costs the connection, one cut into 
   assert.equal((await client.closed).code, 1008);
 });
 
-test("a client beyond its message rate is refused, and closed when it goes on", async (t) => {
+test("a client beyond its message rate is refused, and closed when it keeps sending", async (t) => {
   const server = await runningServer(t, { messageRate: 1, messageBurst: 2, maxRefusedMessages: 3 });
   const client = await TestClient.connect(server.url);
   for (let n = 0; n < 30; n++) client.send({ type: "ping" });
@@ -98,7 +98,7 @@ test("a client that does not say hello in time is closed", async (t) => {
   assert.deepEqual(await client.closed, { code: 4001, reason: "not-greeted" });
 });
 
-test("a socket that answers no ping is cut off and its peer forgotten, while one that does lives on", async (t) => {
+test("a socket that responds to no ping is disconnected and its peer forgotten, while one that does lives on", async (t) => {
   const server = await runningServer(t, { heartbeatMs: 300 });
   const lively = await TestClient.greet(server.url, ann);
   let pings = 0;
@@ -115,7 +115,7 @@ test("a socket that answers no ping is cut off and its peer forgotten, while one
   assert.deepEqual({ connections, members }, { connections: 1, members: 0 });
 });
 
-test("a client that does not read is cut off, rather than buffered for without bound", async (t) => {
+test("a client that does not read is disconnected, rather than buffered for without bound", async (t) => {
   const server = await runningServer(t, { maxBufferedBytes: 64 * 1024, messageBurst: 100_000 });
   const sender = await TestClient.greet(server.url, ann);
   await sender.announce(content);

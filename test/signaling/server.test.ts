@@ -41,7 +41,7 @@ test("two peers find each other and exchange an offer and an answer", async (t) 
   assert.deepEqual((await second.next("introduce")).signal, { type: "answer", sdp: "a" });
 });
 
-test("a peer that reconnects replaces its dead socket at once, which is closed as replaced", async (t) => {
+test("a peer that reconnects replaces its dead socket immediately, which is closed as replaced", async (t) => {
   const server = await runningServer(t);
   const dead = await TestClient.greet(server.url, ann);
   const alive = await TestClient.greet(server.url, ann);
@@ -104,7 +104,7 @@ test("a server that closes tells its clients, resolves when they are gone, and f
   await runningServer(t, { port: server.port });
 });
 
-test("a client that ignores the goodbye does not keep the server from closing", async (t) => {
+test("a client that ignores the close frame does not keep the server from closing", async (t) => {
   const server = await runningServer(t, { closeTimeoutMs: 20 });
   const deaf = await TestClient.greet(server.url, ann);
   deaf.socket.pause();

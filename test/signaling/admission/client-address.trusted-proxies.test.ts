@@ -22,7 +22,7 @@ test("a header counts only when the socket's own peer is trusted", () => {
   assert.equal(clientOf(trusted, "192.0.2.1", undefined), "192.0.2.1");
 });
 
-test("the client is the last entry that is not trusted, and what it claims itself is not believed", () => {
+test("the client is the last entry that is not trusted, and what it claims itself is not trusted", () => {
   const trusted = ["10.0.0.0/8", "2001:db8::/32"];
   assert.equal(
     clientOf(trusted, "10.0.0.1", "127.0.0.1, 198.51.100.4, 10.0.0.3, 2001:db8::2"),
@@ -119,7 +119,7 @@ const address = () => fc.oneof(fc.ipV4(), fc.ipV6());
 const entry = () =>
   fc.oneof(address(), fc.string({ maxLength: 12 }), fc.constantFrom("unknown", "", "10.0.0.1:80"));
 
-test("whatever the header holds, the answer is the peer's address or one of the header's, and nothing is thrown", () => {
+test("whatever the header holds, the result is the peer's address or one of the header's, and nothing is thrown", () => {
   fc.assert(
     fc.property(
       fc.constantFrom("private", "loopback", "3", "::/0"),

@@ -6,7 +6,7 @@ import { MessageRate, TokenBucket } from "#signaling/admission/rate-limits.ts";
 const count = (times: number, take: () => boolean) =>
   Array.from({ length: times }, take).filter(Boolean).length;
 
-test("a full bucket gives its burst at once and then nothing", () => {
+test("a full bucket gives its burst immediately and then nothing", () => {
   const bucket = new TokenBucket({ perSecond: 10, burst: 5 });
   assert.equal(
     count(20, () => bucket.take(0)),

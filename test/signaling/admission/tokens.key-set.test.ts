@@ -127,7 +127,7 @@ test("keys that cannot be fetched are reported as a passing problem, and request
   }
 });
 
-test("a key server that comes back is believed again", async (t) => {
+test("a key server that comes back is used again", async (t) => {
   const { state, url } = await keyServer(t);
   const issuer = await signer("k");
   state.status = 503;

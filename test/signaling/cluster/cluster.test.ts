@@ -39,7 +39,7 @@ test("all changes before a flush share one message, with the latest of each peer
   assert.equal(stage.cluster.hasNews, false);
 });
 
-test("a swarm asks who is there when its subscription has begun, and is answered with a snapshot", () => {
+test("a swarm asks who is there when its subscription has begun, and gets a snapshot", () => {
   const stage = new ClusterStage();
   stage.swarms.join(SWARM, "ann", { complete: true });
   stage.flush();
@@ -68,7 +68,7 @@ test("a snapshot of 10,000 members comes in messages of 200, once between two be
   assert.deepEqual(flushes, [0, 0, 0, 50, 0], "a large snapshot is followed by a pause");
 });
 
-test("members of other processes come and go with their news; a gap is asked about at once", () => {
+test("members of other processes come and go with their news; a gap triggers a request immediately", () => {
   const stage = new ClusterStage();
   stage.swarms.join(SWARM, "ann");
   stage.connectOther();
@@ -94,7 +94,7 @@ test("a process that is silent for four beats is dead, and its members are gone"
   assert.equal(stage.cluster.carry(OTHER, {}), false);
 });
 
-test("a process that says goodbye is gone at once", () => {
+test("a process that sends `goodbye` is removed immediately", () => {
   const stage = new ClusterStage();
   stage.swarms.join(SWARM, "ann");
   stage.receiveNews(0, 1, ["bob"]);
@@ -158,7 +158,7 @@ test("its own echo, other versions, junk, and processes beyond 64 change nothing
   assert.deepEqual(stage.members(), ["ann"]);
 });
 
-test("a process that has said goodbye sends and receives nothing more", () => {
+test("a process that has sent `goodbye` sends and receives nothing more", () => {
   const stage = new ClusterStage();
   stage.swarms.join(SWARM, "ann");
   stage.cluster.goodbye();

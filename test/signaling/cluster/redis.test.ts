@@ -57,7 +57,7 @@ test("a Redis that is not there at the start is reported once, and found when it
   await plane.close();
 });
 
-test("a Redis that holds its connections and answers nothing is given up", async () => {
+test("a Redis that holds its connections and never responds is given up", async () => {
   const { plane, ear } = connect();
   await ear.until("up");
   server.freeze();

@@ -29,7 +29,7 @@ test("news after a gap change nothing, and say that something is missing", () =>
   assert.deepEqual([peers(swarm), swarm.version], [["ann"], 3]);
 });
 
-test("the first news of a swarm that opened anew are all there is", () => {
+test("the first news of a swarm that opened again are all there is", () => {
   const swarm = new RemoteSwarm();
   swarm.news(news(0, 3, ["ann", "bob"]));
   assert.deepEqual(swarm.news(news(0, 9, ["bob"])), { puts: [put("bob")], gone: ["ann"] });

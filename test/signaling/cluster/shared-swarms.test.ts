@@ -63,7 +63,7 @@ test("an introduction goes from one server to the other and back, with its text 
   assert.deepEqual((await first.next("introduce")).signal, { type: "answer", sdp: "a" });
 });
 
-test("an introduction to a member that has left at the other process is answered with an error that names the attempt", async (t) => {
+test("an introduction to a member that has left at the other process gets an error that names the attempt", async (t) => {
   const hub = new MemoryHub();
   // The news of swarms is slow to come to the first server.
   const late: (() => void)[] = [];

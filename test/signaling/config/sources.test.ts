@@ -174,7 +174,7 @@ test("a secret that is given both ways by one source is a mistake, by two the la
   );
   refuses(
     { files, args: ["--config", "a.json"] },
-    /^turnSecret in line 1 of a\.json and turnSecretFile in line 1 of a\.json exclude/,
+    /^turnSecret in line 1 of a\.json and turnSecretFile in line 1 of a\.json are mutually exclusive/,
   );
   const env = { RIVULET_SIGNAL_TURN_SECRET: "a" };
   assert.equal(options({ files, env, args: ["--turn-secret-file", "secret.txt"] }).turnSecret, "hunter2");

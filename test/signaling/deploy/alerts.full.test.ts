@@ -89,7 +89,7 @@ test("clients that ask for what is refused are noticed", async (t) => {
   assert.equal(complaints(minutes, ["RivuletSignalRefusesMuch"]), "");
 });
 
-test("a server is noticed that is nearly full, and one that does not answer", async (t) => {
+test("a server is noticed that is nearly full, and one that does not respond", async (t) => {
   const { server } = await pair(t, { maxConnections: 2 });
   const minutes = await watched(server, async () => {});
   assert.equal(complaints(minutes, ["RivuletSignalNearlyFull"]), "");

@@ -60,14 +60,14 @@ test("WebSockets pass, and are counted by where they came from, whatever they st
   }
 });
 
-test("health is for everybody, figures are not", async () => {
+test("health checks are public, metrics are not", async () => {
   assert.deepEqual(
     await Promise.all(["/healthz", "/readyz", "/metrics", "/metrics?x", "/nothing"].map(ask)),
     [200, 200, 403, 403, 404],
   );
 });
 
-test("no log shows a token, not even of a server that does not answer", async () => {
+test("no log shows a token, not even of a server that does not respond", async () => {
   assert.equal(await ask(`/healthz?token=${TOKEN}`), 200);
   await server.close();
   assert.equal(await ask(`/?token=${TOKEN}`), 502);

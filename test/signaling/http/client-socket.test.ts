@@ -56,7 +56,7 @@ const linkOf = (socket: NotedSocket, options = LIMITS) =>
     host: { turn: 0, receive: () => {}, closed: () => {} },
   });
 
-test("a client that does not read is cut off as soon as more waits than may", () => {
+test("a client that does not read is disconnected as soon as more waits than may", () => {
   const socket = new NotedSocket();
   const link = linkOf(socket);
   for (let n = 0; n < 2; n++) {
@@ -112,7 +112,7 @@ test("messages that were sent before a close frame arrive before it", () => {
   assert.deepEqual(socket.done, ["write 3 bytes", "close 1001 draining"]);
 });
 
-test("a client that answers pings lives, and one that misses one is cut off at the next", () => {
+test("a client that responds to pings lives, and one that misses one is disconnected at the next", () => {
   const socket = new NotedSocket();
   const link = linkOf(socket);
   for (let round = 0; round < 3; round++) {
@@ -124,7 +124,7 @@ test("a client that answers pings lives, and one that misses one is cut off at t
   assert.deepEqual(socket.done, ["ping", "ping", "ping", "ping", "terminate"]);
 });
 
-test("a client that ignores the goodbye is cut off in time, and one that answers it is not", () => {
+test("a client that ignores the close frame is disconnected in time, and one that responds is not", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   const [deaf, polite] = [new NotedSocket(), new NotedSocket()];
   const links = [linkOf(deaf), linkOf(polite)];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bodyOf, rawResponse, responseHeaders } from "#signaling/http/routes.ts";
 
-test("an answer for a bare socket is whole HTTP and closes the connection", () => {
+test("a response for a bare socket is whole HTTP and closes the connection", () => {
   const [head = "", body] = rawResponse({ status: 429, body: { code: "é" } }).split("\r\n\r\n");
   assert.match(head, /^HTTP\/1\.1 429 Too Many Requests\r\n/);
   assert.match(head, /content-length: 13\r\n/);

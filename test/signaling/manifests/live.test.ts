@@ -44,7 +44,7 @@ test("what a playlist shorter than the window has left stays until newer ones ne
   assert.equal(listed(window), "e d c b");
 });
 
-test("a playlist that begins anew takes the window over", () => {
+test("a playlist that restarts takes the window over", () => {
   const window = new LiveWindow(2);
   window.slide(named("a", "b"), 0);
   window.slide(named("x", "y", "z"), 0);
@@ -115,7 +115,7 @@ test("a playlist is due after its target duration, after half of it when nothing
   assert.equal(delayAfter(true, 3_600_000, 20_000), 60_000);
 });
 
-test("a viewer's question is a reason to look when something new is likely, twice a second at most", () => {
+test("a viewer's request is a reason to look when something new is likely, twice a second at most", () => {
   const pace = new PollPace();
   pace.polled({ isChanged: true, targetMs: 4000 }, 1000);
   assert.deepEqual([pace.isDue(2999), pace.isDue(3000)], [false, true]);

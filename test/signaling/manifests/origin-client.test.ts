@@ -13,7 +13,7 @@ function clientOf(origin: string): OriginClient {
   return new OriginClient({ options, origins: new AllowedOrigins([origin]), resolve });
 }
 
-test("an answer whose length header is too large is not read at all", async (t) => {
+test("a response whose length header is too large is not read at all", async (t) => {
   const origin = await serve(t, (_request, response) => response.end("12345"));
   const client = clientOf(origin);
   t.after(() => client.close());

@@ -29,7 +29,7 @@ test("the IPv4 address behind an IPv6 one is found by what the network's resolve
   assert.equal(await ipv4Behind("2001:db8::1", () => Promise.reject(new Error("no such name"))), undefined);
 });
 
-test("a resolver that never answers is not waited for", async (t) => {
+test("a resolver that never responds is not waited for", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const found = ipv4Behind("2001:db8::1", () => new Promise(() => {}));
   t.mock.timers.tick(2000);

@@ -19,7 +19,7 @@ test("a cache of 0 bytes keeps nothing", () => {
   assert.deepEqual([cache.size, cache.calculatedSize], [0, 0]);
 });
 
-test("an address may cause a burst of fetches, then so many a second; more at once than a burst it may never", () => {
+test("an address may cause a burst of fetches, then so many a second; it may never exceed the burst", () => {
   const allowance = new FetchAllowance({ perSecond: 10, burst: 5 });
   const take = (fetches: number, now: number) => allowance.take("a", fetches, now);
   assert.deepEqual([take(6, 0), take(5, 0), take(1, 0), take(0, 0)], [false, true, false, true]);

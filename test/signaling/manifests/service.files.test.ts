@@ -93,7 +93,7 @@ test("while an origin fails, the last manifest is served, and the origin is not 
   );
 });
 
-test("a file that is gone from the origin is gone from the manifest, and the answer says that one is left out", async (t) => {
+test("a file that is gone from the origin is gone from the manifest, and the response says that one is left out", async (t) => {
   const { ask, manifest, failure, origin, clock } = await stage(t, { files: FILES });
   await ask(["/a.txt", "/b/film.mp4"]);
   origin.files.delete("/a.txt");
@@ -137,7 +137,7 @@ test("a manifest is signed with the key that the server names, and only its very
   assert.match(warnings.join("\n"), /temporary key/);
 });
 
-test("pages of allowed origins may read the answers, those of others get nothing", async (t) => {
+test("pages of allowed origins may read the responses, those of others get nothing", async (t) => {
   const page = "https://www.example";
   const { ask } = await stage(t, { files: FILES, pageOrigins: [page] });
   const allowed = await ask(["/a.txt"], { page });

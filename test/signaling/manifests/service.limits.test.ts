@@ -35,7 +35,7 @@ test("a URL that was encoded twice is reported, and one file written in two ways
   assert.deepEqual(pathsOf(await manifest("/a+b", "/a%2Bb")), ["a+b"]);
 });
 
-test("only GET is answered, only at the service's paths", async (t) => {
+test("only GET is served, only at the service's paths", async (t) => {
   const { ask, service } = await stage(t, { files: { "/a": "a" } });
   const post = await ask(["/a"], { method: "POST" });
   assert.deepEqual(
@@ -90,7 +90,7 @@ test("what comes compressed is refused", async (t) => {
   assert.equal(await failure("/a"), "502 content-encoded");
 });
 
-test("an origin that cuts its answer short, or is not there, has failed", async (t) => {
+test("an origin that truncates its response, or is unreachable, has failed", async (t) => {
   const faults = { "/cut": { cutAfterBytes: 10 }, "/down": { down: true }, "/gone": { status: 410 } };
   const files = { "/cut": randomBytes(1000) };
   const { failure } = await stage(t, { files, origin: { faults }, alsoAllowed: ["http://127.0.0.1:1"] });
@@ -133,7 +133,7 @@ test("an https origin has to have a certificate that is good for its name", asyn
   assert.match(Buffer.from(body).toString(), /SELF_SIGNED/);
 });
 
-test("an origin that falls silent, before or within its answer, or that dawdles, is given up", async (t) => {
+test("an origin that falls silent, before or within its response, or that dawdles, is given up", async (t) => {
   const faults = { "/silent": { silent: true }, "/stalled": { stallAfterBytes: 10 } };
   const files = { "/stalled": randomBytes(1000) };
   const silent = await stage(t, { files, origin: { faults }, options: { manifestSilenceMs: 60 } });
@@ -175,7 +175,7 @@ test("requests from one address cause so many fetches and no more, until time ha
   assert.deepEqual([await code(["/5"]), await code(["/6"])], [404, "too-many-fetches-from-address 2"]);
 });
 
-test("a request for a slow manifest is answered with `manifest-preparing`, and the work goes on for later requests", async (t) => {
+test("a request for a slow manifest gets `manifest-preparing`, and the work continues for later requests", async (t) => {
   const { ask, clock, origin, service } = await stage(t, {
     files: { "/a": "a" },
     origin: { latencyMs: 100 },

@@ -71,7 +71,7 @@ test("a playlist is read at its target duration, and after half of that when not
   await polled(live, live.reads, 1000);
 });
 
-test("requests for links have the playlist read at once, and once only, when a new segment may be listed", async (t) => {
+test("requests for chain entries have the playlist read immediately, and once only, when a new segment may be listed", async (t) => {
   const live = await channel(t);
   live.show(0, 3, { targetSeconds: 6 });
   await live.lists(...names(0, 3));
@@ -87,7 +87,7 @@ test("requests for links have the playlist read at once, and once only, when a n
   assert.equal(live.reads(), before + 1);
 });
 
-test("without requests a playlist is no longer read; with the next one the stream goes on", async (t) => {
+test("without requests a playlist is no longer read; with the next one the stream resumes", async (t) => {
   const live = await channel(t, { options: { manifestIdleMs: 10_000 } });
   live.show(0, 3);
   const before = await live.lists(...names(0, 3));

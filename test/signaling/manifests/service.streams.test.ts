@@ -51,7 +51,7 @@ test("all renditions of a multivariant playlist are in one stream, and their ini
   assert.equal(live.service.load().playlists, 2);
 });
 
-test("a film with many subtitles has its video and sound listed, and the log names what is left out, once", async (t) => {
+test("a VOD stream with many subtitles has its video and audio listed, and the log names what is left out, once", async (t) => {
   const film = await stage(t, { options: { manifestMaxRenditions: 3, manifestMaxAgeMs: 1000 } });
   const { files } = film.origin;
   const cluster = await serve(t, (_request, response) => response.end());
@@ -104,7 +104,7 @@ test("a playlist is known by its type, too, and is not listed among files", asyn
   assert.deepEqual(pathsOf(parseManifest(Buffer.from(among.body).toString())), ["a.ts"]);
 });
 
-test("a film whose segments are signed anew with each reading of its playlist is fetched once", async (t) => {
+test("a VOD stream whose segments are signed again with each reading of its playlist is fetched once", async (t) => {
   let readings = 0;
   const asked: string[] = [];
   const site = await serve(t, (request, response) => {
@@ -132,7 +132,7 @@ test("a film whose segments are signed anew with each reading of its playlist is
   );
 });
 
-test("subtitles for which a film's manifest has no room are left out, and the film is listed", async (t) => {
+test("subtitles for which a VOD stream's manifest has no room are left out, and the video is listed", async (t) => {
   const film = await stage(t, { options: { manifestMaxSegments: 5 } });
   const { files } = film.origin;
   const subtitles = '#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID="s",URI="text.m3u8"';
@@ -184,7 +184,7 @@ test("keys, parts, what still grows, and what lies on origins that were not name
   assert.equal(headers.cookie, undefined);
 });
 
-test("all of a film is listed, once, and it is no live content: the same bytes for everybody", async (t) => {
+test("all of a VOD stream is listed, once, and it is no live content: the same bytes for everybody", async (t) => {
   const film = await stage(t, { files: { "/film.mpegts": readFileSync(join(media, "film.mpegts")) } });
   film.origin.files.set("/film.m3u8", readFileSync(join(media, "film.m3u8")));
   film.origin.files.set("/cut.m3u8", Buffer.from(mediaPlaylist(names(0, 30), { ended: true })));
@@ -219,7 +219,7 @@ test("one address does not take all the places for live playlists, and gets anot
   assert.equal(await from("192.0.2.1", "/3.m3u8"), 200);
 });
 
-test("the limits of streams: playlists in all, renditions, segments of a film, bytes of a playlist", async (t) => {
+test("the limits of streams: playlists in all, renditions, segments of a VOD stream, bytes of a playlist", async (t) => {
   const options = {
     manifestMaxPlaylists: 2,
     manifestMaxRenditions: 1,

@@ -40,7 +40,7 @@ test("those who leave by themselves need not be sent", () => {
   assert.equal(leavingNow({ atStart: 100, open: 10, drainMs: 1000, elapsedMs: 500 }), 0);
 });
 
-test("without time all leave at once, and before it begins nobody", () => {
+test("without time all leave immediately, and before it begins nobody", () => {
   assert.equal(leavingNow({ atStart: 7, open: 7, drainMs: 0, elapsedMs: 0 }), 7);
   assert.equal(leavingNow({ atStart: 7, open: 7, drainMs: 1000, elapsedMs: 0 }), 0);
   assert.equal(leavingNow({ atStart: 0, open: 0, drainMs: 1000, elapsedMs: 2000 }), 0);

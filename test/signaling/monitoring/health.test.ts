@@ -28,6 +28,6 @@ test("without its backplane a server is degraded, and still ready", () => {
   assert.deepEqual(readinessOf({ backplane: "down", connections: 10 }), [503, "full"]);
 });
 
-test("a process that answers is alive", () => {
+test("a process that responds is alive", () => {
   assert.deepEqual(liveness({ connections: 3 }), { status: 200, body: { status: "ok", connections: 3 } });
 });

@@ -88,7 +88,7 @@ test("no more peers are listed than are wanted, nor than the server's limit", ()
   assert.equal(listed(0, 0, { want: 50 }).peers.length, 10);
 });
 
-test("peers are chosen evenly: over many answers each member is named about as often as any other", () => {
+test("peers are chosen evenly: over many responses each member is named about as often as any other", () => {
   const { listed } = directory({}, 42);
   const named = new Map<string, number>();
   for (let n = 0; n < 100; n++) listed(n, 0, { complete: n % 2 === 0 });
@@ -101,7 +101,7 @@ test("peers are chosen evenly: over many answers each member is named about as o
   for (const count of named.values()) assert.ok(count > 130 && count < 275, `named ${count} times`);
 });
 
-test("one answer never names a peer twice", () => {
+test("one response never names a peer twice", () => {
   const { listed } = directory({}, 7);
   for (let n = 0; n < 60; n++) listed(n);
   for (let round = 0; round < 200; round++) {

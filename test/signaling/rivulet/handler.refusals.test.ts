@@ -24,7 +24,7 @@ test("a refused announce names its content", () => {
   assert.deepEqual([refused.code, refused.about], ["too-many-rooms", about]);
 });
 
-test("what cannot be read is answered with why, and the connection lives", () => {
+test("an unreadable message gets an error with the reason, and the connection lives", () => {
   const stage = new Stage({ maxMessageBytes: 1000 });
   const connection = stage.member(ann);
   assert.deepEqual(summarize(stage.text(connection, "{")), ["1 error: malformed"]);

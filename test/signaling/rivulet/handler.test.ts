@@ -63,7 +63,7 @@ test("hello may be repeated, but not as somebody else", () => {
   assert.equal(stage.held.members, 1);
 });
 
-test("a reconnect takes the peer's place at once: introductions go to the new connection", () => {
+test("a reconnect takes the peer's place immediately: introductions go to the new connection", () => {
   const stage = new Stage();
   const dead = stage.member(ann);
   const other = stage.member(bob);

@@ -95,7 +95,7 @@ test("with a random share the lowest-ranked peers are still listed, without one 
   assert.equal(far(0), 0);
 });
 
-test("so much of each answer as is set is drawn at random, and it comes after the best", () => {
+test("so much of each response as is set is drawn at random, and it comes after the best", () => {
   const members = crowd(2000, (n) => ({ group: n < 100 ? "near" : "far" }));
   for (const [randomShare, most] of [
     [0, 10],
@@ -128,7 +128,7 @@ test("a small swarm is named as a whole; of a larger one at most sixteen or half
     assert.equal(named(others), Math.min(50, Math.max(16, Math.floor(others / 2))), String(others));
 });
 
-test("the work for one answer does not grow with the swarm, even where nearly all are full", () => {
+test("the work for one response does not grow with the swarm, even where nearly all are full", () => {
   let draws = 0;
   const inner = seededRandom(3);
   const random: Random = {

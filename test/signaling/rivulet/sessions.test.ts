@@ -18,7 +18,7 @@ function open(count: number) {
   return { sessions, first, second };
 }
 
-test("a connection has no peer until it is greeted", () => {
+test("a connection has no peer until its hello", () => {
   const { sessions, first } = open(1);
   assert.deepEqual(sessions.get(first), { caller, peer: undefined });
   assert.equal(sessions.greet(first, peer), undefined);
@@ -44,7 +44,7 @@ test("closing a replaced connection does not take the peer from its new one", ()
   assert.equal(sessions.connectionOf(peer), second);
 });
 
-test("a closed session is returned once and leaves nothing behind, and cannot be greeted", () => {
+test("a closed session is returned once and leaves nothing behind, and accepts no hello", () => {
   const { sessions, first } = open(1);
   sessions.greet(first, peer);
   assert.deepEqual(sessions.close(first), { caller, peer });

@@ -111,7 +111,7 @@ test("a client may connect long before it announces", () => {
   assert.deepEqual(summarize(stage.announce(early, 1)), ["1 reply"]);
 });
 
-test("a client that is sent away gets a failure in the protocol's format, about a swarm that it is in", () => {
+test("a client that is disconnected gets a failure in the protocol's format, about a swarm that it is in", () => {
   const stage = new TrackerStage({ messageRate: 1, messageBurst: 1, maxRefusedMessages: 1 });
   const connection = stage.peer(1);
   assert.deepEqual(failure(stage.announce(connection, 1)), { code: "rate-limited", ...about(1) });

@@ -5,7 +5,7 @@ import { summarize } from "../../support/signaling/stage.ts";
 import { TrackerStage, trackerMessage } from "../../support/signaling/tracker-stage.ts";
 import { answerText, hashNo, offers, peerIdNo, scrapeText } from "../../support/signaling/tracker-texts.ts";
 
-test("an announce is answered with the counts of its swarm and when to come again", () => {
+test("an announce gets the counts of its swarm and when to come again", () => {
   const stage = new TrackerStage({ webTorrentIntervalMs: 90 * second });
   stage.peer(1, { left: 0 });
   stage.peer(2);
@@ -65,7 +65,7 @@ test("a client cannot stop another client's peer", () => {
   assert.equal(stage.webTorrent.swarms.members, 2);
 });
 
-test("a reconnect from the same address takes the dead connection's place at once", () => {
+test("a reconnect from the same address takes the dead connection's place immediately", () => {
   const stage = new TrackerStage();
   const other = stage.peer(2);
   const dead = stage.peer(1);
@@ -115,7 +115,7 @@ test("a seeder is counted as one when it says so or completes, and a completion 
   assert.deepEqual(counts(), [1, 1, 1], "who came complete has downloaded nothing here");
 });
 
-test("a scrape is answered with the swarms that it names, and with zeros for unknown ones", () => {
+test("a scrape gets the swarms that it names, and zeros for unknown ones", () => {
   const stage = new TrackerStage();
   const connection = stage.peer(1, { left: 0 });
   assert.deepEqual(trackerMessage(stage.text(connection, scrapeText([hashNo(1), hashNo(2)]))[0]), {

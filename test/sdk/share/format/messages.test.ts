@@ -35,7 +35,7 @@ test("messages are written and read in their documented layout", () => {
   }
 });
 
-test("of a later version's greeting, only the version is read", () => {
+test("of a later version's hello, only the version is read", () => {
   const read = readShareMessage(fromHex("8002abcdef"));
   assert.deepEqual([read.type, read.type === "greeting" && read.version], ["greeting", 2]);
 });

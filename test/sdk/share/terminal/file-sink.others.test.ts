@@ -59,7 +59,7 @@ function assertRight(folder: string, sink: FileSink, { given }: Share): void {
 
 const BOTH = ["1.txt", "2.txt", "photo (2).jpg", "photo.jpg", "void", "void (2)"];
 
-test("two shares that are received into one folder at once do not write into each other's files", async (context) => {
+test("two shares that are received into one folder concurrently do not write into each other's files", async (context) => {
   const folder = plant(context);
   const one = await visit(folder, ONE);
   const other = await visit(folder, OTHER);

@@ -226,7 +226,7 @@ test("without enough space nothing is created, and the error says how much is mi
   assert.deepEqual(filesIn(folder), []);
 });
 
-test("the same share cannot be received into one folder twice at once", async (context) => {
+test("the same share cannot be received into one folder twice concurrently", async (context) => {
   const folder = plant(context);
   writeFileSync(join(folder, `.rivulet-${ID.slice(0, 16)}.lock`), String(process.ppid));
   await assert.rejects(FileSink.open(folder, ID), { code: "share-open-elsewhere" });

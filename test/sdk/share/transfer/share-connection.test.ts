@@ -141,7 +141,7 @@ test("our own proof is sent before the first frame", async () => {
   assert.deepEqual(sentTypes(), ["greeting", "proof", "frame"]);
 });
 
-test("a frame, a second greeting, a second proof, and a proof before a greeting each end the handshake", async () => {
+test("a frame, a second hello, a second proof, and a proof before a hello each end the handshake", async () => {
   const proof = await dialled().theirProof();
   const cases = {
     frame: [FRAME],
