@@ -123,5 +123,7 @@ export class Panel {
   #toggle(): void {
     const open = this.#root.classList.toggle("open");
     this.#handle.setAttribute("aria-expanded", String(open));
+    // A narrow screen has no room for this sheet and the SDK's debug panel.
+    if (open) document.querySelector("rivulet-panel")?.remove();
   }
 }

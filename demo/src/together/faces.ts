@@ -17,9 +17,9 @@ export class Face {
 
   constructor(colour: string) {
     const caption = html("p", {}, this.#name);
-    if (colour === "own") caption.append(html("span", {}, "(you)"));
     this.#heard.append(icon("microphone"));
     this.element = html("li", { class: `face ${colour}` }, this.#initials, this.video, caption, this.#heard);
+    if (colour === "own") caption.after(html("span", { class: "you" }, "You"));
   }
 
   showName(member: Member): void {

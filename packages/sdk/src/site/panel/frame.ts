@@ -85,7 +85,7 @@ const STYLES = `
   all: initial !important;
   position: fixed !important;
   z-index: 2147483647 !important;
-  inset: auto 12px 12px auto !important;
+  inset: auto var(--rivulet-panel-right, 12px) var(--rivulet-panel-bottom, 12px) auto !important;
   width: min(29em, 100% - 24px) !important;
 }
 aside {
@@ -94,7 +94,7 @@ aside {
   --peer-0: #12a38c; --peer-1: #3b82d0; --peer-2: #8a6bd8; --peer-3: #5aa63c; --peer-4: #c2619f; --peer-5: #2fa4c7;
   --peer: linear-gradient(90deg, var(--peer-0) 40%, var(--peer-1) 40% 72%, var(--peer-2) 72%);
   color-scheme: light dark;
-  max-height: calc(100vh - 26px);
+  max-height: calc(100vh - 14px - var(--rivulet-panel-bottom, 12px));
   overflow: auto;
   overscroll-behavior: contain;
   scrollbar-width: thin;
@@ -153,7 +153,7 @@ th div { display: flex; }
 th span { overflow: hidden; text-overflow: ellipsis; }
 textarea { box-sizing: border-box; width: 100%; height: 8em; }
 @media (max-width: 480px) {
-  :host { inset: auto 0 0 !important; width: auto !important; }
+  :host { inset: auto 0 var(--rivulet-panel-bottom, 0) !important; width: auto !important; }
   aside { max-height: 75vh; border-radius: 12px 12px 0 0; font-size: .75em; }
 }
 @media (prefers-reduced-motion: reduce) { .bar i { transition: none; } }
