@@ -23,12 +23,12 @@ async function run(options: DemoOptions): Promise<number> {
     process.once(signal, () => interrupt.abort());
   let drew = false;
   await ensureGenerated(generatedDir, ({ name, done, of }) => {
-    if (!drew && !terminal.isTty) terminal.line("Drawing the gallery, once …");
+    if (!drew && !terminal.isTty) terminal.line("Generating the gallery's images (first start only) …");
     drew = true;
-    terminal.note(`  Drawing the gallery, once: ${done + 1} of ${of} (${name})`);
+    terminal.note(`  Generating the gallery's images: ${done + 1} of ${of} (${name})`);
   });
   if (drew) terminal.note("");
-  // Who only looks at headless viewers of another page has no use for an encoder beside them.
+  // Headless viewers of another page need no encoder, which would compete with them for the CPU.
   const isLiveWanted = options.viewers === 0 || options.page === "live";
   const channel = isLiveWanted ? { ffmpeg: await findFfmpeg(process.env) } : undefined;
   const { port, patience, originMbit } = options;
@@ -71,18 +71,18 @@ function banner(site: Site, { viewers, originMbit }: DemoOptions): void {
   if (viewers > 0) return;
   terminal.line();
   terminal.line("  Then open it in a second window, or press “Open another viewer” in the page.");
-  terminal.line(dim("  Let headless viewers do it: npm start -- --viewers 3       Stop: Ctrl-C"));
+  terminal.line(dim("  Or use headless viewers: npm start -- --viewers 3       Stop: Ctrl-C"));
 }
 
 function superPeerText({ superPeer }: NetworkState): string {
   return superPeer.kind === "running"
     ? superPeer.address
-    : `not running, so newcomers need the signaling server. ${superPeer.why}`;
+    : `not running, so new viewers need the signaling server. ${superPeer.why}`;
 }
 
 function channelText({ clock }: Channel): string {
-  if (clock.kind === "burnt-in") return "on air, with the time of day in the picture";
-  return `on air, without a clock in the picture. ${clock.why}`;
+  if (clock.kind === "burnt-in") return "streaming, with a burnt-in clock";
+  return `streaming, without a burnt-in clock. ${clock.why}`;
 }
 
 try {

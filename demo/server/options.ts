@@ -28,15 +28,15 @@ export const DEFAULT_ORIGIN_MBIT = 20;
 
 export const USAGE = `Usage: npm start -- [options]
 
-Starts the demo: a site, the signaling server that introduces its viewers to each other, and a super peer.
+Starts the demo: an origin server, a signaling server and a super peer.
 
-  --viewers N      open N headless viewers (1 to ${MAX_VIEWERS}), show who delivers what to whom, and exit
-  --page NAME      what they open: gallery (default), video or live
-  --together       start them all at once; otherwise the first one loads alone, then the others
+  --viewers N      open N headless viewers (1 to ${MAX_VIEWERS}), print their bytes by source, and exit
+  --page NAME      the page they open: gallery (default), video or live
+  --together       start them concurrently; otherwise the first one loads alone, then the others
   --origin-mbit N  the origin's bandwidth to each viewer, in Mbit/s (default: ${DEFAULT_ORIGIN_MBIT})
-  --patience S     let the gallery's files wait S seconds for other viewers (default: ${DEFAULT_PATIENCE}); auto: the SDK's default
+  --patience S     how long the gallery's requests wait for peers, in seconds (default: ${DEFAULT_PATIENCE}); auto: the SDK's default
   --port N         port of the site (default: 8080, or a free one when that is in use)
-  --help           print this
+  --help           print this help
 `;
 
 const OPTIONS = ["--viewers", "--page", "--together", "--origin-mbit", "--patience", "--port", "--help"];
@@ -75,16 +75,16 @@ export function readOptions(args: readonly string[]): DemoOptions {
         options = { ...options, together: alone() };
         break;
       case "--viewers":
-        options = { ...options, viewers: whole(name, value(), 1, MAX_VIEWERS) };
+        options = { ...options, viewers: integer(name, value(), 1, MAX_VIEWERS) };
         break;
       case "--origin-mbit":
-        options = { ...options, originMbit: whole(name, value(), 1, 10_000) };
+        options = { ...options, originMbit: integer(name, value(), 1, 10_000) };
         break;
       case "--patience":
         options = { ...options, patience: patienceOf(value()) };
         break;
       case "--port":
-        options = { ...options, port: whole(name, value(), 0, 65_535) };
+        options = { ...options, port: integer(name, value(), 0, 65_535) };
         break;
       case "--page":
         options = { ...options, page: pageNamed(value()) };
@@ -97,19 +97,19 @@ export function readOptions(args: readonly string[]): DemoOptions {
 }
 
 function patienceOf(text: string): number | undefined {
-  return text === "auto" ? undefined : whole("--patience", text, 0, 600);
+  return text === "auto" ? undefined : integer("--patience", text, 0, 600);
 }
 
 function pageNamed(text: string): DemoPage {
   const page = PAGES.find((name) => name === text);
   if (page) return page;
-  throw bad(`--page is gallery, video or live, not "${text}"${suggestion(nearestName(text, PAGES))}`);
+  throw bad(`--page must be gallery, video or live, not "${text}"${suggestion(nearestName(text, PAGES))}`);
 }
 
-function whole(name: string, text: string, least: number, most: number): number {
+function integer(name: string, text: string, min: number, max: number): number {
   const value = Number(text);
-  if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw bad(`${name} is a whole number from ${least} to ${most}, not "${text}"`);
+  if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+  throw bad(`${name} must be an integer from ${min} to ${max}, not "${text}"`);
 }
 
 function suggestion(name: string | undefined): string {

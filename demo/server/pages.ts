@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { ChannelClock } from "./live/channel.ts";
 
-/** What the pages say that is known only here. */
+/** The values that the server fills into the pages. */
 export interface PageFacts {
   readonly signalUrl: string;
   /** Of the gallery, seconds. */
@@ -31,7 +31,7 @@ export async function renderPages(directory: string, facts: PageFacts): Promise<
   return new Map([...rendered, ["/share.json", shareSettings(facts)] as const]);
 }
 
-/** What the sharing page asks for, whose script is the same on every site, and so do `rivulet get` and `rivulet room`. */
+/** `/share.json`, which the share page, `rivulet get` and `rivulet room` read. */
 function shareSettings({ signalUrl }: PageFacts): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ signal: signalUrl }));
 }
@@ -42,7 +42,7 @@ function valuesOf({ signalUrl, patience, originMbit, clock }: PageFacts): Record
     signal: signalUrl,
     ...(patience !== undefined && {
       "patience-ms": String(patience * 1000),
-      "patience-note": `This page lets its files wait ${patience}\u00a0s for peers.`,
+      "patience-note": `Requests wait up to ${patience}\u00a0s for peers.`,
     }),
     "origin-mbit": String(originMbit),
     clock: clock.kind,
@@ -50,7 +50,7 @@ function valuesOf({ signalUrl, patience, originMbit, clock }: PageFacts): Record
   };
 }
 
-/** Replaces each `{{name}}`, as text: a program's last words are not markup. An attribute without its value is left out. */
+/** Replaces each `{{name}}`, escaped, since a value may be a program's error output. An attribute without its value is left out. */
 function fill(template: string, values: Readonly<Record<string, string>>): string {
   return template
     .replace(/ [a-z-]+="\{\{([a-z-]+)\}\}"/g, (attribute, name: string) => (name in values ? attribute : ""))

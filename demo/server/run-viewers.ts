@@ -105,7 +105,7 @@ function plainLines(terminal: Terminal, viewers: readonly Viewer[], facts: () =>
       if (told.get(viewer) === name) continue;
       told.set(viewer, name);
       const { originBytes, peerBytes, storeBytes } = viewer.delivered;
-      const shares = `origin ${formatBytes(originBytes)}, peers ${formatBytes(peerBytes)}, stored ${formatBytes(storeBytes)}`;
+      const shares = `origin ${formatBytes(originBytes)}, peers ${formatBytes(peerBytes)}, cache ${formatBytes(storeBytes)}`;
       const what = name === "loading" ? "started" : `${stateText(viewer, facts().doing)}: ${shares}`;
       terminal.line(`viewer ${viewer.number} ${what}`);
     }

@@ -29,7 +29,7 @@ export interface SiteOptions {
   readonly originMbit?: number;
   /** The live channel; undefined: it is not on air. */
   readonly channel: { readonly ffmpeg: Ffmpeg | undefined } | undefined;
-  /** Whether the page without a server gets its switch and its super peer. */
+  /** Whether the network page gets its switch and its super peer. */
   readonly withNetwork?: boolean;
   /** Called with a sentence for the person who runs the demo. */
   readonly tell?: (sentence: string) => void;
@@ -40,7 +40,7 @@ export interface Site {
   /** What a person types; `localhost` rather than an address, so that "Open another viewer" can use names below it. */
   readonly url: string;
   readonly signalUrl: string;
-  /** URL paths of the folders that hold what a page's viewers pass on to each other. */
+  /** URL paths of the folders that hold the files that each page's viewers share. */
   readonly folders: Readonly<Record<DemoPage, string>>;
   readonly channel: Channel | undefined;
   readonly network: SignalingSwitch | undefined;
@@ -116,7 +116,7 @@ export async function startSite({
 
 const OFF_AIR = {
   kind: "none",
-  why: "The channel is not on air: start the demo without --viewers.",
+  why: "The live stream is off: start the demo without --viewers.",
 } as const;
 
 /** Hashes a folder of the site and serves its manifest from inside that folder. */
@@ -135,7 +135,11 @@ async function listen(port: number | undefined, options: TestOriginOptions): Pro
   try {
     return await startTestOrigin({ ...options, port });
   } catch (cause) {
-    throw new RivuletError("connection-failed", `Port ${port} is not to be had; choose another.`, { cause });
+    throw new RivuletError(
+      "connection-failed",
+      `Port ${port} is not available: choose another with --port.`,
+      { cause },
+    );
   }
 }
 

@@ -15,7 +15,7 @@ const WIDTHS = [8, 16, 11, 11, 11, 9] as const;
 
 /** The viewers as lines of a table, and the origin's own account below them. */
 export function tableLines(terminal: Terminal, facts: TableFacts): string[] {
-  const head = row(["viewer", "state", "origin", "peers", "stored", "offload"]);
+  const head = row(["viewer", "state", "origin", "peers", "cache", "offload"]);
   const lines = facts.viewers.map((viewer) => {
     const { originBytes, peerBytes, storeBytes } = viewer.delivered;
     const all = shownBytes(viewer);
@@ -38,7 +38,7 @@ export function tableLines(terminal: Terminal, facts: TableFacts): string[] {
 export function originLine(terminal: Terminal, { viewers, origin }: TableFacts): string {
   const shown = viewers.reduce((sum, viewer) => sum + shownBytes(viewer), 0);
   const copies = terminal.style("bold", `${origin.copies.toFixed(2)} copies`);
-  return `  The origin sent ${formatBytes(origin.sentBytes)} (${copies}); the viewers were shown ${formatBytes(shown)}.`;
+  return `  The origin sent ${formatBytes(origin.sentBytes)} (${copies}); the viewers received ${formatBytes(shown)}.`;
 }
 
 export function shownBytes({ delivered }: Viewer): number {

@@ -104,7 +104,7 @@ export class Viewer {
 
 function aborted(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
-    const fail = (): void => reject(new Error("not complete in time"));
+    const fail = (): void => reject(new Error("timed out"));
     if (signal.aborted) fail();
     else signal.addEventListener("abort", fail, { once: true });
   });

@@ -1,11 +1,11 @@
 import type { LiveRivulet, LiveStats } from "./panel/live.ts";
 
-/** How far the page got, for those who watch from outside (`npm start -- --viewers`, tests): `<html data-demo>`. */
+/** The page's state in `<html data-demo>`, which `npm start -- --viewers` and the tests read. */
 export type DemoState = "loading" | "complete" | "failed";
 
 declare global {
   interface Window {
-    /** The page's latest stats, for the same watchers. */
+    /** The page's latest stats, for the same readers. */
     rivuletDemoStats?: () => LiveStats;
   }
 }

@@ -1,4 +1,4 @@
-/** "Skip to the content" would put its own name where the link's secret is. */
+/** The skip link would overwrite the URL's fragment, which holds the secret. */
 export function keepFragment(): void {
   document.querySelector(".skip")?.addEventListener("click", (event) => {
     event.preventDefault();

@@ -1,4 +1,4 @@
-/** The element that the page's markup promises. */
+/** An element that the page must have. */
 export function pageElement<Type extends Element>(selector: string): Type {
   const found = document.querySelector<Type>(selector);
   if (!found) throw new Error(`The page has no ${selector}.`);

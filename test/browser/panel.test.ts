@@ -37,11 +37,11 @@ describe("The debug panel", () => {
       equal(texts("strong").join(), "70%");
       equal(
         texts("section:first-of-type dl div").join("; "),
-        "Peers7.00 MB 70%; Origin2.00 MB 20%; Stored1.00 MB 10%",
+        "Peers7.00 MB 70%; Origin2.00 MB 20%; Cache1.00 MB 10%",
       );
       equal(texts("table")[0]?.includes("a11c1.50 MB/s0 B/s6.00 MB0 B"), true);
       equal(texts("table")[1]?.includes("/films/alps/1080p/segment-00041.m4s7.00 MB0 B0 B"), true);
-      equal(texts("section:nth-of-type(2) dd").join(), "running,leader,up,1.23 MB,0 B,0");
+      equal(texts("section:nth-of-type(2) dd").join(), "running,leader,connected,1.23 MB,0 B,0");
       // Peers in their colours, then the origin, then the store.
       const bar = [...root().querySelectorAll<HTMLElement>("section:first-of-type .bar i")];
       equal(
@@ -52,7 +52,7 @@ describe("The debug panel", () => {
   );
 
   it(
-    "follows the figures, at most twice a second",
+    "updates the stats, at most twice a second",
     onStage(async ({ source, emit, texts, root }) => {
       let reads = 0;
       const stats = { ...STATS, offloadRatio: 0.999, peers: STATS.peers.slice(1) };
@@ -99,7 +99,7 @@ describe("The debug panel", () => {
       const lines = texts("ol li").map((line) => line.replace(/^[\d:]+ /, ""));
       equal(
         lines.join("; "),
-        "Pieces: 300, 19.7 MB (peers 200, origin 100, stored 0); a11c banned: a wrong piece; b0bb left: gone; a11c connected; Tracker: connecting",
+        "Pieces: 300, 19.7 MB (peers 200, origin 100, cache 0); a11c banned: a wrong piece; b0bb disconnected: gone; a11c connected; Signaling: connecting",
       );
     }),
   );
@@ -296,6 +296,23 @@ describe("The debug panel", () => {
         (one) => one.scrollWidth > one.clientWidth + 1 && one.clientWidth > 0,
       );
       equal(wide.map(({ textContent }) => textContent).join(), "");
+    }),
+  );
+
+  it(
+    "keeps the distance from the right and bottom edges that the page sets",
+    onStage(({ root }) => {
+      const { style } = document.documentElement;
+      const distances = () => {
+        const { right, bottom } = getComputedStyle(root().host);
+        return `${right} ${bottom}`;
+      };
+      equal(distances(), "12px 12px");
+      style.setProperty("--rivulet-panel-right", "100px");
+      style.setProperty("--rivulet-panel-bottom", "60px");
+      const moved = distances();
+      style.cssText = "";
+      equal(moved, "100px 60px");
     }),
   );
 

@@ -29,7 +29,7 @@ function send(log: RequestLog, path: string, sizeBytes: number, bytes: number): 
   log.sent(entry, bytes);
 }
 
-test("copies count how often the same bytes left the origin; what nobody asked for is in no sum", () => {
+test("copies count how often the same bytes left the origin; unrequested bytes do not count", () => {
   const log = new RequestLog();
   send(log, "/media/clip/540p/a.m4s", 100, 100);
   send(log, "/media/clip/540p/a.m4s", 100, 50);
@@ -46,7 +46,7 @@ test("playlists, manifests and other folders are no content", () => {
   assert.deepEqual(accountOf(new RequestLog(), "/live/"), { sentBytes: 0, copies: 0 });
 });
 
-test("a program's last words are text on the page, never markup", async () => {
+test("a program's error output is text on the page, never markup", async () => {
   const directory = await mkdtemp(join(tmpdir(), "rivulet-pages-"));
   for (const name of PAGES) await writeFile(join(directory, name), "<p>{{no-clock}}</p>{{signal}}{{clock}}");
   const clock = { kind: "none", why: '<script>alert("1")</script> & $&' } as const;
@@ -61,7 +61,7 @@ test("a program's last words are text on the page, never markup", async () => {
   assert.equal(text, "<p>&lt;script&gt;alert(&quot;1&quot;)&lt;/script&gt; &amp; $&amp;</p>ws://xnone");
 });
 
-test("every page has the navigation, and has nothing inline that its content policy forbids", async () => {
+test("every page has the navigation, and has nothing inline that its CSP forbids", async () => {
   const facts = {
     signalUrl: "ws://127.0.0.1:1",
     patience: 3,
@@ -71,8 +71,9 @@ test("every page has the navigation, and has nothing inline that its content pol
   for (const [path, bytes] of await renderPages(publicDir, facts)) {
     if (!path.endsWith(".html")) continue;
     const text = new TextDecoder().decode(bytes);
-    for (const page of ["/gallery.html", "/video.html", "/live.html", "/share.html", "/together.html", "/"])
-      assert.ok(text.includes(`href="${page}"`), `${path} has no link to ${page}`);
+    const [header = ""] = /<header class="site-head">.*?<\/header>/s.exec(text) ?? [];
+    for (const page of PAGES.map((name) => `/${name}`.replace("index.html", "")))
+      assert.ok(header.includes(`href="${page}"`), `${path} has no link to ${page}`);
     assert.doesNotMatch(text, /<script(?![^>]* src=)|<style|\sstyle=|\son[a-z]+=/, path);
     assert.doesNotMatch(text, /\{\{/, `${path} has a placeholder left`);
   }
@@ -85,8 +86,8 @@ test("the pages name the origin's bandwidth, and the gallery sets a patience onl
   };
   for (const path of ["/index.html", "/gallery.html", "/video.html", "/live.html"])
     assert.match(await render(path), /35&nbsp;Mbit\/s/, path);
-  assert.doesNotMatch(await render("/gallery.html"), /data-patience-ms|files wait/);
-  assert.match(await render("/gallery.html", 3), /files wait 3\ss for peers/);
+  assert.doesNotMatch(await render("/gallery.html"), /data-patience-ms|Requests wait/);
+  assert.match(await render("/gallery.html", 3), /Requests wait up to 3\ss for peers/);
   assert.match(await render("/gallery.html", 0), / data-patience-ms="0" /);
 });
 

@@ -88,7 +88,7 @@ test("an ffmpeg that cannot do it is replaced by the recording, and its last wor
   assert.match(await fileOf(channel, "index.m3u8"), /#EXTINF/);
   await channel.close();
   assert.deepEqual(messages, [
-    "The live channel goes on without a clock. ffmpeg stopped: No such filter: 'drawtext'",
+    "The live stream continues without a clock. ffmpeg stopped: No such filter: 'drawtext'",
   ]);
 });
 

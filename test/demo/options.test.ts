@@ -44,7 +44,7 @@ test("options are read with a space or an equals sign", () => {
 
 test("the origin's bandwidth is a positive number of Mbit/s", () => {
   assert.equal(readOptions(["--origin-mbit", "50"]).originMbit, 50);
-  refused(["--origin-mbit", "0"], /--origin-mbit is a whole number from 1/);
+  refused(["--origin-mbit", "0"], /--origin-mbit must be an integer from 1/);
 });
 
 test("--patience auto leaves the waiting to the SDK", () => {
@@ -63,10 +63,10 @@ test("a mistyped option is refused in one line with the nearest name", () => {
 });
 
 test("values out of bounds, missing or surplus are refused", () => {
-  refused(["--viewers", "0"], /whole number from 1/);
-  refused(["--viewers", "3.5"], /whole number/);
+  refused(["--viewers", "0"], /integer from 1/);
+  refused(["--viewers", "3.5"], /integer/);
   refused(["--port", "65536"], /65535/);
-  refused(["--patience", "601"], /whole number from 0 to 600/);
+  refused(["--patience", "601"], /integer from 0 to 600/);
   refused(["--viewers"], /needs a value/);
   refused(["--together=yes"], /takes no value/);
 });

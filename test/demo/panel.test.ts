@@ -55,7 +55,7 @@ test("a file's shares are the origin, each peer, then the store; peers that shar
     { className: "peer-1", bytes: 60 },
     { className: "store", bytes: 30 },
   ]);
-  const words = "10 B from the origin, 20 B from peer 0000, 40 B from peer 6666, 30 B stored";
+  const words = "10 B from the origin, 20 B from peer 0000, 40 B from peer 6666, 30 B from cache";
   assert.equal(describeShares(resource), words);
 });
 

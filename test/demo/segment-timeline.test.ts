@@ -43,7 +43,7 @@ test("a segment has the shares of the file that was loaded for it, whatever quer
     { className: "store", bytes: 0 },
   ]);
   assert.equal(first?.label, "Segment 1 in 360p: 30 B from the origin, 70 B from peer abab");
-  assert.deepEqual([second?.shares, second?.label], [[], "Segment 2: not yet"]);
+  assert.deepEqual([second?.shares, second?.label], [[], "Segment 2: not loaded yet"]);
 });
 
 test("what no manifest lists came from the origin", () => {

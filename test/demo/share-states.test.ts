@@ -39,7 +39,7 @@ test("what goes wrong on the way is told in a box of its own, and put away", asy
     async () => (await visitor.page.$$(".trouble")).length,
     (boxes) => boxes === 1,
   );
-  await press(visitor, "Hide this message");
+  await press(visitor, "Dismiss");
   assert.equal((await visitor.page.$$(".trouble")).length, 0);
   assert.deepEqual(visitor.errors, []);
 });
@@ -68,7 +68,7 @@ test("a disk that is full is told in large letters, and what is whole can still 
     "storage-full",
     "There is no room for these files: 12345678 bytes are missing.",
   );
-  await says(visitor, /There is not enough space.*12\.3 MB are missing/);
+  await says(visitor, /Not enough storage space.*12\.3 MB are missing/);
   await says(visitor, "Try again");
   assert.equal((await visitor.page.$$(".trouble")).length, 0);
   assert.ok(await visitor.page.$("[aria-label='Download a.txt']"));
@@ -77,8 +77,8 @@ test("a disk that is full is told in large letters, and what is whole can still 
 
 test("what came can be saved together when the sender has lost the rest", async () => {
   const visitor = await openFailedReceiver("files-missing", '1 of 2 files did not come: "b.bin".');
-  await says(visitor, /Some files did not come.*"b\.bin"/);
-  await says(visitor, "What came is in this browser.");
+  await says(visitor, /Some files are missing.*"b\.bin"/);
+  await says(visitor, "The files that arrived are stored in this browser.");
   await press(visitor, "Download all as .zip");
   assert.deepEqual(await visitor.page.evaluate(() => window.fakeShare?.calls), ["zip"]);
   assert.deepEqual(visitor.errors, []);
@@ -95,7 +95,7 @@ test("a wrong password is asked for again, but not for that of somebody else", a
   };
   await type("first");
   await visitor.page.evaluate(() => window.fakeShare?.complain("password-wrong", "The password is wrong."));
-  await says(visitor, "That is not the password. Type it again.");
+  await says(visitor, "Wrong password. Try again.");
   assert.equal(await visitor.page.$eval(":focus", ({ id }) => id), "password");
   await type("second");
   await visitor.page.evaluate(() => {
@@ -135,11 +135,11 @@ test("a sender is asked before those who receive are cut off: by the page, and b
   await page.evaluate(() => location.reload());
   assert.equal(await asked, "beforeunload");
   await press(visitor, "Stop");
-  await press(visitor, "Go on");
+  await press(visitor, "Keep sending");
   assert.deepEqual(await page.evaluate(() => window.fakeShare?.calls), []);
   await press(visitor, "Stop");
   await press(visitor, "Stop sending");
-  await says(visitor, "Nobody gets these files from here any more.");
+  await says(visitor, "This page no longer shares the files.");
   assert.equal(await focused(visitor), "Send again");
   await press(visitor, "Send again");
   await says(visitor, "Create the link");
@@ -166,7 +166,7 @@ test("files that are pasted are added to those that were dropped, and can be tak
     document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
   });
   await says(visitor, "2 files, 8 B");
-  await press(visitor, "Take film.mp4 away");
+  await press(visitor, "Remove film.mp4");
   await says(visitor, "1 file, 3 B");
   assert.deepEqual(visitor.errors, []);
 });
@@ -187,7 +187,7 @@ test("the link is copied where a browser refuses the page its clipboard", async 
       document.body.dataset.copied = String(getSelection());
     });
   });
-  await press(visitor, "Copy the link");
+  await press(visitor, "Copy link");
   await says(visitor, "Copied");
   assert.equal(await visitor.page.evaluate(() => document.body.dataset.copied), link);
   assert.deepEqual(visitor.errors, []);

@@ -47,7 +47,7 @@ test("a receiver is told after eight seconds that nobody is there", () => {
   assert.equal(at(LOOKING_IS_LONG_MS - 1), "The files come straight from their browser.");
   assert.equal(
     at(LOOKING_IS_LONG_MS),
-    "Nobody who has these files is here. They come when the sender opens their page.",
+    "No one who has these files is online. The transfer starts when the sender opens their page.",
   );
 });
 
@@ -59,9 +59,9 @@ test("a receiver is told how far it got, and what it waits for", () => {
   );
   assert.equal(
     detail({ state: "waiting", missingBytes: 12 * MB }),
-    "12.0 MB of 30.0 MB are missing, and nobody who is here has them.",
+    "12.0 MB of 30.0 MB are missing, and no connected peer has them.",
   );
-  assert.equal(detail({ state: "seeding" }), "Keep the page open to give it to others.");
+  assert.equal(detail({ state: "seeding" }), "Keep the page open to share the files with others.");
 });
 
 test("what is said aloud has no figures that change all the time", () => {
@@ -84,7 +84,7 @@ test("a sender is told who gets it, and when everybody has it", () => {
   const title = (peers: readonly SharePeer[], uploadedBytes = 0): string =>
     senderWords(progress({ state: "seeding", peers, uploadedBytes })).title;
   assert.equal(title([]), "Ready: send the link");
-  assert.equal(title([], MB), "Nobody is connected now");
+  assert.equal(title([], MB), "No one is connected now");
   assert.equal(title([peer("a", 0.5)]), "Sending to 1 person");
   assert.equal(title([peer("a", 0.5), peer("b", 0), peer("c", 1)]), "Sending to 2 people");
   assert.equal(title([peer("a", 1)]), "They have everything");
@@ -92,7 +92,7 @@ test("a sender is told who gets it, and when everybody has it", () => {
 
 test("the tab says how far it got, and that it is here only when it is", () => {
   assert.equal(tabTitle(progress({ doneBytes: 29.99 * MB }), "film.mp4"), "99% · film.mp4 · Rivulet");
-  assert.equal(tabTitle(progress({ doneBytes: 30 * MB }), "film.mp4"), "Here: film.mp4 · Rivulet");
+  assert.equal(tabTitle(progress({ doneBytes: 30 * MB }), "film.mp4"), "Received: film.mp4 · Rivulet");
   assert.equal(tabTitle(progress({ state: "looking", totalBytes: 0 }), "files"), "Receive files · Rivulet");
 });
 
@@ -100,7 +100,10 @@ test("people keep their number when others leave, and those who left with everyt
   const roster = new Roster("Receiver");
   roster.lines([peer("a", 1), peer("b", 0.2)]);
   const [line] = roster.lines([peer("b", 0.43, { uploadBytesPerSecond: 1_240_000 })]);
-  assert.deepEqual([line?.name, line?.detail], ["Receiver 2", "has\u00a043% · gets\u00a01.24\u00a0MB/s"]);
+  assert.deepEqual(
+    [line?.name, line?.detail],
+    ["Receiver 2", "has\u00a043% · receiving\u00a01.24\u00a0MB/s"],
+  );
   assert.equal(roster.leftWithAll, 1);
   roster.lines([peer("a", 1), peer("b", 0.5)]);
   assert.equal(roster.leftWithAll, 0);

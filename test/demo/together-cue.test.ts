@@ -156,7 +156,7 @@ test("clocks that run apart keep time with the author, and with each other once 
   party.assertAllAt(b.seconds);
 });
 
-test("the highest turn does not freeze the film", async () => {
+test("the highest turn does not freeze playback", async () => {
   const [party, a, b] = await threeWithWrongClocks();
   b.setState({ film: { ...CUE, turn: 2 ** 32 - 1 } });
   await party.pass(1);

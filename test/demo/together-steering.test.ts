@@ -66,7 +66,7 @@ test("a player waits at the place until the cue's time has come", () => {
   assert.equal(player.seeks, 1);
 });
 
-test("a small offset is made up by rate in either direction, across the film's end too", () => {
+test("a small offset is made up by rate in either direction, across the video's end too", () => {
   for (const [seconds, wanted] of [
     [10, 10.3],
     [10.3, 10],

@@ -28,8 +28,7 @@ export interface ChannelOptions {
   readonly tell: (sentence: string) => void;
 }
 
-const NO_FFMPEG =
-  "No ffmpeg was found. Install it (Debian: apt-get install ffmpeg), or say where it is with FFMPEG_PATH.";
+const NO_FFMPEG = "No ffmpeg was found. Install it (Debian: apt-get install ffmpeg), or set FFMPEG_PATH.";
 
 export async function openChannel({ ffmpeg, onClock, tell }: ChannelOptions): Promise<Channel> {
   const loop = await readLoop();
@@ -38,20 +37,20 @@ export async function openChannel({ ffmpeg, onClock, tell }: ChannelOptions): Pr
   let isClosed = false;
   const repeat = (): Packager => {
     const looped = new LoopedPackager(folder, loop);
-    void looped.ended.then((reason) => tell(`The live channel stopped: ${reason}`));
+    void looped.ended.then((reason) => tell(`The live stream stopped: ${reason}`));
     return looped;
   };
   const encode = (using: Ffmpeg): Packager => {
     clock = { kind: "burnt-in" };
     const encoder = startEncoder(using, folder, loop);
-    // An ffmpeg without H.264 or without fonts ends at once; the show goes on.
+    // An ffmpeg without H.264 or without fonts exits immediately: fall back to the recording.
     void encoder.ended.then((reason) => {
       if (isClosed) return;
       const why = `ffmpeg stopped: ${reason}`;
       clock = { kind: "none", why };
       packager = repeat();
       onClock();
-      tell(`The live channel goes on without a clock. ${why}`);
+      tell(`The live stream continues without a clock. ${why}`);
     });
     return encoder;
   };

@@ -24,9 +24,9 @@ export function startEncoder(ffmpeg: Ffmpeg, folder: string, loop: readonly Loop
     fontFile: FONT_FILES.find((file) => existsSync(file)),
   };
   const child = spawn(ffmpeg.path, encoderArguments(plan), { stdio: ["pipe", "ignore", "pipe"] });
-  let lastWords = "";
+  let lastError = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    lastWords = text.trim().split("\n").at(-1) || lastWords;
+    lastError = text.trim().split("\n").at(-1) || lastError;
   });
   // Its end is told below; a pipe that breaks is only the other side of that.
   child.stdin.on("error", () => {});
@@ -34,7 +34,7 @@ export function startEncoder(ffmpeg: Ffmpeg, folder: string, loop: readonly Loop
   feed.pipe(child.stdin);
   const ended = new Promise<string>((resolve) => {
     child.once("error", (error) => resolve(error.message));
-    child.once("exit", (code) => resolve(lastWords || `ffmpeg ended with code ${code}`));
+    child.once("exit", (code) => resolve(lastError || `ffmpeg exited with code ${code}`));
   });
   return {
     ended,

@@ -41,7 +41,7 @@ export async function runSuperPeer({
     env: { ...process.env, RIVULET_SIGNAL: "" },
     stdio: ["ignore", "pipe", "ignore"],
   });
-  let why = "It has ended.";
+  let why = "Its process exited.";
   child.on("error", ({ message }) => {
     why = message;
   });

@@ -8,7 +8,7 @@ interface Frame {
   readonly size: HTMLElement | null;
 }
 
-/** The line under each picture that shows whom it came from. */
+/** The bar under each image that shows its sources. */
 export class Frames {
   readonly #frames = new Map<string, Frame>();
   readonly #palette: Palette;

@@ -11,7 +11,7 @@ interface ScriptTagGlobal {
   readonly Rivulet?: { readonly current?: ScriptTagRivulet | undefined };
 }
 
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
 /** Waits for the script tag's instance; undefined when it did not start in `timeoutMs`. */
 export async function scriptTagRivulet(timeoutMs: number): Promise<ScriptTagRivulet | undefined> {
@@ -19,7 +19,7 @@ export async function scriptTagRivulet(timeoutMs: number): Promise<ScriptTagRivu
   while (performance.now() < deadline) {
     const current = (window as ScriptTagGlobal).Rivulet?.current;
     if (current) return current;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_EVERY_MS));
   }
   return undefined;
 }

@@ -6,7 +6,7 @@ import type { Palette } from "../panel/palette.ts";
 
 export const GALLERY = "/generated/gallery/";
 
-/** The gallery's images that this viewer has asked for, each with whom it came from. */
+/** The gallery's images that this viewer has requested, each with its sources. */
 export class Images {
   readonly #rivulet: Rivulet;
   readonly #palette: Palette;

@@ -4,7 +4,7 @@ import { html, setText } from "../panel/element.ts";
 import { formatBytes } from "../panel/format.ts";
 import type { Images } from "./images.ts";
 
-/** The search field. A hit is a stranger's claim: its name is shown as text, and its URL is not followed. */
+/** The search field. A hit comes from an untrusted peer: its name is shown as text, and its URL is not followed. */
 export function offerSearch(rivulet: Pick<Rivulet, "search">, images: Images): void {
   const field = pageElement<HTMLInputElement>("#words");
   const status = pageElement("#found");
@@ -28,7 +28,7 @@ export function offerSearch(rivulet: Pick<Rivulet, "search">, images: Images): v
     event.preventDefault();
     const search = ++searches;
     list.replaceChildren();
-    setText(status, "Asking the peers …");
+    setText(status, "Searching…");
     rivulet.search(field.value).then((hits) => {
       if (search !== searches) return;
       // Each viewer of the demo has a host name of its own, so one file comes with several URLs.
@@ -37,7 +37,7 @@ export function offerSearch(rivulet: Pick<Rivulet, "search">, images: Images): v
         status,
         files.length > 0
           ? `Peers have ${files.length === 1 ? "1 file" : `${files.length} files`}:`
-          : "No peer has such a file.",
+          : "No peer has a matching file.",
       );
       list.replaceChildren(...files.map(row));
     }, fail);

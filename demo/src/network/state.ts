@@ -1,7 +1,7 @@
 /** The WebSocket over which a page says `on` or `off`, and gets each new state. */
 export const SWITCH_PATH = "/switch";
 
-/** What the page loads by itself. The super peer lacks these, so a newcomer has them from other viewers. */
+/** What the page loads by itself. The super peer lacks these, so a new viewer gets them from other viewers. */
 export const FIRST_IMAGES = ["alpine-dawn.png", "aurora.png", "canyon.png"];
 
 export type SuperPeerState =

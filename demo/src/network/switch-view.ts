@@ -6,12 +6,12 @@ import { type NetworkState, SWITCH_PATH } from "./state.ts";
 
 /** The switch, and what it means for this viewer. */
 export class SwitchView {
-  /** The state in which this viewer came. */
+  /** The state when this viewer joined. */
   readonly arrival: Promise<NetworkState>;
   readonly #switch = pageElement<HTMLButtonElement>("#switch");
   #state: NetworkState | undefined;
   #stats: LiveStats | undefined;
-  #cameWhileOn: boolean | undefined;
+  #joinedWhileOn: boolean | undefined;
 
   constructor() {
     const socket = new WebSocket(`ws://${location.host}${SWITCH_PATH}`);
@@ -22,7 +22,8 @@ export class SwitchView {
         resolve(state);
       };
       socket.onclose = () => {
-        const message = "The demo does not answer. Run npm start, and open the address that it prints.";
+        const message =
+          "The demo server is not responding. Run npm start, and open the address that it prints.";
         this.#switch.disabled = true;
         say("server", { tone: "off", title: "Unknown", text: message });
         reject(new Error(message));
@@ -34,37 +35,38 @@ export class SwitchView {
   update(stats: LiveStats): void {
     this.#stats = stats;
     const { peerBytes, originBytes, tracker } = stats;
-    const came = `You came while the server was ${this.#cameWhileOn ? "on" : "off"}.`;
-    const text = `${came} The origin sent ${originBytes > 0 ? formatBytes(originBytes) : "nothing"}.`;
+    const joined = `You joined while the server was ${this.#joinedWhileOn ? "on" : "off"}.`;
+    const text = `${joined} The origin sent ${originBytes > 0 ? formatBytes(originBytes) : "nothing"}.`;
     say("you", { tone: peerBytes > 0 ? "good" : "", title: `${formatBytes(peerBytes)} from peers`, text });
     const superPeer = this.#state?.superPeer;
     if (superPeer?.kind === "missing")
       say("super-peer", {
         tone: "off",
         title: "Not running",
-        text: `So newcomers need the server. ${superPeer.why}`,
+        text: `New viewers need the signaling server. ${superPeer.why}`,
       });
     else if (tracker === "down")
       say("super-peer", {
         tone: "off",
-        title: "Out of reach",
-        text: "It is on the loopback address, which Firefox does not dial.",
+        title: "Unreachable",
+        text: "It listens on the loopback address, which Firefox does not connect to.",
       });
     else
       say("super-peer", {
         tone: "",
         title: "Running",
-        text: "Pages dial it directly, and find each other through it.",
+        text: "Viewers connect to it directly and find each other through it.",
       });
   }
 
   #show(state: NetworkState): void {
     this.#state = state;
-    this.#cameWhileOn ??= state.isOn;
+    this.#joinedWhileOn ??= state.isOn;
     if (this.#stats) this.update(this.#stats);
     this.#switch.disabled = false;
     this.#switch.setAttribute("aria-checked", String(state.isOn));
-    if (state.isOn) say("server", { tone: "", title: "On", text: "It introduces viewers to each other." });
+    if (state.isOn)
+      say("server", { tone: "", title: "On", text: "It helps viewers find and connect to each other." });
     else say("server", { tone: "off", title: "Off", text: "Stopped for all viewers of this page." });
   }
 }

@@ -7,7 +7,7 @@ import { pageElement } from "../page-element.ts";
 import { delivered } from "../panel/files.ts";
 import { Panel } from "../panel/panel.ts";
 
-// The pictures are delivered by the script tag alone. This script only watches, and draws the model.
+// The script tag alone loads the images. This script only shows stats, and draws the model.
 const STARTS_WITHIN_MS = 10_000;
 
 function loaded(image: HTMLImageElement): Promise<void> {
@@ -38,23 +38,23 @@ async function showModel(rivulet: ScriptTagRivulet): Promise<void> {
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
 }
 
-/** What came so far of all that the page asks for, 0 to 1. */
+/** The page's download progress, 0 to 1. */
 function progressOf(rivulet: ScriptTagRivulet, urls: readonly string[]): number {
   const wanted = urls.reduce((sum, url) => sum + (rivulet.sizeOf(url) ?? 0), 0);
-  const came = rivulet.stats.resources.reduce((sum, resource) => sum + delivered(resource), 0);
-  return came / Math.max(1, wanted);
+  const received = rivulet.stats.resources.reduce((sum, resource) => sum + delivered(resource), 0);
+  return received / Math.max(1, wanted);
 }
 
 async function deliver(panel: Panel): Promise<void> {
   const images = [...document.querySelectorAll<HTMLImageElement>("img[data-rivulet]")];
-  const pictures = Promise.all(images.map(loaded));
-  // Looked at below; until then a failure is nobody's unhandled rejection.
-  pictures.catch(() => {});
+  const allLoaded = Promise.all(images.map(loaded));
+  // Awaited below. This prevents an unhandled rejection until then.
+  allLoaded.catch(() => {});
   const rivulet = await scriptTagRivulet(STARTS_WITHIN_MS);
   if (!rivulet) {
-    // A page whose script never came still has its pictures: from the origin.
+    // The script did not load: fall back to the origin.
     for (const image of images) image.src ||= image.dataset.rivulet ?? "";
-    throw new Error("The Rivulet script did not start; the pictures come from the origin.");
+    throw new Error("The Rivulet script did not start; the images load from the origin.");
   }
   exposeStats(rivulet);
   const frames = new Frames(document.querySelectorAll<HTMLElement>("figure[data-path]"), panel.palette);
@@ -67,7 +67,7 @@ async function deliver(panel: Panel): Promise<void> {
   rivulet.on("stats", show);
   show();
   panel.attach(rivulet);
-  await Promise.all([pictures, showModel(rivulet)]);
+  await Promise.all([allLoaded, showModel(rivulet)]);
   show();
 }
 
@@ -75,7 +75,7 @@ const panel = new Panel(pageElement<HTMLElement>("#panel"));
 markDemo("loading");
 deliver(panel).then(
   () => {
-    panel.log("Everything is here");
+    panel.log("All files loaded");
     markDemo("complete");
   },
   (error: unknown) => {

@@ -9,12 +9,12 @@ import { openPlayer, type Player } from "../player/player.ts";
 
 /** A live channel has no end; after this much of it the demo has shown what it can. */
 const COMPLETE_AFTER_SECONDS = 20;
-const TRY_AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 const CLOCK_EVERY_MS = 50;
 
 function play({ hls, video, panel, playlistUrl, onShow }: Player): void {
   const now = pageElement("#now");
-  const picture = pageElement("#picture");
+  const frameTime = pageElement("#frame-time");
   const latency = pageElement("#latency");
   const target = pageElement("#target");
   const ahead = pageElement("#ahead");
@@ -23,7 +23,7 @@ function play({ hls, video, panel, playlistUrl, onShow }: Player): void {
 
   setInterval(() => {
     setText(now, clockTime(new Date()));
-    setText(picture, hls.playingDate ? clockTime(hls.playingDate) : "–");
+    setText(frameTime, hls.playingDate ? clockTime(hls.playingDate) : "–");
   }, CLOCK_EVERY_MS);
   onShow(() => {
     const { latency: latencySeconds, targetLatency: targetSeconds } = hls;
@@ -31,7 +31,7 @@ function play({ hls, video, panel, playlistUrl, onShow }: Player): void {
     edge.classList.toggle("at-edge", isLive);
     setText(edge, isLive ? "Live" : "Go live");
     setText(latency, targetSeconds === null ? "–" : formatSeconds(latencySeconds));
-    setText(target, targetSeconds === null ? "" : `aims at ${formatSeconds(targetSeconds)}`);
+    setText(target, targetSeconds === null ? "" : `target ${formatSeconds(targetSeconds)}`);
     setText(ahead, formatSeconds(bufferedAhead(video)));
     const playedSeconds = totalSeconds(video.played);
     markProgress(playedSeconds / COMPLETE_AFTER_SECONDS);
@@ -47,9 +47,9 @@ function play({ hls, video, panel, playlistUrl, onShow }: Player): void {
   hls.on(Hls.Events.ERROR, (_, { fatal, type, details, error }) => {
     if (!fatal) return panel.log(`Player: ${details}`);
     if (type === Hls.ErrorTypes.MEDIA_ERROR) return hls.recoverMediaError();
-    // Not on air yet, or the server is gone: a live channel is worth waiting for.
-    setText(status, `Waiting for the channel: ${error.message}`);
-    setTimeout(() => hls.loadSource(playlistUrl), TRY_AGAIN_MS);
+    // The stream has not started, or the origin is down: retry.
+    setText(status, `Waiting for the stream: ${error.message}`);
+    setTimeout(() => hls.loadSource(playlistUrl), RETRY_MS);
   });
   hls.loadSource(playlistUrl);
   hls.attachMedia(video);

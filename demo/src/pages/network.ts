@@ -17,9 +17,9 @@ async function deliver(panel: Panel): Promise<void> {
     superPeers: superPeer.kind === "running" ? [superPeer.address] : [],
     searchable: true,
     manifest: `${GALLERY}rivulet.json`,
-    // A newcomer dials the super peer, looks the others up, and only then dials them.
+    // A new viewer dials the super peer, looks the others up, and only then dials them.
     patienceMs: 3 * Number(document.body.dataset.patienceMs ?? STEP_MS),
-    // Each tab is a newcomer, and goes on giving when the next one hides it.
+    // Each tab starts with an empty cache, and keeps uploading in the background.
     store: "memory",
     battery: "ignore",
   });
@@ -34,7 +34,7 @@ async function deliver(panel: Panel): Promise<void> {
   show();
 }
 
-const panel = new Panel(pageElement<HTMLElement>("#panel"), "Network");
+const panel = new Panel(pageElement<HTMLElement>("#panel"), "Overlay");
 markDemo("loading");
 deliver(panel).then(
   () => markDemo("complete"),

@@ -25,7 +25,7 @@ const announcer = new Announcer();
 const troubles = new TroubleList();
 const palette = new Palette();
 
-/** Who comes without a link starts a room. */
+/** Without an invite URL, the page creates a room. */
 async function enter(): Promise<void> {
   const room: Room = joinRoom(location.hash.length > 1 ? location.href : newRoomLink(), {
     signal: video.dataset.signal ?? "",
@@ -105,8 +105,8 @@ function startVideo(room: Room, chat: Chat): void {
 }
 
 function showEnd(error: unknown): void {
-  const anew = html("a", { class: "button", href: location.pathname }, "Start a new room");
-  const card = troubleCard(roomTrouble(error), { reload: () => location.reload() }, anew);
+  const newRoom = html("a", { class: "button", href: location.pathname }, "Start a new room");
+  const card = troubleCard(roomTrouble(error), { reload: () => location.reload() }, newRoom);
   pageElement("main").replaceChildren(card);
   card.querySelector("h1")?.focus();
   markDemo("failed");

@@ -2,8 +2,8 @@ import { html } from "./element.ts";
 import type { LiveRivulet } from "./live.ts";
 
 /**
- * Where another viewer is to be opened. A second tab of this very host would share its storage and find every file
- * stored already; on a local demo each name below localhost reaches the same server as a visitor of its own.
+ * The URL for another viewer. A second tab on the same host would share this one's cache, so a local demo uses a
+ * subdomain of localhost, which reaches the same server with separate storage.
  */
 export function otherViewerUrl(here: URL, name: string): string {
   const url = new URL(here);
@@ -15,16 +15,16 @@ export function otherViewerUrl(here: URL, name: string): string {
 }
 
 export class Actions {
-  /** What one wants to press: kept in reach. */
+  /** The primary action, which stays visible. */
   readonly main: HTMLElement;
-  /** What one may want to press. */
+  /** The secondary action. */
   readonly other: HTMLElement;
   readonly #rivulet: () => LiveRivulet | undefined;
 
   constructor(rivulet: () => LiveRivulet | undefined) {
     this.#rivulet = rivulet;
     const another = html("button", { type: "button", class: "primary" }, "Open another viewer");
-    const clear = html("button", { type: "button" }, "Clear my cache and reload");
+    const clear = html("button", { type: "button" }, "Clear cache and reload");
     another.addEventListener("click", () => {
       const name = Math.random().toString(36).slice(2, 6);
       window.open(otherViewerUrl(new URL(location.href), name), "_blank", "noopener");

@@ -10,10 +10,10 @@ interface Row {
   readonly bar: SplitBar;
 }
 
-/** A live channel has no end; what is older than these is only in the totals. */
+/** A live stream has no end, so older files count only in the totals. */
 export const MAX_SHOWN = 30;
 
-/** Who gave me what, file by file. */
+/** The sources of each file. */
 export class Files {
   readonly element: HTMLElement;
   readonly #list = html("ul", { class: "files" });
@@ -22,8 +22,8 @@ export class Files {
 
   constructor(palette: Palette) {
     this.#palette = palette;
-    this.element = html("section", {}, html("h3", {}, "Who gave me what"), this.#list);
-    this.#list.append(html("li", { class: "nothing" }, "No file has been asked for yet."));
+    this.element = html("section", {}, html("h3", {}, "Files by source"), this.#list);
+    this.#list.append(html("li", { class: "nothing" }, "No requests yet."));
   }
 
   update(all: LiveStats["resources"]): void {
@@ -44,7 +44,7 @@ export class Files {
       row.bar.show(sharesOf(resource, this.#palette), resource.sizeBytes, label);
       row.element.title = label;
     }
-    // In the manifest's order, whichever was asked for first.
+    // In the manifest's order, whichever was requested first.
     if (isChanged) {
       this.#list.append(...resources.flatMap(({ path }) => this.#rows.get(path)?.element ?? []));
     }
@@ -71,7 +71,7 @@ export class Files {
   }
 }
 
-/** The newest of which anything came. */
+/** The newest files with any bytes delivered. */
 export function shownFiles(resources: readonly LiveResource[]): readonly LiveResource[] {
   return resources.filter((resource) => delivered(resource) > 0).slice(-MAX_SHOWN);
 }

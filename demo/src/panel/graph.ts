@@ -18,10 +18,10 @@ interface PeerNode {
   readonly bytes: SVGTextElement;
 }
 
-/** This viewer in the middle, its peers around it; a line is as thick as the rate at which bytes arrive on it. */
+/** This viewer in the middle, its peers around it; an edge's width shows the download throughput. */
 export class Graph {
   readonly element: HTMLElement;
-  readonly #picture = svg("svg", {
+  readonly #svg = svg("svg", {
     viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
     role: "img",
     "aria-label": "No peers",
@@ -50,12 +50,12 @@ export class Graph {
       svg("circle", { r: "21" }),
       svg("text", { dy: "4.5" }, "you"),
     );
-    this.#picture.append(svg("g", { class: "rings" }, ...rings), this.#lines, this.#dots, me);
+    this.#svg.append(svg("g", { class: "rings" }, ...rings), this.#lines, this.#dots, me);
     this.element = html(
       "section",
       { class: "graph" },
-      html("h3", {}, "Connected viewers"),
-      this.#picture,
+      html("h3", {}, "Connected peers"),
+      this.#svg,
       this.#caption,
     );
     this.update([]);
@@ -83,10 +83,10 @@ export class Graph {
     const count = peers.length === 1 ? "1 peer" : `${peers.length} peers`;
     const text =
       peers.length === 0
-        ? "Nobody else is here yet."
-        : `${count}${more > 0 ? ` (${more} not drawn)` : ""}, ${formatBytes(rate)}/s arriving`;
+        ? "No peers yet."
+        : `${count}${more > 0 ? ` (${more} not shown)` : ""}, downloading at ${formatBytes(rate)}/s`;
     setText(this.#caption, text);
-    this.#picture.setAttribute("aria-label", text);
+    this.#svg.setAttribute("aria-label", text);
     this.element.classList.toggle("alone", peers.length === 0);
   }
 
@@ -110,7 +110,7 @@ export class Graph {
 
   #place(node: PeerNode, peer: LivePeer, index: number): void {
     const count = this.#nodes.size;
-    // Two peers stand left and right rather than above and below: the picture is wide.
+    // Two peers stand left and right rather than above and below: the graph is wide.
     const angle = (index / count) * 2 * Math.PI - (count <= 2 ? Math.PI : Math.PI / 2 + Math.PI / count);
     const x = CENTRE.x + Math.cos(angle) * REACH.x;
     const y = CENTRE.y + Math.sin(angle) * REACH.y - 6;

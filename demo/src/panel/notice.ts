@@ -40,33 +40,33 @@ interface Words {
 function wordsFor(notice: Notice): Words | undefined {
   switch (notice.kind) {
     case "starting":
-      return { title: "Starting", text: "Reading the manifest and looking for other viewers." };
+      return { title: "Starting", text: "Loading the manifest and discovering peers." };
     case "error":
       return { title: "Something went wrong", text: notice.message };
     case "no-webrtc":
       return {
-        title: "No WebRTC here",
-        text: "This browser cannot connect to peers: the origin delivers everything.",
+        title: "WebRTC is unavailable",
+        text: "This browser cannot connect to peers, so everything loads from the origin.",
       };
     case "origin-only":
-      return { title: "Everything comes from the origin", text: notice.message };
+      return { title: "Falling back to the origin", text: notice.message };
     case "tracker-down":
       return {
-        title: "The tracker is out of reach",
+        title: "Signaling is unreachable",
         text:
           notice.peers > 0
-            ? "Connected peers go on sharing; new ones can be found through them."
-            : "No peers can be found for now: the origin delivers everything.",
+            ? "Connected peers keep sharing, and new ones can be found through them."
+            : "No peers can be found for now, so everything loads from the origin.",
       };
     case "alone":
       return {
-        title: "You are the first one here",
-        text: "The origin serves you. Open another viewer and it will load from this one.",
+        title: "You are the first viewer",
+        text: "Files load from the origin. Open another viewer and it will load them from this one.",
       };
     case "stored":
       return {
-        title: "You had it already",
-        text: "An earlier visit stored these files here: nobody needs to send them.",
+        title: "Loaded from cache",
+        text: "This browser cached the files on an earlier visit.",
       };
     case "none":
       return undefined;

@@ -9,13 +9,20 @@ import { chooseNotice, NoticeBox } from "./notice.ts";
 import { Palette } from "./palette.ts";
 import { Summary } from "./summary.ts";
 
-/** The live side panel: shows one Rivulet's deliveries. On a narrow screen it is a sheet that slides up. */
+const TRACKER_STATES = {
+  off: "off",
+  connecting: "connecting",
+  up: "connected",
+  down: "disconnected",
+} as const;
+
+/** The side panel with one Rivulet's stats. On a narrow screen it is a sheet that slides up. */
 export class Panel {
   readonly palette = new Palette();
   readonly #root: HTMLElement;
   readonly #trackerName: string;
   readonly #handle = html("button", { type: "button", class: "handle", "aria-expanded": "false" });
-  readonly #handleText = html("span", {}, "Live delivery");
+  readonly #handleText = html("span", {}, "Delivery stats");
   readonly #tracker = html("span", { class: "tracker", "data-state": "connecting" });
   readonly #me = html("span", { class: "me-id" });
   readonly #notice = new NoticeBox();
@@ -26,8 +33,8 @@ export class Panel {
   #rivulet: LiveRivulet | undefined;
   #problem: string | undefined;
 
-  /** `trackerName`: what the page finds its peers by. */
-  constructor(root: HTMLElement, trackerName = "Tracker") {
+  /** `trackerName`: how the page discovers peers. */
+  constructor(root: HTMLElement, trackerName = "Signaling") {
     this.#trackerName = trackerName;
     setText(this.#tracker, this.#trackerWords("connecting"));
     this.#root = root;
@@ -38,7 +45,7 @@ export class Panel {
       html(
         "header",
         { class: "panel-head" },
-        html("div", {}, html("h2", {}, "Live delivery"), this.#me),
+        html("div", {}, html("h2", {}, "Delivery stats"), this.#me),
         this.#tracker,
       ),
       this.#summary.element,
@@ -72,8 +79,10 @@ export class Panel {
     };
     rivulet.on("stats", () => this.#refresh());
     rivulet.on("peer-connected", ({ peer }) => tell(`Connected to peer ${shortPeer(peer)}`));
-    rivulet.on("peer-disconnected", ({ peer, reason }) => tell(`Peer ${shortPeer(peer)} left (${reason})`));
-    rivulet.on("peer-banned", ({ peer, reason }) => tell(`Cut off peer ${shortPeer(peer)}: ${reason}`));
+    rivulet.on("peer-disconnected", ({ peer, reason }) =>
+      tell(`Peer ${shortPeer(peer)} disconnected (${reason})`),
+    );
+    rivulet.on("peer-banned", ({ peer, reason }) => tell(`Banned peer ${shortPeer(peer)}: ${reason}`));
     rivulet.on("tracker", ({ state }) => tell(this.#trackerWords(state)));
     rivulet.on("problem", ({ message }) => tell(message));
     this.#refresh();
@@ -104,8 +113,8 @@ export class Panel {
 
   #show(stats: LiveStats): void {
     if (stats.peer !== "" && this.#me.textContent === "") {
-      setText(this.#me, `You are ${shortPeer(stats.peer)}`);
-      this.#log.add(`Started as ${shortPeer(stats.peer)}`);
+      setText(this.#me, `Peer id ${shortPeer(stats.peer)}`);
+      this.#log.add(`Started as peer ${shortPeer(stats.peer)}`);
     }
     setText(this.#tracker, this.#trackerWords(stats.tracker));
     this.#tracker.dataset.state = stats.tracker;
@@ -117,7 +126,7 @@ export class Panel {
   }
 
   #trackerWords(state: TrackerState): string {
-    return state === "off" ? `No ${this.#trackerName.toLowerCase()}` : `${this.#trackerName}: ${state}`;
+    return `${this.#trackerName}: ${TRACKER_STATES[state]}`;
   }
 
   #toggle(): void {

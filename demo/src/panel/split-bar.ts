@@ -8,7 +8,7 @@ export interface Share {
   readonly bytes: number;
 }
 
-/** A thin bar that shows whom each part of something came from; what is still missing stays empty. */
+/** A thin bar that shows bytes by source. Missing bytes stay empty. */
 export class SplitBar {
   readonly element = html("div", { class: "split", role: "img" });
   readonly #segments = new Map<string, HTMLElement>();
@@ -24,7 +24,7 @@ export class SplitBar {
         this.#segments.set(className, segment);
         this.element.append(segment);
       }
-      // Through the object model rather than a style attribute: a strict content policy forbids the latter.
+      // Through the object model rather than a style attribute: a strict CSP forbids the latter.
       segment.style.setProperty("inline-size", `${Math.min(100, (bytes / Math.max(1, totalBytes)) * 100)}%`);
     }
     for (const [className, segment] of this.#segments) {
@@ -55,13 +55,13 @@ export function sharesOf(resource: LiveResource, palette: Palette): Share[] {
   ];
 }
 
-/** The same in words, for those who do not see the bar. */
+/** The same in words, for screen readers. */
 export function describeShares(resource: LiveResource): string {
   const parts: string[] = [];
   if (resource.originBytes > 0) parts.push(`${formatBytes(resource.originBytes)} from the origin`);
   for (const [peer, bytes] of Object.entries(resource.peers)) {
     if (bytes > 0) parts.push(`${formatBytes(bytes)} from peer ${shortPeer(peer)}`);
   }
-  if (resource.storeBytes > 0) parts.push(`${formatBytes(resource.storeBytes)} stored`);
+  if (resource.storeBytes > 0) parts.push(`${formatBytes(resource.storeBytes)} from cache`);
   return parts.length === 0 ? "nothing yet" : parts.join(", ");
 }

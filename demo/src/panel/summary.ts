@@ -4,7 +4,7 @@ import type { LiveStats } from "./live.ts";
 import type { Palette } from "./palette.ts";
 import { type Share, SplitBar, sharesByPeer } from "./split-bar.ts";
 
-/** The big number, and the totals that it is made of. */
+/** The offload ratio, and the bytes by source. */
 export class Summary {
   readonly element: HTMLElement;
   readonly #ratio = html("span", { class: "ratio-number" }, "0");
@@ -27,7 +27,7 @@ export class Summary {
         "p",
         { class: "ratio" },
         html("strong", {}, this.#ratio, html("span", { class: "ratio-unit" }, "%")),
-        html("span", { class: "ratio-label" }, "of what this page loaded came from other viewers"),
+        html("span", { class: "ratio-label" }, "offload: the share of bytes from peers"),
       ),
       this.#bar.element,
       html(
@@ -35,8 +35,8 @@ export class Summary {
         { class: "totals" },
         row("all-peers", "Peers", this.#peers),
         row("origin", "Origin", this.#origin),
-        row("store", "Stored here", this.#store),
-        row("given", "Given", this.#uploaded),
+        row("store", "Cache", this.#store),
+        row("given", "Uploaded", this.#uploaded),
       ),
     );
   }

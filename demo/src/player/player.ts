@@ -38,7 +38,7 @@ export function openPlayer(config: Partial<HlsConfig>): Player | undefined {
   markDemo("loading");
   if (!Hls.isSupported()) {
     video.src = playlist;
-    failPage(panel, "This browser plays HLS by itself: the segments come from the origin.");
+    failPage(panel, "This browser uses native HLS, so segments load from the origin.");
     return undefined;
   }
   const rivulet = new Rivulet({ signal, manifest });

@@ -74,7 +74,13 @@ export class SegmentTimeline {
     return this.#listed.map((listed, index) => {
       const loaded = this.#loaded.get(listed.number);
       if (!loaded) {
-        return { ...listed, shares: [], sizeBytes: 0, rendition: "", label: `Segment ${index + 1}: not yet` };
+        return {
+          ...listed,
+          shares: [],
+          sizeBytes: 0,
+          rendition: "",
+          label: `Segment ${index + 1}: not loaded yet`,
+        };
       }
       // What no manifest lists is the page's own fetch: the origin's.
       const resource = byPath.get(this.#pathOf(loaded.url)) ?? fromOrigin(loaded);

@@ -12,8 +12,8 @@ export async function loadSettings(): Promise<ShareSettings> {
   const response = await fetch("/share.json", { cache: "no-cache" }).catch((cause: unknown) => {
     throw new Error("This site cannot be reached. Check your connection.", { cause });
   });
-  if (!response.ok) throw new Error(`This site does not answer (HTTP ${response.status}).`);
+  if (!response.ok) throw new Error(`Could not load this site's settings (HTTP ${response.status}).`);
   const { signal }: { readonly signal?: unknown } = await response.json();
-  if (typeof signal !== "string") throw new Error("This site does not say where its signaling server is.");
+  if (typeof signal !== "string") throw new Error("This site's settings name no signaling server.");
   return { signal, workerUrl: WORKER_URL };
 }

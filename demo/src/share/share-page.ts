@@ -4,7 +4,7 @@ import { Receiver } from "./receiver/receiver.ts";
 import { Sender } from "./sender/sender.ts";
 import type { Sharing } from "./sharing.ts";
 
-/** One page, two roles: who opens a link receives, who comes without one sends. */
+/** The page receives when its URL has a fragment, and sends otherwise. */
 export function startSharePage(root: HTMLElement, sharing: Sharing): void {
   const announcer = new Announcer();
   document.body.append(announcer.element);

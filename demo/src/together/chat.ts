@@ -25,7 +25,7 @@ export class Chat {
       const member = room.members.get(about.from);
       if (text && member) this.#showMessage(member, text, about.private);
     });
-    room.on("join", (member) => this.#note(member, "is here"));
+    room.on("join", (member) => this.#note(member, "joined"));
     room.on("leave", (member) => this.#note(member, "left"));
 
     const field = pageElement<HTMLInputElement>("#message");
@@ -42,7 +42,7 @@ export class Chat {
     });
   }
 
-  /** Of several commands in a row the last one stays, so that they do not push the talk away. */
+  /** Keeps only the last of consecutive playback commands, so that they do not push messages out of view. */
   noteCommand(member: Member, words: string): void {
     if (this.#log.lastElementChild === this.#lastCommand) this.#lastCommand?.remove();
     this.#lastCommand = this.#note(member, words);
@@ -63,7 +63,7 @@ export class Chat {
       const name = nameOf(member);
       line.classList.add(this.#palette.classOf(member.id));
       line.prepend(html("span", { class: "initials", "aria-hidden": "true" }, initialsOf(name)));
-      bubble.prepend(html("strong", {}, html("bdi", {}, name), isPrivate ? " · only to you" : ""));
+      bubble.prepend(html("strong", {}, html("bdi", {}, name), isPrivate ? " · private" : ""));
     }
     this.#add(line);
     return bubble;

@@ -7,7 +7,7 @@ import type { Face } from "./faces.ts";
 
 const KINDS = ["audio", "video"] as const;
 const DEVICES = { audio: "microphone", video: "camera" } as const;
-/** Faces are small, and the film needs the processor. */
+/** The tiles are small, and the video needs the CPU. */
 const CAMERA = { facingMode: "user", width: 480, height: 360, frameRate: 24 };
 
 /** One's own microphone and camera. Both begin off, and off means that the device is released. */
@@ -22,8 +22,8 @@ export class Devices {
   readonly #tracks = new Map<string, MediaStreamTrack>();
   #sent: SentStream | undefined;
   #trouble: Trouble | undefined;
-  /** What the browser is asking the person for. */
-  #asked: MediaKind | undefined;
+  /** The device whose permission prompt is open. */
+  #requested: MediaKind | undefined;
 
   constructor(call: Call, face: Face) {
     this.#call = call;
@@ -39,18 +39,18 @@ export class Devices {
 
   async #toggle(kind: MediaKind): Promise<void> {
     if (this.#tracks.has(kind)) return this.#turnOff(kind);
-    if (this.#asked) return;
+    if (this.#requested) return;
     if (this.#trouble) this.#troubles.hide(this.#trouble);
-    this.#asked = kind;
+    this.#requested = kind;
     this.#show();
     try {
       await this.#turnOn(kind);
     } catch (error) {
       this.#turnOff(kind);
-      this.#trouble = { ...troubleOf(error), title: `Your ${DEVICES[kind]} stays off` };
+      this.#trouble = { ...troubleOf(error), title: `Could not turn on your ${DEVICES[kind]}` };
       this.#troubles.show(this.#trouble);
     }
-    this.#asked = undefined;
+    this.#requested = undefined;
     this.#show();
   }
 
@@ -84,7 +84,7 @@ export class Devices {
       const isOn = this.#tracks.has(kind);
       relabel(button, `Turn the ${device} ${isOn ? "off" : "on"}`, isOn ? device : `${device}Off`);
       button.classList.toggle("on", isOn);
-      button.setAttribute("aria-busy", String(this.#asked === kind));
+      button.setAttribute("aria-busy", String(this.#requested === kind));
     }
     this.#face.showMuted({ audio: !this.#tracks.has("audio"), video: !this.#tracks.has("video") });
   }

@@ -7,7 +7,7 @@ import { button } from "../share/parts/button.ts";
 import { icon } from "../share/parts/icon.ts";
 import { initialsOf, nameOf } from "./names.ts";
 
-/** One member: its camera's picture, or else its initials. */
+/** A member's tile: their camera, or else their initials. */
 export class Face {
   readonly element: HTMLElement;
   readonly video = html("video", { hidden: "", playsinline: "" });
@@ -65,9 +65,9 @@ export function showFaces(room: Room, call: Call, palette: Palette): void {
   offerSound(call, list);
 }
 
-/** Any press lets the voices be heard, so that the one for the film's sound does for both. */
+/** Any click lifts the autoplay block, so unmuting the video also starts the call's audio. */
 function offerSound(call: Call, list: Element): void {
-  const offer = button("Hear the others", { icon: "sound" }, () =>
+  const offer = button("Turn on call audio", { icon: "sound" }, () =>
     list.closest("main")?.focus({ preventScroll: true }),
   );
   call.on("playback-blocked", ({ resume }) => {

@@ -21,7 +21,7 @@ export function startInviting(link: string, announcer: Announcer): void {
       return navigator.share({ title: "Watch together", url: link });
     }
     await navigator.clipboard.writeText(link);
-    announcer.report("The link is copied. Whoever has it can join.");
+    announcer.report("Link copied. Anyone with it can join.");
     relabel(invite, "Link copied", "check");
     clearTimeout(timer);
     timer = setTimeout(() => relabel(invite, "Invite", "link"), COPIED_FOR_MS);

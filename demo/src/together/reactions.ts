@@ -48,7 +48,7 @@ const REACTIONS = [
 
 type Reaction = (typeof REACTIONS)[number];
 
-/** A row of buttons whose pictures rise over everybody's film. */
+/** A row of buttons whose emoji rise over everyone's video. */
 export function startReactions(room: Room, announcer: Announcer): void {
   const topic = room.topic("reaction");
   const layer = pageElement("#rising");

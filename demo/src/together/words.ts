@@ -2,27 +2,27 @@ import type { RoomStatus } from "@rivulet/sdk/room";
 import { type Trouble, troubleOf } from "../share/parts/trouble-words.ts";
 import type { Cue } from "./video/cue.ts";
 
-/** Each member sends its picture to each other, which does not carry further. */
+/** Calls are a full mesh, which does not scale further. */
 export const MAX_MEMBERS = 8;
 
 /** Where the share page's words do not fit. */
 const WORDS: Readonly<Record<string, Partial<Trouble>>> = {
   "room-full": {
     title: "This room is full",
-    text: `It has ${MAX_MEMBERS} seats. Try again when somebody has left, or start a room of your own.`,
+    text: `It holds ${MAX_MEMBERS} people. Try again when someone has left, or start a new room.`,
   },
-  "bad-link": { title: "This link leads to no room" },
+  "bad-link": { title: "This invite link is invalid" },
   "insecure-context": {
-    text: "With http, browsers refuse what keeps a room private. Open it with https://.",
+    text: "Browsers allow the encryption that rooms need only over HTTPS. Open the page with https://.",
   },
-  "connection-failed": { title: "Somebody cannot be reached" },
+  "connection-failed": { title: "Could not connect to a participant" },
   "call-crowded": { title: "The call is crowded" },
 };
 
 export const VIDEO_FAILED: Trouble = {
   code: "video-failed",
-  title: "The film cannot be played",
-  text: "Check your connection, and load the page again. You can go on talking meanwhile.",
+  title: "The video cannot be played",
+  text: "Check your connection and reload the page. Chat and calls keep working.",
 };
 
 export function roomTrouble(error: unknown): Trouble {
@@ -37,8 +37,8 @@ export function statusWords(status: RoomStatus, others: number): string {
 }
 
 export function commandWords(cue: Cue, before: Cue | undefined): string {
-  if (cue.playing === (before?.playing ?? false)) return `jumped to ${formatPosition(cue.seconds)}`;
-  return cue.playing ? "started the film" : `paused at ${formatPosition(cue.seconds)}`;
+  if (cue.playing === (before?.playing ?? false)) return `skipped to ${formatPosition(cue.seconds)}`;
+  return cue.playing ? "started the video" : `paused at ${formatPosition(cue.seconds)}`;
 }
 
 /** "1:05" */

@@ -47,7 +47,7 @@ export async function openDemo(options: Partial<SiteOptions> = {}): Promise<Demo
 export class DemoPage {
   readonly page: Page;
   readonly context: BrowserContext;
-  /** What its console complained of: a breach of the content policy, for example. */
+  /** Its console errors, such as CSP violations. */
   readonly errors: readonly string[];
 
   constructor(page: Page, context: BrowserContext, errors: readonly string[]) {

@@ -70,8 +70,8 @@ export function choose(visitor: DemoPage, paths: readonly string[]): Promise<voi
 
 /** Waits until the page asks for the password again: by itself or, where nobody says that it is wrong, when told to. */
 export async function asksAgain({ page }: DemoPage): Promise<void> {
-  const message = "::-p-text(That is not the password. Type it again.)";
-  const button = '::-p-aria([name="Type the password again"][role="button"])';
+  const message = "::-p-text(Wrong password. Try again.)";
+  const button = '::-p-aria([name="Re-enter the password"][role="button"])';
   const found = await Promise.race(
     [message, button].map((selector) => page.waitForSelector(selector, { visible: true })),
   );

@@ -28,7 +28,7 @@ test("with the demo's signaling server off, a newcomer loads from a viewer, who 
   await says(first, "#you strong", /MB from peers/);
 
   const other = await demo.open("/video.html");
-  await says(other, ".tracker", /Tracker: up/);
+  await says(other, ".tracker", /Signaling: connected/);
   await other.context.close();
 
   await newcomer.page.click("#switch");

@@ -70,7 +70,7 @@ describe("the demo's video page", () => {
     await another.complete();
     await another.plays();
     const segments = await another.segments();
-    const kept = segments.filter((label) => /stored|from peer/.test(label));
+    const kept = segments.filter((label) => /from (cache|peer)/.test(label));
     assert.ok(kept.length >= 6, segments.join("\n"));
     await tab.page.bringToFront();
     await tab.plays();
@@ -89,8 +89,8 @@ describe("the demo's live page", () => {
     assert.ok(peerBytes > 0, "neither has anything from the other");
     const clock = /^\d\d:\d\d:\d\d\.\d$/;
     assert.match(await second.text("#now"), clock);
-    assert.match(await second.text("#picture"), clock);
-    assert.match(await second.text(".no-clock"), /No ffmpeg was found.*repeats a recording/s);
+    assert.match(await second.text("#frame-time"), clock);
+    assert.match(await second.text(".no-clock"), /No ffmpeg was found.*loops a recording/s);
     assert.deepEqual([...first.errors, ...second.errors], []);
     await first.context.close();
     await second.context.close();
@@ -119,7 +119,7 @@ describe("the demo's live page", () => {
     const viewer = await demo.open("/live.html");
     await viewer.until(
       () => viewer.text("#status"),
-      (text) => text.startsWith("Waiting for the channel"),
+      (text) => text.startsWith("Waiting for the stream"),
     );
     demo.site.origin.faults.delete("/live/index.m3u8");
     await viewer.plays();

@@ -66,13 +66,13 @@ describe("the demo's page for watching together", () => {
       await inStep(t, "after play", [ada, ben]);
 
       await ada.page.click("#position");
-      await ben.sees(".note", "jumped to 0:1");
+      await ben.sees(".note", "skipped to 0:1");
       await ben.until("video.currentTime > 17");
       await inStep(t, "after a seek", [ada, ben]);
 
       const cleo = await stage.open(await ada.link(), SKEWED_CLOCK);
       await inStep(t, "after a late join with a clock an hour ahead", [ada, cleo]);
-      await cleo.sees("#prompt", "Turn the sound on");
+      await cleo.sees("#prompt", "Unmute");
       await cleo.page.click("#prompt");
       await cleo.until("!video.muted && !video.paused");
 
@@ -82,12 +82,12 @@ describe("the demo's page for watching together", () => {
 
       await cleo.page.focus("#position");
       await cleo.page.keyboard.press("Home");
-      await ben.sees(".note", "jumped to 0:00");
+      await ben.sees(".note", "skipped to 0:00");
       await inStep(t, "after a seek by the wrong clock", [ben, cleo]);
 
       if (isFull) {
         await ben.until("video.currentTime > 30");
-        await inStep(t, "while the film ends and repeats", [ben, cleo]);
+        await inStep(t, "while the video loops", [ben, cleo]);
       }
 
       await ben.press("Pause");
@@ -107,7 +107,7 @@ describe("the demo's page for watching together", () => {
         return HTMLMediaElement.prototype.play.call(this);
       }`,
     );
-    await ben.sees("#prompt", "Join the film");
+    await ben.sees("#prompt", "Join playback");
     await ben.page.click("#prompt");
     await inStep(t, "after blocked autoplay", [ada, ben]);
   });
@@ -127,7 +127,7 @@ describe("the demo's page for watching together", () => {
     await ben.enter("#message", MARKUP);
     await ada.sees(".bubble", MARKUP + MARKUP);
     await ben.press("Play");
-    await ada.sees(".note", `${MARKUP} started the film`);
+    await ada.sees(".note", `${MARKUP} started the video`);
     await Promise.all([ada.sees("#rising bdi", MARKUP), ben.press("Love")]);
     for (const each of [ada, ben]) assert.equal(await each.read("document.images.length"), 0);
 
@@ -169,7 +169,7 @@ describe("the demo's page for watching together", () => {
       "navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException('', 'NotAllowedError'))",
     );
     await ben.press("Turn the camera on");
-    await ben.sees(".trouble", "Your camera stays off");
+    await ben.sees(".trouble", "Could not turn on your camera");
     await ada.press("Turn the microphone on");
     await ben.sees(".heard");
     const own = "document.querySelector('.face.own video')";
@@ -193,7 +193,7 @@ describe("the demo's page for watching together", () => {
 
   fullTest("says that a link is bad, and that a room is full", async () => {
     const ada = await stage.open(`${stage.site.origin.url}/together.html#cut-off`);
-    await ada.sees(".end h1", "This link leads to no room");
+    await ada.sees(".end h1", "This invite link is invalid");
     await Promise.all([ada.page.waitForNavigation(), ada.page.click(".end a")]);
     await ada.sees("#status", "Only you");
     const crowd = await openStranger(await ada.link());

@@ -45,7 +45,7 @@ describe("npm start", () => {
     const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/);
     assert.equal(code, 0, output);
     assert.match(output, /FFMPEG_PATH is "\/dev\/null".*no clock in its picture/);
-    assert.match(output, /Live +on air/);
+    assert.match(output, /Live +streaming/);
     assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
   });
 

@@ -137,11 +137,11 @@ describe("the demo's share page", () => {
     const { keyboard } = sender.page;
     await sender.page.waitForSelector(".staging");
     const order: string[] = [];
-    for (let presses = 0; presses < 8; presses++) {
+    for (let presses = 0; presses < 9; presses++) {
       await keyboard.press("Tab");
       order.push(await focused(sender));
     }
-    const head = ["Skip to the content", "Rivulet", "Gallery", "Video", "Live", "Share", "Together"];
+    const head = ["Skip to content", "Rivulet", "Gallery", "Video", "Live", "Share", "Together", "Network"];
     assert.deepEqual(order, [...head, "Choose files"]);
     const path = await disk.write("typed.txt", randomBytes(2000, 3));
     await chooseBy(sender, [path], () => keyboard.press("Enter"));
@@ -153,12 +153,12 @@ describe("the demo's share page", () => {
     await shownLink(sender);
     await sender.until(
       () => focused(sender),
-      (name) => name === "Copy the link",
+      (name) => name === "Copy link",
     );
     await keyboard.press("Enter");
     await sender.until(
       () => sender.text(".unseen .answer"),
-      (said) => /^The link is (copied|selected)/.test(said),
+      (said) => /^(Link copied|The link is selected)/.test(said),
     );
     await leave(sender);
   });
@@ -166,7 +166,7 @@ describe("the demo's share page", () => {
   fullTest("asks for the password until it is right", async () => {
     const { sender, link } = await openSender("correct horse");
     const receiver = await follow(link);
-    await reads(receiver, "These files have a password");
+    await reads(receiver, "These files are password-protected");
     await receiver.page.type("#password", "wrong horse");
     await receiver.page.keyboard.press("Enter");
     await asksAgain(receiver);
@@ -178,11 +178,11 @@ describe("the demo's share page", () => {
 
   it("says what is wrong with a link, and keeps it when the content is skipped to", async () => {
     const visitor = await demo.open("/share.html#half-a-link");
-    await reads(visitor, "This link is not complete");
+    await reads(visitor, "This link is incomplete");
     await visitor.page.focus(".skip");
     await visitor.page.keyboard.press("Enter");
     assert.equal(await visitor.page.evaluate(() => location.hash), "#half-a-link");
-    await press(visitor, "Send files yourself", "link");
+    await press(visitor, "Send your own files", "link");
     await reads(visitor, "Send files straight to another browser");
     await leave(visitor);
   });

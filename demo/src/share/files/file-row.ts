@@ -9,7 +9,7 @@ import { nameElement } from "./name-element.ts";
 import { ProgressBar } from "./progress-bar.ts";
 
 export interface RowWork {
-  /** What is being done to the files, as in "Received of film.mp4". */
+  /** What is being done to the files, as in "Receiving video.mp4". */
   readonly doing: string;
   /** Whether a file that is whole is marked as such. */
   readonly marksWhole: boolean;

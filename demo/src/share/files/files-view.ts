@@ -78,11 +78,8 @@ export class FilesView {
     const list = html("ul", { class: "file-list" });
     list.append(...rows.map(([, row]) => html("li", {}, row.element)));
     this.#body.replaceChildren(list);
-    const those = all.length > some.length ? `, the first ${some.length} of them here` : "";
-    setText(
-      this.#found,
-      all.length === 0 ? "No file is called that." : `${count(all.length, "file")}${those}`,
-    );
+    const those = all.length > some.length ? `, showing the first ${some.length}` : "";
+    setText(this.#found, all.length === 0 ? "No matching files." : `${count(all.length, "file")}${those}`);
     return {
       show: (fileDoneBytes) => {
         for (const [file, row] of rows) row.show(fileDoneBytes[file.index] ?? 0);

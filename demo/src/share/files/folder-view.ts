@@ -41,7 +41,7 @@ export class FolderView {
     const left = this.#children.length - this.#rows.size;
     this.#more.hidden = left === 0;
     if (left === 0) return;
-    const text = `Show ${Math.min(left, LINES_AT_ONCE)} more of ${count(left, "line")} below`;
+    const text = `Show ${Math.min(left, LINES_AT_ONCE)} more of ${count(left, "item")}`;
     this.#more.replaceChildren(
       button(text, { kind: "quiet" }, () => {
         this.#add();

@@ -68,13 +68,13 @@ export class PeopleView {
     const notes: string[] = [];
     if (present > LISTED) notes.push(`and ${count(present - LISTED, "more", "more")}`);
     if (present === 0) notes.push(this.#nobody);
-    if (left > 0) notes.push(`${count(left, "person", "people")} left with everything.`);
+    if (left > 0) notes.push(`${count(left, "person", "people")} finished and left.`);
     return notes.join(" ");
   }
 
   #add(id: string, name: string): Line {
     const detail = html("span", { class: "size" });
-    const bar = new ProgressBar(`What ${name} has`);
+    const bar = new ProgressBar(`Progress of ${name}`);
     const element = html(
       "li",
       { class: this.#palette.classOf(id) },

@@ -12,7 +12,7 @@ export interface PersonLine {
   readonly detail: string;
 }
 
-/** Below this nothing worth telling moves. */
+/** Lower rates are not shown. */
 const MOVING_BYTES_PER_SECOND = 1;
 
 /** Names those who are connected, and remembers who has been. */
@@ -50,7 +50,8 @@ export class Roster {
 function detailOf({ complete, downloadBytesPerSecond, uploadBytesPerSecond }: SharePeer): string {
   const parts = [complete >= 1 ? "has everything" : `has ${formatPercent(complete)}%`];
   if (downloadBytesPerSecond >= MOVING_BYTES_PER_SECOND)
-    parts.push(`gives ${formatRate(downloadBytesPerSecond)}`);
-  if (uploadBytesPerSecond >= MOVING_BYTES_PER_SECOND) parts.push(`gets ${formatRate(uploadBytesPerSecond)}`);
+    parts.push(`sending ${formatRate(downloadBytesPerSecond)}`);
+  if (uploadBytesPerSecond >= MOVING_BYTES_PER_SECOND)
+    parts.push(`receiving ${formatRate(uploadBytesPerSecond)}`);
   return sideBySide(parts);
 }

@@ -4,9 +4,9 @@ import { troubleOf } from "./trouble-words.ts";
 export interface StateWords {
   readonly tone: "busy" | "wait" | "done" | "bad";
   readonly title: string;
-  /** May change with each look. */
+  /** May change with each update. */
   readonly detail: string;
-  /** What is said aloud: free of figures that change all the time. */
+  /** For screen readers: without numbers that keep changing. */
   readonly spoken: string;
 }
 

@@ -22,7 +22,7 @@ export class TroubleList {
       { class: "trouble", "data-code": code },
       icon("alert"),
       html("div", {}, html("strong", {}, title), html("p", {}, text)),
-      iconButton("Hide this message", "cross", () => this.#remove(key)),
+      iconButton("Dismiss", "cross", () => this.#remove(key)),
     );
     this.#boxes.set(key, box);
     this.element.append(box);

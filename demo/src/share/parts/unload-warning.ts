@@ -1,4 +1,4 @@
-/** Has the browser ask before the page is left, while that would cut somebody off. */
+/** Has the browser ask before the page is left, while that would interrupt a transfer. */
 export class UnloadWarning {
   #isOn = false;
   readonly #ask = (event: BeforeUnloadEvent): void => event.preventDefault();

@@ -10,7 +10,7 @@ export function passwordCard(complaint: string, open: (password: string) => void
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     if (field.value !== "") return open(field.value);
-    field.complain("Type the password that the sender told you.");
+    field.complain("Enter the password from the sender.");
     field.focus();
   });
   field.complain(complaint);
@@ -18,8 +18,8 @@ export function passwordCard(complaint: string, open: (password: string) => void
     "section",
     { class: "card-box end" },
     html("span", { class: "badge" }, icon("lock")),
-    html("h1", {}, "These files have a password"),
-    html("p", {}, "Ask the sender for it. It never leaves this browser."),
+    html("h1", {}, "These files are password-protected"),
+    html("p", {}, "Ask the sender for the password. It never leaves this browser."),
     form,
   );
   // Once it is on the page.

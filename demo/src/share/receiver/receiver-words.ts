@@ -3,10 +3,10 @@ import { formatRate, formatRemaining, sideBySide } from "../format.ts";
 import type { StateWords } from "../parts/state-words.ts";
 import type { ShareProgress } from "../sharing.ts";
 
-/** So long it is ordinary that nobody was found yet. */
+/** Peer discovery normally takes less than this. */
 export const LOOKING_IS_LONG_MS = 8_000;
 
-/** What the receiver's page says of what goes on; `lookingMs` is how long it has been looking for somebody. */
+/** The receiver's status. `lookingMs`: how long it has been discovering peers. */
 export function receiverWords(progress: ShareProgress, lookingMs: number, hasPassword = false): StateWords {
   const { state, missingBytes, totalBytes } = progress;
   switch (state) {
@@ -15,37 +15,37 @@ export function receiverWords(progress: ShareProgress, lookingMs: number, hasPas
     case "checking":
       return {
         tone: "busy",
-        title: "Checking what is here already",
-        detail: figures(progress),
-        spoken: "Checking what is here already.",
+        title: "Verifying earlier downloads",
+        detail: progressText(progress),
+        spoken: "Verifying earlier downloads.",
       };
     case "receiving":
     case "hashing":
-      return { tone: "busy", title: "Receiving", detail: figures(progress), spoken: "Receiving." };
+      return { tone: "busy", title: "Receiving", detail: progressText(progress), spoken: "Receiving." };
     case "waiting": {
       const missing = `${formatBytes(missingBytes)} of ${formatBytes(totalBytes)} are missing`;
       const detail =
         missingBytes > 0
-          ? `${missing}, and nobody who is here has them.`
-          : "Whoever is here gives nothing at the moment.";
+          ? `${missing}, and no connected peer has them.`
+          : "No connected peer is uploading right now.";
       return {
         tone: "wait",
         title: "Waiting",
         detail,
-        spoken: "Waiting: nobody who is here has what is missing.",
+        spoken: "Waiting: no connected peer has the missing data.",
       };
     }
     case "seeding":
       return {
         tone: "done",
         title: "All here",
-        detail: "Keep the page open to give it to others.",
-        spoken: "All here. Keep the page open to give it to others.",
+        detail: "Keep the page open to share the files with others.",
+        spoken: "All here. Keep the page open to share the files with others.",
       };
     case "failed":
-      return { tone: "bad", title: "It cannot go on", detail: "", spoken: "It cannot go on." };
+      return { tone: "bad", title: "The transfer failed", detail: "", spoken: "The transfer failed." };
     case "stopped": {
-      const detail = "What has come is kept in this browser. Open the link again to go on.";
+      const detail = "The data received so far is kept in this browser. Open the link again to resume.";
       return { tone: "wait", title: "Stopped", detail, spoken: `Stopped. ${detail}` };
     }
     default:
@@ -62,14 +62,15 @@ function looking(lookingMs: number, hasPassword: boolean): StateWords {
       spoken: "Looking for the sender.",
     };
   }
-  const nobody = "Nobody who has these files is here. They come when the sender opens their page.";
-  // Who knows another password may not say so.
-  const detail = hasPassword ? `${nobody} Or the password is not the right one.` : nobody;
+  const nobody =
+    "No one who has these files is online. The transfer starts when the sender opens their page.";
+  // A peer with another password may not report the mismatch.
+  const detail = hasPassword ? `${nobody} The password may also be wrong.` : nobody;
   return { tone: "wait", title: "Still looking for the sender", detail, spoken: detail };
 }
 
 /** "12 MB of 30 MB · 1.2 MB/s · about 2 min left". */
-function figures({ doneBytes, totalBytes, bytesPerSecond, remainingMs }: ShareProgress): string {
+function progressText({ doneBytes, totalBytes, bytesPerSecond, remainingMs }: ShareProgress): string {
   const parts = [`${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}`];
   if (bytesPerSecond > 0) parts.push(formatRate(bytesPerSecond));
   if (remainingMs !== undefined) parts.push(formatRemaining(remainingMs));
@@ -79,6 +80,6 @@ function figures({ doneBytes, totalBytes, bytesPerSecond, remainingMs }: SharePr
 /** The page's title, also seen while another tab is in front. */
 export function tabTitle({ state, totalBytes, doneBytes }: ShareProgress, what: string): string {
   if (totalBytes === 0 || state === "looking") return "Receive files · Rivulet";
-  if (doneBytes >= totalBytes) return `Here: ${what} · Rivulet`;
+  if (doneBytes >= totalBytes) return `Received: ${what} · Rivulet`;
   return `${Math.floor((doneBytes / totalBytes) * 100)}% · ${what} · Rivulet`;
 }

@@ -16,7 +16,7 @@ import { LOOKING_IS_LONG_MS, tabTitle } from "./receiver-words.ts";
 import { ReceivingView } from "./receiving-view.ts";
 
 const PASSWORD_CODES = ["password-needed", "password-wrong"];
-const WRONG = "That is not the password. Type it again.";
+const WRONG = "Wrong password. Try again.";
 
 /** The page of who has opened a link. */
 export class Receiver {
@@ -122,8 +122,8 @@ export class Receiver {
 
   async #discard(share: ReceivedShare, leave: (next: () => void) => void): Promise<void> {
     const isSure = await confirmAction({
-      title: "Delete it from this browser?",
-      text: "What has come is deleted, and receiving stops. Files that you saved elsewhere stay.",
+      title: "Delete the files from this browser?",
+      text: "This stops the transfer and deletes the received data. Files that you saved elsewhere are kept.",
       yes: "Delete",
       no: "Keep",
     });
@@ -136,11 +136,11 @@ export class Receiver {
           { class: "card-box end" },
           html("span", { class: "badge" }, icon("check")),
           html("h1", { tabindex: "-1" }, "Deleted from this browser"),
-          html("p", {}, "Nothing of it is kept here. Files that you saved elsewhere are still there."),
+          html("p", {}, "The received data is deleted. Files that you saved elsewhere are still there."),
           html(
             "div",
             { class: "buttons" },
-            button("Receive it again", { kind: "primary" }, () => location.reload()),
+            button("Receive again", { kind: "primary" }, () => location.reload()),
             sendYourself(),
           ),
         ),
@@ -160,5 +160,5 @@ export class Receiver {
 }
 
 function sendYourself(): HTMLElement {
-  return html("a", { class: "button plain", href: location.pathname }, "Send files yourself");
+  return html("a", { class: "button plain", href: location.pathname }, "Send your own files");
 }

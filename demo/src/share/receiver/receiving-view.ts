@@ -29,7 +29,7 @@ export class ReceivingView {
   readonly element: HTMLElement;
   readonly #options: ReceivingViewOptions;
   readonly #open: HTMLElement;
-  readonly #offer = html("p", { class: "offer" }, "Somebody sends you files");
+  readonly #offer = html("p", { class: "offer" }, "Someone is sending you files");
   readonly #state: StateView;
   readonly #saving = html("div");
   readonly #again: HTMLButtonElement;
@@ -37,7 +37,7 @@ export class ReceivingView {
   readonly #people = new PeopleView({
     title: "People",
     called: "Person",
-    nobody: "Nobody is connected.",
+    nobody: "No one is connected.",
   });
   readonly #list = html("div");
   readonly #end: HTMLElement;
@@ -46,17 +46,17 @@ export class ReceivingView {
 
   constructor(options: ReceivingViewOptions) {
     this.#options = options;
-    this.#state = new StateView(options.announcer, "Received of all", this.#offer);
+    this.#state = new StateView(options.announcer, "Total progress", this.#offer);
     this.#again = button("Try again", { kind: "primary" }, options.tryAgain);
     this.#state.element.prepend(streamsPicture(true));
-    this.#retype = options.retype && button("Type the password again", {}, options.retype);
+    this.#retype = options.retype && button("Re-enter the password", {}, options.retype);
     this.#state.element.append(this.#saving, this.#again);
     if (this.#retype) this.#state.element.append(this.#retype);
     this.#end = html(
       "div",
       { class: "ends" },
       button("Delete from this browser", { kind: "quiet", icon: "cross" }, options.discard),
-      html("a", { class: "button quiet", href: location.pathname }, "Send files yourself"),
+      html("a", { class: "button quiet", href: location.pathname }, "Send your own files"),
     );
     this.#open = html(
       "div",
@@ -103,7 +103,7 @@ export class ReceivingView {
     const several = share.files.length > 1;
     this.#save = save;
     this.#files = new FilesView(share.files, {
-      doing: "Received of",
+      doing: "Receiving",
       marksWhole: true,
       download: several ? (file) => save.downloadNode(file) : undefined,
     });

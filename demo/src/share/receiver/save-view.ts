@@ -28,7 +28,7 @@ export class SaveView {
   readonly #troubles: TroubleList;
   readonly #note = html("p", { class: "hint" });
   /** What can be pressed only when all is here. */
-  readonly #whenWhole: HTMLButtonElement;
+  readonly #whenComplete: HTMLButtonElement;
   readonly #toFolder: HTMLButtonElement | undefined;
   #folder: FolderState = "none";
   #isZipping = false;
@@ -40,7 +40,7 @@ export class SaveView {
     this.#troubles = troubles;
     const buttons = html("div", { class: "buttons" });
     if (share.files.length === 1) {
-      this.#whenWhole = button("Download", { icon: "down", kind: "primary" }, () => this.downloadFile(0));
+      this.#whenComplete = button("Download", { icon: "down", kind: "primary" }, () => this.downloadFile(0));
     } else {
       if (hasFolderPicker()) {
         this.#toFolder = button("Save to a folder…", { icon: "folder", kind: "primary" }, () =>
@@ -49,9 +49,9 @@ export class SaveView {
         buttons.append(this.#toFolder);
       }
       const kind = this.#toFolder ? "plain" : "primary";
-      this.#whenWhole = button("Download all as .zip", { icon: "down", kind }, () => this.#zip());
+      this.#whenComplete = button("Download all as .zip", { icon: "down", kind }, () => this.#zip());
     }
-    buttons.append(this.#whenWhole);
+    buttons.append(this.#whenComplete);
     this.element.append(buttons, this.#note);
   }
 
@@ -63,13 +63,13 @@ export class SaveView {
   show(savable: Savable): void {
     this.#savable = savable;
     this.element.hidden = savable === "nothing";
-    this.#whenWhole.disabled = savable === "not yet" || this.#isZipping;
+    this.#whenComplete.disabled = savable === "not yet" || this.#isZipping;
     if (this.#folder !== "none") return;
     const early = this.#toFolder
-      ? "Choose a folder now, and each file is saved there as soon as it is whole."
-      : "It can be saved when all of it is here.";
-    const what = savable === "some" ? "What came" : "All of it";
-    const here = `${what} is in this browser. Save it where you want to have it.`;
+      ? "Choose a folder now, and each file is saved there as soon as it is complete."
+      : "You can save when the transfer is complete.";
+    const what = savable === "some" ? "The files that arrived" : "The files";
+    const here = `${what} are stored in this browser. Save them to keep them.`;
     setText(this.#note, savable === "not yet" ? early : here);
   }
 
@@ -81,7 +81,7 @@ export class SaveView {
     await this.#try(async () => {
       const file = await this.#share.file(index);
       const name = this.#share.files[index]?.path.split("/").at(-1) ?? "file";
-      if (!file) return this.#announcer.report(`${shownName(name)} is not whole yet.`);
+      if (!file) return this.#announcer.report(`${shownName(name)} is not complete yet.`);
       download(file, name);
       this.#announcer.report(`${shownName(name)} is downloaded.`);
     });
@@ -92,12 +92,12 @@ export class SaveView {
       const folder = await pickFolder("readwrite");
       if (!folder) return;
       const name = shownName(folder.name);
-      this.#setFolder("saving", `Saving to “${name}”, each file as soon as it is whole.`);
+      this.#setFolder("saving", `Saving to “${name}”, each file as soon as it is complete.`);
       try {
         await this.#share.saveTo(folder);
         this.#setFolder(
           "saved",
-          `${this.#savable === "some" ? "What came is" : "All files are"} in “${name}”.`,
+          `${this.#savable === "some" ? "The files that arrived are" : "All files are"} in “${name}”.`,
         );
       } catch (error) {
         this.#setFolder("none", "");
@@ -115,17 +115,17 @@ export class SaveView {
   }
 
   async #zip(): Promise<void> {
-    const label = this.#whenWhole.lastElementChild as Element;
+    const label = this.#whenComplete.lastElementChild as Element;
     this.#isZipping = true;
-    this.#whenWhole.disabled = true;
-    setText(label, "Making the archive…");
+    this.#whenComplete.disabled = true;
+    setText(label, "Creating the archive…");
     await this.#try(async () => {
       const file = await this.#share.zip();
       download(file, file.name);
       this.#announcer.report("The archive is downloaded.");
     });
     this.#isZipping = false;
-    this.#whenWhole.disabled = false;
+    this.#whenComplete.disabled = false;
     setText(label, "Download all as .zip");
   }
 

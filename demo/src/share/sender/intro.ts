@@ -3,10 +3,10 @@ import { html } from "../../panel/element.ts";
 const STEPS = [
   ["Choose", "Files, or whole folders of any size."],
   ["Send the link", "By chat, by mail, or as a QR code."],
-  ["Keep the page open", "While others receive. Those who have it all give it on, too."],
+  ["Keep the page open", "Until the transfer ends. Receivers also share with each other."],
 ] as const;
 
-/** What the page is for, beside the place to drop things on. */
+/** What the page is for, beside the drop zone. */
 export function intro(): HTMLElement {
   return html(
     "div",
@@ -15,7 +15,7 @@ export function intro(): HTMLElement {
     html(
       "p",
       { class: "lede" },
-      "No upload, no account. The files go from your browser to theirs, encrypted, and each byte is checked on arrival.",
+      "No upload, no account. The files go from your browser to theirs, end-to-end encrypted and verified on arrival.",
     ),
     html(
       "ol",

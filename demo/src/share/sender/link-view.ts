@@ -27,13 +27,13 @@ export class LinkView {
     this.#announcer = announcer;
     this.#field = html("input", { class: "field", id: "link", type: "text", readonly: "", value: link });
     this.#field.addEventListener("focus", () => this.#field.select());
-    this.#copy = button("Copy the link", { icon: "copy", kind: "primary" }, () => void this.#copyLink());
+    this.#copy = button("Copy link", { icon: "copy", kind: "primary" }, () => void this.#copyLink());
     this.#copyText = this.#copy.lastElementChild as Element;
     const buttons = html("div", { class: "buttons" }, this.#copy);
     this.element = html(
       "section",
       { class: "card-box link-box", "aria-labelledby": "link-title" },
-      html("h2", { id: "link-title" }, html("label", { for: "link" }, "The link")),
+      html("h2", { id: "link-title" }, html("label", { for: "link" }, "Share link")),
       this.#field,
       buttons,
     );
@@ -42,15 +42,15 @@ export class LinkView {
       buttons.append(button("Share…", { icon: "send" }, pass));
     }
     const note = hasPassword
-      ? "Who has it and knows the password can receive the files."
-      : "Whoever has it can receive the files.";
+      ? "Anyone with the link and the password can receive the files."
+      : "Anyone with the link can receive the files.";
     this.element.append(
       html("p", { class: "hint" }, ...(hasPassword ? [icon("lock")] : []), note),
       html(
         "figure",
         {},
         qrCode(link, "The link as a QR code"),
-        html("figcaption", { class: "hint" }, "Point a phone’s camera at it."),
+        html("figcaption", { class: "hint" }, "Scan it with a phone."),
       ),
     );
   }
@@ -62,12 +62,12 @@ export class LinkView {
   async #copyLink(): Promise<void> {
     const copied = await this.#write();
     const text = copied ? "Copied" : "Press Ctrl+C";
-    this.#announcer.report(copied ? "The link is copied." : "The link is selected: press Ctrl+C.");
+    this.#announcer.report(copied ? "Link copied." : "The link is selected: press Ctrl+C.");
     setText(this.#copyText, text);
     this.#copy.classList.toggle("did", copied);
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
-      setText(this.#copyText, "Copy the link");
+      setText(this.#copyText, "Copy link");
       this.#copy.classList.remove("did");
     }, COPIED_FOR_MS);
   }

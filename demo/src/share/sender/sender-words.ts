@@ -3,7 +3,7 @@ import { count, formatRate, ratioOf, sideBySide } from "../format.ts";
 import type { StateWords } from "../parts/state-words.ts";
 import type { ShareProgress } from "../sharing.ts";
 
-/** What the sender's page says of what goes on. */
+/** The sender's status. */
 export function senderWords(progress: ShareProgress): StateWords {
   const { state, peers, bytesPerSecond, uploadedBytes, doneBytes, totalBytes } = progress;
   switch (state) {
@@ -12,8 +12,8 @@ export function senderWords(progress: ShareProgress): StateWords {
       return {
         tone: "busy",
         title: `Reading the files: ${formatPercent(ratioOf(doneBytes, totalBytes))}%`,
-        detail: `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}${rate}. The link works already.`,
-        spoken: "Reading the files. The link works already.",
+        detail: `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}${rate}. The link already works.`,
+        spoken: "Reading the files. The link already works.",
       };
     }
     case "failed":
@@ -22,7 +22,7 @@ export function senderWords(progress: ShareProgress): StateWords {
       return {
         tone: "wait",
         title: "Stopped",
-        detail: "Nobody gets these files from here any more.",
+        detail: "This page no longer shares the files.",
         spoken: "Stopped.",
       };
     case "looking":
@@ -36,7 +36,7 @@ export function senderWords(progress: ShareProgress): StateWords {
   }
   const sent = uploadedBytes > 0 ? `${formatBytes(uploadedBytes)} sent` : "";
   if (peers.length === 0) {
-    const title = uploadedBytes > 0 ? "Nobody is connected now" : "Ready: send the link";
+    const title = uploadedBytes > 0 ? "No one is connected now" : "Ready: send the link";
     return { tone: "wait", title, detail: sent, spoken: title };
   }
   const getting = peers.filter(({ complete }) => complete < 1).length;

@@ -19,7 +19,7 @@ import { StagingView } from "./staging-view.ts";
 const TITLE = "Send files · Rivulet";
 const EMPTY_FOLDER = {
   code: "empty-folder",
-  title: "There is nothing in that folder",
+  title: "That folder is empty",
   text: "Choose one with files in it.",
 };
 
@@ -163,12 +163,12 @@ export class Sender {
     await share.stop();
   }
 
-  /** Asks first when somebody has not got everything. */
+  /** Asks for confirmation while a receiver is incomplete. */
   async #mayStop(share: SentShare): Promise<boolean> {
     const getting = share.progress.peers.filter(({ complete }) => complete < 1).length;
     if (getting === 0 || !isCuttingOff(share)) return true;
     const text = `${count(getting, "person is", "people are")} still receiving, and will not get the rest from you.`;
-    return confirmAction({ title: "Stop sending?", text, yes: "Stop sending", no: "Go on" });
+    return confirmAction({ title: "Stop sending?", text, yes: "Stop sending", no: "Keep sending" });
   }
 }
 

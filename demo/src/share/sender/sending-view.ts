@@ -33,7 +33,7 @@ export class SendingView {
   readonly #people = new PeopleView({
     title: "Receivers",
     called: "Receiver",
-    nobody: "Nobody has opened the link yet, or is here now.",
+    nobody: "No one is connected.",
   });
   readonly #files: FilesView;
   readonly #keepOpen = html("p", { class: "keep-open" }, "Keep this page open while others receive.");
@@ -44,7 +44,7 @@ export class SendingView {
     const { share, hasPassword, announcer, troubles } = options;
     this.#state = new StateView(announcer, "Reading the files");
     this.#link = new LinkView({ link: share.link, hasPassword, title: shareTitle(share.files), announcer });
-    this.#files = new FilesView(share.files, { doing: "Read of", marksWhole: false });
+    this.#files = new FilesView(share.files, { doing: "Reading", marksWhole: false });
     this.#stop = button("Stop", { icon: "cross" }, options.stop);
     this.#again = button("Send again", { kind: "primary" }, options.sendAgain);
     const buttons = html(

@@ -28,7 +28,7 @@ export class StagingView {
   readonly #send: HTMLButtonElement;
   readonly #wantsPassword = html("input", { type: "checkbox", id: "wants-password" });
   readonly #password = new PasswordField("Password");
-  readonly #reading = html("p", { class: "hint reading", role: "status", hidden: "" }, "Looking through it…");
+  readonly #reading = html("p", { class: "hint reading", role: "status", hidden: "" }, "Scanning…");
   readonly #empty: HTMLElement;
   readonly #full: HTMLElement;
 
@@ -96,8 +96,8 @@ export class StagingView {
 
   #options(): HTMLElement {
     const label = html("label", { class: "check", for: "wants-password" });
-    label.append(this.#wantsPassword, html("span", {}, "Ask for a password"));
-    const hint = "Tell it to them another way than the link.";
+    label.append(this.#wantsPassword, html("span", {}, "Require a password"));
+    const hint = "Send it separately from the link.";
     this.#password.element.append(html("p", { class: "hint" }, hint));
     return html("div", { class: "options" }, label, this.#password.element);
   }
@@ -110,14 +110,14 @@ export class StagingView {
   #pressSend(): void {
     if (!this.#wantsPassword.checked) return this.#actions.send(undefined);
     if (this.#password.value !== "") return this.#actions.send(this.#password.value);
-    this.#password.complain("Type a password, or take the tick away.");
+    this.#password.complain("Enter a password, or clear the checkbox.");
     this.#password.focus();
   }
 
   #item(item: StagedItem): HTMLElement {
     const size = formatBytes(item.sizeBytes);
     const detail = item.kind === "file" ? size : `${count(item.files.length, "file")} · ${size}`;
-    const remove = iconButton(`Take ${shownName(item.name)} away`, "cross", () => this.#actions.remove(item));
+    const remove = iconButton(`Remove ${shownName(item.name)}`, "cross", () => this.#actions.remove(item));
     return html(
       "li",
       {},

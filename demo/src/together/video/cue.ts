@@ -1,6 +1,6 @@
 import { fieldsOf, isBetween } from "../fields.ts";
 
-/** The last play, pause or seek. Where the film is at any later time follows from it. */
+/** The last play, pause or seek. The playback position at any later time follows from it. */
 export interface Cue {
   /** One more than that of the cue which its author followed. */
   readonly turn: number;
@@ -8,11 +8,11 @@ export interface Cue {
   readonly by: string;
   readonly playing: boolean;
   readonly seconds: number;
-  /** When the film moves on from `seconds`, by the clock of whoever holds the cue. */
+  /** When playback resumes from `seconds`, by the clock of whoever holds the cue. */
   readonly atMs: number;
 }
 
-/** Turns wrap around, so that nobody can freeze the film by taking the last one. */
+/** Turns wrap around, so that nobody can freeze playback by taking the last one. */
 const TURNS = 2 ** 32;
 const LONGEST_FILM_SECONDS = 24 * 3600;
 const ID_LENGTH = 32;
@@ -40,7 +40,7 @@ export function replaces(cue: Cue, other: Cue | undefined): boolean {
   return (cue.turn - other.turn + TURNS) % TURNS < TURNS / 2;
 }
 
-/** Where the film should be. It repeats. */
+/** The expected playback position. The video loops. */
 export function secondsAt(cue: Cue | undefined, nowMs: number, durationSeconds: number): number {
   if (!cue) return 0;
   const seconds = cue.seconds + (cue.playing ? Math.max(0, nowMs - cue.atMs) / 1000 : 0);

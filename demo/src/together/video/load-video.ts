@@ -9,7 +9,7 @@ import { formatBytes } from "../../panel/format.ts";
 /** Holds the whole clip, so that nobody waits after a seek. */
 const BUFFER_SECONDS = 60;
 
-/** Loads the film through Rivulet, as the video page does. The function it returns ends that. */
+/** Loads the video through Rivulet, as the video page does. The function it returns ends that. */
 export function loadVideo(video: HTMLVideoElement, onFailure: () => void): () => void {
   const { signal = "", manifest = "", playlist = "" } = video.dataset;
   if (!Hls.isSupported()) {
@@ -26,7 +26,7 @@ export function loadVideo(video: HTMLVideoElement, onFailure: () => void): () =>
   const hls = new Hls({
     ...rivuletHls(rivulet),
     maxBufferLength: BUFFER_SECONDS,
-    // hls.js would drop the beginning to load it in a better rendition, and fall behind when the film repeats.
+    // hls.js would drop the beginning to load it in a better rendition, and fall behind when the video loops.
     loopBackBufferFlush: false,
   });
   hls.on(Hls.Events.BUFFERED_TO_END, () => markDemo("complete"));

@@ -1,7 +1,7 @@
 import { ClockOffset } from "./clock-offset.ts";
 import { type Cue, isTime, nextTurn, readCue, replaces } from "./cue.ts";
 
-/** The film starts this much after a command, so that all have heard of it and found the place. */
+/** Playback starts this long after a command, so that all members have received it and finished seeking. */
 export const START_DELAY_MS = 300;
 /** A smaller correction is not worth a new state. */
 const NEGLIGIBLE_MS = 4;

@@ -28,7 +28,7 @@ export interface SteeredVideo {
 export class Steering {
   readonly #video: SteeredVideo;
   readonly #play: () => void;
-  /** A seek takes time: it aims this far ahead, and the player waits there for the film. */
+  /** A seek takes time: it aims this far ahead, and the player waits there for the others. */
   #leadSeconds = LEAST_LEAD_SECONDS;
   #soughtAtMs: number | undefined;
   #aimedAheadSeconds = 0;
@@ -44,7 +44,7 @@ export class Steering {
     const { duration } = video;
     if (!(duration > 0)) return;
     const wanted = secondsAt(cue, nowMs, duration);
-    // The shorter way round: the end of the film is next to its beginning.
+    // The shorter way round: the end of the video is next to its beginning.
     const ahead = ((video.currentTime - wanted + 1.5 * duration) % duration) - duration / 2;
     if (!cue?.playing || nowMs < cue.atMs) {
       if (!video.paused) video.pause();

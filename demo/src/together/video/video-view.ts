@@ -15,20 +15,20 @@ const ARROW_SECONDS: Readonly<Record<string, number>> = {
   ArrowUp: 5,
 };
 
-/** The film and its controls. They change the room's cue and never the player, so no command comes back as an echo. */
+/** The video and its controls. They change the room's cue and never the player, so no command comes back as an echo. */
 export class VideoView {
   readonly #frame = pageElement<HTMLElement>(".screen");
   readonly #video = pageElement<HTMLVideoElement>("#video");
   readonly #slider = pageElement<HTMLInputElement>("#position");
   readonly #time = pageElement("#time");
   readonly #toggle = iconButton("Play", "play", () => this.#setPlaying(!this.#isPlaying));
-  readonly #sound = iconButton("Mute the film", "sound", () => this.#setMuted(!this.#video.muted));
-  readonly #prompt = button("Play for everybody", { icon: "play" }, () => this.#pressPrompt());
+  readonly #sound = iconButton("Mute the video", "sound", () => this.#setMuted(!this.#video.muted));
+  readonly #prompt = button("Play for everyone", { icon: "play" }, () => this.#pressPrompt());
   readonly #steering = new Steering(this.#video, () => this.#play());
   readonly #shared: SharedCue;
   readonly #timers: readonly ReturnType<typeof setInterval>[];
-  /** What the browser allows only after a press. */
-  #blocked: "nothing" | "sound" | "film" = "nothing";
+  /** What the autoplay policy blocks until a click. */
+  #blocked: "nothing" | "sound" | "playback" = "nothing";
   #isDragged = false;
 
   constructor(shared: SharedCue) {
@@ -102,9 +102,9 @@ export class VideoView {
 
   #play(): void {
     this.#video.play().catch((error: DOMException) => {
-      // Otherwise a pause came in between, or the film failed, which its loader reports.
+      // Otherwise a pause came in between, or the video failed, which its loader reports.
       if (error.name !== "NotAllowedError") return;
-      this.#blocked = this.#video.muted ? "film" : "sound";
+      this.#blocked = this.#video.muted ? "playback" : "sound";
       this.#video.muted = true;
     });
   }
@@ -131,8 +131,8 @@ export class VideoView {
   }
 
   #tick(): void {
-    if (this.#blocked !== "film") this.#steering.steer(this.#shared.cue, Date.now());
-    const isHeld = this.#blocked !== "film" && (this.#video.paused || this.#video.seeking);
+    if (this.#blocked !== "playback") this.#steering.steer(this.#shared.cue, Date.now());
+    const isHeld = this.#blocked !== "playback" && (this.#video.paused || this.#video.seeking);
     this.#frame.classList.toggle("behind", this.#isPlaying && isHeld);
     this.#showButtons();
     this.#showPosition();
@@ -142,10 +142,10 @@ export class VideoView {
     const playing = this.#isPlaying;
     const { muted } = this.#video;
     relabel(this.#toggle, playing ? "Pause" : "Play", playing ? "pause" : "play");
-    relabel(this.#sound, muted ? "Unmute the film" : "Mute the film", muted ? "soundOff" : "sound");
-    if (!playing) relabel(this.#prompt, "Play for everybody", "play");
-    else if (this.#blocked === "film") relabel(this.#prompt, "Join the film", "play");
-    else relabel(this.#prompt, "Turn the sound on", "sound");
+    relabel(this.#sound, muted ? "Unmute the video" : "Mute the video", muted ? "soundOff" : "sound");
+    if (!playing) relabel(this.#prompt, "Play for everyone", "play");
+    else if (this.#blocked === "playback") relabel(this.#prompt, "Join playback", "play");
+    else relabel(this.#prompt, "Unmute", "sound");
     this.#prompt.classList.toggle("aside", playing && this.#blocked === "sound");
     this.#prompt.toggleAttribute("hidden", playing && this.#blocked === "nothing");
   }

@@ -1,30 +1,27 @@
 /**
- * Every word that the panel shows, in English and German. An entry with one text is the same in both. `fill` replaces names
+ * Every string that the panel shows, in English and German. An entry with one string is the same in both. `fill` replaces names
  * in braces, which a translation may move or leave out.
  */
 const TABLE = {
-  label: ["Rivulet’s figures", "Zahlen von Rivulet"],
+  label: ["Rivulet stats", "Rivulet-Statistik"],
   close: ["Close", "Schließen"],
-  offload: [
-    "of this page’s bytes came from other viewers",
-    "der Bytes dieser Seite kamen von anderen Besuchern",
-  ],
+  offload: ["offload: the share of bytes from peers", "Offload: Anteil der Bytes von Peers"],
   peers: ["Peers"],
   origin: ["Origin"],
-  /** Bytes that this browser stored on an earlier visit. */
-  store: ["Stored", "Lokal"],
+  /** Bytes from the local piece cache. */
+  store: ["Cache"],
   health: ["Health", "Zustand"],
   state: ["State", "Status"],
   tab: ["Tab"],
-  tracker: ["Tracker"],
+  tracker: ["Signaling"],
   uploaded: ["Uploaded", "Hochgeladen"],
-  wasted: ["Thrown away", "Verworfen"],
+  wasted: ["Discarded", "Verworfen"],
   problems: ["Problems", "Probleme"],
   peer: ["Peer"],
-  down: ["Down", "Ab"],
-  up: ["Up", "Auf"],
+  down: ["Down"],
+  up: ["Up"],
   received: ["Received", "Erhalten"],
-  sent: ["Sent", "Gegeben"],
+  sent: ["Sent", "Gesendet"],
   resources: ["Resources", "Ressourcen"],
   resource: ["Resource", "Ressource"],
   events: ["Events", "Ereignisse"],
@@ -36,21 +33,21 @@ const TABLE = {
   "state:starting": ["starting", "startet"],
   "state:running": ["running", "läuft"],
   "state:origin-only": ["origin only", "nur Origin"],
-  "state:destroyed": ["ended", "beendet"],
-  "role:": ["on its own", "allein"],
-  "role:leader": ["leader", "führt"],
-  "role:follower": ["follower", "folgt"],
+  "state:destroyed": ["stopped", "beendet"],
+  "role:": ["standalone", "eigenständig"],
+  "role:leader": ["leader", "Leader"],
+  "role:follower": ["follower", "Follower"],
   "tracker:off": ["off", "aus"],
   "tracker:connecting": ["connecting", "verbindet"],
-  "tracker:up": ["up", "verbunden"],
-  "tracker:down": ["down", "getrennt"],
+  "tracker:up": ["connected", "verbunden"],
+  "tracker:down": ["disconnected", "getrennt"],
   "event:peer-connected": ["{peer} connected", "{peer} verbunden"],
-  "event:peer-disconnected": ["{peer} left: {reason}", "{peer} gegangen: {reason}"],
+  "event:peer-disconnected": ["{peer} disconnected: {reason}", "{peer} getrennt: {reason}"],
   "event:peer-banned": ["{peer} banned: {reason}", "{peer} gesperrt: {reason}"],
-  "event:tracker": ["Tracker: {state}"],
+  "event:tracker": ["Signaling: {state}"],
   "event:pieces": [
-    "Pieces: {count}, {bytes} (peers {peer}, origin {origin}, stored {store})",
-    "Pieces: {count}, {bytes} (Peers {peer}, Origin {origin}, gespeichert {store})",
+    "Pieces: {count}, {bytes} (peers {peer}, origin {origin}, cache {store})",
+    "Pieces: {count}, {bytes} (Peers {peer}, Origin {origin}, Cache {store})",
   ],
 } as const;
 
