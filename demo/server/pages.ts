@@ -50,7 +50,7 @@ function valuesOf({ signalUrl, patience, originMbit, clock }: PageFacts): Record
   };
 }
 
-/** Replaces each `{{name}}`, escaped, since a value may be a program's error output. An attribute without its value is left out. */
+/** Replaces each `{{name}}`, escaped: it may be a program's error output. An attribute without a value is left out. */
 function fill(template: string, values: Readonly<Record<string, string>>): string {
   return template
     .replace(/ [a-z-]+="\{\{([a-z-]+)\}\}"/g, (attribute, name: string) => (name in values ? attribute : ""))

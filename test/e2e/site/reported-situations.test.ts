@@ -265,7 +265,7 @@ describe("what was reported of comparable projects", () => {
           (await navigator.serviceWorker.getRegistrations()).length,
         ]);
         assert.deepEqual(seen, [404, 0]);
-        assert.match(viewer.console.join("\n"), /rivulet-sw\.js may ask the site for nothing.*connect-src/);
+        assert.match(viewer.console.join("\n"), /rivulet-sw\.js was not installed.*connect-src/);
         await viewer.close();
         stage.origin.faults.delete("/assets/gone.svg");
       });

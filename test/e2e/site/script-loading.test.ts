@@ -178,7 +178,7 @@ describe("rivulet.js", () => {
 
   it("runs no engine that Trusted Types keep it from checking, and names the directive", async () => {
     const html = policy("require-trusted-types-for 'script'; trusted-types 'none'") + tag(CHECKED);
-    assert.match(await open(NO_MODULEPRELOAD + html), /let trusted-types allow rivulet\.$/);
+    assert.match(await open(NO_MODULEPRELOAD + html), /add rivulet to trusted-types\.$/);
   });
 
   it("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {

@@ -185,7 +185,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     await seesPicture(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
-      /rivulet-engine\.js[^\n]*: let script-src allow it\.$/,
+      /rivulet-engine\.js[^\n]*: allow it in script-src\.$/,
     );
     await viewer.close();
   });

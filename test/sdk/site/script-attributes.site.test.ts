@@ -25,7 +25,7 @@ test("each attribute of the page is read", () => {
     [{ consent: "given" }, {}],
     [{ panel: "" }, { panel: true }],
     [{ beacon: "/visits" }, { beacon: "/visits" }],
-    [{ beacon: "https://figures.example/visits" }, { beacon: "https://figures.example/visits" }],
+    [{ beacon: "https://metrics.example/visits" }, { beacon: "https://metrics.example/visits" }],
   ];
   for (const [dataset, expected] of cases) assert.deepEqual(readSiteTag(dataset), expected);
 });
@@ -33,21 +33,21 @@ test("each attribute of the page is read", () => {
 test("a mistyped value is refused with what may be there, and what is", () => {
   const cases: readonly [DOMStringMap, string][] = [
     [{ consent: "requird" }, 'data-consent must be "required" or "given", not "requird".'],
-    [{ panel: "yes" }, 'data-panel must be there without a value, or not be there, not "yes".'],
+    [{ panel: "yes" }, 'data-panel must be empty or absent, not "yes".'],
     [
       { worker: "of" },
       'data-worker must be the path of rivulet-sw.js, such as "/rivulet-sw.js", or "off", not "of".',
     ],
     [
       { beacon: "visits" },
-      'data-beacon must be a URL, such as "/visits" or "https://figures.example/visits", not "visits".',
+      'data-beacon must be a URL, such as "/visits" or "https://metrics.example/visits", not "visits".',
     ],
   ];
   for (const [dataset, expected] of cases) assert.equal(messageOf(dataset), expected);
   for (const consent of ["", "Required", "true", "no"]) messageOf({ consent });
   for (const worker of ["", "on", "https://cdn.example/sw.js", "//cdn.example/sw.js", "/"])
     messageOf({ worker });
-  for (const beacon of ["", "on", "//figures.example", "ws://figures.example", "https:///x"])
+  for (const beacon of ["", "on", "//metrics.example", "ws://metrics.example", "https:///x"])
     messageOf({ beacon });
 });
 

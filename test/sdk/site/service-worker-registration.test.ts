@@ -106,7 +106,7 @@ test("what the page's policy forbids is called by the directive that has to allo
   assert.equal(await workerClient.serves(READY), false);
   assert.match(
     complaints.join(),
-    /Content-Security-Policy forbids .*rivulet-sw\.js: let worker-src allow it\.$/,
+    /Content-Security-Policy \(CSP\) blocks .*rivulet-sw\.js: allow it in worker-src\.$/,
   );
 });
 
@@ -120,7 +120,10 @@ test("a worker that gives itself up is not waited for, and the console says what
     installing.dispatchEvent(new Event("statechange"));
   }, 10);
   assert.equal(await workerClient.serves(READY), false);
-  assert.match(complaints.join(), /its own script comes with, let connect-src allow 'self'\.$/);
+  assert.match(
+    complaints.join(),
+    /its script's Content-Security-Policy header .*: add 'self' to connect-src\.$/,
+  );
 });
 
 test("where storage is forbidden there is no worker either, and no word of it beside that of the store", async (t) => {

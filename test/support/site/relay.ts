@@ -2,9 +2,9 @@ import type { TestContext } from "node:test";
 import type { RemoteFetchReply, RemoteFetchRequest } from "#sdk/site/tabs/messages.ts";
 import {
   type FetchListed,
-  type RemoteAnswer,
   RemoteFetchClient,
   RemoteFetchServer,
+  type RemoteResponse,
 } from "#sdk/site/tabs/remote-fetch.ts";
 
 export const URL_A = "https://site.example/a.bin";
@@ -70,14 +70,14 @@ function bytesIn(sent: readonly RemoteFetchReply[]): number {
 }
 
 /** The response. Throws when there is none. */
-export async function responseOf(asking: ReturnType<RemoteFetchClient["fetch"]>): Promise<RemoteAnswer> {
+export async function responseOf(asking: ReturnType<RemoteFetchClient["fetch"]>): Promise<RemoteResponse> {
   const answer = await asking;
   if (typeof answer !== "object") throw new Error(`There is no response: ${answer}.`);
   return answer;
 }
 
 /** All bytes of a response, one after the other. */
-export async function bytesOfResponse(answer: Pick<RemoteAnswer, "read">): Promise<number[]> {
+export async function bytesOfResponse(answer: Pick<RemoteResponse, "read">): Promise<number[]> {
   const all: number[] = [];
   for (let bytes = await answer.read(); bytes; bytes = await answer.read()) all.push(...bytes);
   return all;

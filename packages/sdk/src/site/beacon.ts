@@ -13,11 +13,11 @@ export interface BeaconSource {
 }
 
 interface BeaconOptions {
-  /** Where to: `http:` or `https:`, or relative to the page. */
+  /** The endpoint: `http:` or `https:`, or relative to the page. */
   readonly url: string;
   /** How often it sends while the page is open, ms. Default: a minute. */
   readonly everyMs?: number;
-  /** How it sends. Default: `navigator.sendBeacon`, or a `fetch` that outlives the page where that refuses. */
+  /** How it sends. Default: `navigator.sendBeacon`, or a `fetch` that outlives the page if that fails. */
   readonly send?: (url: string, body: string) => void;
 }
 
@@ -30,7 +30,7 @@ export interface BeaconBody extends Record<(typeof COUNTED)[number], number> {
   /** The page's path, without its query. */
   readonly page: string;
   readonly state: string;
-  /** A leader's figures are those of all tabs together: its followers send nothing. */
+  /** A leader tab reports the stats of all tabs; followers send nothing. */
   readonly role: "leader" | "alone";
   readonly durationMs: number;
   /** `peerBytes` ÷ (`originBytes` + `peerBytes` + `storeBytes`), 0 to 1. */
@@ -43,9 +43,9 @@ export interface BeaconBody extends Record<(typeof COUNTED)[number], number> {
 }
 
 export interface Beacon {
-  /** Sends the figures so far. Call it before the source starts to count from zero again. */
+  /** Sends the stats so far. Call it before the source starts to count from zero again. */
   reset(): void;
-  /** Sends the figures so far, and nothing afterwards. */
+  /** Sends the stats so far, and nothing afterwards. */
   stop(): void;
 }
 
@@ -55,7 +55,7 @@ const CAPTURE = { capture: true };
 /** Keeps a page with many kinds of problems from sending large beacons. */
 const MAX_PROBLEM_CODES = 50;
 
-/** Sends the source's figures if they changed: every so often, when the page is hidden or left, and when it is stopped. */
+/** Sends the source's stats if they changed: periodically, when the page is hidden or left, and when it is stopped. */
 export function startBeacon(
   source: BeaconSource,
   { url, everyMs = minute, send = sendText }: BeaconOptions,
@@ -84,14 +84,14 @@ export function startBeacon(
     let changes = peersSeen + Object.keys(problems).length;
     for (const name of COUNTED) {
       const sent = sentStats[name] ?? 0;
-      // A smaller figure than before was counted from zero again: this tab leads now, and did not before.
+      // A counter that decreased was reset: this tab has become the leader.
       body[name] = stats[name] - (stats[name] < sent ? 0 : sent);
       changes += body[name];
     }
     if (!changes) return;
     body.offloadRatio = body.peerBytes / (body.originBytes + body.peerBytes + body.storeBytes || 1);
     [sentStats, sentAtMs, peersSeen, problems, unreachable] = [stats, nowMs, 0, {}, undefined];
-    // The leader sends these figures. If this tab leads one day, it counts from zero.
+    // The leader sends these stats. If this tab leads one day, it counts from zero.
     if (role === "follower") sentStats = {};
     else send(url, JSON.stringify(body));
   };

@@ -8,7 +8,7 @@ import { hasRivuletName } from "./service-worker-name.ts";
 import { callServiceWorker } from "./service-worker-registration.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
-/** Whether the visitor agreed. This is not stored: the site that asks the visitor stores the answer. */
+/** Whether the visitor consented. Rivulet does not store this: the site's consent dialog does. */
 export class Consent {
   #isGiven = false;
   readonly #agreement = deferred();
@@ -28,7 +28,7 @@ export class Consent {
   }
 }
 
-/** Workers of earlier releases do not answer `forget`. */
+/** Service Workers of earlier releases do not reply to `forget`. */
 const FORGET_TIMEOUT_MS = second / 5;
 
 /**
@@ -38,7 +38,7 @@ const FORGET_TIMEOUT_MS = second / 5;
 export async function forget(current: SharedRivulet | undefined): Promise<void> {
   await current?.destroy();
   const controller = ifAllowed(() => navigator.serviceWorker?.controller);
-  // Otherwise the worker would store again what it has in memory.
+  // Otherwise the Service Worker would store again what it has in memory.
   if (controller) await callServiceWorker(controller, { rivulet: "forget" }, FORGET_TIMEOUT_MS);
   const registrations = (await ifAllowed(() => navigator.serviceWorker)?.getRegistrations()) ?? [];
   await Promise.all(

@@ -1,39 +1,39 @@
 import { RivuletError } from "../base/errors.ts";
 import { sleep } from "../platform/timers.ts";
 
-/** Browsers report what a Content-Security-Policy forbids only after the attempt has failed, but within this time. */
+/** Browsers report a Content Security Policy (CSP) violation only after the attempt has failed, but within this time. */
 const REPORT_WITHIN_MS = 50;
 
 /**
- * Loads a script that the page's Content-Security-Policy may forbid.
- * @throws RivuletError that names the directive to change when the policy forbids it; otherwise what `load` threw.
+ * Loads a script that the page's CSP may block.
+ * @throws RivuletError that names the directive to change when the CSP blocks it; otherwise what `load` threw.
  */
 export async function loadUnderCsp<T>(url: string, load: () => Promise<T>): Promise<T> {
-  let refusal: RivuletError | undefined;
+  let violation: RivuletError | undefined;
   const onViolation = ({ blockedURI, effectiveDirective, disposition }: SecurityPolicyViolationEvent) => {
-    const isTyped = blockedURI.startsWith("trusted-types");
-    if (disposition !== "enforce" || !(isTyped || url.startsWith(blockedURI))) return;
+    const isTrustedTypes = blockedURI.startsWith("trusted-types");
+    if (disposition !== "enforce" || !(isTrustedTypes || url.startsWith(blockedURI))) return;
     // Most policies have `script-src` rather than `script-src-elem`, which browsers report for `<script>` elements.
-    const needed = isTyped
-      ? "trusted-types allow rivulet"
-      : `${effectiveDirective.replace("-elem", "")} allow it`;
-    const message = `The page's Content-Security-Policy forbids ${url}: let ${needed}.`;
-    refusal ??= new RivuletError("unsupported-browser", message);
+    const fix = isTrustedTypes
+      ? "add rivulet to trusted-types"
+      : `allow it in ${effectiveDirective.replace("-elem", "")}`;
+    const message = `The page's Content-Security-Policy (CSP) blocks ${url}: ${fix}.`;
+    violation ??= new RivuletError("unsupported-browser", message);
   };
   document.addEventListener("securitypolicyviolation", onViolation);
   try {
     return await load();
   } catch (cause) {
     await sleep(REPORT_WITHIN_MS);
-    throw refusal ?? cause;
+    throw violation ?? cause;
   } finally {
     document.removeEventListener("securitypolicyviolation", onViolation);
   }
 }
 
 /**
- * Whether the Content-Security-Policy that came with the worker's script lets the worker send requests to its own site.
- * Servers that send `default-src 'none'` with every file but pages forbid it. This sends nothing over the network.
+ * Whether the CSP header of the Service Worker's script allows same-origin requests. Servers that send `default-src 'none'`
+ * with everything except pages block them. This sends nothing over the network.
  */
 export async function mayFetchSite({ href, origin }: Location): Promise<boolean> {
   let isAllowed = true;
@@ -46,7 +46,7 @@ export async function mayFetchSite({ href, origin }: Location): Promise<boolean>
   return isAllowed;
 }
 
-/** A browser API, or undefined where reading it throws, as some do in frames without an origin of their own. */
+/** A browser API, or undefined where reading it throws, as some do in frames with an opaque origin. */
 export function ifAllowed<T>(get: () => T): T | undefined {
   try {
     return get();

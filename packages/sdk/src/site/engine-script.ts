@@ -1,6 +1,6 @@
 /*
- * `rivulet-engine.js`: the engine and everything else that only the leading tab needs. `rivulet.js` loads it there,
- * and starts the same file as the engine's worker.
+ * `rivulet-engine.js`: the engine and everything else that only the leader tab needs. `rivulet.js` loads it there,
+ * and starts the same file as the engine worker.
  *
  * After a deployment a browser may still have the `rivulet.js` of an earlier release in its cache. These exports, what they
  * take and the members that `rivulet.js` uses must therefore keep their names.

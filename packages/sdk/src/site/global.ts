@@ -7,19 +7,19 @@ declare class PageRivulet extends SharedRivulet {
   constructor(options: GivenOptions);
 }
 
-/** What `rivulet.js` leaves on the page as `window.Rivulet`. */
+/** What `rivulet.js` exposes as `window.Rivulet`. */
 export interface RivuletGlobal {
   /** The release of `rivulet.js`, such as `1.2.3`. */
   readonly version: string;
   readonly Rivulet: typeof PageRivulet;
   readonly RivuletError: typeof RivuletError;
-  /** The instance that serves the page; undefined when an attribute was wrong. */
+  /** The instance that serves the page; undefined when an attribute is invalid. */
   current: SharedRivulet | undefined;
-  /** True once the Service Worker answers this page's requests; false when there is none, or it will not. */
+  /** True once the Service Worker controls this page; false when there is none, or it will not take control. */
   controlled: Promise<boolean>;
-  /** The visitor agreed. With `data-consent="required"` nothing happens before. */
+  /** Reports the visitor's consent. With `data-consent="required"`, Rivulet does nothing until then. */
   allow(): void;
-  /** Ends the instance, and removes what is stored and the Service Worker. */
+  /** Destroys the instance, clears Rivulet's storage and unregisters its Service Worker. */
   forget(): Promise<void>;
   /** Shows or hides the debug panel. */
   panel(): Promise<void>;

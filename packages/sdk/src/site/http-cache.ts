@@ -16,13 +16,13 @@ interface CacheReader {
 }
 
 /**
- * Files that the page loaded without Rivulet are in the browser's own cache: those from before there was a worker or an
- * engine, or while there were no other viewers. This gives them to the engine, which can upload them and has them on the
- * next visit. It sends nothing over the network. Returns how to stop.
+ * Imports files from the browser's HTTP cache into the piece cache, so that the engine can upload them and has them on the
+ * next visit. These are files that the page loaded before the Service Worker or the engine started, or while it had no
+ * peers. Sends nothing over the network. Returns a function that stops it.
  */
 export function adoptFromHttpCache(
   engine: Pick<Rivulet, "ready" | "sizeOf" | "adopt" | "has" | "used">,
-  worker: CacheReader | undefined,
+  serviceWorker: CacheReader | undefined,
 ): () => void {
   if (typeof PerformanceObserver === "undefined") return () => undefined;
   const seen = new Set<string>();
@@ -33,23 +33,23 @@ export function adoptFromHttpCache(
     const sizeBytes = engine.sizeOf(url);
     if (isStopped || sizeBytes === undefined || sizeBytes > leftBytes || engine.has(url)) return;
     if (!(await honoursOnlyIfCached(url))) return;
-    const found = await (worker?.isControlled ? worker.read(url) : readCached(url));
-    // The origin may forbid browsers to cache a file. The worker then answers it from the store, and asks the origin each
-    // time whether it changed. Media says nothing about this, as the cache has parts of it only.
-    if (!found && isNew && !isMedia) worker?.cached(url, false);
+    const found = await (serviceWorker?.isControlled ? serviceWorker.read(url) : readCached(url));
+    // The origin may forbid browsers to cache a file. The Service Worker then serves it from the store, and revalidates
+    // it each time. Media says nothing about this, as the cache has parts of it only.
+    if (!found && isNew && !isMedia) serviceWorker?.cached(url, false);
     if (found?.byteLength !== sizeBytes) return;
     const bytes = new Uint8Array(found);
     leftBytes -= sizeBytes;
     if ((await engine.adopt(url, bytes)) === 0) return;
     if (isNew) engine.used(url, 0, sizeBytes, "origin");
-    worker?.cached(url, true);
+    serviceWorker?.cached(url, true);
   };
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries() as PerformanceResourceTiming[]) {
       const { name: url, transferSize, initiatorType, workerStart } = entry;
       if (!url.startsWith(location.origin) || seen.has(url)) continue;
       // A page's script may have sent a header such as Authorization, and other visitors must not get what the origin sent
-      // to this one alone. Only the worker sees such headers.
+      // to this one alone. Only the Service Worker sees such headers.
       if (workerStart === 0 && /^(fetch|xmlhttprequest)$/.test(initiatorType)) continue;
       seen.add(url);
       const isMedia = /^(video|audio)$/.test(initiatorType);

@@ -1,7 +1,7 @@
 import { RivuletError } from "../base/errors.ts";
 import type { LoadExtension } from "../client/extensions/index.ts";
 
-/** Stands for `client/extensions/index.ts` in the engine's script. `rivulet.js` brings its own loader, unless it is older. */
+/** Replaces `client/extensions/index.ts` in the engine's script. `rivulet.js` brings its own loader, unless it is older. */
 export const loadExtension: LoadExtension = async () => {
   throw new RivuletError("unsupported-browser", "rivulet.js is older than the engine: update it.");
 };

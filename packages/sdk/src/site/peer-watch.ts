@@ -3,16 +3,16 @@ import type { Rivulet } from "../client/rivulet.ts";
 
 /** `company` also changes without an event: when a dial fails, and when it becomes known for the first time. */
 const POLL_EVERY_MS = second / 20;
-/** The first of viewers who come together is alone at first, and is then dialled while its files still load. */
+/** When viewers arrive together, the first has no peers initially, and is dialled while its files are still loading. */
 const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
 
 /**
- * Reports whether there are other viewers, as soon as that is known and whenever it changes. `hadPeers`: whether there
- * were any since the watch began. Returns how to stop.
+ * Reports whether the engine has peers (`company`), as soon as that is known and whenever it changes. `hadPeers`: whether
+ * it had any since the watch began. Returns a function that stops it.
  */
 export function watchPeers(
   engine: Pick<Rivulet, "company" | "on" | "stats">,
-  onChange: (company: boolean | undefined, hadPeers: boolean) => void,
+  onChange: (hasPeers: boolean | undefined, hadPeers: boolean) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
   let reported: boolean | undefined;
@@ -21,11 +21,11 @@ export function watchPeers(
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
-    const { company } = engine;
-    hadPeers ||= company === true;
-    if (company !== reported) onChange(company, hadPeers);
-    reported = company;
-    const mayChange = company !== false || alonePolls++ < ALONE_POLLS;
+    const hasPeers = engine.company;
+    hadPeers ||= hasPeers === true;
+    if (hasPeers !== reported) onChange(hasPeers, hadPeers);
+    reported = hasPeers;
+    const mayChange = hasPeers !== false || alonePolls++ < ALONE_POLLS;
     if (mayChange && peers.size === 0) timer = setTimeout(check, POLL_EVERY_MS);
   };
   check();

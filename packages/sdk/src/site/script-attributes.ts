@@ -116,7 +116,7 @@ function iceServers(text: string): RTCIceServer[] {
   const usable = urls.filter((url) => !/^turns?:/i.test(url));
   if (usable.length < urls.length) {
     const message =
-      "data-ice takes STUN servers only. Name TURN servers, which need credentials, to the signaling server (--turn-urls).";
+      "data-ice takes STUN servers only. TURN servers need credentials: configure them on the signaling server (--turn-urls).";
     warnInConsole(new RivuletError("bad-option", message));
   }
   return usable.length > 0 ? [{ urls: usable }] : [];
@@ -126,11 +126,11 @@ function iceServers(text: string): RTCIceServer[] {
 export interface SiteOptions {
   /** Path of the Service Worker's script, or `off` to register none. */
   readonly worker?: string;
-  /** Nothing happens before the visitor has agreed. */
+  /** Rivulet does nothing until the visitor consents. */
   readonly consent?: "required";
   /** Opens the debug panel. */
   readonly panel?: boolean;
-  /** Where the figures of each visit are sent: a URL, which may be relative to the page. */
+  /** Where the stats of each visit are sent: a URL, which may be relative to the page. */
   readonly beacon?: string;
 }
 
@@ -150,17 +150,17 @@ const SITE_READERS: Readonly<Record<keyof SiteOptions, SiteReader>> = {
     read: (text) => (text === "given" ? undefined : text === "required" && text),
     expected: '"required" or "given"',
   },
-  panel: { read: (text) => text === "", expected: "there without a value, or not be there" },
+  panel: { read: (text) => text === "", expected: "empty or absent" },
   beacon: {
     read: (text) => /^(https?:\/\/|\.{0,2}\/)[^/]/.test(text) && text,
-    expected: 'a URL, such as "/visits" or "https://figures.example/visits"',
+    expected: 'a URL, such as "/visits" or "https://metrics.example/visits"',
   },
 };
 
 /** The names of the site's attributes in `dataset`. */
 export const SITE_NAMES: readonly string[] = Object.keys(SITE_READERS);
 
-/** Typing errors are looked for in long names only: `data-id` and `data-site` of other scripts are close to `data-ice`. */
+/** Typos are detected in long names only: `data-id` and `data-site` of other scripts are close to `data-ice`. */
 const LONG_NAMES = [...OPTION_READERS.keys(), ...SITE_NAMES].filter((name) => name.length > 3);
 
 /**

@@ -23,27 +23,27 @@ const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 /** The page waits at most this long to learn why a script did not load. */
 const DIAGNOSIS_MS = second;
 
-/** Finds and loads the other scripts, with the nonce of the script tag, and checked if the tag itself is. */
+/** Finds and loads the other scripts, with the script tag's nonce, and with Subresource Integrity (SRI) if the tag has it. */
 export class ScriptLoader {
   readonly #built: BuiltScripts;
   readonly #engineUrl: string;
   readonly #nonce: string;
   /** Without `integrity` on the tag, a host may minify the scripts again, and a cache may mix two releases. */
-  readonly #isChecked: boolean;
+  readonly #hasSri: boolean;
 
   constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
     this.#built = built;
     this.#engineUrl = engineUrl(built.engine.file, tag);
     this.#nonce = tag?.nonce ?? "";
-    this.#isChecked = Boolean(tag?.integrity);
+    this.#hasSri = Boolean(tag?.integrity);
   }
 
   /**
-   * The engine's script, where a worker may run it without the site's saying so. Browsers start no worker from another
-   * origin, and check none against a hash. A policy with nonces would report it as a violation.
+   * The engine's script, if the engine worker may run it by default. Browsers start no cross-origin Web Worker, and apply
+   * SRI to none. A CSP with nonces would report it as a violation.
    */
   get workerUrl(): string | undefined {
-    const mayRun = this.#engineUrl.startsWith(`${origin}/`) && !this.#isChecked && !this.#nonce;
+    const mayRun = this.#engineUrl.startsWith(`${origin}/`) && !this.#hasSri && !this.#nonce;
     return mayRun ? this.#engineUrl : undefined;
   }
 
@@ -54,7 +54,7 @@ export class ScriptLoader {
 
   preloadModule(name: keyof Modules): void {
     // What is preloaded is not checked again when it runs.
-    const integrity = this.#isChecked ? this.#built[name].integrity : "";
+    const integrity = this.#hasSri ? this.#built[name].integrity : "";
     this.preload({ rel: "modulepreload", href: this.#url(name), integrity });
   }
 
@@ -63,7 +63,7 @@ export class ScriptLoader {
     const url = this.#url(name);
     try {
       const module: Modules[Name] = await loadUnderCsp(url, async () => {
-        if (this.#isChecked) await this.#check(name);
+        if (this.#hasSri) await this.#check(name);
         // For sites that pass this script through a bundler.
         return import(/* webpackIgnore: true */ /* @vite-ignore */ url);
       });
@@ -71,7 +71,7 @@ export class ScriptLoader {
       return module;
     } catch (cause) {
       if (cause instanceof RivuletError) throw cause;
-      const message = `The ${name}'s script cannot be loaded from ${url}: ${await this.#advice(name)}.`;
+      const message = `The ${name} script could not be loaded from ${url}: ${await this.#advice(name)}.`;
       throw new RivuletError("unsupported-browser", message, { cause });
     }
   }
@@ -95,8 +95,10 @@ export class ScriptLoader {
   async #advice(name: keyof Modules): Promise<string> {
     if (await Promise.race([lacksCors(this.#url(name)), sleep(DIAGNOSIS_MS)]))
       return "its host must send the header Access-Control-Allow-Origin (CORS)";
-    const exactly = this.#isChecked ? ` of ${VERSION}, unchanged as the tag's integrity demands,` : "";
-    const where = name === "engine" ? "rivulet.js, or say where it is with data-engine" : "the engine";
+    const exactly = this.#hasSri
+      ? ` of ${VERSION}, unmodified (the tag's integrity attribute enables SRI),`
+      : "";
+    const where = name === "engine" ? "rivulet.js, or set its URL with data-engine" : "the engine";
     return `serve rivulet-${name}.js${exactly} beside ${where}`;
   }
 }
@@ -104,7 +106,7 @@ export class ScriptLoader {
 function engineUrl(file: string, tag: HTMLScriptElement | undefined): string {
   const given = tag?.dataset.engine;
   if (given) {
-    // Our query keeps a cache from answering with an older engine.
+    // Our query keeps a cache from serving an older engine.
     const query = /[?#]/.test(given) ? "" : file.slice(file.indexOf("?"));
     return beside(given + query, document.baseURI);
   }
@@ -123,9 +125,9 @@ function keepsPreloadedModules(): boolean {
   );
 }
 
-/** Browsers do not tell a page why a module failed. Such a host answers only where the page may not read the answer. */
+/** Browsers do not tell a page why a module failed. A host without CORS headers responds only in `no-cors` mode. */
 async function lacksCors(url: string): Promise<boolean> {
   if (url.startsWith(`${origin}/`)) return false;
-  const answers = (mode: RequestMode) => fetch(url, { method: "HEAD", mode }).then(Boolean, () => false);
-  return !(await answers("cors")) && answers("no-cors");
+  const responds = (mode: RequestMode) => fetch(url, { method: "HEAD", mode }).then(Boolean, () => false);
+  return !(await responds("cors")) && responds("no-cors");
 }

@@ -13,7 +13,7 @@ import { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /*
  * `rivulet.js`, which pages load with a script tag. It stays small by leaving the engine to `rivulet-engine.js`, which only
- * the leading tab loads. The build fills in the names and hashes of the other scripts.
+ * the leader tab loads. The build fills in the names and hashes of the other scripts.
  */
 declare const BUILT_SCRIPTS: BuiltScripts;
 
@@ -39,7 +39,7 @@ const rivuletGlobal: RivuletGlobal = {
   panel: async () => undefined,
 };
 
-/** Gives marked elements their own URLs where there is no instance. */
+/** Without an instance, elements with `data-rivulet` load from the origin. */
 const BROWSER: AssetSource = {
   ready: Promise.resolve(),
   controlled: Promise.resolve(false),
@@ -57,7 +57,8 @@ if (!existing?.current) {
   else if (document.readyState === "loading")
     document.addEventListener("DOMContentLoaded", serveWithoutInstance);
   else serveWithoutInstance();
-} else if (hasAttributes) warnInConsole("rivulet.js is on this page twice: its first script tag counts.");
+} else if (hasAttributes)
+  warnInConsole("rivulet.js is on this page twice: only the first script tag is used.");
 
 function start(tag: HTMLScriptElement): void {
   try {
@@ -72,7 +73,7 @@ function start(tag: HTMLScriptElement): void {
     rivuletGlobal.panel = () => site.togglePanel(current);
     serveElements(
       {
-        ready: consent.isGiven ? current.ready : Promise.reject(new Error("The visitor has not agreed.")),
+        ready: consent.isGiven ? current.ready : Promise.reject(new Error("The visitor has not consented.")),
         controlled: consent.isGiven ? served : Promise.resolve(false),
         patienceMs: fixedWaitMs(options),
         isFirstVisit: wasDownloaded(tag),
@@ -84,7 +85,7 @@ function start(tag: HTMLScriptElement): void {
       document,
     );
   } catch (error) {
-    // An attribute that does not exist, or a wrong one of the site's. The instance reports wrong options itself.
+    // An unknown attribute, or an invalid site attribute. The instance reports invalid options itself.
     warnInConsole(error);
     serveElements(BROWSER, document);
   }
@@ -96,11 +97,11 @@ function wasDownloaded({ src }: HTMLScriptElement): boolean {
   return timing !== undefined && timing.encodedBodySize > 0 && timing.transferSize > timing.encodedBodySize;
 }
 
-/** Without this, marked elements would stay empty. */
+/** Without this, elements with `data-rivulet` would stay empty. */
 function serveWithoutInstance(): void {
   if (!document.querySelector("[data-rivulet]")) return;
   warnInConsole(
-    "Elements are marked data-rivulet, but the script tag has neither data-signal nor data-manifest.",
+    "Some elements have data-rivulet, but the script tag has neither data-signal nor data-manifest.",
   );
   serveElements(BROWSER, document);
 }

@@ -5,23 +5,23 @@ import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { hasRivuletName, STAND_IN } from "./service-worker-name.ts";
 
 /*
- * A scope has one registration. A worker that the site registers after Rivulet's is an update of that one, and waits for as long
- * as Rivulet's controls a page. Unregistering does not help: Chromium revives a registration that has pages.
+ * A scope has one registration. A Service Worker that the site registers after Rivulet's counts as an update, and waits as
+ * long as Rivulet's controls a page. Unregistering does not help: Chromium revives a registration that has pages.
  */
 
-/** A worker that calls `skipWaiting` has taken over by then. */
+/** A Service Worker that calls `skipWaiting` has taken over by then. */
 const SKIPS_WAITING_WITHIN_MS = second;
 
 interface Handover {
   readonly container: ServiceWorkerContainer;
   readonly registration: ServiceWorkerRegistration;
-  /** Gets the URL of the site's worker. */
+  /** Gets the URL of the site's Service Worker. */
   readonly onSiteWorker: (scriptUrl: string) => void;
 }
 
-/** Lets a worker of the site's own become active that is registered behind Rivulet's, now or later, by whichever page. */
+/** Activates the site's own Service Worker when any page registers it after Rivulet's, now or later. */
 export function handOverToSiteServiceWorker(handover: Handover): void {
-  // If it fails, the site's worker becomes active when the site's tabs are closed.
+  // If it fails, the site's Service Worker becomes active when the site's tabs are closed.
   const check = () => void handOver(handover).catch(() => undefined);
   handover.registration.addEventListener("updatefound", check);
   check();
@@ -34,7 +34,7 @@ async function handOver({ container, registration, onSiteWorker }: Handover): Pr
   const own = registration.active;
   if (worker.state === "redundant" || !own || !hasRivuletName(own)) return;
   onSiteWorker(worker.scriptURL);
-  // Workbox's convention, which many other workers follow.
+  // Workbox's convention, which many other Service Workers follow.
   worker.postMessage({ type: "SKIP_WAITING" });
   await sleep(SKIPS_WAITING_WITHIN_MS);
   if (registration.waiting !== worker) return;
@@ -46,13 +46,13 @@ async function handOver({ container, registration, onSiteWorker }: Handover): Pr
   const urls = [...loadedAs, ...(await clientsOf(own))].map((url) => url.replace(/#.*/s, ""));
   const scopes = new Set(urls.filter((url) => url.startsWith(registration.scope)));
   scopes.delete(registration.scope);
-  // A stand-in is Rivulet's worker in a narrower scope. It takes the pages and Web Workers there, and unregisters itself.
+  // A stand-in is Rivulet's Service Worker in a narrower scope. It claims the clients there, and unregisters itself.
   const standIn = new URL(own.scriptURL);
   standIn.searchParams.set(STAND_IN, "");
   await Promise.all(Array.from(scopes, (scope) => container.register(trustedUrl(standIn), { scope })));
 }
 
-/** The URLs of the pages and Web Workers that a worker controls. */
+/** The URLs of the pages and Web Workers that a Service Worker controls. */
 function clientsOf(worker: ServiceWorker): Promise<readonly string[]> {
   const { port1, port2 } = new MessageChannel();
   worker.postMessage({ rivulet: "clients" } satisfies ToServiceWorker, [port2]);

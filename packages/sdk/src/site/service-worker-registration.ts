@@ -8,12 +8,12 @@ import type { ToServiceWorker } from "./service-worker/messages.ts";
 import { handOverToSiteServiceWorker } from "./service-worker-handover.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 
-/** How long to wait for a worker to answer, or for the script of one that is being registered. */
-const ANSWER_TIMEOUT_MS = second;
+/** How long to wait for a Service Worker's reply, or for the script of one that is being registered. */
+const REPLY_TIMEOUT_MS = second;
 
 export interface ServiceWorkerOptions {
   readonly container: ServiceWorkerContainer;
-  /** URL of the worker's script. */
+  /** URL of the Service Worker's script. */
   readonly url: string;
   /** False: nothing may be written on disk. */
   readonly mayStore: boolean;
@@ -22,12 +22,12 @@ export interface ServiceWorkerOptions {
 }
 
 /**
- * Registers the worker, unless that would replace a worker of the site's own, and has it take control of this page. True
- * when it controls the page, false when it will not.
+ * Registers the Service Worker, unless that would replace the site's own, and has it take control of this page. True when
+ * it controls the page, false when it will not.
  */
 export async function registerServiceWorker(options: ServiceWorkerOptions): Promise<boolean> {
   const registered = register(options);
-  // Where Rivulet's worker controls the page already, this only looks for a newer one, and nobody has to wait for that.
+  // If Rivulet's Service Worker already controls the page, this is only an update check, which nothing waits for.
   return hasRivuletName(options.container.controller) || registered;
 }
 
@@ -35,7 +35,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
   const scope = scopeOf(url);
   try {
     const found = await container.getRegistration().catch(() => null);
-    // Browsers forbid workers where they forbid storage, which the engine reports.
+    // Browsers forbid Service Workers where they forbid storage, which the engine reports.
     if (found === null) return false;
     const isNeeded = !found || (await isOutdated(found, url));
     const registration =
@@ -48,11 +48,11 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
       ...(registration ? [installationFailed(registration)] : []),
     ]);
     if (!ready) {
-      // The site registered its worker at the same time, and Rivulet's refused to replace it.
+      // The site registered its own concurrently, and Rivulet's refused to replace it.
       const own = watched?.waiting ?? watched?.active;
       if (own && !hasRivuletName(own)) return siteWorkerStays(own.scriptURL);
       return fail(
-        `The Service Worker ${url} may ask the site for nothing, and was not installed: in the Content-Security-Policy that its own script comes with, let connect-src allow 'self'.`,
+        `The Service Worker ${url} was not installed, because its script's Content-Security-Policy header blocks same-origin requests: add 'self' to connect-src.`,
       );
     }
     const worker = container.controller ?? ready.active;
@@ -62,7 +62,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
     const controlled = new Promise<void>((resolve) => {
       container.addEventListener("controllerchange", () => resolve(), { once: true });
     });
-    // A worker does not control pages that were loaded before it, unless it claims them.
+    // A Service Worker does not control pages that were loaded before it, unless it claims them.
     const claim: ToServiceWorker = { rivulet: "claim", media: startedMedia(), keep: mayStore };
     worker.postMessage(claim);
     await controlled;
@@ -72,7 +72,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
     const advice =
       scope === new URL(".", url).href
         ? `cannot be registered: ${cause}. Serve rivulet-sw.js there, from the page's own origin.`
-        : `is not allowed to answer for this page: serve it in ${scope}, or with the header Service-Worker-Allowed: ${new URL(scope).pathname}`;
+        : `does not have this page in its scope: serve it in ${scope}, or with the header Service-Worker-Allowed: ${new URL(scope).pathname}`;
     return fail(`The Service Worker ${url} ${advice}`, cause);
   }
 }
@@ -80,7 +80,7 @@ async function register({ container, url, mayStore, startedMedia }: ServiceWorke
 function siteWorkerStays(scriptUrl: string): false {
   const { pathname } = new URL(scriptUrl);
   return fail(
-    `The site's own Service Worker ${pathname} stays, and Rivulet does without one. For both, begin ${pathname} with importScripts("/rivulet-sw.js") and set data-worker="${pathname}".`,
+    `The site's own Service Worker ${pathname} stays active, so Rivulet runs without one. To use both, begin ${pathname} with importScripts("/rivulet-sw.js") and set data-worker="${pathname}".`,
   );
 }
 
@@ -90,8 +90,8 @@ function fail(message: string, cause?: unknown): false {
 }
 
 /**
- * The worker's scope: the script's own folder, or the next one above it that contains this page. Browsers allow the latter
- * only when the script comes with a `Service-Worker-Allowed` header.
+ * The Service Worker's scope: the script's own folder, or the next one above it that contains this page. Browsers allow the
+ * latter only when the script comes with a `Service-Worker-Allowed` header.
  */
 function scopeOf(url: string): string {
   let folder = new URL(".", url).href;
@@ -103,7 +103,7 @@ function scopeOf(url: string): string {
   return folder;
 }
 
-/** Settles when the new worker fails to install, as it does when it may not send requests to its site. */
+/** Settles when the new Service Worker fails to install, as it does when its CSP blocks same-origin requests. */
 function installationFailed({ installing }: ServiceWorkerRegistration): Promise<undefined> {
   return new Promise((resolve) => {
     installing?.addEventListener("statechange", () => {
@@ -112,42 +112,42 @@ function installationFailed({ installing }: ServiceWorkerRegistration): Promise<
   });
 }
 
-/** Whether Rivulet's worker is registered for this page, but not the one at `url`. False for a worker of the site's own. */
+/** Whether Rivulet's Service Worker is registered for this page under another URL. False for the site's own. */
 async function isOutdated(found: ServiceWorkerRegistration, url: string): Promise<boolean> {
   const workers = () => [found.installing, found.waiting, found.active].filter((worker) => worker !== null);
-  // Another script is registering a worker, whose own script is still loading.
+  // Another script is registering a Service Worker, whose script is still loading.
   if (workers().length === 0)
     await within(
-      ANSWER_TIMEOUT_MS,
+      REPLY_TIMEOUT_MS,
       new Promise((resolve) => found.addEventListener("updatefound", resolve, { once: true })),
     );
   return workers().every((worker) => worker.scriptURL !== url && hasRivuletName(worker));
 }
 
-/** Whether a worker is Rivulet's own, or a site's that imports it. */
+/** Whether a Service Worker is Rivulet's own, or a site's that imports it. */
 async function includesRivulet(worker: ServiceWorker, url: string): Promise<boolean> {
   if (hasRivuletName(worker)) return true;
-  // A worker that `data-worker` does not name hardly imports Rivulet, and the page's marked elements wait for this.
-  const timeoutMs = worker.scriptURL === url ? ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS / 4;
+  // One that `data-worker` does not name is unlikely to import Rivulet, and elements with `data-rivulet` wait for this.
+  const timeoutMs = worker.scriptURL === url ? REPLY_TIMEOUT_MS : REPLY_TIMEOUT_MS / 4;
   return (await callServiceWorker(worker, { rivulet: "here" }, timeoutMs)) !== undefined;
 }
 
-/** The worker's answer, which comes over a port that is sent with the message; undefined when there is none in time. */
+/** Sends a message with a port for the reply. Resolves with the reply, or with undefined after the timeout. */
 export async function callServiceWorker(
   worker: Pick<ServiceWorker, "postMessage"> | null,
   message: ToServiceWorker,
   timeoutMs: number,
 ): Promise<unknown> {
   const { port1, port2 } = new MessageChannel();
-  let answer: unknown;
-  const answered = new Promise<void>((resolve) => {
+  let reply: unknown;
+  const replied = new Promise<void>((resolve) => {
     port1.onmessage = ({ data }) => {
-      answer = data;
+      reply = data;
       resolve();
     };
   });
   worker?.postMessage(message, [port2]);
-  await within(timeoutMs, answered);
+  await within(timeoutMs, replied);
   port1.close();
-  return answer;
+  return reply;
 }

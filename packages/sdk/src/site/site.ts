@@ -26,10 +26,10 @@ export class Site {
   readonly #base = pageUrl();
   /** False: nothing may be written on disk. */
   readonly #mayStore: boolean;
-  /** There were no other viewers on the last visit. The engine then waits until the page's own files are loaded. */
+  /** The last visit had no peers. The engine then waits until the page's own files are loaded. */
   readonly #wasAlone: boolean;
   readonly #needed = deferred();
-  #worker: ServiceWorkerClient | undefined;
+  #serviceWorker: ServiceWorkerClient | undefined;
   #beacon: Beacon | undefined;
   #panel: ReturnType<Modules["panel"]["openPanel"]> | undefined;
 
@@ -45,7 +45,7 @@ export class Site {
     const scripts = this.#scripts;
     let module: Modules["engine"];
     const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
-    // Electing the leading tab takes a while. In the other tabs the script is in the browser's cache already.
+    // Electing the leader tab takes a while. In the other tabs the script is in the browser's cache already.
     void Promise.all([consent, mayLoad]).then(() => {
       scripts.preloadModule("engine");
       if (this.#options.superPeers?.length) scripts.preloadModule("network");
@@ -67,7 +67,7 @@ export class Site {
         const dialledAt = performance.now();
         const url = this.#options.engineWorker ?? scripts.workerUrl;
         const start = () => (typeof url === "string" && url ? startWorker(url) : undefined);
-        // The worker starts while the page loads the same script, and is ended unless an engine takes it then.
+        // The engine worker starts while the page loads the same script, and is terminated unless an engine then uses it.
         let early = start();
         const endEarly = () => {
           early?.worker?.terminate();
@@ -89,14 +89,14 @@ export class Site {
       onLead: (tab, originRequests) => {
         const connect = () => {
           const stops = [
-            module.adoptFromHttpCache(tab.engine, this.#worker),
-            this.#worker?.lead(tab, originRequests),
+            module.adoptFromHttpCache(tab.engine, this.#serviceWorker),
+            this.#serviceWorker?.lead(tab, originRequests),
           ];
           void tab.started.then(() => {
             if (tab.state !== "running") return;
-            const stop = watchPeers(tab.engine, (company, hadPeers) => {
-              this.#worker?.reportPeers(company);
-              if (company !== undefined && this.#mayStore) storedUnreachable.set("others", !hadPeers);
+            const stop = watchPeers(tab.engine, (hasPeers, hadPeers) => {
+              this.#serviceWorker?.reportPeers(hasPeers);
+              if (hasPeers !== undefined && this.#mayStore) storedUnreachable.set("others", !hadPeers);
             });
             stops.push(stop);
           });
@@ -118,7 +118,7 @@ export class Site {
     };
   }
 
-  /** Starts what needs the visitor's consent. True when the Service Worker answers this page's requests from here on. */
+  /** Starts what needs the visitor's consent. True when the Service Worker handles this page's requests from now on. */
   async start(current: SharedRivulet): Promise<boolean> {
     const { worker, beacon, panel } = this.#siteOptions;
     if (beacon !== undefined) this.#beacon = startBeacon(current, { url: new URL(beacon, this.#base).href });
@@ -128,7 +128,7 @@ export class Site {
     });
     const container = ifAllowed(() => navigator.serviceWorker);
     if (worker === undefined || worker === "off" || !container) return false;
-    this.#worker = new ServiceWorkerClient({
+    this.#serviceWorker = new ServiceWorkerClient({
       container,
       url: new URL(worker, this.#base).href,
       manifest: this.#manifest,
@@ -136,21 +136,21 @@ export class Site {
       startedMedia,
       waitsForPeers: (fixedWaitMs(this.#options) ?? 0) > 0,
     });
-    return this.#worker.serves(current, startTimeoutMs(this.#options));
+    return this.#serviceWorker.serves(current, startTimeoutMs(this.#options));
   }
 
-  /** What the page's own scripts wait for. `served`: the result of `start`, which waits for an engine that may be put off. */
+  /** What the page's own scripts wait for. `served`: the result of `start`, which waits for an engine that may be deferred. */
   controlled(served: Promise<boolean>): Promise<boolean> {
-    return (this.#wasAlone && this.#worker?.controlled) || served;
+    return (this.#wasAlone && this.#serviceWorker?.controlled) || served;
   }
 
-  /** Starts an engine that was put off until the page is loaded: a marked element waits for it. */
+  /** Starts an engine that was deferred until page load, because an element with `data-rivulet` waits for it. */
   needEngine(): void {
     this.#needed.resolve();
   }
 
   async mark(urls: readonly string[]): Promise<void> {
-    await this.#worker?.mark(urls);
+    await this.#serviceWorker?.mark(urls);
   }
 
   async togglePanel(current: SharedRivulet, focus = true): Promise<void> {

@@ -30,6 +30,6 @@ test("pages say something for as long as a body of the worker's is open", async 
 
 test("and for as long as the network's answer of such a length may take on a slow line", async (t) => {
   const { awake, wait } = openAwake(t);
-  awake.passedOn(5000 * 45);
+  awake.passedThrough(5000 * 45);
   assert.equal(await wait(120), 4);
 });

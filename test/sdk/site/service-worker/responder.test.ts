@@ -60,7 +60,7 @@ function stage(t: TestContext) {
   const worker = openWorker(t);
   const network = fakeNetwork(t, VIDEO_BYTES);
   const heads = new OriginHeads();
-  const keepAlive = { begin: () => () => undefined, passedOn: () => undefined };
+  const keepAlive = { begin: () => () => undefined, passedThrough: () => undefined };
   const { leaders } = worker;
   const ask = async ({ range: header, isPlayer = false, pageId = "another", as }: Asking = {}) => {
     const request = new Request(VIDEO, header === undefined ? {} : { headers: { range: header } });
@@ -439,7 +439,7 @@ test("bytes of another deployment never follow the leader's: the body fails inst
   const body = readerOf((await ask()).response);
   await body.atLeast(1);
   lead("b");
-  await assert.rejects(body.rest(), /is not what the manifest says/);
+  await assert.rejects(body.rest(), /does not match the manifest/);
   const { length } = body.got();
   assert.deepEqual(body.got(), VIDEO_BYTES.slice(0, length));
   assert.ok(length <= 70_000);

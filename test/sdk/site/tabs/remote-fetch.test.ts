@@ -165,7 +165,7 @@ test("a leader that falls asleep over a question owes no answer, and one in the 
   const reading = async () => {
     while (await got.read());
   };
-  await assert.rejects(reading(), /gives no sign/);
+  await assert.rejects(reading(), /stopped responding/);
   assert.deepEqual(silent, [0]);
   server.close();
 });
@@ -188,7 +188,7 @@ test("when the leader closes in the middle, what came may be read, and then the 
     return got.read();
   })();
   client.close();
-  await assert.rejects(waiting, /The leading tab is gone/);
+  await assert.rejects(waiting, /The leader tab is gone/);
 });
 
 test("an answer that fails in the middle says with what", async () => {

@@ -105,7 +105,7 @@ test("when nobody goes on, the reader gets what the last source failed with, or 
   assert.match(String(failed.error), /gone/);
   let ends = 0;
   const short = resumableBody({ first: part(0, [4]), range, next: nobody, onEnd: () => ends++ });
-  assert.match(String((await outcome(short)).error), /The body broke off/);
+  assert.match(String((await outcome(short)).error), /The response body ended early/);
   assert.equal(ends, 1);
 });
 

@@ -140,7 +140,7 @@ test("a body of one deployment does not go on with another's", async (t) => {
       assert.ok(bytes <= 5000, "Bytes came from the other deployment.");
     }
   })();
-  await assert.rejects(rest, /The leading tab is gone/);
+  await assert.rejects(rest, /The leader tab is gone/);
 });
 
 test("a leader whose engine cannot run answers nobody, and a body that was on its way fails", async (t) => {

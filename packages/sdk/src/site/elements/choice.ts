@@ -10,7 +10,7 @@ export interface Candidate {
   readonly descriptor: string | undefined;
   /** Whether Rivulet may load it. The browser loads the others itself. */
   readonly isOptedIn: boolean;
-  /** URL of a blank picture that stands for this candidate in `askBrowser`. Each has its own. */
+  /** URL of a blank image that stands for this candidate in `watchBrowserChoice`. Each has its own. */
   readonly blank: string;
 }
 
@@ -29,7 +29,7 @@ export function partsOf(element: HTMLElement): HTMLElement[] {
   return picture instanceof HTMLPictureElement ? [...picture.querySelectorAll("source"), element] : [element];
 }
 
-/** `src`: what the element's `src` would be if the element were not marked. */
+/** `src`: what the element's `src` would be without `data-rivulet`. */
 export function candidatesOf(element: HTMLElement, src: string): Candidate[] {
   const candidates: Candidate[] = [];
   const add = (part: HTMLElement, text: string, isOptedIn: boolean, descriptor?: string) => {
@@ -40,10 +40,10 @@ export function candidatesOf(element: HTMLElement, src: string): Candidate[] {
   };
   let hasOwnSrcset = false;
   for (const part of partsOf(element)) {
-    const marked = part.dataset.rivuletSrcset;
+    const optedIn = part.dataset.rivuletSrcset;
     // Rivulet wrote a `blob:` URL: the element was served before, or is a copy of one that was.
-    const srcset = marked ?? part.getAttribute("srcset")?.replace(/^blob:.*/s, "") ?? "";
-    hasOwnSrcset = marked === undefined && srcset !== "";
+    const srcset = optedIn ?? part.getAttribute("srcset")?.replace(/^blob:.*/s, "") ?? "";
+    hasOwnSrcset = optedIn === undefined && srcset !== "";
     for (const [, url = "", descriptor = ""] of srcset.matchAll(SRCSET_ENTRY))
       add(part, url, !hasOwnSrcset, descriptor);
   }
@@ -70,18 +70,18 @@ export interface BrowserChoice {
   readonly onChoice: (eventType: string) => void;
 }
 
-/** Chromium keeps a picture with several candidates in memory until it is removed from its parent. */
+/** Chromium keeps an image with several candidates in memory until it is removed from its parent. */
 const removeCopies = new FinalizationRegistry<HTMLImageElement>((copy) => copy.remove());
 
 /**
  * Lets the browser choose among the candidates, by `media`, `type`, `sizes`, the screen and whatever else it considers. A
- * copy of the picture, which is not in the page, has a blank picture for each candidate, and `load` shows which one was
+ * detached copy of the `<picture>` has a blank image for each candidate, and `load` shows which one was
  * chosen. The browser chooses again when something changes, such as the window's width.
  *
- * Other URLs would not do: `about:invalid` is reported to the page's content policy, of `data:` URLs Chromium prefers the
+ * Other URLs would not do: `about:invalid` is reported to the page's CSP, of `data:` URLs Chromium prefers the
  * largest, and a lazy copy with the real URLs does not show the choice.
  */
-export function askBrowser(
+export function watchBrowserChoice(
   element: HTMLElement,
   candidates: readonly Candidate[],
   onCandidate: (candidate: Candidate | undefined) => void,
@@ -92,7 +92,7 @@ export function askBrowser(
     copy = document.createElement(part.localName) as HTMLImageElement;
     picture.append(copy);
     for (const name of ["media", "type", "sizes"]) {
-      // `auto` means the width that a lazy picture has on the page, and the copy has none.
+      // `auto` means the width that a lazy image has on the page, and the copy has none.
       const value = part.getAttribute(name)?.replace(/^auto/i, `${part.clientWidth}px`);
       if (value) copy.setAttribute(name, value);
     }
@@ -101,7 +101,7 @@ export function askBrowser(
   const last = candidates.at(-1);
   if (last && last.descriptor === undefined) copy.src = last.blank;
   removeCopies.register(element, copy);
-  // After an `error` there is no choice: the page's Content-Security-Policy forbids `blob:`.
+  // After an `error` there is no choice: the page's CSP blocks `blob:`.
   const onChoice = (eventType: string) =>
     onCandidate(candidates.find(({ blank }) => eventType === "load" && blank === copy.currentSrc));
   copy.onload = weakListener(new WeakRef(onChoice));
@@ -110,8 +110,8 @@ export function askBrowser(
 }
 
 /**
- * A listener that keeps nothing of the page in memory. It is created outside `askBrowser`, whose variables it would keep, and
- * used twice, as the build inlines functions that are used once.
+ * A listener that keeps nothing of the page in memory. It is created outside `watchBrowserChoice`, whose variables it would
+ * keep, and used twice, as the build inlines functions that are used once.
  */
 function weakListener(onChoice: WeakRef<BrowserChoice["onChoice"]>): (event: Event | string) => void {
   return (event) => onChoice.deref()?.((event as Event).type);

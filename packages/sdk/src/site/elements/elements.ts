@@ -5,16 +5,16 @@ import { ServedElement } from "./served-element.ts";
 
 export type { AssetSource };
 
-const MARKED = "[data-rivulet]:not(a), [data-rivulet-srcset]";
-/** The marks, and the attributes by which the browser chooses a file. */
+const SELECTOR = "[data-rivulet]:not(a), [data-rivulet-srcset]";
+/** Rivulet's attributes, and the attributes by which the browser chooses a file. */
 const OBSERVED = ["data-rivulet", "data-rivulet-srcset", "src", "sizes", "media", "type", "loading"];
 
 /**
- * Serves all elements marked `data-rivulet`, in the document and in shadow roots, also when they are added or marked later.
- * An element gets the file that the attribute names, or that `src` or `href` names when the attribute is empty, by the
- * browser's own rules. Where a Service Worker answers, the element only needs the file's URL; otherwise `img`, `video` and
- * `audio` get the file as a Blob. A link with `download` is fetched when it is clicked. An element that cannot be served gets
- * its URL, so that the browser loads it as if it were not marked. Returns how to stop.
+ * Serves all elements with `data-rivulet`, in the document and in shadow roots, including those that are added or get the
+ * attribute later. An element gets the file that the attribute names, or that `src` or `href` names when it is empty.
+ * Under a Service Worker the element only needs the URL; otherwise `img`, `video` and `audio` get a Blob. A link with
+ * `download` is fetched on click. An element that cannot be served falls back to its plain URL. Returns a function that
+ * stops it.
  */
 export function serveElements(source: AssetSource, root: Document): () => void {
   const files = new Files(source);
@@ -25,7 +25,7 @@ export function serveElements(source: AssetSource, root: Document): () => void {
 
   const check = (element: Element) => {
     if (element.shadowRoot) observe(element.shadowRoot);
-    if (element.matches(MARKED) && !served.has(element)) found.add(element);
+    if (element.matches(SELECTOR) && !served.has(element)) found.add(element);
   };
   const search = (scope: ParentNode) => {
     if (scope instanceof Element) check(scope);
@@ -45,9 +45,9 @@ export function serveElements(source: AssetSource, root: Document): () => void {
     for (const element of elements) {
       if (!(element instanceof HTMLElement)) continue;
       served.get(element)?.end();
-      const marked = new ServedElement(element, files);
-      for (const part of partsOf(element)) served.set(part, marked);
-      void marked.serve();
+      const serving = new ServedElement(element, files);
+      for (const part of partsOf(element)) served.set(part, serving);
+      void serving.serve();
     }
   };
 
@@ -86,7 +86,7 @@ function servedElementOf(element: Element): Element | null {
   return parentElement instanceof HTMLPictureElement ? parentElement.querySelector("img") : element;
 }
 
-/** Fetches the file of a marked link with `download`, and saves it under its own name. */
+/** Fetches the file of a link with `data-rivulet` and `download`, and saves it under its own name. */
 async function saveOnClick(files: Files, event: MouseEvent): Promise<void> {
   const link = (event.target as Partial<Element>).closest?.<HTMLAnchorElement>("a[data-rivulet][download]");
   // A `blob:` URL is that of the click below.

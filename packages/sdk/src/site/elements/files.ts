@@ -7,10 +7,10 @@ import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import { isPlaylist } from "../media-urls.ts";
 
-/** What marked elements need of Rivulet. */
+/** What elements with `data-rivulet` need of Rivulet. */
 export interface AssetSource {
   readonly ready: Promise<void>;
-  /** True once a Service Worker answers the requests of this page's elements; false when none will. */
+  /** True once a Service Worker handles the requests of this page's elements; false when none will. */
   readonly controlled: Promise<boolean>;
   /** How long a file may wait for peers, ms, if the site's owner sets it. */
   readonly patienceMs?: number | undefined;
@@ -18,9 +18,9 @@ export interface AssetSource {
   readonly isFirstVisit?: boolean;
   fetch(url: string): Promise<Response>;
   sizeOf(url: string): number | undefined;
-  /** A marked element waits for `ready`. */
+  /** An element waits for `ready`. */
   onNeeded?(): void;
-  /** Tells the worker that the site's owner wants these URLs from peers. Settles when the worker knows. */
+  /** Tells the Service Worker that these URLs have `data-rivulet`. Settles when it has confirmed. */
   mark?(urls: readonly string[]): Promise<void>;
 }
 
@@ -32,7 +32,7 @@ const MAX_BLOB_BYTES = 64 * MIB;
 /** The parameter tells these URLs from the page's own. */
 export const SVG_DATA = "data:image/svg+xml;rivulet,";
 
-/** The files of a page's marked elements, and who loads each. All URLs are absolute. */
+/** The files of a page's elements with `data-rivulet`, and who loads each. All URLs are absolute. */
 export class Files {
   readonly #source: AssetSource;
   readonly #ready: Promise<void>;
@@ -42,7 +42,7 @@ export class Files {
   readonly #earlyImages: Promise<unknown>[] = [];
   readonly #marks: string[] = [];
   #marking: Promise<void> | undefined;
-  /** Whether scripts may read another origin's files. */
+  /** Whether CORS allows reading another origin's files. */
   readonly #readable = new Map<string, Promise<boolean>>();
 
   constructor(source: AssetSource) {
@@ -59,7 +59,7 @@ export class Files {
     if (!this.#isControlled) await ready;
   }
 
-  /** Settles when worker or engine are ready, or took too long. An engine that is ready later serves later elements. */
+  /** Settles when the Service Worker or the engine is ready, or on timeout. A late engine serves later elements. */
   whenReady(): Promise<void> {
     this.#source.onNeeded?.();
     return this.#ready;
@@ -86,15 +86,15 @@ export class Files {
   }
 
   /**
-   * Who loads a file. `worker`: the browser requests it, and the worker answers. `engine`: `fetch` loads it. `origin`: the
-   * browser loads it without Rivulet.
+   * Who loads a file. `service-worker`: the browser requests it, and the Service Worker responds. `engine`: `fetch` loads
+   * it. `origin`: the browser loads it without Rivulet.
    */
-  loaderOf(url: string): "worker" | "engine" | "origin" {
+  loaderOf(url: string): "service-worker" | "engine" | "origin" {
     if (isIpfs(url)) return "engine";
     const sizeBytes = this.#source.sizeOf(url);
     // The relative URLs of a playlist mean nothing in a Blob.
     if (sizeBytes === undefined || isPlaylist(url)) return "origin";
-    if (this.#isControlled && otherOrigin(url) === "") return "worker";
+    if (this.#isControlled && otherOrigin(url) === "") return "service-worker";
     return this.#isEngineReady && sizeBytes <= MAX_BLOB_BYTES ? "engine" : "origin";
   }
 
@@ -132,7 +132,7 @@ export class Files {
     }
   }
 
-  /** Requests one byte. To the engine a host that refuses looks like a network that is down, so that it would try again. */
+  /** Requests one byte. To the engine a CORS failure looks like a network error, which it would retry. */
   async #checkReadable(origin: string, url: string): Promise<boolean> {
     const abort = new AbortController();
     try {
@@ -141,7 +141,7 @@ export class Files {
       abort.abort();
       return true;
     } catch (cause) {
-      const message = `Scripts may not read the files of ${origin}, which are left to the browser: let it send Access-Control-Allow-Origin.`;
+      const message = `CORS blocks the files of ${origin}, so they load without peers: serve them with Access-Control-Allow-Origin.`;
       warnInConsole(new RivuletError("origin-failed", message, { cause }));
       return false;
     }

@@ -1,24 +1,31 @@
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
-import { askBrowser, type BrowserChoice, type Candidate, candidatesOf, partsOf, srcsetOf } from "./choice.ts";
+import {
+  type BrowserChoice,
+  type Candidate,
+  candidatesOf,
+  partsOf,
+  srcsetOf,
+  watchBrowserChoice,
+} from "./choice.ts";
 import { type Files, SVG_DATA, urlOf } from "./files.ts";
 
 /**
- * How far from the visible area a lazy picture is loaded. For the window browsers add the two margins, which makes Chromium's
+ * How far from the visible area a lazy image is loaded. For the window browsers add the two margins, which makes Chromium's
  * own distance of 1250 px.
  */
 const LAZY_MARGIN = "625px";
 const LAZY_OPTIONS = { rootMargin: LAZY_MARGIN, scrollMargin: LAZY_MARGIN };
 
 /**
- * A marked element, with the `source` elements of its picture. The browser chooses among the candidates, and what it chooses
- * is fetched when the browser itself would load it, and given to the element as a Blob. Files that Rivulet need not or cannot
- * fetch are left to the browser: the element gets the attributes that it would have if it were not marked.
+ * An element with `data-rivulet`, and the `source` elements of its `<picture>`. The browser chooses among the candidates.
+ * Its choice is fetched when the browser itself would load it, and given to the element as a Blob. Files that Rivulet need
+ * not or cannot fetch are left to the browser: the element gets its plain attributes.
  */
 export class ServedElement {
   readonly #element: HTMLElement;
   readonly #files: Files;
   readonly #attribute: "href" | "src";
-  /** The value that the attribute would have if the element were not marked. */
+  /** The value that the attribute would have without `data-rivulet`. */
   readonly #original: string;
   readonly #candidates: readonly Candidate[];
   #browserChoice: BrowserChoice | undefined;
@@ -26,7 +33,7 @@ export class ServedElement {
   #isOver = false;
   /** The value that this object gave the attribute. */
   #written: string | null | undefined;
-  /** Loads a lazy picture that waits for being near. */
+  /** Loads a lazy image that waits until it is near the viewport. */
   #onNear = (): void => undefined;
 
   constructor(element: HTMLElement, files: Files) {
@@ -50,15 +57,15 @@ export class ServedElement {
     const isEarly = await (isEager ? this.#files.isEarly(element) : this.#files.whenReady());
     if (this.#isOver) return;
     if (isEarly) return this.#load(undefined);
-    const marked = candidates.filter(({ isOptedIn }) => isOptedIn);
-    const fromWorker = marked.filter(({ url }) => this.#files.loaderOf(url) === "worker");
-    if (fromWorker.length > 0) await this.#files.mark(fromWorker.map(({ url }) => url));
+    const optedIn = candidates.filter(({ isOptedIn }) => isOptedIn);
+    const fromServiceWorker = optedIn.filter(({ url }) => this.#files.loaderOf(url) === "service-worker");
+    if (fromServiceWorker.length > 0) await this.#files.mark(fromServiceWorker.map(({ url }) => url));
     if (this.#isOver) return;
     // Where nothing is fetched here, the browser can choose by itself.
-    if (candidates.length === 1 || marked.every(({ url }) => this.#files.loaderOf(url) !== "engine"))
-      return this.#load(marked[0]);
+    if (candidates.length === 1 || optedIn.every(({ url }) => this.#files.loaderOf(url) !== "engine"))
+      return this.#load(optedIn[0]);
     this.#browserChoice?.copy.remove();
-    const browserChoice = askBrowser(this.#element, candidates, (candidate) => {
+    const browserChoice = watchBrowserChoice(this.#element, candidates, (candidate) => {
       if (browserChoice === this.#browserChoice) void this.#load(candidate);
     });
     this.#browserChoice = browserChoice;
@@ -91,7 +98,7 @@ export class ServedElement {
     const element = this.#element;
     const loader = chosen ? this.#files.loaderOf(chosen.url) : "origin";
     if (!chosen?.isOptedIn || loader !== "engine" || !takesBlob(element))
-      return this.#leaveToBrowser(loader === "worker" ? "done" : "origin");
+      return this.#leaveToBrowser(loader === "service-worker" ? "done" : "origin");
     if ((element as HTMLImageElement).loading === "lazy") await this.#near();
     // A visitor who starts a video now need not wait until it is complete.
     const played = new Promise<undefined>((resolve) => {
@@ -128,8 +135,8 @@ export class ServedElement {
     const chosen = this.#chosen;
     this.end();
     this.#chosen = chosen;
-    const marked = this.#candidates.filter(({ isOptedIn }) => isOptedIn);
-    this.#write(state, (part) => srcsetOf(part, marked, ({ url }) => url));
+    const optedIn = this.#candidates.filter(({ isOptedIn }) => isOptedIn);
+    this.#write(state, (part) => srcsetOf(part, optedIn, ({ url }) => url));
     keepBlob(this.#element, "");
   }
 
@@ -150,9 +157,9 @@ export class ServedElement {
       player.load();
     // After an error a player takes its next source by itself.
     if (state === "origin" || isSource) return;
-    // An error of the worker's response is the origin's, and the page's to handle.
-    if (chosen && this.#files.loaderOf(chosen.url) === "worker") return;
-    // The page's Content-Security-Policy may forbid `blob:`. Then the browser tries.
+    // An error of the Service Worker's response is the origin's, and the page's to handle.
+    if (chosen && this.#files.loaderOf(chosen.url) === "service-worker") return;
+    // The page's CSP may block `blob:`. Then the browser tries.
     const settled = new AbortController();
     for (const name of ["load", "loadedmetadata", "error"])
       element.addEventListener(
@@ -190,7 +197,7 @@ function setSrcset(part: HTMLElement, srcset: string): void {
 
 /**
  * The `blob:` URL that each element shows. It stays valid until the element gets another one or is garbage-collected, since
- * pages use it elsewhere, for example to enlarge a picture.
+ * pages use it elsewhere, for example to enlarge an image.
  */
 const blobUrls = new WeakMap<Element, string>();
 const revokeUnused = new FinalizationRegistry<string>((url) => URL.revokeObjectURL(url));

@@ -20,7 +20,7 @@ export interface PanelSource {
 /** One part of the panel. */
 export interface Part {
   readonly element: HTMLElement;
-  /** `now`: read once for all parts, since the source computes its figures whenever they are read. */
+  /** `now`: read once for all parts, since the source computes its stats whenever they are read. */
   update(now: Pick<PanelSource, "stats" | "state" | "role">): void;
 }
 
@@ -30,7 +30,7 @@ export type Listen = <Name extends keyof RivuletEvents>(
   listener: (event: RivuletEvents[Name]) => void,
 ) => void;
 
-/** What all parts share: the words, the format of figures, and the colours of peers. */
+/** What all parts share: the words, number formats, and the colours of peers. */
 export interface PanelContext {
   readonly words: Words;
   /** The word for a stable name, such as that of a state; the name itself when there is none. */

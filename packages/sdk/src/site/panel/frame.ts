@@ -15,7 +15,7 @@ export function createHost(content: HTMLElement, onConnected: () => () => void):
   const host = document.createElement(NAME) as PanelHost;
   host.onConnected = onConnected;
   const root = host.attachShadow({ mode: "open" });
-  // A Content-Security-Policy without 'unsafe-inline' forbids style elements.
+  // A CSP without 'unsafe-inline' forbids style elements.
   const sheet = new CSSStyleSheet();
   sheet.replaceSync(STYLES);
   root.adoptedStyleSheets = [sheet];
@@ -60,7 +60,7 @@ export function html<Tag extends keyof HTMLElementTagNameMap>(
 /** A spot in one of the style sheet's colours. */
 export function swatch(colour: string): HTMLElement {
   const element = html("i");
-  // A strict Content-Security-Policy forbids `style` attributes, but not this.
+  // A strict CSP forbids `style` attributes, but not this.
   element.style.background = `var(--${colour})`;
   return element;
 }

@@ -34,14 +34,14 @@ export function deliveredPart(context: PanelContext): Part {
 /** The connected peers, with rates and bytes in each direction. */
 export function peersPart({ words, bytes, rate, count, colourOf }: PanelContext): Part {
   const number = html("span");
-  const table = figuresTable<PeerStats>({
+  const table = statsTable<PeerStats>({
     label: words.peers,
     columns: [words.peer, words.down, words.up, words.received, words.sent],
     keyOf: ({ peer }) => peer,
     row: ({ peer }) => ({
       name: [swatch(colourOf(peer)), html("code", {}, shortPeer(peer))],
       title: peer,
-      figures: (now) => [
+      cells: (now) => [
         [now.downloadBytesPerSecond, rate(now.downloadBytesPerSecond)],
         [now.uploadBytesPerSecond, rate(now.uploadBytesPerSecond)],
         [now.downloadedBytes, bytes(now.downloadedBytes)],
@@ -66,7 +66,7 @@ const VISIBLE_END = 10;
 export function resourcesPart(context: PanelContext): Part {
   const { words, count } = context;
   const number = html("span");
-  const table = figuresTable<ResourceStats>({
+  const table = statsTable<ResourceStats>({
     label: words.resources,
     columns: [words.resource, words.peers, words.origin, words.store],
     keyOf: ({ path }) => path,
@@ -76,7 +76,7 @@ export function resourcesPart(context: PanelContext): Part {
       return {
         name: [name, bar.element],
         title: path,
-        figures: (now) => {
+        cells: (now) => {
           bar.update(now, now.sizeBytes);
           return [now.peerBytes, now.originBytes, now.storeBytes].map((bytes) => [
             bytes,
@@ -102,7 +102,7 @@ function deliveredBytes({ originBytes, peerBytes, storeBytes }: BytesBySource): 
   return originBytes + peerBytes + storeBytes;
 }
 
-/** A thin bar that shows how much came from each source. What is missing stays empty. The figures must stand beside it. */
+/** A thin bar that shows how much came from each source. What is missing stays empty. The numbers must be shown beside it. */
 function splitBar(context: PanelContext) {
   const element = html("div", { class: "bar" });
   const showShares = keyedChildren<[colour: string, share: number]>(
@@ -142,12 +142,12 @@ interface TableRow<Item> {
   readonly name: readonly (Node | string)[];
   /** The whole name, where `name` shows only a part of it. */
   readonly title: string;
-  /** A figure and its text for each further column. */
-  figures(item: Item): readonly (readonly [value: number, text: string])[];
+  /** A number and its text for each further column. */
+  cells(item: Item): readonly (readonly [value: number, text: string])[];
 }
 
-/** A table with a name and several figures in each row. Hidden while it is empty. */
-function figuresTable<Item>(table: {
+/** A table with a name and several numbers in each row. Hidden while it is empty. */
+function statsTable<Item>(table: {
   readonly label: string;
   readonly columns: readonly string[];
   readonly keyOf: (item: Item) => string;
@@ -162,12 +162,12 @@ function figuresTable<Item>(table: {
     body,
   );
   const showRows = keyedChildren<Item>(body, table.keyOf, (item) => {
-    const { name, title, figures } = table.row(item);
+    const { name, title, cells } = table.row(item);
     const row = html("tr", {}, html("th", { scope: "row", title }, ...name));
     return {
       element: row,
       update: (now) =>
-        figures(now).forEach(([value, text], i) => {
+        cells(now).forEach(([value, text], i) => {
           setText(row.cells[i + 1] ?? row.insertCell(), text, value);
         }),
     };

@@ -61,7 +61,7 @@ const GAP_BYTES = 4 * MIB;
 /** Fewer stored bytes in a row are not worth another request. */
 const WORTH_SKIPPING_BYTES = 128 * KIB;
 
-/** Where the store can go on with a range whose first piece it lacks; the range's end when it cannot soon. */
+/** Where the store can resume a range whose first piece it lacks; the range's end when it cannot soon. */
 export async function gapEnd(listed: ListedFile, { start, end }: ByteRange): Promise<number> {
   const { pieceBytes } = listed;
   const first = Math.floor(start / pieceBytes) + 1;
@@ -96,12 +96,12 @@ export function networkPart(parts: {
   readonly from: number;
   readonly range: ByteRange;
   /**
-   * True for the rest of an answer that has begun: pieces are sent only after they matched their hashes. Otherwise bytes are
+   * True for the rest of a response that has begun: pieces are sent only after they matched their hashes. Otherwise bytes are
    * sent as they arrive.
    */
   readonly strict: boolean;
   readonly adopt: (offset: number, bytes: Uint8Array) => void;
-  /** Asked at the first byte of each piece. */
+  /** Called at the first byte of each piece. */
   readonly canPeersContinue: (start: number) => boolean;
 }): NetworkPart {
   const { listed, range, strict, adopt } = parts;
@@ -145,7 +145,7 @@ export function networkPart(parts: {
         anyMatched ||= !anyWrong;
         if (!anyWrong) adopt(pieceStart, piece.slice());
       }
-      if (strict && !allMatched()) throw new TypeError(`${listed.url} is not what the manifest says.`);
+      if (strict && !allMatched()) throw new TypeError(`${listed.url} does not match the manifest.`);
       if (strict && !isComplete) continue;
       const [bytes, start] = strict ? [piece, pieceStart] : [chunk, readEnd - chunk.byteLength];
       const wanted = bytes.subarray(Math.max(0, sentEnd - start), Math.max(0, range.end - start));

@@ -1,14 +1,14 @@
 import { minute, second } from "../../base/time.ts";
 import type { Pages } from "./leaders.ts";
 
-/** Firefox ends a worker that has received nothing for 30 s, and its answers break off without an error. */
+/** Firefox terminates a Service Worker that has received nothing for 30 s, and silently truncates its responses. */
 const WAKE_EVERY_MS = 10 * second;
-/** The slowest line on which an answer still arrives as a whole. */
+/** The lowest bandwidth at which a response still completes. */
 const SLOWEST_BYTES_PER_SECOND = 5_000;
-/** A network's answer may have ended long ago, so it keeps the worker alive no longer than this. */
+/** A network response may have ended long ago, so it keeps the Service Worker alive no longer than this. */
 const MAX_AWAKE_MS = 30 * minute;
 
-/** Keeps the worker alive while it has answers under way: it asks pages to send it messages. */
+/** Keeps the Service Worker alive while responses are in flight, by having pages send it messages. */
 export class KeepAlive {
   readonly #pages: Pick<Pages, "matchAll">;
   #openBodies = 0;
@@ -19,7 +19,7 @@ export class KeepAlive {
     this.#pages = pages;
   }
 
-  /** The worker starts to send a body of its own. Returns what to call when that has ended. */
+  /** A synthetic response's body starts. Returns what to call when that has ended. */
   begin(): () => void {
     this.#openBodies++;
     this.#start();
@@ -28,8 +28,8 @@ export class KeepAlive {
     };
   }
 
-  /** A network's answer with about this many bytes was passed on. Browsers do not say when it has ended. */
-  passedOn(bytes: number): void {
+  /** A network response of about this size was passed through. Browsers do not say when it has ended. */
+  passedThrough(bytes: number): void {
     const ms = Math.min(MAX_AWAKE_MS, (bytes / SLOWEST_BYTES_PER_SECOND) * second);
     this.#untilMs = Math.max(this.#untilMs, Date.now() + ms);
     this.#start();

@@ -7,7 +7,7 @@ import { deferred, within } from "../../platform/timers.ts";
 import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
 import type { PageMessage, ServiceWorkerMessage, ToPage, ToServiceWorker } from "./messages.ts";
 
-/** The part of a worker's `Clients` that is used. */
+/** The part of the Service Worker's `Clients` that is used. */
 export interface Pages {
   get(id: string): Promise<{ readonly id: string } | undefined>;
   matchAll(options: {
@@ -21,7 +21,7 @@ export interface Leader {
   readonly pageId: string;
   readonly port: MessagePort;
   readonly remote: RemoteFetchClient;
-  /** Whether there are other viewers, connected or being dialled; undefined while that is not known. */
+  /** Whether it has peers, connected or being dialled; undefined while that is not known. */
   hasPeers: boolean | undefined;
   /** Whether there were any since this page leads. */
   hadPeers: boolean;
@@ -39,7 +39,7 @@ type LeaderInfo = Pick<
   "company" | "tellsAvailability" | "waitsForPeers"
 >;
 
-/** How often the worker checks whether a page that owes an answer is still open. */
+/** How often to check whether a page with pending requests is still open. */
 const CHECK_PAGES_EVERY_MS = second / 4;
 
 /** How much is kept for the next leader while there is none. */
@@ -47,7 +47,7 @@ const MAX_QUEUED_BYTES = 24 * MIB;
 /** What a message without file contents counts as. */
 const MESSAGE_BYTES = 256;
 
-/** The leading page of each manifest. */
+/** The leader tab of each manifest. */
 export class Leaders {
   readonly #pages: Pages;
   readonly #onPeers: (manifest: string, hadPeers: boolean) => void;
@@ -59,8 +59,8 @@ export class Leaders {
   #pageChecks: ReturnType<typeof setInterval> | undefined;
 
   /**
-   * Asks all pages which one leads, since the worker may have been ended and started again. `onPeers` is called whenever a
-   * leader knows whether there are other viewers.
+   * Asks all pages which one leads, since the Service Worker may have restarted. `onPeers` is called whenever a leader
+   * knows whether it has peers.
    */
   constructor(pages: Pages, onPeers: (manifest: string, hadPeers: boolean) => void) {
     this.#pages = pages;
@@ -74,7 +74,7 @@ export class Leaders {
     return this.#leaders.get(manifest);
   }
 
-  /** Settles when there is another leader, or one replies again, or reports whether there are other viewers. */
+  /** Settles when there is another leader, or one replies again, or reports whether it has peers. */
   get changed(): Promise<void> {
     return this.#change.promise;
   }
@@ -139,12 +139,12 @@ export class Leaders {
     this.#announceChange();
   }
 
-  /** A page has no engine any more. Its answers break off. */
+  /** A page has no engine any more. Its responses are aborted. */
   leave(manifest: string, pageId: string): void {
     if (this.#leaders.get(manifest)?.pageId === pageId) this.#remove(manifest);
   }
 
-  /** Breaks off the answers of pages that are closed. Checks this for as long as requests are under way. */
+  /** Aborts the responses of closed pages. Keeps checking while requests are in flight. */
   watchPages(): void {
     if (this.#pageChecks) return;
     const checks = setInterval(async () => {
@@ -169,7 +169,7 @@ export class Leaders {
     this.#send(manifest, { type: "adopt", url, offset, bytes }, [bytes.buffer as ArrayBuffer]);
   }
 
-  /** Reports bytes that the worker read from the store itself. */
+  /** Reports bytes that the Service Worker read from the store itself. */
   used(manifest: string, used: Omit<Extract<ServiceWorkerMessage, { type: "used" }>, "type">): void {
     this.#send(manifest, { type: "used", ...used });
   }

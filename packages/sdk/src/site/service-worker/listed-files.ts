@@ -18,7 +18,7 @@ export interface ListedFile {
   readonly manifest: string;
   /** When the manifest was published, ms since 1970, if its origin says so. Files that are not newer are as listed. */
   readonly publishedAt: number | undefined;
-  /** The page marked it, with which the site's owner vouches that the file is as listed. */
+  /** An element with `data-rivulet` names it, by which the site's owner vouches that it matches the manifest. */
   readonly isOptedIn: boolean;
 }
 
@@ -26,16 +26,16 @@ interface KnownManifest extends ListedFiles {
   readonly byUrl: UrlMap<ListedFileEntry>;
 }
 
-/** Pages send what they mark again on each visit. */
-const MAX_MARKED = 5000;
+/** Pages send their `data-rivulet` URLs again on each visit. */
+const MAX_OPTED_IN = 5000;
 
-/** The files that this site's manifests list, as leading pages reported them. validation.ts checks whether they changed. */
+/** The files that this site's manifests list, as leader tabs reported them. validation.ts checks whether they changed. */
 export class KnownManifests {
-  /** Settles when the manifests that earlier runs of the worker knew are read. */
+  /** Settles when the manifests that earlier runs of the Service Worker knew are read. */
   readonly loaded: Promise<void>;
   readonly #known = new Map<string, KnownManifest>();
-  readonly #marked = new Set<string>();
-  /** Manifests that `dropUnpublished` has requested. Once is enough, as a worker lives for minutes. */
+  readonly #optedIn = new Set<string>();
+  /** Manifests that `dropUnpublished` has requested. Once is enough, as a Service Worker lives for minutes. */
   readonly #checked = new Set<string>();
 
   constructor() {
@@ -44,7 +44,7 @@ export class KnownManifests {
         for (const [manifest, files] of stored)
           if (!this.#known.has(manifest)) this.#set(manifest, files as ListedFiles);
       },
-      // Storage is forbidden here: the next leading page reports its manifest.
+      // Storage is forbidden here: the next leader tab reports its manifest.
       () => undefined,
     );
   }
@@ -56,7 +56,7 @@ export class KnownManifests {
       const entry = byUrl.get(url);
       if (!entry) continue;
       const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes] = entry;
-      const isOptedIn = this.#marked.has(key);
+      const isOptedIn = this.#optedIn.has(key);
       return {
         url: key,
         listedUrl,
@@ -73,7 +73,7 @@ export class KnownManifests {
     return undefined;
   }
 
-  /** False when the manifest lists nothing, as that of a live stream, whose player asks the engine itself. */
+  /** False when the manifest lists nothing, as that of a live stream, whose player calls the engine directly. */
   update(manifest: string, files: ListedFiles): boolean {
     if (files.content === "") return false;
     this.#set(manifest, files);
@@ -81,10 +81,10 @@ export class KnownManifests {
   }
 
   mark(urls: readonly string[]): void {
-    for (const url of urls) this.#marked.add(keyOf(url));
-    for (const url of this.#marked) {
-      if (this.#marked.size <= MAX_MARKED) return;
-      this.#marked.delete(url);
+    for (const url of urls) this.#optedIn.add(keyOf(url));
+    for (const url of this.#optedIn) {
+      if (this.#optedIn.size <= MAX_OPTED_IN) return;
+      this.#optedIn.delete(url);
     }
   }
 
@@ -109,14 +109,14 @@ export class KnownManifests {
   }
 }
 
-/** A request that peers could answer. */
+/** A request that peers could serve. */
 export interface FileRequest {
   readonly url: string;
   /** The Range header; null for the whole file. */
   readonly range: string | null;
 }
 
-/** Undefined for a request that only the origin can answer, or whose page wants the origin's own answer. */
+/** Undefined for a request that only the origin can serve, or whose page wants the origin's own response. */
 export function fileRequestOf(request: Request, origin: string): FileRequest | undefined {
   const { method, mode, credentials, cache, redirect, destination, headers, url } = request;
   if (method !== "GET" || mode === "navigate" || !url.startsWith(`${origin}/`)) return undefined;
@@ -127,19 +127,18 @@ export function fileRequestOf(request: Request, origin: string): FileRequest | u
   // The page wants to see redirects.
   if (redirect !== "follow") return undefined;
   if (["no-store", "reload", "no-cache", "only-if-cached"].includes(cache)) return undefined;
-  if (destination === "image" && [...headers.keys()].some((name) => PICTURE_HINTS.test(name)))
-    return undefined;
+  if (destination === "image" && [...headers.keys()].some((name) => IMAGE_HINTS.test(name))) return undefined;
   return isPersonal(headers) ? undefined : { url, range: headers.get("range") };
 }
 
-/** Headers that browsers add to requests themselves, and on which no origin's answer for a file depends. */
+/** Headers that browsers add to requests themselves, and on which no origin's response for a file depends. */
 const HARMLESS_HEADERS =
   /^(accept|range$|user-agent$|referer$|origin$|sec-|priority$|purpose$|save-data$|dnt$)/;
 
-/** Browsers send these only to origins that asked for them, which then choose pictures by them, even without `Vary`. */
-const PICTURE_HINTS = /^sec-ch-(dpr|width|viewport)/;
+/** Client hints: sent only to origins that opted in, which then choose images by them, even without `Vary`. */
+const IMAGE_HINTS = /^sec-ch-(dpr|width|viewport)/;
 
-/** Whether the origin's answer may be for this visitor alone. */
+/** Whether the origin's response may be for this visitor alone. */
 export function isPersonal(headers: Headers): boolean {
   return [...headers.keys()].some((name) => !HARMLESS_HEADERS.test(name));
 }

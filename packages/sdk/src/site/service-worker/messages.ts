@@ -4,33 +4,33 @@ import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
 
 /*
  * Messages between pages and the Service Worker. The field `rivulet` marks them among a site's other messages. Page and
- * worker may be of different releases: names and fields must stay as they are.
+ * Service Worker may be of different releases: names and fields must stay as they are.
  *
- *   page                          worker
- *     here  ─────────────────────▶       is Rivulet part of this worker? `here` over the port that is sent along means yes
- *     claim ─────────────────────▶       take control of pages that were loaded before the worker
- *           ◀─────────────────────  who  the worker was started again, and asks which page leads
- *     playing ───────────────────▶       what the page's players began to load while the worker did not see it
- *     lead  ─────────────────────▶       this page leads; its engine is reached over the port that is sent along:
- *           ◀─────────────────────  serving: listed files are answered from now on
- *     company ───────────────────▶       whether there are other viewers
+ *   page                          Service Worker
+ *     here  ─────────────────────▶       is Rivulet part of it? `here` over the transferred port means yes
+ *     claim ─────────────────────▶       take control of pages that were loaded before it
+ *           ◀─────────────────────  who  it has restarted, and asks which page leads
+ *     playing ───────────────────▶       what the page's players began to load before it controlled the page
+ *     lead  ─────────────────────▶       this page leads; its engine is reached over the transferred port:
+ *           ◀─────────────────────  serving: listed files are served from now on
+ *     company ───────────────────▶       whether the engine has peers
  *           ◀─────────────────────  available?: how much of a byte range the store and peers have
  *     available ─────────────────▶
  *           ◀─────────────────────  ask, more, cancel   (tabs/messages.ts)
  *     taken, head, bytes … ──────▶
  *           ◀─────────────────────  adopt: bytes that came from the network
- *           ◀─────────────────────  used: bytes that the worker read from the store
+ *           ◀─────────────────────  used: bytes that it read from the store
  *     had   ─────────────────────▶       what the store has, and whether the browser's own cache has it too
  *     read  ─────────────────────▶       get a file from the browser's own cache
- *           ◀─────────────────────  its bytes, over the port that was sent along
- *     mark  ─────────────────────▶       URLs that the page marked
- *           ◀─────────────────────  marked, over the port that was sent along
- *           ◀─────────────────────  wake, while answers are under way
- *     awake ─────────────────────▶       keeps the browser from ending the worker
- *     clients ───────────────────▶       which pages and Web Workers does the worker control?
- *           ◀─────────────────────  their URLs, over the port that was sent along
+ *           ◀─────────────────────  its bytes, over the transferred port
+ *     mark  ─────────────────────▶       URLs of elements with `data-rivulet`
+ *           ◀─────────────────────  marked, over the transferred port
+ *           ◀─────────────────────  wake, while responses are in flight
+ *     awake ─────────────────────▶       keeps the browser from terminating it
+ *     clients ───────────────────▶       which pages and Web Workers does it control?
+ *           ◀─────────────────────  their URLs, over the transferred port
  *     forget ────────────────────▶       the visitor has withdrawn their consent
- *           ◀─────────────────────  forgotten, over the port that was sent along
+ *           ◀─────────────────────  forgotten, over the transferred port
  *     leave ─────────────────────▶       this page has no engine (any more)
  */
 
@@ -59,7 +59,7 @@ export type ToServiceWorker =
       readonly waitsForPeers?: boolean;
     }
   | { readonly rivulet: "had"; readonly urls: readonly string[]; readonly isCached: boolean }
-  /** The answer is null when the file is not in the browser's cache. */
+  /** The reply is null when the file is not in the browser's cache. */
   | { readonly rivulet: "read"; readonly url: string }
   /** The site's owner vouches that these files are as listed. */
   | { readonly rivulet: "mark"; readonly urls: readonly string[] }
@@ -72,7 +72,7 @@ export interface ToPage {
   readonly rivulet: "who" | "wake";
 }
 
-/** From the worker, over the leader's port. */
+/** From the Service Worker, over the leader's port. */
 export type ServiceWorkerMessage =
   | RemoteFetchRequest
   | { readonly type: "serving"; readonly version?: string }
@@ -99,9 +99,9 @@ export type ServiceWorkerMessage =
       readonly from: "store";
     };
 
-/** To the worker, over the leader's port. */
+/** To the Service Worker, over the leader's port. */
 export type PageMessage =
   | RemoteFetchReply
   | { readonly type: "available"; readonly id: number; readonly availability: Availability }
-  /** Whether there are other viewers, connected or being dialled; undefined while that is not known. */
+  /** Whether the engine has peers, connected or being dialled; undefined while that is not known. */
   | { readonly type: "company"; readonly company: boolean | undefined };

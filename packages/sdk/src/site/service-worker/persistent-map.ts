@@ -4,7 +4,7 @@ import { readRecords, writeRecords } from "../../platform/store/listed-files.ts"
 /** Changes within this time are written together. */
 const SAVE_DELAY_MS = second / 20;
 
-/** A map that the next run of the worker has again: browsers end an idle worker after half a minute. */
+/** A map that survives restarts: browsers terminate an idle Service Worker after half a minute. */
 export class PersistentMap<Value> {
   /** Settles when the records of earlier runs are read. */
   readonly loaded: Promise<void>;

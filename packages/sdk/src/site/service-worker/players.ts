@@ -8,18 +8,18 @@ import { PersistentMap } from "./persistent-map.ts";
 const STREAM = "stream";
 
 /**
- * Which `<video>` and `<audio>` elements the worker answers. Chromium's players end in an error when some answers for a file
- * were made by a worker and others by the network, so that each player keeps the kind of answer that it began with. This is
- * stored on disk, as browsers end idle workers while videos are watched.
+ * Which `<video>` and `<audio>` elements the Service Worker serves. Chromium's players fail when a file's responses are
+ * partly synthetic and partly from the network, so each player keeps the kind that it began with. This is persisted, as
+ * browsers terminate idle Service Workers during playback.
  *
- * The same holds for all playlists, keys and segments of a stream that the browser plays itself (native HLS). Some of them may
- * be on other hosts, so all are the network's. A request does not tell which element sent it: once a page may play a stream,
- * only its marked files are known not to be part of it.
+ * The same holds for all playlists, keys and segments of a native HLS stream. Some may be on other hosts, so all are left
+ * to the network. A request does not tell which element sent it: once a page may play a stream, only its files with
+ * `data-rivulet` are known not to be part of it.
  */
 export class Players {
   /**
-   * Whether the worker answers a player, by the player's page and URL. A key without a URL, which is always false, stands for
-   * a page that was loaded before the worker: what its players began with is not known. The URL `STREAM` stands for a page
+   * Whether the Service Worker serves a player, by page and URL. A key without a URL, always false, stands for a page that
+   * was loaded before the Service Worker, whose players' first responses are unknown. The URL `STREAM` stands for a page
    * that may play a stream.
    */
   readonly records: PersistentMap<boolean>;
@@ -34,7 +34,7 @@ export class Players {
     });
   }
 
-  /** A page that was loaded before the worker, and URLs that its players have started to load, if it told them. */
+  /** A page that was loaded before the Service Worker, and URLs that its players have started to load, if it told them. */
   addLatePage(page: string, startedMedia: readonly string[] | undefined): void {
     this.records.set(page, false);
     if (!startedMedia) this.#mayStream(page);
@@ -50,15 +50,15 @@ export class Players {
     if (this.records.get(`${page} ${STREAM}`) === undefined) this.records.set(`${page} ${STREAM}`, false);
   }
 
-  /** The worker has a response of the network's for a player. True when the player begins with it. */
+  /** A player gets a network response. True when the player begins with it. */
   startedByNetwork(page: string, { url, range }: FileRequest): boolean {
     if (isFirstRequest(range)) this.records.set(playerKey(page, url), false);
     return isFirstRequest(range);
   }
 
   /**
-   * True when the worker has to answer, false when the network has to, undefined while that is not known. `file`: what the
-   * worker could answer a player with that begins now.
+   * True when the Service Worker must respond, false when the network must, undefined while that is unknown. `file`: what
+   * a player that begins now could be served.
    */
   isHandled(
     page: string,
@@ -70,7 +70,7 @@ export class Players {
     const known = this.records.get(player);
     if (known !== undefined) return known;
     const mayStream = this.records.get(`${page} ${STREAM}`) !== undefined;
-    // Not recorded, as a live stream has ever new URLs.
+    // Not recorded, as a live stream keeps adding URLs.
     if (mayStream && !(file?.isOptedIn && isWholeMedia(url, file.mediaType))) return false;
     const isHandled = file !== undefined && (isFirstRequest(range) || this.records.get(page) === undefined);
     this.records.set(player, isHandled);
@@ -78,7 +78,7 @@ export class Players {
   }
 }
 
-/** Players ask for a file from its first byte on before they ask for other parts. */
+/** Players request a file from its first byte before they request other ranges. */
 function isFirstRequest(range: string | null): boolean {
   return range === null || range.startsWith("bytes=0-");
 }

@@ -22,13 +22,13 @@ import { yieldToSiteServiceWorker } from "./site-service-worker.ts";
 import { OriginHeads } from "./validation.ts";
 
 /*
- * `rivulet-sw.js`: answers the requests of a site's pages for files that the manifest lists. Browsers give workers no WebRTC,
- * so the worker asks the page that has the engine. It is a site's only worker, or the site's own worker imports it first with
- * `importScripts`: then it answers only what that worker would get from the network (site-worker.ts).
+ * `rivulet-sw.js`: serves requests for the files that the manifest lists. A Service Worker has no WebRTC, so it fetches
+ * them from the leader tab. It runs alone, or the site's own Service Worker imports it first with `importScripts`: then it
+ * serves only what that one would get from the network (site-service-worker.ts).
  */
 
 /** The parts of `ServiceWorkerGlobalScope` that are used, which TypeScript's types for pages lack. */
-interface WorkerScope {
+interface ServiceWorkerScope {
   readonly location: Location;
   readonly clients: Pages & {
     claim(): Promise<void>;
@@ -63,11 +63,11 @@ interface FetchEvent extends ExtendableEvent {
   respondWith(response: Promise<Response>): void;
 }
 
-const scope = self as unknown as WorkerScope;
-/** False where a site's own worker imports this one, and decides when it takes over. */
-const isWholeWorker = /rivulet-sw[^/]*$/.test(scope.location.pathname);
+const scope = self as unknown as ServiceWorkerScope;
+/** False where the site's own Service Worker imports this one, and decides when it takes over. */
+const isStandalone = /rivulet-sw[^/]*$/.test(scope.location.pathname);
 const manifests = new KnownManifests();
-/** Since when pages have had no other viewers, ms since 1970, by manifest; 0: they had some. */
+/** Since when pages have had no peers, ms since 1970, by manifest; 0: they had some. */
 const aloneSince = new PersistentMap<number>(ALONE, () => undefined);
 const leaders = new Leaders(scope.clients, (manifest, hadPeers) => {
   if (hadPeers) aloneSince.set(manifest, 0);
@@ -79,10 +79,10 @@ const keepAlive = new KeepAlive(scope.clients);
 /** Listed files that the origin may have sent to this visitor alone, and which must not be read from the browser's cache. */
 const personal = new Set<string>();
 
-/** What the next run of the worker has again. */
+/** What survives a restart. */
 const persistent = [players.records, heads.records, aloneSince];
 
-/** A request waits at most this long until the worker has read what its earlier runs stored. It mostly takes milliseconds. */
+/** A request waits at most this long for the persisted state to load, which usually takes milliseconds. */
 const LOAD_TIMEOUT_MS = second / 5;
 const loaded = Promise.all([manifests.loaded, ...persistent.map((records) => records.loaded)]);
 let isLoaded = false;
@@ -90,41 +90,41 @@ void loaded.then(() => {
   isLoaded = true;
 });
 
-/** False where the worker may not send requests to its site. One that is the site's only worker is not installed then. */
-let canAnswer = isWholeWorker;
-if (!isWholeWorker)
+/** False where the CSP blocks same-origin requests. A standalone Service Worker is not installed then. */
+let mayFetch = isStandalone;
+if (!isStandalone)
   void mayFetchSite(scope.location).then((isAllowed) => {
-    canAnswer = isAllowed;
+    mayFetch = isAllowed;
   });
 
 scope.addEventListener("install", (event) => {
-  if (!isWholeWorker) return;
+  if (!isStandalone) return;
   event.waitUntil(install());
-  // Otherwise each page would wait some 50 ms for this worker to start.
+  // Otherwise each page would wait some 50 ms for the Service Worker to start.
   const rule = { condition: { requestMode: "navigate" }, source: "race-network-and-fetch-handler" };
   event.addRoutes?.(rule).catch(() => undefined);
 });
 
 async function install(): Promise<void> {
   const { active, waiting } = scope.registration;
-  // The site registered a worker between the page's check and its registration of this one.
+  // The site registered its own Service Worker between the page's check and its registration of this one.
   if ([active, waiting].some((worker) => worker && !hasRivuletName(worker)))
-    throw new Error("The site's own Service Worker stays.");
+    throw new Error("The site's own Service Worker stays active.");
   if (await mayFetchSite(scope.location)) return scope.skipWaiting();
-  // An earlier worker goes too: the same server sent its script, so that it can do no more than this one. Browsers unregister
-  // it once this installation has failed.
+  // The previous Service Worker came from the same server, so it has the same CSP. Browsers unregister it once this
+  // installation has failed.
   void scope.registration.unregister();
-  throw new Error("The policy that this worker came with forbids it to ask its site.");
+  throw new Error("This Service Worker's Content-Security-Policy blocks same-origin requests.");
 }
 
-if (isWholeWorker && new URLSearchParams(scope.location.search).has(STAND_IN))
+if (isStandalone && new URLSearchParams(scope.location.search).has(STAND_IN))
   scope.addEventListener("activate", (event) =>
     event.waitUntil(claim("", {}).finally(() => scope.registration.unregister())),
   );
 
 scope.addEventListener("message", (event) => {
   const message = event.data as ToServiceWorker | undefined;
-  // The listeners of a site's own worker expect other messages.
+  // The listeners of the site's own Service Worker expect other messages.
   if (message?.rivulet) event.stopImmediatePropagation();
   switch (message?.rivulet) {
     case "here":
@@ -190,15 +190,15 @@ function allowStorage(): void {
 }
 
 /**
- * The store has a file that was loaded without this worker, or that the browser's cache does not keep. The worker answers it
- * the next time, unless the browser's cache has it.
+ * The store has a file that was loaded without the Service Worker, or that the HTTP cache does not keep. It is served
+ * from the store next time, unless the HTTP cache has it.
  */
 function recordStored(listed: ListedFile | undefined, isCached: boolean): void {
   if (listed && (isCached || !heads.get(listed)))
     heads.record(listed, new Headers(), { isListed: true, isCached });
 }
 
-/** Sends a file from the browser's cache. When a page itself looks there in vain, its console shows an error. */
+/** Sends a file from the browser's cache. A miss in the page itself would log an error to its console. */
 async function readCached(url: string, port: MessagePort | undefined): Promise<void> {
   const init: RequestInit = { cache: "only-if-cached", mode: "same-origin" };
   const response = personal.has(url) ? undefined : await fetch(url, init).catch(() => undefined);
@@ -214,7 +214,7 @@ scope.addEventListener("fetch", (event) => {
   if (isPlayer(request)) recordPlayer(event.clientId, request.url);
   if (request.mode === "navigate") {
     const isLed = (manifest: string) => leaders.get(manifest) !== undefined;
-    // Without `waitUntil`, which would keep the next worker from becoming active. An idle worker lives longer than this.
+    // Without `waitUntil`, which would keep the next Service Worker from activating. An idle one lives longer than this.
     setTimeout(() => void manifests.dropUnpublished(isLed), LEADS_WITHIN_MS);
   }
   recordPersonal(request.url, request.headers);
@@ -224,7 +224,7 @@ function recordPersonal(url: string, headers: Headers): void {
   if (isPersonal(headers) && manifests.find(url)) personal.add(url);
 }
 
-if (isWholeWorker)
+if (isStandalone)
   scope.addEventListener("fetch", (event) => {
     const response = handle(event);
     if (response) event.respondWith(response);
@@ -235,7 +235,7 @@ else yieldToSiteServiceWorker<FetchEvent>(self, { handle, onOwnRequest: recordPe
 function handle(event: FetchEvent): Promise<Response> | undefined {
   const { request } = event;
   if (heads.isCached(request.url) && !isPlayer(request)) return undefined;
-  const fileRequest = canAnswer && fileRequestOf(request, scope.location.origin);
+  const fileRequest = mayFetch && fileRequestOf(request, scope.location.origin);
   if (!fileRequest) return undefined;
   if (isLoaded) return responderFor(event, fileRequest)?.();
   return within(LOAD_TIMEOUT_MS, loaded).then(
@@ -254,33 +254,33 @@ function responderFor(event: FetchEvent, fileRequest: FileRequest): (() => Promi
   return isOurs ? () => responseFor(event, fileRequest, listed, range) : undefined;
 }
 
-/** Before this time a visitor is not taken to be alone, as other viewers may be about to connect. */
+/** Before this time a visitor is not taken to be alone, as peers may be about to connect. */
 const ALONE_AFTER_MS = 3 * second;
-/** After this time there may be other viewers again. */
+/** After this time there may be peers again. */
 const ALONE_FOR_MS = 10 * minute;
 
-/** Whether the worker's answer may be better than the browser's own, which it is not where nobody else has the file. */
+/** Whether handling the request may beat the browser's own fetch. It does not when no peer has the file. */
 function isWorthwhile(listed: ListedFile): boolean {
   const known = heads.get(listed);
   if (known) return known.isListed && !known.isCached;
-  // Other viewers may connect while the answer is under way, and then continue it.
+  // Peers may connect while the response is in flight, and then continue it.
   if (listed.isOptedIn) return true;
   if (leaders.get(listed.manifest)?.hasPeers) return true;
-  // Until a new page knows whether there are other viewers, it is taken to be like the last one.
+  // Until a new page knows whether it has peers, it is taken to be like the last one.
   const ms = aloneMs(listed.manifest);
   return ms < ALONE_AFTER_MS || ms > ALONE_FOR_MS;
 }
 
-/** How long pages have had no other viewers. */
+/** How long pages have had no peers. */
 function aloneMs(manifest: string): number {
   return Date.now() - (aloneSince.get(manifest) ?? 0);
 }
 
-/** The requested bytes; undefined when there are none, or several ranges, which only the origin answers. */
+/** The requested bytes; undefined when there are none, or several ranges, which only the origin serves. */
 function rangeOf({ range }: FileRequest, listed: ListedFile): ByteRange | undefined {
-  const answer = planResponse(listed, range);
-  if (!answer || (range !== null && answer.status !== 206)) return undefined;
-  return answer.range.end > answer.range.start ? answer.range : undefined;
+  const plan = planResponse(listed, range);
+  if (!plan || (range !== null && plan.status !== 206)) return undefined;
+  return plan.range.end > plan.range.start ? plan.range : undefined;
 }
 
 function isPlayer({ destination }: Request): boolean {
@@ -294,7 +294,7 @@ async function responseFor(
   range: ByteRange | undefined,
 ): Promise<Response> {
   if (!listed || !range) {
-    // The file was listed when the player began, which therefore needs a response that the worker made (players.ts).
+    // The file was listed when the player began, which therefore needs a synthetic response (players.ts).
     return asSynthetic(await fetchNetwork(request));
   }
   const parts = { request, range, listed, leaders, heads, keepAlive, isPlayer: isPlayer(request) };

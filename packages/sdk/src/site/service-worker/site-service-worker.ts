@@ -8,13 +8,13 @@ interface RequestEvent extends Event {
 interface Handlers<FetchEvent> {
   /** Undefined for a request that is left to the network. */
   readonly handle: (event: FetchEvent) => Promise<Response> | undefined;
-  /** The site's worker sends a request that it made itself. */
+  /** The site's Service Worker sends a request that it made itself. */
   readonly onOwnRequest: (url: string, headers: Headers) => void;
 }
 
 /**
- * Takes the place of the network in a site's own worker, whose caches, routes and headers so come first. `handle` gets the
- * requests that no listener of the site's responds to, and those that one passes to `fetch` unchanged.
+ * Stands in for the network inside the site's own Service Worker, so that its caches, routes and headers come first.
+ * `handle` gets the requests that none of the site's listeners responds to, and those that one passes to `fetch` unchanged.
  */
 export function yieldToSiteServiceWorker<FetchEvent extends RequestEvent>(
   scope: EventTarget & { fetch: typeof fetch; readonly location: Pick<Location, "href"> },
@@ -51,7 +51,7 @@ export function yieldToSiteServiceWorker<FetchEvent extends RequestEvent>(
   });
 }
 
-/** Workers commonly cache a response only if its type is `basic`, which that of a constructed one is not. */
+/** Service Workers commonly cache a response only if its type is `basic`, which that of a constructed one is not. */
 function asFetched(response: Response, url: string): Response {
   if (response.type !== "default") return response;
   return Object.defineProperties(response, {

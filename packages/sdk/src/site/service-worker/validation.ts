@@ -13,9 +13,9 @@ const CACHEABLE = { "cache-control": "max-stale=0", pragma: "max-stale=0" };
 const RANGE_REFUSED = new Set([400, 416, 501]);
 
 /**
- * Asks the origin whether a request would get the listed file from it now: a manifest describes a file as it was when the
- * manifest was made. The answer is the headers that the origin sends with the file, or, when the origin has another file
- * or an error, its response to the page's request. It rejects as `fetch` does.
+ * Validates with the origin that a request would still get the listed file, which may have changed since the manifest was
+ * built. The result is the file's response headers or, when the origin has another file or an error, its response to the
+ * page's request. It rejects as `fetch` does.
  */
 export class Validation {
   readonly #request: Request;
@@ -31,7 +31,7 @@ export class Validation {
   }
 
   /**
-   * For a file that was the listed one the last time. `isPlaying`: a player has begun with it, and a film that is being
+   * For a file that was the listed one the last time. `isPlaying`: a player has begun with it, and a video that is being
    * watched does not change.
    */
   async revalidate(known: OriginHead, isPlaying: boolean): Promise<Headers | Response> {
@@ -138,7 +138,7 @@ const MAX_HEADS = 5000;
 /** Headers that belong to a single response, not to the file. */
 const RESPONSE_HEADERS = new Set(["content-length", "content-range"]);
 
-/** The headers that the origin last sent with each listed file. The worker's own answers have the same. */
+/** The headers that the origin last sent with each listed file. Synthetic responses reuse them. */
 export class OriginHeads {
   readonly records = new PersistentMap<OriginHead>(HEADS, (heads) => {
     for (const url of heads.keys()) {
@@ -147,7 +147,7 @@ export class OriginHeads {
     }
   });
 
-  /** Whether the last file that the origin was asked about was as listed. The next one probably is too. */
+  /** Whether the last validated file matched the manifest. The next one probably is too. */
   lastWasListed = false;
 
   /** Whether the browser's cache has the file of a URL. Fast, as this is so for most requests of a returning visitor. */
@@ -180,7 +180,7 @@ export function mayBeStale(head: OriginHead): boolean {
   return !/must-revalidate|no-(cache|store)/i.test(headersOf(head).get("cache-control") ?? "");
 }
 
-/** Whether a browser's cache would use the response without asking the origin (RFC 9111 §4.2). */
+/** Whether a browser's cache would use the response without revalidation (RFC 9111 §4.2). */
 export function isFresh(head: OriginHead, now = Date.now()): boolean {
   const headers = headersOf(head);
   const control = headers.get("cache-control") ?? "";

@@ -13,10 +13,10 @@ export interface Locks {
 /** The channel of all tabs of a site. */
 export type TabChannel = Pick<BroadcastChannel, "postMessage" | "addEventListener">;
 
-/** A tab asks whether the leader is awake. The leader answers at once, whatever else it is waiting for. */
+/** A tab checks whether the leader is awake. The leader replies immediately, whatever else it is waiting for. */
 export type Heartbeat = { readonly type: "awake?" } | { readonly type: "awake" };
 
-/** A leader that does not answer a heartbeat in this time is asked once more. */
+/** A leader that does not reply to a heartbeat in this time gets one more. */
 const HEARTBEAT_TIMEOUT_MS = second;
 
 interface ElectionParts {
@@ -26,7 +26,7 @@ interface ElectionParts {
   readonly channel: TabChannel | undefined;
   /** This tab leads. */
   readonly onLead: () => void;
-  /** Another tab took over, because this one did not answer. */
+  /** Another tab took over, because this one did not reply. */
   readonly onLost: () => void;
 }
 
@@ -68,7 +68,7 @@ export class LeaderElection {
     if (!locks || !channel || this.#isChecking) return;
     this.#isChecking = true;
     let isAwake = false;
-    const answered = new Promise<void>((resolve) => {
+    const replied = new Promise<void>((resolve) => {
       this.#onAwake = () => {
         isAwake = true;
         resolve();
@@ -76,7 +76,7 @@ export class LeaderElection {
     });
     for (let attempt = 0; attempt < 2 && !isAwake && !this.#isOver; attempt++) {
       this.#post({ type: "awake?" });
-      await within(HEARTBEAT_TIMEOUT_MS, answered);
+      await within(HEARTBEAT_TIMEOUT_MS, replied);
     }
     this.#isChecking = false;
     if (!isAwake && !this.#isOver) this.#request(locks, { steal: true });

@@ -18,13 +18,13 @@ import type {
   Tab,
   UnsavedPiece,
 } from "./messages.ts";
-import { type RemoteAnswer, RemoteFetchClient } from "./remote-fetch.ts";
+import { RemoteFetchClient, type RemoteResponse } from "./remote-fetch.ts";
 import { abortableBody, bodyPartOf, firstByteOf, resumableBody } from "./resumable-body.ts";
 
 /** Browsers slow down the timers of a hidden leader, but it takes a request within this time. */
 const TAKEN_WITHIN_MS = second;
 
-/** A leader that has left, or is of a release without `search`, never answers. */
+/** A leader that has left, or is of a release without `search`, never replies. */
 const FOUND_WITHIN_MS = 10 * second;
 
 interface FollowerParts {
@@ -32,8 +32,8 @@ interface FollowerParts {
   readonly channel: BroadcastChannel;
   readonly emit: Emit;
   /**
-   * Asks the next leader. `isRest`: for the rest of an answer, which waits for that leader as long as it takes, because only
-   * the listed version fits.
+   * Fetches from the next leader. `isRest`: for the rest of a response, which waits for that leader without a timeout,
+   * because only the listed version fits.
    */
   readonly fetchFromNext: (
     url: string,
@@ -46,7 +46,7 @@ interface FollowerParts {
   readonly onSilent: () => void;
 }
 
-/** A tab that asks the leader. Its state is `starting` until a leader sends its own. */
+/** A tab that fetches through the leader. Its state is `starting` until a leader sends its own. */
 export class FollowerTab implements Tab {
   readonly role = "follower";
   readonly #parts: FollowerParts;
@@ -73,7 +73,7 @@ export class FollowerTab implements Tab {
     parts.channel.onmessage = ({ data }: MessageEvent<BroadcastMessage>) => {
       if (data.type !== "leading" && data.type !== "leaving") return;
       this.#forgetStatus();
-      // The next leader does not know what the last one was asked.
+      // The next leader does not know the previous one's requests.
       this.#leader.close();
       parts.onLeaderChange();
       this.unsaved = data.type === "leaving" ? data.unsaved : [];
@@ -121,12 +121,12 @@ export class FollowerTab implements Tab {
     const { playback, signal } = init;
     const range = new Headers(init.headers).get("range");
     const fetching = this.#leader.fetch({ url, range, playback }, TAKEN_WITHIN_MS);
-    const answer = await abortable(fetching, signal ?? undefined).catch((reason: unknown) => {
+    const remote = await abortable(fetching, signal ?? undefined).catch((reason: unknown) => {
       void fetching.then((late) => typeof late === "object" && late.cancel());
       throw reason;
     });
-    if (answer === "gone") return this.#parts.fetchFromNext(url, init, false);
-    return answer && this.#respond(answer, url, init);
+    if (remote === "gone") return this.#parts.fetchFromNext(url, init, false);
+    return remote && this.#respond(remote, url, init);
   }
 
   search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
@@ -148,8 +148,8 @@ export class FollowerTab implements Tab {
     this.#ownChannel.close();
   }
 
-  #respond(answer: RemoteAnswer, url: string, init: RivuletRequestInit): Response {
-    const { status, headers } = answer;
+  #respond(remote: RemoteResponse, url: string, init: RivuletRequestInit): Response {
+    const { status, headers } = remote;
     const sizeBytes = lengthOf(new Response(null, { headers }));
     const from = firstByteOf(headers);
     const range = { start: from, end: from + (status === 416 ? 0 : sizeBytes) };
@@ -162,7 +162,7 @@ export class FollowerTab implements Tab {
         ? response && bodyPartOf(response)
         : undefined;
     };
-    const body = abortableBody(resumableBody({ first: answer, range, next }), signal ?? undefined);
+    const body = abortableBody(resumableBody({ first: remote, range, next }), signal ?? undefined);
     return respond(body, { status, headers }, { url });
   }
 

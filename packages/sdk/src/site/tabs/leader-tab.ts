@@ -122,7 +122,10 @@ export class LeaderTab implements Tab {
     this.engine.on(name, (event) => this.#emit(name, event));
   }
 
-  /** For the Service Worker's requests. Created here, so that `rivulet.js` need not contain the class. */
+  /**
+   * For the Service Worker's requests. Created here, so that `rivulet.js` need not contain the class. Older
+   * releases of `rivulet.js` call it by this name.
+   */
   answerer(...parts: ConstructorParameters<typeof RemoteFetchServer>): RemoteFetchServer {
     return new RemoteFetchServer(...parts);
   }
@@ -207,7 +210,7 @@ export class LeaderTab implements Tab {
   }
 }
 
-/** The leader's end of a follower's channel: answers requests, and sends the events that the follower listens to. */
+/** The leader's end of a follower's channel: serves requests, and sends the events that the follower listens to. */
 class FollowerConnection {
   readonly #channel: BroadcastChannel;
   readonly #server: RemoteFetchServer;
@@ -244,7 +247,7 @@ class FollowerConnection {
     this.#channel.postMessage(message);
   }
 
-  /** Answers that are under way break off. */
+  /** Aborts the responses in flight. */
   close(): void {
     this.#server.close();
     for (const stop of this.#stops.values()) stop();

@@ -9,7 +9,7 @@ import type { RivuletStats } from "../../client/statistics.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Heartbeat } from "./election.ts";
 
-/** This tab as its page uses it: the leader, which has the engine, or a follower, which asks the leader. */
+/** This tab as its page uses it: the leader, which has the engine, or a follower, which fetches through the leader. */
 export interface Tab {
   readonly role: "leader" | "follower";
   readonly state: RivuletState["state"];
@@ -23,12 +23,12 @@ export interface Tab {
   sizeOf(url: string): number | undefined;
   /** As that of `Rivulet`. An engine script of an earlier release lacks it. */
   needManifest?(): void;
-  /** Undefined for what only the origin can answer. */
+  /** Undefined for what only the origin can serve. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined>;
   search(words: string, options?: SearchOptions): Promise<SearchHit[]>;
   /** Events of this name are emitted from now on. */
   listen(name: keyof RivuletEvents): void;
-  /** `lingerMs`: how long answers that are under way may continue. */
+  /** `lingerMs`: how long responses in flight may continue. */
   close(lingerMs?: number): Promise<void>;
 }
 
@@ -36,8 +36,8 @@ export interface Tab {
 export type Emit = <Name extends keyof RivuletEvents>(name: Name, event: RivuletEvents[Name]) => void;
 
 /*
- * All messages below are structured clones between scripts of one site, so they are not checked as messages of strangers
- * are. The scripts may be of different releases: names and fields must stay as they are.
+ * All messages below are structured clones between scripts of one site, so they are not validated as those of untrusted
+ * peers are. The scripts may be of different releases: names and fields must stay as they are.
  *
  * The tabs of a site talk over BroadcastChannels. There is one for all tabs, and each follower has another one, so that the
  * bytes sent to it are not copied to all.
@@ -104,13 +104,13 @@ export interface LeaderStatus {
  *
  *   client                    leader
  *     ask  ──────────────────▶        URL, range, and how many bytes may be sent
- *          ◀──────────────────  taken    at once: the leader is awake
+ *          ◀──────────────────  taken    immediately: the leader is awake
  *          ◀──────────────────  head     status and headers
  *          ◀──────────────────  bytes …  as many as the client has room for
  *     ask  ──────────────────▶        without a URL, once a second: is the leader still awake?
  *          ◀──────────────────  taken
  *     more ──────────────────▶        room for this many more bytes
- *          ◀──────────────────  end      or `refused`: only the origin can answer, or `failed`: after the head
+ *          ◀──────────────────  end      or `refused`: only the origin can serve it, or `failed`: after the head
  */
 
 export type RemoteFetchRequest =

@@ -2,7 +2,7 @@ import { KIB, MIB } from "../../base/bytes.ts";
 import type { Playback, RivuletRequestInit } from "../../client/playback.ts";
 import type { MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
 
-/** How much of an answer may be on its way or unread. */
+/** The flow-control window: how much of a response may be in flight or unread. */
 const WINDOW_BYTES = 2 * MIB;
 /** How much has to be read before the leader may send as much again. */
 const WINDOW_STEP_BYTES = 256 * KIB;
@@ -10,14 +10,14 @@ const WINDOW_STEP_BYTES = 256 * KIB;
 /** A script that was busy has received by then what was sent to it meanwhile. */
 const BACKLOG_MS = 50;
 
-const LEADER_GONE = new Error("The leading tab is gone.");
-const LEADER_SILENT = new Error("The leading tab gives no sign any more.");
+const LEADER_GONE = new Error("The leader tab is gone.");
+const LEADER_SILENT = new Error("The leader tab stopped responding.");
 
 /** The leader replies `taken` to this, which shows that it is awake, and nothing else. */
 const ARE_YOU_AWAKE = { type: "ask", id: 0, url: "", range: null, room: 0 } as const;
 
-/** The leader's answer to a request. */
-export interface RemoteAnswer {
+/** The leader's response to a request. */
+export interface RemoteResponse {
   readonly status: number;
   readonly headers: Headers;
   /** The next bytes; undefined at the end. Throws when the leader is gone, or its engine failed. */
@@ -27,7 +27,7 @@ export interface RemoteAnswer {
 
 type Head = Extract<RemoteFetchReply, { type: "head" }>;
 
-/** A request that is under way. */
+/** A request in flight. */
 interface PendingRequest {
   isTaken: boolean;
   isOver: boolean;
@@ -55,15 +55,15 @@ export class RemoteFetchClient {
     this.#onSilent = onSilent;
   }
 
-  /** How many requests are under way. */
+  /** How many requests are in flight. */
   get pendingCount(): number {
     return this.#pending.size;
   }
 
   /**
-   * Undefined when only the origin can answer, or when the leader does not take the request within `takenWithinMs`: a tab
-   * that is so busy would answer late. `gone` when the leader closed before it answered. A leader that took the request may
-   * wait for peers as long as it is awake, which is checked every `takenWithinMs`.
+   * Undefined when only the origin can serve the request, or when the leader does not acknowledge it within
+   * `takenWithinMs`: so busy a tab would respond late. `gone` when the leader closed before it responded. After that
+   * acknowledgement the leader may wait for peers as long as it is awake, which is checked every `takenWithinMs`.
    */
   async fetch(
     request: {
@@ -72,7 +72,7 @@ export class RemoteFetchClient {
       readonly playback?: Playback | undefined;
     },
     takenWithinMs: number,
-  ): Promise<RemoteAnswer | "gone" | undefined> {
+  ): Promise<RemoteResponse | "gone" | undefined> {
     const id = this.#nextId++;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let pending!: PendingRequest;
@@ -143,7 +143,7 @@ export class RemoteFetchClient {
     }
   }
 
-  /** The leader is gone. Bytes that were received can still be read, then each answer fails. */
+  /** The leader is gone. Bytes that were received can still be read, then each response fails. */
   close(): void {
     this.#cancelAll(LEADER_GONE);
   }
@@ -169,7 +169,7 @@ export class RemoteFetchClient {
     }
   }
 
-  /** Sent even to a leader that seems gone: it may wake up, and would send an answer that nobody reads. */
+  /** Sent even to a leader that seems gone: it may wake up, and would send a response that nobody reads. */
   #cancel(id: number): void {
     if (!this.#pending.has(id)) return;
     this.#end(id);
@@ -185,17 +185,17 @@ export class RemoteFetchClient {
       this.#checks = undefined;
     }
     pending.isOver = true;
-    // Without a head there is no answer at all. After the head this does nothing.
+    // Without a head there is no response at all. After the head this does nothing.
     pending.onHead(undefined);
     pending.wake();
   }
 }
 
-/** Answers from the engine; undefined for what only the origin can answer. */
+/** Fetches from the engine; undefined for what only the origin can serve. */
 export type FetchListed = (url: string, init: RivuletRequestInit) => Promise<Response | undefined>;
 
-/** An answer that is being sent. */
-interface OutgoingAnswer {
+/** A response that is being sent. */
+interface OutgoingResponse {
   readonly abort: AbortController;
   /** How many bytes may be sent now. */
   roomBytes: number;
@@ -203,11 +203,11 @@ interface OutgoingAnswer {
   wake: () => void;
 }
 
-/** The leader's end: fetches what a client asks for, and sends no more than the client has room for. */
+/** The leader's end: fetches what a client requests, and sends no more than the client has room for. */
 export class RemoteFetchServer {
   readonly #client: MessageSender<RemoteFetchReply>;
   readonly #fetch: FetchListed;
-  readonly #answers = new Map<number, OutgoingAnswer>();
+  readonly #responses = new Map<number, OutgoingResponse>();
 
   constructor(client: MessageSender<RemoteFetchReply>, fetch: FetchListed) {
     this.#client = client;
@@ -215,66 +215,66 @@ export class RemoteFetchServer {
   }
 
   receive(request: RemoteFetchRequest): void {
-    const answer = this.#answers.get(request.id);
+    const outgoing = this.#responses.get(request.id);
     switch (request.type) {
       case "ask":
         if (request.url === "") return this.#client.post({ type: "taken", id: request.id });
-        return void this.#answer(request);
+        return void this.#respond(request);
       case "more":
-        if (!answer) return;
-        answer.roomBytes += request.bytes;
-        return answer.wake();
+        if (!outgoing) return;
+        outgoing.roomBytes += request.bytes;
+        return outgoing.wake();
       case "cancel":
-        answer?.abort.abort();
-        return answer?.wake();
+        outgoing?.abort.abort();
+        return outgoing?.wake();
       default:
         return request satisfies never;
     }
   }
 
-  /** Ends all answers: the client is gone, or this tab leads no more. */
+  /** Aborts all responses: the client is gone, or this tab leads no more. */
   close(): void {
-    for (const { abort, wake } of this.#answers.values()) {
+    for (const { abort, wake } of this.#responses.values()) {
       abort.abort();
       wake();
     }
   }
 
-  async #answer(request: Extract<RemoteFetchRequest, { type: "ask" }>): Promise<void> {
+  async #respond(request: Extract<RemoteFetchRequest, { type: "ask" }>): Promise<void> {
     const { id, url, range, playback, room } = request;
     const abort = new AbortController();
     const { signal } = abort;
-    const answer: OutgoingAnswer = { abort, roomBytes: room, wake: () => undefined };
-    this.#answers.set(id, answer);
+    const outgoing: OutgoingResponse = { abort, roomBytes: room, wake: () => undefined };
+    this.#responses.set(id, outgoing);
     this.#client.post({ type: "taken", id });
     try {
       const headers = range === null ? {} : { range };
       const response = await this.#fetch(url, { headers, signal, ...(playback && { playback }) });
       if (!response) return this.#client.post({ type: "refused", id });
       this.#client.post({ type: "head", id, status: response.status, headers: [...response.headers] });
-      await this.#sendBody(id, answer, response);
+      await this.#sendBody(id, outgoing, response);
       if (!signal.aborted) this.#client.post({ type: "end", id });
     } catch (error) {
       if (!signal.aborted) this.#client.post({ type: "failed", id, message: String(error) });
     } finally {
-      this.#answers.delete(id);
+      this.#responses.delete(id);
     }
   }
 
-  async #sendBody(id: number, answer: OutgoingAnswer, { body }: Response): Promise<void> {
-    const { signal } = answer.abort;
+  async #sendBody(id: number, outgoing: OutgoingResponse, { body }: Response): Promise<void> {
+    const { signal } = outgoing.abort;
     const reader = body?.getReader();
     try {
       for (;;) {
-        while (answer.roomBytes <= 0 && !signal.aborted)
+        while (outgoing.roomBytes <= 0 && !signal.aborted)
           await new Promise<void>((resolve) => {
-            answer.wake = resolve;
+            outgoing.wake = resolve;
           });
         const { value } = (await reader?.read()) ?? {};
         if (!value || signal.aborted) return;
         // Moving a view would move its whole buffer, which others may be reading.
         const bytes = value.byteLength < value.buffer.byteLength ? value.slice() : value;
-        answer.roomBytes -= bytes.byteLength;
+        outgoing.roomBytes -= bytes.byteLength;
         this.#client.post({ type: "bytes", id, bytes }, [bytes.buffer as ArrayBuffer]);
       }
     } finally {

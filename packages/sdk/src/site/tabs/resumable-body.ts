@@ -1,6 +1,6 @@
 import type { ByteRange } from "../../client/responses/response.ts";
 
-/** A part of a body that one source brings, such as a Response or a `RemoteAnswer`. */
+/** A part of a body that one source brings, such as a Response or a `RemoteResponse`. */
 export interface BodyPart {
   /** The next bytes; undefined at the end. Throws when the source fails. */
   read(): Promise<Uint8Array | undefined>;
@@ -66,7 +66,7 @@ export function resumableBody(parts: {
           if (isOver) return source?.cancel();
           if (source) continue;
           end();
-          return controller.error(error ?? new TypeError("The body broke off."));
+          return controller.error(error ?? new TypeError("The response body ended early."));
         }
       },
       cancel: end,

@@ -21,33 +21,33 @@ import type { RemoteFetchServer } from "./remote-fetch.ts";
 import type { SharedRivulet } from "./shared-rivulet.ts";
 import type { OriginRequests } from "./tab-role.ts";
 
-/** How long a page waits for the worker to take control, and then for it to reach the engine. */
+/** How long a page waits for the Service Worker to take control, and then for it to reach the engine. */
 const WORKER_TIMEOUT_MS = second;
 
-/** Workers of earlier releases do not answer `mark` and `read`. */
+/** Service Workers of earlier releases do not reply to `mark` and `read`. */
 const MARK_TIMEOUT_MS = second / 10;
 const READ_TIMEOUT_MS = 5 * second;
 
-/** This page's connection to the site's Service Worker. The messages are described in worker/messages.ts. */
+/** This page's connection to the site's Service Worker. The messages are described in service-worker/messages.ts. */
 export class ServiceWorkerClient {
-  /** Whether the worker takes control of this page within a second. */
+  /** Whether the Service Worker takes control of this page within a second. */
   readonly controlled: Promise<boolean>;
   readonly #registered: Promise<boolean>;
   readonly #container: ServiceWorkerContainer;
   readonly #manifest: string;
   readonly #mayStore: boolean;
   readonly #waitsForPeers: boolean;
-  /** URLs of the scripts that may include Rivulet's worker under another name. */
+  /** URLs of the scripts that may include Rivulet's Service Worker under another name. */
   readonly #scripts = new Set<string | undefined>();
-  /** Settles when the worker can reach this page's engine. */
+  /** Settles when the Service Worker can reach this page's engine. */
   readonly #serving = deferred();
   /** URLs of files that the browser's cache has as well. */
   readonly #cached = new Set<string>();
   #leader: { readonly tab: LeaderTab; readonly originRequests: OriginRequests } | undefined;
-  /** The worker's connection to this page's engine. */
-  #engineLink: { readonly port: MessagePort; readonly server: RemoteFetchServer } | undefined;
+  /** The Service Worker's connection to this page's engine. */
+  #engineConnection: { readonly port: MessagePort; readonly server: RemoteFetchServer } | undefined;
 
-  /** Registers the worker. `manifest`: its URL. */
+  /** Registers the Service Worker. `manifest`: its URL. */
   constructor(
     options: ServiceWorkerOptions & { readonly manifest: string; readonly waitsForPeers?: boolean },
   ) {
@@ -65,7 +65,7 @@ export class ServiceWorkerClient {
     container.addEventListener("message", ({ data }: MessageEvent<ToPage | undefined>) => {
       if (data?.rivulet === "who") {
         reportPlayers();
-        this.#introduceEngine();
+        this.#connectEngine();
       }
       if (data?.rivulet === "wake") this.#post({ rivulet: "awake" });
     });
@@ -75,29 +75,29 @@ export class ServiceWorkerClient {
     void this.#registered.then((isControlled) => {
       if (!isControlled || this.isControlled) return;
       this.#scripts.add(container.controller?.scriptURL);
-      this.#introduceEngine();
+      this.#connectEngine();
     });
     this.controlled = this.#registeredInTime();
   }
 
-  /** False while no worker sees this page's requests. */
+  /** False while no Service Worker sees this page's requests. */
   get isControlled(): boolean {
     return this.#worker !== null;
   }
 
-  /** A worker of the site's own may take the page over at any time, and gets no messages. */
+  /** The site's own Service Worker may take the page over at any time, and gets no messages. */
   get #worker(): ServiceWorker | null {
     const { controller } = this.#container;
     return hasRivuletName(controller) || this.#scripts.has(controller?.scriptURL) ? controller : null;
   }
 
   /**
-   * True when the worker answers this page's requests from here on; false when it does not control the page a second after
-   * the engine runs. Does not wait longer than `patienceMs` for the engine, which the worker uses as soon as it runs.
+   * True when the Service Worker handles this page's requests from now on; false when it does not control the page a
+   * second after the engine starts. Waits at most `timeoutMs` for the engine, which is used as soon as it runs.
    */
   async serves(
     rivulet: Pick<SharedRivulet, "ready" | "role">,
-    patienceMs = startTimeoutMs({}),
+    timeoutMs = startTimeoutMs({}),
   ): Promise<boolean> {
     const mayRun = rivulet.ready.then(
       () => true,
@@ -106,10 +106,10 @@ export class ServiceWorkerClient {
         return false;
       },
     );
-    if (!(await Promise.race([mayRun, sleep(patienceMs).then(() => true)]))) return false;
-    // On a busy line the worker's script may arrive as late as the engine did.
+    if (!(await Promise.race([mayRun, sleep(timeoutMs).then(() => true)]))) return false;
+    // On a congested link the Service Worker's script may arrive as late as the engine did.
     const isControlled = await this.#registeredInTime();
-    // The worker knows the leader of a follower already.
+    // The Service Worker already knows a follower's leader.
     if (isControlled && rivulet.role === "leader") await within(WORKER_TIMEOUT_MS, this.#serving.promise);
     return isControlled;
   }
@@ -118,10 +118,10 @@ export class ServiceWorkerClient {
   lead(tab: LeaderTab, originRequests: OriginRequests): () => void {
     const leader = { tab, originRequests };
     this.#leader = leader;
-    const onControllerChange = () => this.#introduceEngine();
+    const onControllerChange = () => this.#connectEngine();
     this.#container.addEventListener("controllerchange", onControllerChange);
     void tab.started.then(() => {
-      if (this.#leader === leader) this.#introduceEngine();
+      if (this.#leader === leader) this.#connectEngine();
     });
     return () => {
       this.#container.removeEventListener("controllerchange", onControllerChange);
@@ -132,18 +132,18 @@ export class ServiceWorkerClient {
     };
   }
 
-  /** The worker need not wait for an engine on this page. */
+  /** The Service Worker need not wait for an engine on this page. */
   leave(): void {
     this.#post({ rivulet: "leave", manifest: this.#manifest });
   }
 
-  /** Whether there are other viewers; undefined while that is not known. */
-  reportPeers(company: boolean | undefined): void {
-    const message: PageMessage = { type: "company", company };
-    this.#engineLink?.port.postMessage(message);
+  /** Whether the engine has peers; undefined while that is not known. */
+  reportPeers(hasPeers: boolean | undefined): void {
+    const message: PageMessage = { type: "company", company: hasPeers };
+    this.#engineConnection?.port.postMessage(message);
   }
 
-  /** The page marked these URLs. When this settles, the worker gets them from peers. */
+  /** Reports URLs with `data-rivulet`. Once this settles, the Service Worker fetches them from peers. */
   async mark(urls: readonly string[]): Promise<void> {
     await callServiceWorker(this.#worker, { rivulet: "mark", urls }, MARK_TIMEOUT_MS);
   }
@@ -164,8 +164,8 @@ export class ServiceWorkerClient {
     return Promise.race([this.#registered, sleep(WORKER_TIMEOUT_MS).then(() => false)]);
   }
 
-  /** Gives the worker a port to this page's engine, if the engine runs. */
-  #introduceEngine(): void {
+  /** Gives the Service Worker a port to this page's engine, if the engine runs. */
+  #connectEngine(): void {
     const leader = this.#leader;
     if (!leader) return;
     const { tab, originRequests } = leader;
@@ -201,28 +201,28 @@ export class ServiceWorkerClient {
           return server.receive(data);
       }
     };
-    this.#engineLink = { port, server };
+    this.#engineConnection = { port, server };
     const catalogue = engine.catalogue();
     const manifest = this.#manifest;
     const company = engine.company ?? null;
     const about = { company, tellsAvailability: true, waitsForPeers: this.#waitsForPeers };
     this.#post({ rivulet: "lead", manifest, catalogue, keep: this.#mayStore, ...about }, [port2]);
     this.#reportStored(engine.had());
-    // A worker that starts again before any page can tell it reads this. Without storage it waits for a page.
+    // The Service Worker reads this when it restarts before any page can send it. Without storage it waits for a page.
     if (this.#mayStore && catalogue.content !== "")
       writeCatalogue(manifest, catalogue).catch(() => undefined);
   }
 
   #disconnectEngine(): void {
-    this.#engineLink?.server.close();
-    this.#engineLink?.port.close();
-    this.#engineLink = undefined;
+    this.#engineConnection?.server.close();
+    this.#engineConnection?.port.close();
+    this.#engineConnection = undefined;
   }
 
   /** `stored`: URLs of the files that the engine's store has as a whole. */
   #reportStored(stored: readonly string[]): void {
     if (stored.length > 0) this.#post({ rivulet: "had", urls: stored, isCached: false });
-    // A worker that has just taken control of the page does not know these yet.
+    // A Service Worker that has just taken control of the page does not know these yet.
     if (this.#cached.size > 0) this.#post({ rivulet: "had", urls: [...this.#cached], isCached: true });
   }
 

@@ -15,8 +15,8 @@ import type { Tab } from "./messages.ts";
 import { type TabEnvironment, TabRole } from "./tab-role.ts";
 
 /**
- * The `Rivulet` of a page with a script tag. All tabs of a site share one engine: the leading tab has it, and the others ask
- * that tab. When the leader closes, another tab leads, and answers that were under way continue.
+ * The `Rivulet` of a page with a script tag. All tabs of a site share one engine: the leader tab runs it, and the
+ * followers fetch through it. When the leader closes, another tab takes over and resumes the responses in flight.
  */
 export class SharedRivulet {
   static readonly version: string = VERSION;
@@ -76,9 +76,9 @@ export class SharedRivulet {
     const listedInit: CallerInit = { ...request.init, headers, signal, ...playback, caller: "page" };
     // Where consent was given before, a new instance joins in the next microtask.
     await Promise.resolve();
-    const answer = await this.#role.fetchListed(url, listedInit);
+    const response = await this.#role.fetchListed(url, listedInit);
     return (
-      answer ??
+      response ??
       this.#role.originRequests.track(url, () =>
         this.#fetchUnlisted(input instanceof Request ? input : url, init),
       )
@@ -97,7 +97,7 @@ export class SharedRivulet {
     return this.#role.tab?.stats ?? NO_STATS;
   }
 
-  /** As that of `Rivulet`. `because` is `["consent"]` until the visitor agrees. */
+  /** As that of `Rivulet`. `because` is `["consent"]` until the visitor consents. */
   get sharing(): Sharing {
     const nothing = { downloads: false, uploads: false, because: [] } as const;
     if (this.#phase === "waiting-for-consent") return { ...nothing, because: ["consent"] };
@@ -117,7 +117,7 @@ export class SharedRivulet {
     return this.#error ?? this.#role.tab?.error;
   }
 
-  /** Whether this tab has the engine, or asks the tab that has it; undefined before it joins the others. */
+  /** Whether this tab has the engine, or uses the leader's; undefined before it joins the others. */
   get role(): "leader" | "follower" | undefined {
     return this.#role.tab?.role;
   }

@@ -19,17 +19,17 @@ export interface TabEnvironment {
   readonly locks: Locks | undefined;
   /** Settles when the visitor has agreed, or need not be asked. */
   readonly consent: Promise<void>;
-  /** Loads the engine's script in the leading tab. Resolves with a function that creates the engine. */
+  /** Loads the engine's script in the leader tab. Resolves with a function that creates the engine. */
   loadEngine(): Promise<(options: GivenOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
   /** Loads a script that few pages need. */
   readonly extension?: LoadExtension;
   /** The page fetches something, so `loadEngine` must not put loading off any longer. */
   onNeeded?(): void;
-  /** This tab leads. The returned function is called when it stops leading, while its engine's figures can still be read. */
+  /** This tab leads. The returned function is called when it stops leading, while its engine's stats can still be read. */
   onLead?(tab: LeaderTab, originRequests: OriginRequests): () => void;
 }
 
-/** How long answers may continue when their engine is replaced by one with a newer manifest. */
+/** How long responses may continue when their engine is replaced by one with a newer manifest. */
 const LINGER_MS = minute;
 
 interface TabRoleParts {
@@ -96,7 +96,7 @@ export class TabRole {
     });
   }
 
-  /** `lingerMs`: how long answers that are under way may continue. */
+  /** `lingerMs`: how long responses in flight may continue. */
   async leave(lingerMs = 0): Promise<void> {
     this.#generation++;
     this.#isJoined = false;
@@ -112,7 +112,7 @@ export class TabRole {
     await closing;
   }
 
-  /** Undefined for what only the origin can answer. Waits a limited time for a leader. */
+  /** Undefined for what only the origin can serve. Waits a limited time for a leader. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
     const { playback } = init;
     this.#parts.environment.onNeeded?.();
@@ -168,7 +168,7 @@ export class TabRole {
       if (generation !== this.#generation) return;
       void this.leave();
       const message =
-        "The engine does not start: serve rivulet-engine.js and rivulet.js of the same release.";
+        "The engine failed to start: serve rivulet-engine.js and rivulet.js of the same release.";
       onFail(asRivuletError(cause, "unsupported-browser", message));
     }
   }
@@ -191,7 +191,7 @@ export class TabRole {
   }
 }
 
-/** URLs that this page is requesting from the origin, since Rivulet did not answer. The worker need not ask Rivulet again. */
+/** URLs that this page is requesting from the origin, since the engine did not serve them. The Service Worker skips them too. */
 export class OriginRequests {
   readonly #counts = new Map<string, number>();
 

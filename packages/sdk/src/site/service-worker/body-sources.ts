@@ -1,0 +1,103 @@
+import type { ByteRange } from "../../client/responses/response.ts";
+import { type BodyPart, firstByteOf } from "../tabs/resumable-body.ts";
+import { after, gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
+import type { LeaderSource } from "./leader-source.ts";
+import type { Leaders } from "./leaders.ts";
+import type { ListedFile } from "./listed-files.ts";
+import type { Match, Validation } from "./validation.ts";
+
+interface BodySourcesParts {
+  /** The range that the page requested. */
+  readonly range: ByteRange;
+  readonly listed: ListedFile;
+  readonly leaders: Pick<Leaders, "adopt" | "used">;
+}
+
+/** The sources of one response's body: the store, the leader tab and the network. Each can resume where another ended. */
+export class BodySources {
+  readonly #parts: BodySourcesParts;
+  readonly #leader: LeaderSource;
+  readonly #validation: Validation;
+  /** Set while the network is the source. */
+  #networkPart: NetworkPart | undefined;
+  #hasOriginFailed = false;
+
+  constructor(parts: BodySourcesParts, leader: LeaderSource, validation: Validation) {
+    this.#parts = parts;
+    this.#leader = leader;
+    this.#validation = validation;
+  }
+
+  /** Whether the store has the range's first piece. */
+  isStored({ start }: ByteRange): Promise<boolean> {
+    return storedPart(this.#parts.listed, { start, end: start + 1 }, () => undefined).then(Boolean);
+  }
+
+  /** Without a leader, a store that has the first and the last piece most likely has all. */
+  async canDoWithoutOrigin(range: ByteRange): Promise<boolean> {
+    const last = { start: range.end - 1, end: range.end };
+    return ((await this.isStored(range)) && (await this.isStored(last))) || this.#leader.hasAll(range);
+  }
+
+  async fromStoreOrLeader(range: ByteRange): Promise<BodyPart | undefined> {
+    const { listed, leaders } = this.#parts;
+    const onUsed = (used: ByteRange) =>
+      leaders.used(listed.manifest, { url: listed.listedUrl, ...used, from: "store" });
+    return (await storedPart(listed, range, onUsed)) ?? (await this.#leader.fetch(range));
+  }
+
+  /** `match`: of the first network response; undefined for the rest of a body that has begun. */
+  fromResponse(response: Response, range: ByteRange, match: Match | undefined): NetworkPart {
+    const { listed, leaders } = this.#parts;
+    this.#networkPart = networkPart({
+      listed,
+      response,
+      from: firstByteOf(response.headers),
+      range,
+      strict: match === undefined,
+      adopt: (offset, bytes) => leaders.adopt(listed.manifest, { url: listed.listedUrl, offset, bytes }),
+      canPeersContinue: (start) => match !== "same-length" && this.#canPeersContinue(start),
+    });
+    return this.#networkPart;
+  }
+
+  /** The source of the rest, after the last one ended early. An origin that has failed is not retried. */
+  async next(rest: ByteRange): Promise<BodyPart | undefined> {
+    const network = this.#networkPart;
+    this.#networkPart = undefined;
+    const hasEngineGivenUp = this.#leader.onPartEnded();
+    if (network?.canBeContinued() === false) return undefined;
+    this.#hasOriginFailed ||= network?.hasFailed() || hasEngineGivenUp;
+    if (!this.#hasOriginFailed) return (await this.fromStoreOrLeader(rest)) ?? this.#restFromNetwork(rest);
+    const sent = network?.unverified() ?? new Uint8Array();
+    const range = { start: rest.start - sent.byteLength, end: rest.end };
+    const part = (await this.canDoWithoutOrigin(range)) ? await this.fromStoreOrLeader(range) : undefined;
+    if (!part || sent.byteLength === 0) return part;
+    const confirmed = await after(sent, part).catch(() => undefined);
+    if (!confirmed) part.cancel();
+    return confirmed;
+  }
+
+  /**
+   * Whole pieces from the network, since what was already sent must be followed by verified bytes. It ends where the store
+   * has pieces again, as after a seek in a video.
+   */
+  async #restFromNetwork(rest: ByteRange): Promise<BodyPart | undefined> {
+    const { listed } = this.#parts;
+    const { pieceBytes, sizeBytes } = listed;
+    const range = { start: rest.start, end: await gapEnd(listed, rest) };
+    const start = range.start - (range.start % pieceBytes);
+    const end = Math.min(sizeBytes, Math.ceil(range.end / pieceBytes) * pieceBytes);
+    const response = await this.#validation.fetch({ range: `bytes=${start}-${end - 1}` });
+    return response.ok ? this.fromResponse(response, range, undefined) : undefined;
+  }
+
+  /**
+   * A network response is dropped only for peers that have all of the rest: a second request may be refused, or return
+   * another version. Without Range support it would return the whole file again.
+   */
+  #canPeersContinue(start: number): boolean {
+    if (!this.#leader.hasPeers || this.#validation.ignoresRanges) return false;
+    return this.#leader.pollHasAll({ start, end: this.#parts.range.end });
+  }
+}
