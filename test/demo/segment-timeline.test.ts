@@ -59,7 +59,7 @@ test("of two renditions of a segment the one that was loaded last is shown", () 
   timeline.load(loaded(0, "240p"));
   timeline.load(loaded(0, "540p"));
   const shown = timeline.cells([resource("540p/segment-0.m4s", { storeBytes: 100 })], new Palette());
-  assert.equal(shown[0]?.label, "Segment 1 in 540p: 100 B stored");
+  assert.equal(shown[0]?.label, "Segment 1 in 540p: 100 B from cache");
 });
 
 test("a rendition is named where it begins, also after a segment that has not come", () => {
