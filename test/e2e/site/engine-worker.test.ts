@@ -4,7 +4,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import type { Browser, Page } from "puppeteer-core";
-import { VERSION } from "#sdk/base/version.ts";
 import { launchFirefox } from "#test/support/firefox.ts";
 import { fullTest } from "#test/support/full.ts";
 import { besideEngine } from "#test/support/pages/beside-engine.ts";
@@ -207,10 +206,8 @@ describe("the engine's worker", () => {
   });
 
   it("says what to fix when the script that the site named is missing, or of another release", async () => {
-    stage.origin.files.set(
-      "/old.js",
-      Buffer.from(built("rivulet-engine.js").replaceAll(`"${VERSION}"`, '"9.9.9"')),
-    );
+    // The first message of the worker of release 0.2.0.
+    stage.origin.files.set("/old.js", Buffer.from('postMessage({ version: "0.2.0", hasChannels: true })'));
     await assertInPage(
       await open('data-engine-worker="/none.js"'),
       /worker-unavailable: .*none.js does not run/,

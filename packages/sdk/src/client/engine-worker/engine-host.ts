@@ -2,7 +2,6 @@ import { MIB } from "../../base/bytes.ts";
 import { asRivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import { VERSION } from "../../base/version.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
 import type { PieceStore } from "../../engine/ports.ts";
@@ -18,6 +17,7 @@ import {
   type EngineCalls,
   encodeErrors,
   type FromWorker,
+  MESSAGES_VERSION,
   manifestOf,
   type ResourceColumns,
   type ToWorker,
@@ -37,7 +37,10 @@ export function hostEngineInWorker(): void {
   addEventListener("message", ({ data }: MessageEvent<readonly ToWorker[]>) => {
     for (const message of data) host.receive(decodeErrors(message));
   });
-  postMessage({ version: VERSION, hasChannels: typeof RTCDataChannel === "function" } satisfies WorkerHello);
+  postMessage({
+    version: MESSAGES_VERSION,
+    hasChannels: typeof RTCDataChannel === "function",
+  } satisfies WorkerHello);
 }
 
 /** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */

@@ -1,6 +1,7 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { fromPlain, type PlainError, type RivuletError, toPlain } from "../../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import { VERSION } from "../../base/version.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
@@ -10,6 +11,9 @@ import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { EngineSettings } from "../../runtime/running-engine.ts";
 import type { StoreSettings } from "../environment.ts";
+
+/** Page and worker must agree on this. The suffix counts changes of these messages between releases. */
+export const MESSAGES_VERSION = `${VERSION}+1`;
 
 /*
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's

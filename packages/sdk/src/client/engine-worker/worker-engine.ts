@@ -23,6 +23,7 @@ import {
   type EngineCalls,
   encodeErrors,
   type FromWorker,
+  MESSAGES_VERSION,
   type ResourceColumns,
   type ToWorker,
 } from "./messages.ts";
@@ -119,7 +120,7 @@ export class WorkerEngine implements RunningEngine {
     let runs = false;
     const checked = hello.then((received) => {
       runs = canRun(received);
-      if (received?.version !== VERSION) onUnusable(unusable(url, received));
+      if (received?.version !== MESSAGES_VERSION) onUnusable(unusable(url, received));
     });
     await within(waitMs, checked);
     if (!runs) return void this.end();
@@ -256,7 +257,7 @@ export class WorkerEngine implements RunningEngine {
 }
 
 function canRun(hello: WorkerHello | undefined): boolean {
-  return hello?.version === VERSION && hello.hasChannels;
+  return hello?.version === MESSAGES_VERSION && hello.hasChannels;
 }
 
 /** The bytes that the page gives the engine are its own to give away. */
