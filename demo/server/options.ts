@@ -13,7 +13,7 @@ export interface DemoOptions {
   readonly viewers: number;
   /** The page that they open. */
   readonly page: DemoPage;
-  /** Whether all viewers start at once, rather than the first one alone until it is complete. */
+  /** Whether all viewers start concurrently, rather than the first one alone until it is complete. */
   readonly together: boolean;
   /** How long the gallery's files wait for other viewers, seconds; undefined leaves that to the SDK. */
   readonly patience: number | undefined;

@@ -41,7 +41,7 @@ export class Viewer {
     const startedAt = performance.now();
     this.state = { name: "loading" };
     try {
-      // A race, because a page that hangs would not even answer the question how it is.
+      // A race, because a page that hangs would never report its state.
       await Promise.race([this.#watch(browser, url), aborted(deadline)]);
       this.state = { name: "complete", tookMs: this.#completeAt - startedAt };
     } catch (error) {
@@ -50,7 +50,7 @@ export class Viewer {
     }
   }
 
-  /** Brings `delivered` up to date: a page that is complete may go on playing. Never rejects. */
+  /** Brings `delivered` up to date: a page that is complete may keep playing. Never rejects. */
   async lookAgain(): Promise<void> {
     if (this.state.name !== "complete" || !this.#page) return;
     await this.#look(this.#page).catch(() => undefined);

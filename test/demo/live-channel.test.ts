@@ -148,7 +148,7 @@ test("segments are numbered from the number that is given, in the folder that is
   assert.match(args.join(" "), /drawtext=font=Monospace/);
 });
 
-test("an ffmpeg is found by FFMPEG_PATH or on PATH, and only one that answers", async () => {
+test("ffmpeg is found by FFMPEG_PATH or on PATH, and only if it runs", async () => {
   const path = await fakeFfmpeg("exit 1");
   const found = { path, version: "6.1.1-3" };
   assert.deepEqual(await findFfmpeg({ FFMPEG_PATH: path, PATH: "" }), found);

@@ -31,7 +31,7 @@ segment-${NUMBER + 1}.ts
   );
 });
 
-test("the window is full at once, and its last segment ends now", () => {
+test("the window is full from the start, and its last segment ends now", () => {
   const schedule = new LoopSchedule(LOOP, NOW);
   const { added, gone } = schedule.advance(NOW);
   assert.equal(added.length, WINDOW_SEGMENTS);

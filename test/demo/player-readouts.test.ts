@@ -35,7 +35,7 @@ test("live is what the player aims at and up to three seconds more, unless it is
   assert.equal(isAtEdge({ ...situation, targetSeconds: null }), false);
 });
 
-test("the clock is UTC to the tenth of a second, as the channel's picture has it", () => {
+test("the clock is UTC to a tenth of a second, like the stream's burnt-in one", () => {
   assert.equal(clockTime(new Date("2026-11-27T04:05:06.789Z")), "04:05:06.7");
   assert.equal(formatSeconds(6.04), "6.0 s");
 });

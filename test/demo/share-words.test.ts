@@ -64,7 +64,7 @@ test("a receiver is told how far it got, and what it waits for", () => {
   assert.equal(detail({ state: "seeding" }), "Keep the page open to share the files with others.");
 });
 
-test("what is said aloud has no figures that change all the time", () => {
+test("screen reader text has no numbers that keep changing", () => {
   for (const state of [
     "looking",
     "checking",

@@ -86,7 +86,7 @@ test("a player that runs fast stays in step, and seldom changes its rate", () =>
   assert.ok(player.rateChanges <= 60, `${player.rateChanges} changes`);
 });
 
-test("a latecomer jumps once, and twice if its seeks are slow", () => {
+test("a latecomer seeks once, and twice if its seeks are slow", () => {
   for (const [seekMs, seeks] of [
     [50, 1],
     [1500, 2],
@@ -97,13 +97,13 @@ test("a latecomer jumps once, and twice if its seeks are slow", () => {
   }
 });
 
-test("a player that is slow to start catches up without a jump", () => {
+test("a player that is slow to start catches up without a seek", () => {
   const player = Object.assign(new Player(), { startMs: 600 });
   assert.ok(player.follow(from(0), 5) < 0.031);
   assert.equal(player.seeks, 0);
 });
 
-test("a pause that is heard late goes back to its picture", () => {
+test("a pause that arrives late seeks back to its frame", () => {
   const player = new Player();
   player.follow(from(0), 2);
   player.follow({ ...from(1.8), playing: false }, 1);

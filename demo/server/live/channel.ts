@@ -8,10 +8,10 @@ import { LoopedPackager } from "./looped-packager.ts";
 import type { Packager } from "./packager.ts";
 import { publishManifest } from "./publish-manifest.ts";
 
-/** Whether the picture shows the time of day, and if not, why. */
+/** Whether the video shows the time of day, and if not, why. */
 export type ChannelClock = { readonly kind: "burnt-in" } | { readonly kind: "none"; readonly why: string };
 
-/** The demo's live channel: a picture that is published as it is made, in a folder of its own. */
+/** The demo's live channel: an HLS stream that is published as it is encoded, in a folder of its own. */
 export interface Channel {
   /** Holds its playlist, its segments and their manifest; removed by `close`. */
   readonly folder: string;
@@ -20,7 +20,7 @@ export interface Channel {
 }
 
 export interface ChannelOptions {
-  /** Encodes the picture; without it the committed loop is published as it is. */
+  /** Encodes the video; without it the committed loop is published as it is. */
   readonly ffmpeg: Ffmpeg | undefined;
   /** Called when `clock` is no longer what it was: the encoder failed. */
   readonly onClock: () => void;

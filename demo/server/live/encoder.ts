@@ -15,7 +15,7 @@ const FONT_FILES = [
 /** An ffmpeg that does not end when asked is killed after this long, ms. */
 const END_TIMEOUT_MS = 2_000;
 
-/** Has ffmpeg encode the loop over and over, in real time, with the wall clock in the picture. */
+/** Has ffmpeg encode the loop over and over, in real time, with the wall clock burnt in. */
 export function startEncoder(ffmpeg: Ffmpeg, folder: string, loop: readonly LoopSegment[]): Packager {
   const plan = {
     folder,

@@ -3,7 +3,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { isExecutable } from "../../../scripts/setup/programs.mjs";
 
-/** An ffmpeg that answers. */
+/** An ffmpeg that runs. */
 export interface Ffmpeg {
   readonly path: string;
   /** What follows "ffmpeg version", for example `5.1.9-0+deb12u1`, or `N-109468-gd39b34123d` of a nightly build. */

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** A segment of the picture that the channel shows over and over. */
+/** A segment of the recording that the channel loops. */
 export interface LoopSegment {
   readonly bytes: Uint8Array;
   readonly durationMs: number;

@@ -1,4 +1,4 @@
-/** The time of day as the channel's picture shows it, in UTC: a clock that is the same for every viewer. */
+/** The time of day as the stream's burnt-in clock shows it: in UTC, which is the same for every viewer. */
 export function clockTime(date: Date): string {
   return date.toISOString().slice("2026-01-01T".length, -"00Z".length);
 }

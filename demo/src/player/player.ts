@@ -8,7 +8,7 @@ import { renditionName } from "./renditions.ts";
 import { SegmentStrip } from "./segment-strip.ts";
 import { SegmentTimeline } from "./segment-timeline.ts";
 
-/** How often what moves by itself is shown anew. */
+/** How often the readouts are redrawn. */
 const SHOW_EVERY_MS = 250;
 
 /** A page's player, its Rivulet, and what is shown of both. */
@@ -21,7 +21,7 @@ export interface Player {
   onShow(show: () => void): void;
 }
 
-/** Says that the page cannot go on. */
+/** Shows a fatal error. */
 export function failPage(panel: Panel, message: string): void {
   panel.fail(message);
   markDemo("failed");

@@ -44,7 +44,7 @@ describe("npm start", () => {
   it("serves until it is told to end, and says what the live channel lacks without ffmpeg", async () => {
     const { code, output } = await start(["--port", "0"], /Stop: Ctrl-C/);
     assert.equal(code, 0, output);
-    assert.match(output, /FFMPEG_PATH is "\/dev\/null".*no clock in its picture/);
+    assert.match(output, /FFMPEG_PATH is "\/dev\/null".*shows no clock/);
     assert.match(output, /Live +streaming/);
     assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
   });

@@ -133,7 +133,7 @@ test("each beacon says what changed since the last one, and none is sent when no
   ]);
 });
 
-test("figures that begin anew are counted from nothing", () => {
+test("stats that were reset are counted from zero", () => {
   const { source, sent, tick } = stage();
   source.stats = { ...NO_STATS, peerBytes: 900 };
   tick();
@@ -145,7 +145,7 @@ test("figures that begin anew are counted from nothing", () => {
   );
 });
 
-test("figures that are about to begin anew are sent, and the next ones count from nothing, however high they are", () => {
+test("stats are sent before a reset, and the next ones count from zero, however high they are", () => {
   const { source, sent, reset, tick } = stage();
   source.stats = { ...NO_STATS, peerBytes: 900 };
   reset();
@@ -159,7 +159,7 @@ test("figures that are about to begin anew are sent, and the next ones count fro
   );
 });
 
-test("a follower leaves its leader's figures to the leader, and sends its own when it leads", () => {
+test("a follower leaves the stats to its leader, and sends its own when it leads", () => {
   const { source, sent, emit, tick } = stage();
   source.role = "follower";
   source.stats = { ...NO_STATS, peerBytes: 500 };

@@ -55,7 +55,7 @@ test("where storage is forbidden the rest is forgotten all the same", async (t) 
   assert.deepEqual(unregistered, [own]);
 });
 
-test("this page's part ends, what is stored goes, and Rivulet's own workers alone are unregistered", async (t) => {
+test("forget destroys the instance, clears storage, and unregisters only Rivulet's own Service Workers", async (t) => {
   const own = ["https://site.example/rivulet-sw.js", "https://site.example/a/rivulet-sw.js?v=2"];
   const others = ["https://site.example/sw.js", "https://site.example/rivulet-sw/other.js", undefined];
   const { unregistered } = browserWith(t, [...own, ...others], database);

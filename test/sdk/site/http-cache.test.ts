@@ -116,7 +116,7 @@ test("what came from the network is counted as that, and what came from the brow
   assert.deepEqual([adopted.length, used], [2, [[PICTURE, 500, "origin"]]]);
 });
 
-test("where a worker sees the page's requests it looks into the cache, and hears what is in there", async (t) => {
+test("a Service Worker that controls the page reads the cache, and is told what is in it", async (t) => {
   const cached: [string, boolean][] = [];
   const missing = `${ORIGIN}/missing`;
   const { load, requests, adopted, start } = pageWith(
@@ -147,7 +147,7 @@ test("nothing is taken over twice", async (t) => {
   assert.equal(requests.length, 1);
 });
 
-test("what is not in the cache, is no whole answer, or has another size is not adopted, and the next one is", async (t) => {
+test("a cache miss, a partial response or a wrong size is not adopted, and the next file is", async (t) => {
   const urls = ["/missing", "/part", "/short"].map((path) => ORIGIN + path);
   const { load, answers, adopted, start } = pageWith(
     t,
@@ -183,7 +183,7 @@ test("once it is stopped nothing is taken over, also of what was waiting", async
   assert.deepEqual([requests.length, isWatched()], [0, false]);
 });
 
-test("what a script asked for may be this visitor's alone, and is left where no worker saw the request", async (t) => {
+test("a script's request may be personal, and is not adopted unless a Service Worker saw it", async (t) => {
   const { load, requests, start } = pageWith(t);
   start();
   await load(loaded(PICTURE, 800, "xmlhttprequest"), loaded(PICTURE, 800, "fetch"));

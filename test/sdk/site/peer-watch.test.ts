@@ -4,7 +4,7 @@ import { watchPeers } from "#sdk/site/peer-watch.ts";
 import { FakeEngine } from "../../support/site/fake-engine.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-test("who had company is not taken to be alone when the others leave", async (t) => {
+test("a viewer that had peers is not taken to be alone when they leave", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   engine.company = undefined;
   const sent: (readonly [company: boolean | undefined, hadPeers: boolean])[] = [];

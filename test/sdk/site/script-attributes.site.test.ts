@@ -51,7 +51,7 @@ test("a mistyped value is refused with what may be there, and what is", () => {
     messageOf({ beacon });
 });
 
-test("the options of an instance do not hold them, and a mistyped name of one is answered", () => {
+test("an instance's options omit the site attributes, and a typo in one gets a suggestion", () => {
   const needed = { signal: "wss://signal.example", manifest: "/rivulet.json" };
   const site = { worker: "off", consent: "required", panel: "", beacon: "/visits" };
   assert.deepEqual(readScriptTag({ ...needed, ...site }), needed);

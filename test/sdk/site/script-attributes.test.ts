@@ -145,7 +145,7 @@ test("a TURN server, whose credentials no attribute can hold, is left out with o
   }
 });
 
-test("a mistyped attribute is answered with the one that was meant", () => {
+test("a mistyped attribute gets a suggestion", () => {
   const cases: readonly [string, string][] = [
     ["data-signl", "data-signal"],
     ["data-signals", "data-signal"],

@@ -21,7 +21,7 @@ function withOwnWorker(which: "installing" | "waiting" | "active" = "active") {
 }
 
 for (const which of ["installing", "waiting", "active"] as const)
-  test(`a site's own worker that is ${which} stays, and the console says how both go together`, async (t) => {
+  test(`a site's own Service Worker that is ${which} stays, and the console says how to use both`, async (t) => {
     const container = withOwnWorker(which);
     const { workerClient, complaints } = linkedPage(t, { controlled: which === "active", container });
     assert.equal(await workerClient.serves(READY), false);
@@ -34,7 +34,7 @@ for (const which of ["installing", "waiting", "active"] as const)
     );
   });
 
-test("a worker that the site is just about to register stays as well", async (t) => {
+test("a Service Worker that the site is about to register stays as well", async (t) => {
   const container = new FakeContainer();
   const registration = new FakeRegistration();
   container.registration = registration;
@@ -47,7 +47,7 @@ test("a worker that the site is just about to register stays as well", async (t)
   assert.deepEqual([container.registered, complaints.length], [[], 1]);
 });
 
-test("a site's own worker that has Rivulet's within is Rivulet's", async (t) => {
+test("a site's own Service Worker that imports Rivulet's counts as Rivulet's", async (t) => {
   for (const url of [OWN, WORKER_URL]) {
     const container = withOwnWorker();
     container.worker.isOurs = true;
@@ -66,7 +66,7 @@ test("an earlier worker of Rivulet's makes way for the one that is named now", a
   await waitFor(() => container.registered.length > 0);
 });
 
-test("a worker is registered for its own folder, or for the next above it that has the page too", async (t) => {
+test("the scope is the script's folder, or the nearest one above it that contains the page", async (t) => {
   const cases = [
     ["/rivulet-sw.js", "/"],
     ["/shop/rivulet-sw.js", "/shop/"],
@@ -80,7 +80,7 @@ test("a worker is registered for its own folder, or for the next above it that h
   }
 });
 
-test("a worker whose folder has no page of the site is not waited for, and the console says where it belongs", async (t) => {
+test("a Service Worker whose scope lacks the page is not waited for, and the console says where it belongs", async (t) => {
   const url = "https://site.example/js/rivulet-sw.js";
   const { workerClient, complaints } = linkedPage(t, {
     url,
@@ -110,7 +110,7 @@ test("what the page's policy forbids is called by the directive that has to allo
   );
 });
 
-test("a worker that gives itself up is not waited for, and the console says what its own policy has to allow", async (t) => {
+test("a Service Worker that fails to install is not waited for, and the console says what its CSP must allow", async (t) => {
   const container = Object.assign(new FakeContainer(), { ready: new Promise<never>(() => undefined) });
   const installing = Object.assign(new EventTarget(), { state: "installing" });
   container.register = async () => Object.assign(new FakeRegistration(), { installing });
@@ -126,7 +126,7 @@ test("a worker that gives itself up is not waited for, and the console says what
   );
 });
 
-test("where storage is forbidden there is no worker either, and no word of it beside that of the store", async (t) => {
+test("where storage is forbidden there is no Service Worker either, and no second warning", async (t) => {
   const container = new FakeContainer();
   container.getRegistration = () =>
     Promise.reject(new DOMException("Storage is restricted.", "SecurityError"));
@@ -136,7 +136,7 @@ test("where storage is forbidden there is no worker either, and no word of it be
 });
 
 for (const state of ["installing", "installed"])
-  test(`a worker of the site's that is ${state} behind Rivulet's is told not to wait, and gets no other message`, async (t) => {
+  test(`a site's Service Worker that is ${state} behind Rivulet's is told to skip waiting, and gets no other message`, async (t) => {
     const container = new FakeContainer();
     const messages: unknown[] = [];
     const registration = Object.assign(new FakeRegistration(), { active: container.worker });

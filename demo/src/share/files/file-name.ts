@@ -2,7 +2,7 @@
 const LONG = 18;
 const TAIL = 10;
 const RIGHT_TO_LEFT = /[\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
-/** Marks that turn what follows around: "exe.gpj" would read "jpg.exe" behind one, and pass for a picture. */
+/** Bidi control characters: "exe.gpj" would read "jpg.exe" behind one, and pass for an image. */
 const TURNING_MARKS = /[\u202a-\u202e\u2066-\u2069]/g;
 const CONTROLS = /\p{Cc}/gu;
 

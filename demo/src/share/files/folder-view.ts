@@ -46,7 +46,7 @@ export class FolderView {
       button(text, { kind: "quiet" }, () => {
         this.#add();
         this.show(this.#fileDoneBytes);
-        // The button that was pressed is gone: who uses the keyboard goes on with the first new line.
+        // The button that was pressed is gone: move the focus to the first new row.
         items.length > 0 && focusIn(this.element.children[from + LINES_AT_ONCE]);
       }),
     );

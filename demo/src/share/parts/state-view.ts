@@ -3,7 +3,7 @@ import { ProgressBar } from "../files/progress-bar.ts";
 import type { Announcer } from "./announcer.ts";
 import type { StateWords } from "./state-words.ts";
 
-/** The head of the page: what goes on, in large letters, and how far it got. */
+/** The page's headline: the status and its progress. */
 export class StateView {
   readonly element: HTMLElement;
   readonly #title = html("h1", { tabindex: "-1" });

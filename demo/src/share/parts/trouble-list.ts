@@ -8,7 +8,7 @@ export type Remedies = Readonly<Partial<Record<NonNullable<Trouble["remedy"]>, (
 /** Of more than so many the oldest go. */
 const MOST = 4;
 
-/** What went wrong and goes on all the same: one box each, which can be put away. */
+/** Non-fatal errors, each in a box that can be dismissed. */
 export class TroubleList {
   readonly element = html("div", { class: "troubles", role: "alert" });
   readonly #boxes = new Map<string, HTMLElement>();

@@ -92,7 +92,7 @@ export class ReceivingView {
     const lacksSome = isOver && fileDoneBytes.length > 1 && codeOf(error) === "files-missing";
     this.#save?.show(isAll ? "all" : lacksSome ? "some" : isOver ? "nothing" : "not yet");
     this.#again.hidden = !isOver;
-    // Who does not answer may have another password, and not have said so.
+    // A peer that does not respond may have another password.
     if (this.#retype) this.#retype.hidden = state !== "looking" || lookingMs < LOOKING_IS_LONG_MS;
     this.#open.classList.toggle("alone", this.#files === undefined);
   }

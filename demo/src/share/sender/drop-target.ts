@@ -7,7 +7,7 @@ function hasFiles(data: DataTransfer | null): data is DataTransfer {
 
 /**
  * The whole page as a place to drop files on, or to paste them into. What is dropped beside it would else open in the
- * page's place, and end what goes on in it.
+ * page's place, and end its transfers.
  */
 export class DropTarget {
   readonly #veil = html(

@@ -3,7 +3,7 @@ import { html } from "../../panel/element.ts";
 const STEPS = [
   ["Choose", "Files, or whole folders of any size."],
   ["Send the link", "By chat, by mail, or as a QR code."],
-  ["Keep the page open", "Until the transfer ends. Receivers also share with each other."],
+  ["Keep the page open", "Until everyone has the files. Receivers share them, too."],
 ] as const;
 
 /** What the page is for, beside the drop zone. */

@@ -36,7 +36,7 @@ export class Sender {
   readonly #troubles = new TroubleList();
   readonly #staging: StagingView;
   #items: readonly StagedItem[] = [];
-  /** From the press on "Create the link" on, until the files are chosen anew. */
+  /** From the press on "Create the link" on, until the files are chosen again. */
   #isSharing = false;
 
   constructor(parts: PageParts) {

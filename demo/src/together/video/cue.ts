@@ -33,7 +33,7 @@ export function nextTurn(cue: Cue | undefined): number {
   return cue ? (cue.turn + 1) % TURNS : 0;
 }
 
-/** Of two commands at once the author's id decides, alike for everybody. No clock has a say. */
+/** Concurrent commands are ordered by their author's id, never by a clock, so all members agree. */
 export function replaces(cue: Cue, other: Cue | undefined): boolean {
   if (!other) return true;
   if (cue.turn === other.turn) return cue.by > other.by;

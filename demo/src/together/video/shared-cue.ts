@@ -71,7 +71,7 @@ export class SharedCue {
   async #compareClock(id: string, roundTrips: number): Promise<void> {
     for (let trip = 0; trip < roundTrips; trip++) {
       const askedMs = this.#now();
-      // Who does not answer is asked again in the next round.
+      // A member that does not respond is retried in the next round.
       const theirMs = await this.#room
         .ask(id, "clock", null, { timeoutMs: CLOCK_TIMEOUT_MS })
         .catch(() => {});

@@ -55,7 +55,7 @@ for (const strict of [false, true]) {
       assert.deepEqual(await all(part({ strict, chunkBytes }).body), VIDEO_BYTES);
   });
 
-  test(`a part that somebody else can go on with ends after a piece, ${how}`, async () => {
+  test(`a part that peers can continue ends after a piece, ${how}`, async () => {
     let may = false;
     const { body } = part({ strict }, VIDEO_BYTES, () => may);
     await body.read();
@@ -81,7 +81,7 @@ test("a piece that is wrong goes no further where pieces were right before", asy
   assert.deepEqual(adopted, [0]);
 });
 
-test("the origin's own answer is the page's, right or wrong, but wrong pieces and what follows are not adopted", async () => {
+test("the page gets the origin's response as it is, but corrupt pieces and what follows are not adopted", async () => {
   const wrong = VIDEO_BYTES.slice();
   wrong[PIECE_BYTES + 9] = (wrong[PIECE_BYTES + 9] ?? 0) ^ 1;
   const { body, adopted } = part({}, wrong, () => false);

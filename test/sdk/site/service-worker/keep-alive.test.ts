@@ -18,7 +18,7 @@ function openAwake(t: TestContext) {
   return { awake: new KeepAlive(pages), wait };
 }
 
-test("pages say something for as long as a body of the worker's is open", async (t) => {
+test("pages send keep-alive messages while a synthetic body is open", async (t) => {
   const { awake, wait } = openAwake(t);
   const [first, second] = [awake.begin(), awake.begin()];
   assert.equal(await wait(30), 3);
@@ -28,7 +28,7 @@ test("pages say something for as long as a body of the worker's is open", async 
   assert.equal(await wait(60), 6);
 });
 
-test("and for as long as the network's answer of such a length may take on a slow line", async (t) => {
+test("pages send them for as long as a network response of that size may take at low bandwidth", async (t) => {
   const { awake, wait } = openAwake(t);
   awake.passedThrough(5000 * 45);
   assert.equal(await wait(120), 4);

@@ -24,7 +24,7 @@ test("the page that leads is told that it is heard, and asked", async (t) => {
   assert.equal(leaders.get("https://site.example/other.json"), undefined);
 });
 
-test("a worker that begins asks all open pages who leads, once", async (t) => {
+test("a starting Service Worker asks all open pages once who leads", async (t) => {
   const { leaders, lead, pages } = openWorker(t, ["a", "b"]);
   let came = 0;
   void leaders.changed.then(() => came++);
@@ -48,7 +48,7 @@ test("whoever waits for a leader hears of each that comes", async (t) => {
   assert.equal(leaders.get(MANIFEST)?.pageId, "b");
 });
 
-test("only the page that leads can take leave of that, and its answers break off", async (t) => {
+test("only the leader itself can leave, which aborts its responses", async (t) => {
   const { leaders, lead } = openWorker(t);
   lead("a", silent);
   const asking = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS);
@@ -59,7 +59,7 @@ test("only the page that leads can take leave of that, and its answers break off
   assert.equal(leaders.get(MANIFEST), undefined);
 });
 
-test("a page that introduces itself anew goes on from there", async (t) => {
+test("a leader that connects again is used through its new port", async (t) => {
   const { leaders, lead } = openWorker(t);
   const before = deferred<Response>();
   const first = lead("a", () => before.promise);
@@ -109,7 +109,7 @@ test("what came from the network before anybody led waits for who does, up to 24
   assert.deepEqual(others.map(sent), [[[4, 3 * MIB]], [[7, 20 * MIB]]]);
 });
 
-test("what the worker read before anybody led is told to who does", async (t) => {
+test("store reads from before there was a leader are reported to the next one", async (t) => {
   const { leaders, lead } = openWorker(t);
   const used = { url: VIDEO, start: 0, end: 9, from: "store" } as const;
   leaders.used(MANIFEST, used);
@@ -121,7 +121,7 @@ test("what the worker read before anybody led is told to who does", async (t) =>
   ]);
 });
 
-test("the answers of a page that is gone break off while they are under way", async (t) => {
+test("the responses in flight from a closed page are aborted", async (t) => {
   const { leaders, lead, pages } = openWorker(t);
   lead("a", endless);
   const asking = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail();
@@ -160,7 +160,7 @@ test("a page that takes over while it is looked whether the one before is there 
   assert.equal(leaders.get(MANIFEST)?.pageId, "b");
 });
 
-test("nobody looks after pages that owe no answer", async (t) => {
+test("pages without pending requests are not polled", async (t) => {
   const { leaders, lead, pages } = openWorker(t);
   lead("a", endless);
   const asking = leaders.get(MANIFEST)?.remote.fetch(QUESTION, PATIENT_MS) ?? assert.fail();
@@ -172,7 +172,7 @@ test("nobody looks after pages that owe no answer", async (t) => {
   assert.equal(pages.looks, 1);
 });
 
-test("a leader whose company has left is not taken to be alone; the next one is, if nobody comes", async (t) => {
+test("a leader whose peers have left is not taken to be alone; the next one is, if no peer comes", async (t) => {
   const { lead, hadPeers } = openWorker(t);
   const page = lead("a", undefined, { company: null });
   page.reportPeers(false);

@@ -14,7 +14,7 @@ function request(
   return { redirect: "follow", ...plain, ...more, headers: new Headers(headers) } as Request;
 }
 
-test("what an element asks for of its own origin may be answered", () => {
+test("an element's same-origin request may be served", () => {
   assert.deepEqual(fileRequestOf(request(), ORIGIN), { url: URL_A, range: null });
   const fetched = request({ mode: "cors", credentials: "same-origin" });
   assert.deepEqual(fileRequestOf(fetched, ORIGIN), { url: URL_A, range: null });
@@ -59,6 +59,6 @@ for (const [what, more, headers] of [
   ["one with a name that begins like a harmless one", {}, { "range-of": "7" }],
   ["one that depends on what the page has", {}, { "if-none-match": '"x"' }],
 ] as const)
-  test(`the origin answers ${what}`, () => {
+  test(`the origin serves ${what}`, () => {
     assert.equal(fileRequestOf(request(more, headers), ORIGIN), undefined);
   });

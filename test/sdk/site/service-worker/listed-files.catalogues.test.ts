@@ -40,7 +40,7 @@ test("another URL names a listed file only by the rules that came with the manif
   assert.equal(catalogues.find(`${VIDEO}?v=2&w=200`), undefined);
 });
 
-test("what a page marked is known as marked", async () => {
+test("a URL that a page reports with data-rivulet is opted in", async () => {
   const catalogues = await knowing();
   catalogues.mark([`${VIDEO}#t=10`]);
   assert.equal(catalogues.find(VIDEO)?.isOptedIn, true);

@@ -26,7 +26,7 @@ test("while it is not known what an earlier worker did, nothing can be said", as
   assert.equal(players.isHandled("page", FIRST, MP4), true);
 });
 
-test("what is listed is the worker's, and remains so when it is listed no more", async () => {
+test("a player of a listed file stays with the Service Worker when the file is no longer listed", async () => {
   const { players } = await playersOf("page");
   for (const first of [FIRST, WHOLE]) {
     assert.equal(players.isHandled("page", first, MP4), true);
@@ -42,7 +42,7 @@ test("what was not listed when it began remains the network's, however its URL i
   assert.equal(players.isHandled("other", FIRST, MP4), true, "another page's player is another");
 });
 
-test("on a page that was there before the worker, that is its own which begins before its eyes", async () => {
+test("on a page loaded before the Service Worker, it serves only players whose first request it sees", async () => {
   const { players } = await playersOf("page");
   players.addLatePage("page", []);
   assert.equal(players.isHandled("page", JUMP, MP4), false);
@@ -56,7 +56,7 @@ test("on a page that was there before the worker, that is its own which begins b
   assert.equal(players.isHandled("page", { ...JUMP, url: other }, MP4), true);
 });
 
-test("of what nothing is known of, a jump is left to the network when it is not listed", async () => {
+test("an unknown player's seek is left to the network when the file is not listed", async () => {
   const { players } = await playersOf("page");
   assert.equal(players.isHandled("page", JUMP, undefined), false);
 });

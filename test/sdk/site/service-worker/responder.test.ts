@@ -51,11 +51,11 @@ interface Asking {
   readonly range?: string | undefined;
   readonly isPlayer?: boolean;
   readonly pageId?: string;
-  /** Replaces fields of the listed film. */
+  /** Replaces fields of the listed video. */
   readonly as?: Partial<ListedFile>;
 }
 
-/** A worker, a network, and a function with which a page requests the film. */
+/** A Service Worker, a network, and a function with which a page requests the video. */
 function stage(t: TestContext) {
   const worker = openWorker(t);
   const network = fakeNetwork(t, VIDEO_BYTES);
@@ -100,13 +100,13 @@ function readerOf({ body }: Response) {
 const adoptedBy = ({ received }: ReturnType<ReturnType<typeof openWorker>["lead"]>) =>
   received.flatMap((message) => (message.type === "adopt" ? [message.offset] : []));
 
-/** Settles when the worker has this many replies about what peers have. */
+/** Settles when the Service Worker has this many replies about what peers have. */
 async function repliesOf(page: LeadingPage, count: number): Promise<void> {
   await waitFor(() => page.replies >= count);
   await page.flush();
 }
 
-test("the leading page answers with the heads that the origin sends, who is asked for one byte", async (t) => {
+test("the leader tab serves the body, with the origin's headers from a one-byte probe", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.headers = { "content-disposition": "inline", "content-type": "video/mp4; codecs=x", "x-own": "1" };
   const page = lead("a", engine(VIDEO_BYTES, listed));
@@ -131,7 +131,7 @@ test("the leading page answers with the heads that the origin sends, who is aske
   ]);
 });
 
-test("a file that is known is asked for anew when it has to be, and its heads are those of the last answer", async (t) => {
+test("a known file is revalidated when stale, and has the headers of the last response", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   lead("a", engine(VIDEO_BYTES, listed));
   await (await ask()).response.arrayBuffer();
@@ -144,7 +144,7 @@ test("a file that is known is asked for anew when it has to be, and its heads ar
   assert.equal((await ask()).response.status, 404);
 });
 
-test("a file that may be kept for a while is not asked for anew", async (t) => {
+test("a fresh file is not revalidated", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.headers = { "cache-control": "max-age=60" };
   lead("a", engine(VIDEO_BYTES, listed));
@@ -157,7 +157,7 @@ for (const [what, headers] of [
   ["chosen by the visitor's language", { vary: "Accept-Encoding, Accept-Language" }],
   ["one that says nothing of its length", { "content-range": "bytes 0-0/*", "content-length": null }],
 ] as const)
-  test(`where the origin's file is ${what}, the page gets the network's own answer`, async (t) => {
+  test(`where the origin's file is ${what}, the page gets the network's own response`, async (t) => {
     const { lead, network, ask, ranges } = stage(t);
     network.headers = headers;
     const page = lead("a", engine(VIDEO_BYTES, listed));
@@ -183,7 +183,7 @@ for (const [what, as, isSynthetic] of [
     assert.equal((await ask({ as: { ...TEXT, ...as } })).isSynthetic, isSynthetic);
   });
 
-test("a player that jumps waits for its first bytes, and no other answer is in such a hurry", async (t) => {
+test("the request after a seek has a playback deadline, and no other has", async (t) => {
   const { lead, ask } = stage(t);
   const dueInMs: (number | undefined)[] = [];
   lead("a", (url, init) => {
@@ -199,7 +199,7 @@ test("a player that jumps waits for its first bytes, and no other answer is in s
   assert.deepEqual(dueInMs, [600, undefined, undefined]);
 });
 
-test("where nobody leads the network's answer is the page's at once, and what is right of it the next leader's", async (t) => {
+test("without a leader the page gets the network's response immediately, and the next leader its verified pieces", async (t) => {
   const { lead, network, ask } = stage(t);
   const { response } = await ask();
   assert.deepEqual(await bytesIn(response), VIDEO_BYTES);
@@ -215,7 +215,7 @@ test("where nobody leads the network's answer is the page's at once, and what is
   );
 });
 
-test("other viewers who turn up before the network has answered are asked, and the network no more", async (t) => {
+test("peers that connect before the network responds take over the request", async (t) => {
   const { lead, network, ask, ranges } = stage(t);
   network.delay = new Promise(() => undefined);
   const asking = ask({ range: "bytes=100-" });
@@ -254,7 +254,7 @@ test("a player's own request follows a redirect to another site", async (t) => {
   assert.deepEqual([await response.text(), isSynthetic], ["elsewhere", false]);
 });
 
-test("a leader that was too busy to take the request goes on from the network once it replies again", async (t) => {
+test("a leader that was too busy for the request takes over from the network once it replies again", async (t) => {
   const { lead, leaders, network, ask } = stage(t);
   const [resume, busy] = [deferred(), deferred()];
   Object.assign(network, { waitsAt: 80_000, resume: resume.promise });
@@ -270,7 +270,7 @@ test("a leader that was too busy to take the request goes on from the network on
   assert.deepEqual(page.asked, [[VIDEO, `bytes=${3 * PIECE_BYTES}-${LAST}`]]);
 });
 
-test("a busy leader has longer for the files of its own page than for another's or a player's jump", async (t) => {
+test("a busy leader gets more time for its own page's files than for another page's or for a seek", async (t) => {
   const { lead, leaders, ask } = stage(t);
   lead("a", engine(VIDEO_BYTES, listed));
   const asked = t.mock.method(leaders.get(MANIFEST)?.remote ?? assert.fail(), "fetch");
@@ -331,7 +331,7 @@ test("a slow origin is not given up for peers that lack the file", async (t) => 
   assert.deepEqual([ranges(), page.asked], [[null], []]);
 });
 
-test("when the leader breaks off, the network goes on with whole pieces that are right", async (t) => {
+test("when the leader fails, the network resumes with whole, verified pieces", async (t) => {
   const { lead, network, ask } = stage(t);
   const page = lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000, waits: true }));
   const { response } = await ask();
@@ -345,7 +345,7 @@ test("when the leader breaks off, the network goes on with whole pieces that are
   assert.deepEqual([rest.range, rest.cache], [`bytes=${start}-${LAST}`, "no-store"]);
 });
 
-test("when the leader closes in the middle, the next one goes on, without the network", async (t) => {
+test("when the leader closes mid-body, the next one resumes, without the network", async (t) => {
   const { leaders, lead, ask, ranges } = stage(t);
   lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 100_000, waits: true }));
   const body = readerOf((await ask()).response);
@@ -373,7 +373,7 @@ for (const [what, answer] of [
   ["an error", async () => new Response("gone", { status: 404 })],
   ["another size", async () => new Response("short", { headers: { "content-length": "5" } })],
 ] as const)
-  test(`the network's answer that is ${what} is for the page to see`, async (t) => {
+  test(`a network response that is ${what} reaches the page`, async (t) => {
     const { network, ask } = stage(t);
     network.answer = answer;
     const { response, isSynthetic } = await ask();
@@ -384,7 +384,7 @@ for (const [what, answer] of [
 
 for (const company of [undefined, false, true])
   for (const status of [429, 503, undefined])
-    test(`${status ?? "a network error"} reaches the page after one request and no timer, with company ${company}`, async (t) => {
+    test(`${status ?? "a network error"} reaches the page after one request and no timer, with hasPeers ${company}`, async (t) => {
       const { lead, network, ask, ranges } = stage(t);
       network.answer = async () => (status ? new Response("later", { status }) : assert.fail("It is down."));
       if (company !== undefined) lead("a", engine(VIDEO_BYTES, listed), { company, availability: "none" });
@@ -467,7 +467,7 @@ test("a body that breaks off does so for the page, and is not requested again", 
   assert.deepEqual(ranges(), [null]);
 });
 
-test("what the engine could not get from the origin, the worker does not request again", async (t) => {
+test("the Service Worker does not retry what the engine could not get from the origin", async (t) => {
   const { lead, ask, ranges } = stage(t);
   lead("a", engine(VIDEO_BYTES, listed, { breaksAt: 70_000 }), { availability: "some" });
   await assert.rejects(bytesIn((await ask()).response), /It broke/);

@@ -52,14 +52,14 @@ test("Rivulet gets what the site's listeners leave to the network", async () => 
   assert.equal(request("https://site.example/unlisted"), undefined);
 });
 
-test("Rivulet gets what the site's worker fetches unchanged, and the response can be cached as a fetched one", async () => {
+test("Rivulet gets what the site's Service Worker fetches unchanged, and the response is cacheable", async () => {
   const { request } = await workerWith((event, fetch) => event.respondWith(fetch(event.request)));
   const copy = (await request())?.clone();
   assert.deepEqual([copy?.type, copy?.url, await copy?.text()], ["basic", LISTED, "peers"]);
   assert.equal(await (await request("https://site.example/unlisted"))?.text(), "network");
 });
 
-test("a request to which the site's worker adds a header goes to the network", async () => {
+test("a request to which the site's Service Worker adds a header goes to the network", async () => {
   const { request, ownHeaders } = await workerWith((event, fetch) =>
     event.respondWith(fetch(event.request, { headers: { authorization: "Bearer 1" } })),
   );

@@ -7,7 +7,7 @@ const listed = await listedOf(VIDEO_BYTES);
 const NOW = Date.parse("2026-05-04T08:00:00Z");
 const ago = (seconds: number) => new Date(NOW - seconds * 1000).toUTCString();
 
-test("what the origin said of a file holds for that file alone, without what belonged to one answer", async () => {
+test("the origin's headers are recorded for that file alone, without those of the single response", async () => {
   const heads = new OriginHeads();
   const said = new Headers({ "x-own": "1", "content-length": "1", "content-range": "bytes 0-0/5" });
   heads.record(listed, said, { isListed: true, isCached: false });
@@ -29,7 +29,7 @@ for (const [what, headers, seconds, expected] of [
   ["after a tenth of its age", { "last-modified": ago(1000) }, 101, false],
   ["of no known age", {}, 1, false],
 ] as const)
-  test(`an answer ${what} is ${expected ? "used as it is" : "asked for anew"}`, () => {
+  test(`a response ${what} is ${expected ? "fresh" : "revalidated"}`, () => {
     const said = new Headers(Object.entries(headers));
     const head = { root: listed.root, isListed: true, isCached: false, headers: [...said], saidAt: NOW };
     assert.equal(isFresh(head, NOW + seconds * 1000), expected);

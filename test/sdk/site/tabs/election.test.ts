@@ -73,7 +73,7 @@ function election(locks: Locks | undefined) {
   };
 }
 
-test("the first tab leads at once, and the next when it stands down", async () => {
+test("the first tab leads immediately, and the next when it withdraws", async () => {
   const { led, stand } = election(new FakeLocks());
   const standDown = stand("first");
   stand("second");

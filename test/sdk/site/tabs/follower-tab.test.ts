@@ -28,7 +28,7 @@ test("the first tab leads, and a second one asks it, byte for byte", async (t) =
   assert.equal(engines.length, 1);
 });
 
-test("a follower's Range is the leader's answer, with its status and its place", async (t) => {
+test("a follower's Range request gets the leader's response, with its status and offset", async (t) => {
   const { open, engines } = openBrowser(t);
   open();
   const follower = open();
@@ -47,7 +47,7 @@ test("a follower's Range is the leader's answer, with its status and its place",
   );
 });
 
-test("an answer of no bytes is one", async (t) => {
+test("an empty response is delivered", async (t) => {
   const browser = openBrowser(t);
   browser.next.files = new Map([[VIDEO, new Uint8Array()]]);
   browser.open();
@@ -105,7 +105,7 @@ test("a follower has the leader retry a manifest that did not load, and uses it 
   assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), VIDEO_BYTES);
 });
 
-test("a follower's figures, state and line are the leader's", async (t) => {
+test("a follower's stats, state and bandwidth estimate are the leader's", async (t) => {
   const { open, engines } = openBrowser(t);
   open();
   const follower = open();
@@ -203,7 +203,7 @@ test("a problem reaches followers as an error with its code", async (t) => {
   assert.equal(await (await follower.fetch("/film.bin")).text(), "the origin's own");
 });
 
-test("followers that wait for a first leader are answered by it", async (t) => {
+test("followers that wait for a first leader are served by it", async (t) => {
   const browser = openBrowser(t);
   browser.next.starts = false;
   browser.open();
@@ -224,7 +224,7 @@ test("media that is needed soon does not wait for a leader that is slow to start
   assert.equal(await answer.text(), "the origin's own");
 });
 
-test("an aborted fetch of a follower fails at once with its reason, and the leader stops", async (t) => {
+test("a follower's aborted fetch fails immediately with its reason, and the leader stops", async (t) => {
   const browser = openBrowser(t);
   const { open, engines } = browser;
   open();

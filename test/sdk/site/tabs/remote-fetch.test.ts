@@ -28,7 +28,7 @@ for (const [what, relayOf] of [
   ["direct calls", (_t, fetch) => callRelay(fetch)],
   ["a MessageChannel", channelRelay],
 ] as const satisfies readonly [string, typeof channelRelay][]) {
-  test(`over ${what} an answer has its status, its headers and its bytes in order`, async (t) => {
+  test(`over ${what} a response has its status, its headers and its bytes in order`, async (t) => {
     const { body } = bodyOfChunks([chunk(1, 2), chunk(3), chunk(4, 5)]);
     const headers = { "content-range": "bytes 10-14/20", etag: '"x"' };
     const { client, sent } = relayOf(t, answer(body, { status: 206, headers }));
@@ -60,7 +60,7 @@ for (const [what, relayOf] of [
     got.cancel();
   });
 
-  test(`over ${what} an answer that nobody wants any more is read no further`, async (t) => {
+  test(`over ${what} a cancelled response is read no further`, async (t) => {
     const source = bodyOfChunks(endless(512 * KIB));
     const { client, sentBytes } = relayOf(t, answer(source.body));
     const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
@@ -74,7 +74,7 @@ for (const [what, relayOf] of [
   });
 }
 
-test("an empty body is an answer too", async () => {
+test("an empty body is a response too", async () => {
   const { client } = callRelay(answer(null, { status: 416 }));
   const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
   assert.equal(got.status, 416);
@@ -109,7 +109,7 @@ test("a view of a larger buffer is sent as a copy, and a buffer of its own is gi
   assert.deepEqual([larger.byteLength, own.byteLength], [8, 0]);
 });
 
-test("what the leader refuses, or cannot fetch, has no answer", async () => {
+test("what the leader refuses, or cannot fetch, has no response", async () => {
   const refusing = callRelay(async () => undefined);
   assert.equal(await refusing.client.fetch(REQUEST, PATIENT_MS), undefined);
   const failing = callRelay(() => Promise.reject(new TypeError("The line is down.")));
@@ -146,7 +146,7 @@ test("a leader that has taken the question may take its time for as long as it i
   server.close();
 });
 
-test("a leader that falls asleep over a question owes no answer, and one in the middle of a body breaks it off", async () => {
+test("a leader that freezes before the headers gives no response, and one that freezes mid-body fails it", async () => {
   let isAwake = true;
   const server = new RemoteFetchServer(
     { post: (message) => (isAwake ? client.receive(message) : undefined) },
@@ -170,14 +170,14 @@ test("a leader that falls asleep over a question owes no answer, and one in the 
   server.close();
 });
 
-test("when the leader closes before it answered, it is gone", async () => {
+test("when the leader closes before it responds, it is reported as gone", async () => {
   const { client } = callRelay(() => new Promise(() => undefined));
   const asking = client.fetch(REQUEST, PATIENT_MS);
   client.close();
   assert.equal(await asking, "gone");
 });
 
-test("when the leader closes in the middle, what came may be read, and then the answer fails", async () => {
+test("when the leader closes mid-body, the received bytes can be read, and then the response fails", async () => {
   const { body } = bodyOfChunks(endless(MIB));
   const { client } = callRelay(answer(body));
   const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
@@ -191,7 +191,7 @@ test("when the leader closes in the middle, what came may be read, and then the 
   await assert.rejects(waiting, /The leader tab is gone/);
 });
 
-test("an answer that fails in the middle says with what", async () => {
+test("a response that fails mid-body carries the error", async () => {
   const { body } = bodyOfChunks([chunk(1, 2)], new TypeError("The line broke."));
   const { client } = callRelay(answer(body));
   const got = await responseOf(client.fetch(REQUEST, PATIENT_MS));
@@ -199,7 +199,7 @@ test("an answer that fails in the middle says with what", async () => {
   await assert.rejects(got.read(), /TypeError: The line broke\./);
 });
 
-test("a leader that closes stops all that it is answering, and says nothing more of it", async () => {
+test("a closing leader aborts all its responses, and sends nothing more for them", async () => {
   const sources = [bodyOfChunks(endless(MIB)), bodyOfChunks(endless(MIB))];
   const late = deferred<Response>();
   const bodies = sources.values();
@@ -220,7 +220,7 @@ test("a leader that closes stops all that it is answering, and says nothing more
   client.close();
 });
 
-test("answers do not mix, however they interleave", async (t) => {
+test("interleaved responses do not mix", async (t) => {
   const { client } = channelRelay(t, async (url) => {
     const digit = Number(url.at(-1));
     return new Response(bodyOfChunks([chunk(digit), chunk(digit, digit)]).body);

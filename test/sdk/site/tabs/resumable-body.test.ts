@@ -52,7 +52,7 @@ test("one source that brings all is all there is to it", async () => {
   assert.deepEqual([first.cancels, ends], [1, 1]);
 });
 
-test("where a source breaks off, or ends early, another goes on from that byte", async () => {
+test("when a source fails or ends early, another resumes from that byte", async () => {
   const asked: number[] = [];
   const parts = [part(5, [3]), part(8, [4, 8])];
   const body = resumableBody({
@@ -96,7 +96,7 @@ test("sources that bring a byte each may fail as often as it takes", async () =>
   });
 });
 
-test("when nobody goes on, the reader gets what the last source failed with, or that it is cut short", async () => {
+test("when no source resumes, the reader gets the last source's error, or one that says the body ended early", async () => {
   const range = { start: 0, end: 9 };
   const failed = await outcome(
     resumableBody({ first: part(0, [4], new Error("gone")), range, next: nobody }),
@@ -122,7 +122,7 @@ test("more bytes than were promised are cut off", async () => {
   assert.deepEqual(await outcome(body), { bytes: numbers(3, 8) });
 });
 
-test("an empty range ends at once, without a byte read", async () => {
+test("an empty range ends immediately, without a read", async () => {
   const first = { read: () => assert.fail("It is not to be read."), cancel: () => undefined };
   assert.deepEqual(await outcome(resumableBody({ first, range: { start: 4, end: 4 }, next: nobody })), {
     bytes: [],

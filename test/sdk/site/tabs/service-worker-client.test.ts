@@ -32,7 +32,7 @@ async function leadingPage(t: TestContext, originRequests?: Pick<OriginRequests,
 
 const TELLS = { tellsAvailability: true, waitsForPeers: false };
 
-test("the worker is registered, and asked to take a page that was there before it", async (t) => {
+test("the Service Worker is registered, and told to claim a page that was loaded before it", async (t) => {
   const { container, workerClient } = linkedPage(t, { controlled: false });
   assert.equal(container.started, true);
   await waitFor(() => container.types.includes("claim"));
@@ -42,18 +42,18 @@ test("the worker is registered, and asked to take a page that was there before i
   assert.equal(await workerClient.serves(READY), true);
 });
 
-test("a page that the worker has already need not be taken", async (t) => {
+test("a page that is already controlled is not claimed", async (t) => {
   const { container, workerClient } = linkedPage(t);
   assert.equal(await workerClient.serves(READY), true);
   assert.deepEqual(container.types, []);
 });
 
-test("a worker that does not take the page is not waited for", async (t) => {
+test("a Service Worker that does not claim the page is not waited for", async (t) => {
   const { workerClient } = linkedPage(t, { controlled: false });
   assert.equal(await workerClient.serves(READY), false);
 });
 
-test("who waited for the engine finds the worker that came meanwhile, or comes just then", async (t) => {
+test("after the wait for the engine, a Service Worker that took control meanwhile or just then counts", async (t) => {
   const { container, workerClient } = linkedPage(t, { controlled: false });
   assert.equal(await workerClient.controlled, false, "not within a second");
   const served = workerClient.serves(READY);
@@ -62,12 +62,12 @@ test("who waited for the engine finds the worker that came meanwhile, or comes j
   assert.equal(await served, true);
 });
 
-test("a page that the worker has does not wait for an engine that is late", async (t) => {
+test("a controlled page does not wait for a late engine", async (t) => {
   const { workerClient } = linkedPage(t);
   assert.equal(await workerClient.serves({ ready: new Promise(() => undefined), role: undefined }, 1), true);
 });
 
-test("a worker that cannot be registered is complained of, and the page goes without", async (t) => {
+test("a failed registration logs a warning, and the page runs without a Service Worker", async (t) => {
   const { workerClient, complaints } = linkedPage(t, { controlled: false, refusal: "Bad MIME type" });
   assert.equal(await workerClient.serves(READY), false);
   assert.match(complaints.join(), /worker-unavailable.*Bad MIME type.*Serve rivulet-sw\.js there/);
@@ -95,7 +95,7 @@ test("a page introduces itself when its engine runs, and not before", async (t) 
   assert.deepEqual(container.playing, [VIDEO], "a worker that starts again learns of a stream first");
 });
 
-test("the worker hears whether there are other viewers", async (t) => {
+test("the Service Worker is told whether the engine has peers", async (t) => {
   const { container, workerClient, lead } = linkedPage(t);
   const engine = engineOf();
   engine.company = undefined;
@@ -113,7 +113,7 @@ test("the worker hears whether there are other viewers", async (t) => {
   assert.deepEqual(company, [false, true]);
 });
 
-test("the worker is told how much of a range the engine and its peers have", async (t) => {
+test("the Service Worker is told how much of a range the engine and its peers have", async (t) => {
   const { container, lead } = linkedPage(t);
   lead(Object.assign(engineOf(), { availability: async () => "some" as const }));
   await waitFor(() => container.ports.length === 1);
@@ -123,7 +123,7 @@ test("the worker is told how much of a range the engine and its peers have", asy
   assert.deepEqual(available, ["some"]);
 });
 
-test("the worker hears what is stored as a whole, when the page begins to lead and when it ends", async (t) => {
+test("the Service Worker is told which files are fully stored, when the page starts and stops leading", async (t) => {
   const { container, lead } = linkedPage(t);
   const engine = engineOf();
   engine.whole = [VIDEO];
@@ -135,13 +135,13 @@ test("the worker hears what is stored as a whole, when the page begins to lead a
   assert.deepEqual(container.sent.slice(2), [had, { rivulet: "leave", manifest: MANIFEST }]);
 });
 
-test("a page answers a worker that has to stay awake", async (t) => {
+test("a page replies to the Service Worker's keep-alive message", async (t) => {
   const { container } = linkedPage(t);
   container.emitMessage({ rivulet: "wake" });
   assert.deepEqual(container.types, ["awake"]);
 });
 
-test("a page asks the worker for a file in the browser's cache, and tells it what it marked", async (t) => {
+test("a page reads the HTTP cache through the Service Worker, and reports its data-rivulet URLs", async (t) => {
   const { container, workerClient } = linkedPage(t);
   const found = workerClient.read(VIDEO);
   container.ports[0]?.postMessage(VIDEO_BYTES.buffer);
@@ -155,7 +155,7 @@ test("a page asks the worker for a file in the browser's cache, and tells it wha
   assert.deepEqual(container.types, ["read", "read", "mark"]);
 });
 
-test("a page introduces itself again to a worker that asks who leads, and to another worker", async (t) => {
+test("a leader connects again when the Service Worker restarts or is replaced", async (t) => {
   const { container, engine, client, post } = await leadingPage(t);
   const asking = client.fetch({ url: VIDEO, range: null }, PATIENT_MS);
   await responseOf(asking);
@@ -184,7 +184,7 @@ test("an engine that cannot run makes the page say so, so that nobody waits for 
   assert.equal(container.types.at(-1), "leave");
 });
 
-test("a leading page's elements wait until the worker says that it answers", async (t) => {
+test("a leader tab's elements wait until the Service Worker reports that it is serving", async (t) => {
   const { workerClient, post } = await leadingPage(t);
   let isServing = false;
   const serving = workerClient.serves({ ready: Promise.resolve(), role: "leader" }).then((serves) => {
@@ -197,7 +197,7 @@ test("a leading page's elements wait until the worker says that it answers", asy
   assert.equal(await serving, true);
 });
 
-test("what the worker asks for is answered by the engine, byte for byte", async (t) => {
+test("the engine serves the Service Worker's requests, byte for byte", async (t) => {
   const { engine, client } = await leadingPage(t);
   const whole = await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS));
   assert.deepEqual(await bytesOfResponse(whole), [...VIDEO_BYTES]);
@@ -208,7 +208,7 @@ test("what the worker asks for is answered by the engine, byte for byte", async 
   assert.equal(engine.asked.length, 3);
 });
 
-test("what this page is asking the origin for, for want of a better answer, the worker is not told to ask it for", async (t) => {
+test("the Service Worker's request is refused for a URL on which this page has fallen back to the origin", async (t) => {
   const originRequests = new OriginRequests();
   const { engine, client } = await leadingPage(t, originRequests);
   const answer = deferred();
@@ -237,7 +237,7 @@ test("what the network brought is adopted and counted, and what the store had is
   ]);
 });
 
-test("a page that leads no more takes its leave, and answers nothing more", async (t) => {
+test("a page that stops leading says so, and serves nothing more", async (t) => {
   const { container, engine, stop, client } = await leadingPage(t);
   engine.stopsAt = 5000;
   await responseOf(client.fetch({ url: VIDEO, range: null }, PATIENT_MS));
@@ -250,7 +250,7 @@ test("a page that leads no more takes its leave, and answers nothing more", asyn
   client.close();
 });
 
-test("what is listed is written down for a worker that begins anew, unless nothing may be stored", async (t) => {
+test("the file index is persisted for a Service Worker restart, unless storage is off", async (t) => {
   const opened: string[] = [];
   const open = (name: string) => ({ opened: opened.push(name) });
   Object.assign(globalThis, { indexedDB: { open } });

@@ -67,7 +67,7 @@ for (const [who, reads] of [
   ["the tab that leads next", 0],
   ["a tab that follows on", 1],
 ] as const)
-  test(`a body of ${who} goes on where the leader left it`, async (t) => {
+  test(`a body of ${who} resumes where the leader left it`, async (t) => {
     const browser = openBrowser(t);
     const { leader, followers } = await withFollowers(browser, 2, 5000);
     const answer = await (followers[reads]?.fetch("/film.bin", { headers: { range: "bytes=100-" } }) ??
@@ -85,7 +85,7 @@ for (const [who, reads] of [
     assert.deepEqual(browser.plain, []);
   });
 
-test("a fetch that the leader took and did not answer is the next one's", async (t) => {
+test("a fetch that the leader acknowledged and did not serve goes to the next leader", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers, engine } = await withFollowers(browser, 2);
   let taken = false;
@@ -121,7 +121,7 @@ test("the rest of a body is as urgent as its beginning, and can be aborted as we
   assert.equal(init?.signal?.aborted, true);
 });
 
-test("a body of one deployment does not go on with another's", async (t) => {
+test("a body of one deployment does not resume with another's bytes", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers } = await withFollowers(browser, 1, 5000);
   const answer = await (followers[0]?.fetch("/film.bin") ?? assert.fail());
@@ -143,7 +143,7 @@ test("a body of one deployment does not go on with another's", async (t) => {
   await assert.rejects(rest, /The leader tab is gone/);
 });
 
-test("a leader whose engine cannot run answers nobody, and a body that was on its way fails", async (t) => {
+test("a leader whose engine cannot run serves nothing, and a body in flight fails", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers } = await withFollowers(browser, 2, 5000);
   const answer = await (followers[1]?.fetch("/film.bin") ?? assert.fail());

@@ -7,7 +7,7 @@ import { bytesIn } from "../../../support/client/site.ts";
 import { openBrowser, VIDEO_BYTES } from "../../../support/site/browser.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
-test("a tab that was just made is asked at once", async (t) => {
+test("a new instance can fetch immediately", async (t) => {
   const { open, plain } = openBrowser(t);
   assert.deepEqual(await bytesIn(await open().fetch("/film.bin")), VIDEO_BYTES);
   assert.deepEqual(plain, []);
@@ -130,7 +130,7 @@ test("a listener that was taken off hears nothing more", async (t) => {
   assert.deepEqual(received, ["a", "again a", "again b"]);
 });
 
-test("a page that is left has its figures until whoever wants to send them was called", async (t) => {
+test("a page that is left keeps its stats until the listeners that send them have run", async (t) => {
   const { open, engines } = openBrowser(t);
   const page = new EventTarget();
   const figures: unknown[] = [];
@@ -148,7 +148,7 @@ for (const [what, leaves, returns] of [
   ["goes into the browser's cache of pages", "pagehide", "pageshow"],
   ["is stopped in the background", "freeze", "resume"],
 ] as const)
-  test(`a page that ${what} hands over, and begins anew when it comes back`, async (t) => {
+  test(`a page that ${what} hands over, and joins again when it comes back`, async (t) => {
     const { open, engines } = openBrowser(t);
     const page = new EventTarget();
     const tab = within(page, () => open());
