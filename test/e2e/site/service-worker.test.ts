@@ -202,6 +202,10 @@ describe("a site's Service Worker", () => {
     const other = await stage.open("/worker.html");
     assert.equal(await controlled(other.page), true);
     await get(viewer.page, "/assets/late.bin");
+    await waitForStats(viewer, ({ resources }) =>
+      resources.some(({ path, originBytes }) => path.endsWith("late.bin") && originBytes === 400_000),
+    );
+    await waitForStats(other, ({ peers }) => peers.length > 0);
     stage.origin.faults.set("/assets/late.bin", { status: 503 });
     const got = await get(other.page, "/assets/late.bin");
     assert.deepEqual([got.status, got.hash], [200, stage.hashes.get("late.bin")]);
