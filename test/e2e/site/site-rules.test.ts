@@ -13,7 +13,7 @@ import {
 } from "./support/worker-page.ts";
 
 const SVG = `<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"><!--${"~".repeat(90_000)}--></svg>`;
-const IMAGE = '<img data-rivulet="/assets/picture.svg" alt="">';
+const IMAGE = '<img data-rivulet="/assets/image.svg" alt="">';
 
 /** Rivulet's messages on the page's console, as soon as there is one. */
 function complaints({ console }: Viewer): Promise<readonly string[]> {
@@ -21,7 +21,7 @@ function complaints({ console }: Viewer): Promise<readonly string[]> {
   return waitFor(look, { until: ({ length }) => length > 0, seconds: 10, otherwise: "Nothing is said" });
 }
 
-async function seesPicture({ page }: Viewer): Promise<void> {
+async function seesImage({ page }: Viewer): Promise<void> {
   await page.waitForFunction(() => document.images[0]?.naturalWidth === 3, { timeout: 10_000 });
 }
 
@@ -54,7 +54,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   ] as const)
     it(`works ${how}`, async () => {
       const viewer = await openPage(tag() + IMAGE);
-      await seesPicture(viewer);
+      await seesImage(viewer);
       await readyOf(viewer);
       assert.deepEqual(viewer.console, []);
       await viewer.close();
@@ -62,7 +62,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
 
   it("counts once where it is there twice, and says so", async () => {
     const viewer = await openPage(workerTag(stage) + workerTag(stage, 'data-store="memory"') + IMAGE);
-    await seesPicture(viewer);
+    await seesImage(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
       /^\[rivulet\] rivulet\.js is on this page twice[^\n]*$/,
@@ -73,7 +73,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
 
   it("without its attributes says what is missing, and marked elements are loaded", async () => {
     const viewer = await openPage(`<script src="/sdk/rivulet.js"></script>${IMAGE}`);
-    await seesPicture(viewer);
+    await seesImage(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
       /^[^\n]*neither data-signal nor data-manifest[^\n]*$/,
@@ -85,7 +85,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     servePage(stage, "/site-sw.js", `addEventListener("fetch", () => undefined);`);
     const register = `<script>navigator.serviceWorker.register("/site-sw.js");</script>`;
     const viewer = await openPage(register + workerTag(stage) + IMAGE);
-    await seesPicture(viewer);
+    await seesImage(viewer);
     const workersOf = () =>
       viewer.page.evaluate(async () => {
         const { active } = await navigator.serviceWorker.ready;
@@ -123,7 +123,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     stage.origin.files.set("/js/rivulet-sw.js", script);
     const viewer = await openPage(workerTag(stage).replace("/rivulet-sw.js", "/js/rivulet-sw.js") + IMAGE);
     assert.equal(await controlled(viewer.page), false);
-    await seesPicture(viewer);
+    await seesImage(viewer);
     assert.match((await complaints(viewer)).join("\n"), /^[^\n]*Service-Worker-Allowed: \/$/);
     await viewer.close();
   });
@@ -166,7 +166,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
   ] as const)
     it(`under ${policy} says which directive is missing, and does without the worker`, async () => {
       const viewer = await openPage(strict(policy) + IMAGE);
-      await seesPicture(viewer);
+      await seesImage(viewer);
       await readyOf(viewer);
       assert.equal(await controlled(viewer.page), false);
       const lines = await complaints(viewer);
@@ -182,7 +182,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     const viewer = await openPage(
       `<meta http-equiv="Content-Security-Policy" content="${policy}">${tag}${IMAGE}`,
     );
-    await seesPicture(viewer);
+    await seesImage(viewer);
     assert.match(
       (await complaints(viewer)).join("\n"),
       /rivulet-engine\.js[^\n]*: allow it in script-src\.$/,
