@@ -138,6 +138,7 @@ function programOf(sources: ReadonlyMap<string, string>): ts.Program {
     types: [],
   };
   const host = ts.createCompilerHost(options);
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
   host.readFile = (path) => sources.get(path) ?? ts.sys.readFile(path);
   return ts.createProgram([...sources.keys()], options, host);
 }

@@ -20,7 +20,10 @@ export const dialId = (digit: string) => parseDialId(digit.repeat(16));
 /** Bytes without a pattern; the same seed always gives the same. */
 export function bytesOf(length: number, seed = 1): Uint8Array {
   const random = seededRandom(seed);
-  return Uint8Array.from({ length }, () => random.below(256));
+  // Many times faster than `Uint8Array.from`, and tests ask for up to 40 MiB.
+  const bytes = new Uint8Array(length);
+  for (let at = 0; at < length; at++) bytes[at] = random.below(256);
+  return bytes;
 }
 
 export async function resourceOf(path: string, bytes: Uint8Array, mediaType?: string): Promise<Resource> {
