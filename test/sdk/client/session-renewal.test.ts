@@ -1,3 +1,5 @@
+// Mocked timers would leak those of the connections that earlier files opened with `fetch`.
+import "#test/support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { SessionRenewal } from "#sdk/client/session-renewal.ts";
