@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, isFull } from "#test/support/full.ts";
 import { DOWNLOAD, line, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -55,7 +55,7 @@ for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
 test("a crowd with three liars completes, and nobody bans an honest one", () => {
   const world = new World({ seed: 4 });
   const liars = [1, 2, 3].map(() => visitor(world, FILE, { ...FAST, lies: 0.2 }).host.peer as string);
-  for (let i = 0; i < 12; i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
+  for (let i = 0; i < (isFull ? 12 : 4); i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
   world.settle(120 * second);
   assert.equal(world.wanting.length, 0);
   const banned = world.hosts.flatMap(bannedBy);

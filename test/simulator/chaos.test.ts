@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { casesOf } from "#test/support/full.ts";
+import { casesOf, isFull } from "#test/support/full.ts";
 import { chaos } from "./chaos.ts";
 
 function survives(seed: number): void {
@@ -11,9 +11,11 @@ function survives(seed: number): void {
     for (const { failure } of world.consumers) assert.equal(failure, undefined, `seed ${seed}`);
 }
 
-for (const decade of casesOf([0, 1, 2, 3, 4, 5, 6, 7])) {
-  test(`whatever goes wrong, whoever stays gets its bytes or an error (seeds ${10 * decade}–${10 * decade + 9})`, () => {
-    for (let seed = 10 * decade; seed < 10 * decade + 10; seed++) survives(seed);
+const SEEDS_PER_TEST = isFull ? 10 : 3;
+
+for (const first of casesOf([0, 10, 20, 30, 40, 50, 60, 70])) {
+  test(`whatever goes wrong, whoever stays gets its bytes or an error (seeds ${first}–${first + SEEDS_PER_TEST - 1})`, () => {
+    for (let seed = first; seed < first + SEEDS_PER_TEST; seed++) survives(seed);
   });
 }
 

@@ -42,7 +42,7 @@ test(`${VISITORS} visitors of whom 5 % lose each connection every 5 s all get ${
 
 test("one seed tells one story, another seed another", () => {
   const hashes = [3, 3, 4].map((seed) => {
-    const world = crowded(seed, 8);
+    const world = crowded(seed, isFull ? 8 : 3);
     world.settle(120 * second);
     return world.trace.hash;
   });
@@ -51,7 +51,7 @@ test("one seed tells one story, another seed another", () => {
 });
 
 test("visitors come and go: whoever stays gets everything", () => {
-  const world = crowded(5, 24);
+  const world = crowded(5, isFull ? 24 : 10);
   for (let at = 6; at < 30; at += 2) {
     world.queue.at(at * second, () => {
       const here = world.hosts.filter(({ hasLeft }) => !hasLeft);

@@ -95,7 +95,7 @@ test("a swarm whose tracker vanishes heals from its passive views", () => {
 test("a full node lets a newcomer in, and never for good at another's cost", () => {
   const world = new World({ seed: 4 });
   const engine = { maxConnections: 6, targetConnections: 4 };
-  const tight = isFull ? 10 : 5;
+  const tight = isFull ? 10 : 3;
   crowd(world, FILM, { count: 2 * tight, withinMs: 2 * second, deadline: PATIENT });
   for (let i = 0; i < tight; i++) visitor(world, FILM, { engine, deadline: PATIENT });
   world.run(15 * second);
@@ -109,7 +109,7 @@ test("a full node lets a newcomer in, and never for good at another's cost", () 
 
 test("all members of a swarm agree on who is on duty", (context) => {
   const world = new World({ seed: 5 });
-  crowd(world, FILM, { count: isFull ? 60 : 30, withinMs: 4 * second, deadline: PATIENT });
+  crowd(world, FILM, { count: isFull ? 60 : 20, withinMs: 4 * second, deadline: PATIENT });
   world.run((isFull ? 14 : 8) * second);
   const lists = world.hosts.map((host) => host.node.roster(FILM.content, world.queue.now));
   const shared = lists.flatMap((list) =>

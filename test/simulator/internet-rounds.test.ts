@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FileDeadlines } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
+import { casesOf } from "#test/support/full.ts";
 import { type Conditions, home, internet, type WorldName } from "./internet.ts";
 import { channelRound, liveRound, pageRound, vodRound } from "./internet-rounds.ts";
 import { seeder } from "./scenarios.ts";
@@ -12,7 +13,7 @@ import { simContent } from "./sim-content.ts";
 const SEEDS = [1, 2, 3];
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-for (const queueMs of [30, 100, 300])
+for (const queueMs of casesOf([30, 100, 300]))
   test(`one peer fills a clean link of 20 Mbit/s at any distance, and never overflows its queue of ${queueMs} ms`, () => {
     for (const [peerRoundTripMs, least] of [
       [30, 17],
@@ -34,7 +35,7 @@ test("under loss the request window keeps up with a bare channel, which brings 4
   }
 });
 
-for (const world of ["city", "continent", "far"] as const)
+for (const world of casesOf(["city", "continent", "far"] as const))
   test(`in the ${world} world images and a download take at most 1.1 times as long as without peers, plus 0.3 s`, () => {
     const [alone, ...shared] = [0, 1, 2].map((holders) =>
       SEEDS.map((seed) => pageRound(world, { holders, seed })),
@@ -129,14 +130,14 @@ test("`patienceMs` bounds the first byte at the measured rate too", () => {
 
 const VIDEO: readonly [typeof vodRound, WorldName, { loss?: number }, most: number][] = [
   [vodRound, "city", {}, 1.25],
+  [liveRound, "city", {}, 1],
   [vodRound, "continent", {}, 1.7],
   [vodRound, "far", {}, 3],
-  [liveRound, "city", {}, 1],
   [liveRound, "continent", { loss: 0 }, 1.3],
   [liveRound, "continent", {}, 1.8],
   [liveRound, "far", {}, 3.3],
 ];
-for (const [round, world, changes, most] of VIDEO) {
+for (const [round, world, changes, most] of casesOf(VIDEO, 2)) {
   const what = `${round === vodRound ? "a video" : "a live stream"} in the ${world} world${changes.loss === 0 ? " without loss" : ""}`;
   test(`four viewers of ${what} cost at most ${most} copies, and never stall`, () => {
     const rounds = SEEDS.map((seed) => round(world, { ...changes, seed }));

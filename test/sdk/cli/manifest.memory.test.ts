@@ -27,7 +27,7 @@ async function peakBytes(context: TestContext, sizeBytes: number): Promise<numbe
   return Number(/peak memory (\d+) KiB/.exec(stderr)?.[1]) * KIB;
 }
 
-const LARGE_MIB = isFull ? 3072 : 512;
+const LARGE_MIB = isFull ? 3072 : 320;
 
 test(`hashing ${LARGE_MIB} MiB takes no more memory than hashing 100 MiB`, {
   skip: process.platform === "linux" ? false : "reads the peak from /proc",

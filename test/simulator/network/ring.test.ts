@@ -8,6 +8,7 @@ import type { NodeId } from "#sdk/overlay/ports.ts";
 import { MAX_RECORDS, Records } from "#sdk/overlay/records.ts";
 import { CAN_LOOKUP } from "#sdk/protocol/capabilities.ts";
 import type { Holder, NetworkFrame } from "#sdk/protocol/network-frame.ts";
+import { casesOf } from "#test/support/full.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
 
 const newWorld = (options = {}) => new SimNetwork({ meterEvery: 10, ...options });
@@ -51,7 +52,7 @@ function heardBy(peer: SimPeer): NetworkFrame[] {
   return frames;
 }
 
-for (const count of [1, 2, 5, 13, 60])
+for (const count of casesOf([1, 2, 5, 13, 60], 4))
   test(`${count} pages and their super peers become one ring, which then rests`, () => {
     const world = newWorld({ superPeers: count < 5 ? 2 : 3 });
     const pages = world.gather(count);

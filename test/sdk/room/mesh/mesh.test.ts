@@ -21,7 +21,10 @@ test("twelve members all connect to each other, once; the thirteenth to five of 
   assert.equal((await world.gather(1)).at(-1)?.ends.size, 5);
 });
 
-for (const seed of upTo(isFull ? 30 : 2)) {
+/** More than the twelve that form a full mesh. */
+const CROWD = isFull ? 20 : 14;
+
+for (const seed of upTo(isFull ? 30 : 1)) {
   test(`ten members with a fifth of the pairs cut hear each other exactly once while connections break, seed ${seed}`, async () => {
     const world = new SimRoom({ seed });
     world.cut(
@@ -64,9 +67,9 @@ for (const seed of upTo(isFull ? 30 : 2)) {
     }
   });
 
-  test(`twenty who come at once all hear the greeting of each who saw them join, seed ${seed}`, async () => {
+  test(`${CROWD} who come at once all hear the greeting of each who saw them join, seed ${seed}`, async () => {
     const world = new SimRoom({ seed });
-    const members = upTo(20).map(() => world.join());
+    const members = upTo(CROWD).map(() => world.join());
     for (const { room } of members)
       room.on("join", ({ id }) => {
         void room.topic("chat").send(id);
@@ -78,7 +81,7 @@ for (const seed of upTo(isFull ? 30 : 2)) {
         [id, "private"]
           .map((wanted) => values.filter((value) => value === wanted).length)
           .concat(problems.length),
-        [19, 19, 0],
+        [CROWD - 1, CROWD - 1, 0],
       );
   });
 }

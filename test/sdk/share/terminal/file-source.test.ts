@@ -176,7 +176,7 @@ test("a file that is deleted while it is sent is an error that names it", async 
   await source.close();
 });
 
-const MANY = isFull ? 10_000 : 2000;
+const MANY = isFull ? 10_000 : 1000;
 
 test(`${MANY} files are hashed and read in a few times the time of reading each, in the memory of a few pieces`, async (context) => {
   const files = Object.fromEntries(Array.from({ length: MANY }, (_, i) => [`many/${i}`, `file ${i}`]));
