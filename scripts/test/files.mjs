@@ -113,14 +113,20 @@ function programsOf(file) {
   return programs.get(file);
 }
 
-/** Writes a script for each process: one for the tests that `together` gives the same name, and one for each that is to be alone. */
+/**
+ * Writes a script for each process: one for the tests that `together` gives the same name, and one for each isolated test.
+ * They start in the order of `tests`.
+ */
 export function writeRuns(tests, outdir, together) {
   const runs = new Map();
   for (const test of tests) {
     const name = test.isAlone ? test.file : together(test);
     runs.set(name, [...(runs.get(name) ?? []), test.file]);
   }
-  return [...runs].map(([name, files]) => writeRun(outdir, name, { files }));
+  // Node starts them in the order of their names.
+  return [...runs].map(([name, files], at) =>
+    writeRun(outdir, `${String(at).padStart(3, "0")}-${name}`, { files }),
+  );
 }
 
 /**

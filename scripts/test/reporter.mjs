@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 
 const isVerbose = process.env.RIVULET_TEST_VERBOSE === "1";
-/** Node's own closing figures, which come as diagnostics too. */
+/** Node's own closing counts, which come as diagnostics too. */
 const SUMMARY = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) /;
 
 export default async function* report(events) {

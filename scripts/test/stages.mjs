@@ -23,15 +23,14 @@ export const STAGES = [
   { name: "build", command: () => [process.execPath, "scripts/build/build.mjs", "--quiet"] },
   {
     name: "lint",
+    isParallel: true,
     command: () => [...packageCommand("@biomejs/biome/bin/biome"), "check", "--colors=off", "."],
   },
   { name: "typecheck", isParallel: true, command: () => [process.execPath, "scripts/typecheck.mjs"] },
   {
     name: "unit",
     takes: (file) => !isBrowserTest(file) && !isPageTest(file) && !isInstallTest(file),
-    // A folder in one process; those that drive a program mostly wait for it, and are done beside others.
-    command: (tests, folder) =>
-      nodeTest(writeRuns(tests, folder, ({ file, needs }) => (needs.size > 0 ? file : dirname(file)))),
+    command: (tests, folder) => nodeTest(writeRuns(longestFirst(tests), folder, processOf)),
   },
   {
     // What only a browser has, such as IndexedDB. They run in it, so that all of them need one.
@@ -58,6 +57,27 @@ export const STAGES = [
   },
 ];
 
+/**
+ * Folders that share one process with their subfolders, so that V8 optimises their code once. They start first, in this
+ * order: a long one that started last would leave the other cores idle.
+ */
+const LONG_FOLDERS = ["simulator", "demo", "sdk/room", "sdk/share", "sdk/engine"].map(
+  (name) => `test/${name}/`,
+);
+
+const longFolderOf = ({ file }) => LONG_FOLDERS.find((folder) => file.startsWith(folder));
+
+function longestFirst(tests) {
+  const rank = (test) =>
+    longFolderOf(test) ? LONG_FOLDERS.indexOf(longFolderOf(test)) : LONG_FOLDERS.length;
+  return [...tests].sort((a, b) => rank(a) - rank(b));
+}
+
+/** Names a unit test's process. Elsewhere a test that drives a program gets its own, because it mostly waits. */
+function processOf(test) {
+  return longFolderOf(test) ?? (test.needs.size > 0 ? test.file : dirname(test.file));
+}
+
 export function isBrowserTest(file) {
   return file.startsWith("test/browser/");
 }
@@ -73,7 +93,7 @@ function isInstallTest(file) {
 function nodeTest(runs, processes = PROCESSES) {
   return [
     process.execPath,
-    // Tests make much that is soon gone: simulated worlds take an eighth less time so.
+    // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.
     "--max-semi-space-size=32",
     "--test",
     `--test-concurrency=${processes}`,

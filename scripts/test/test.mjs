@@ -1,4 +1,4 @@
-// npm test [-- [--full] [--only STAGE] [--verbose] [PATH…]]: everything that has to hold. The last line is `N passed, N failed`.
+// npm test [-- [--full] [--only STAGE] [--verbose] [PATH…]]: all checks and tests. The last line is `N passed, N failed`.
 import { chmodSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,14 +11,14 @@ import { isBrowserTest, STAGES } from "./stages.mjs";
 
 const USAGE = `Usage: npm test [-- [OPTION…] [PATH…]]
 
-Without a PATH everything is checked; with one the tests of that file or folder, or whose path contains it.
+Without a PATH all stages run. A PATH selects the tests of a file or folder, or those whose path contains it.
 
-  --full        the long repetitions too: many seeds, large simulated worlds, large files, every format of a player,
-                the older versions of players and clients that are still on sites, and the stage install
+  --full        also the long scenarios: many seeds, large simulations and files, every player format,
+                older versions of players and clients, the deployment recipes, and the install stage
   --only STAGE  one of ${STAGES.map(({ name }) => name).join(", ")}; may be repeated
-  --verbose     each test with its time, and what it prints and measures, as it comes
+  --verbose     print each test with its duration and output
 
-The exit code is 0 when all passed, 1 when something failed, 2 for a mistake in the call, and 3 when some tests did not run
+The exit code is 0 when all passed, 1 when something failed, 2 for invalid arguments, and 3 when some tests did not run
 because a program that they need is missing.`;
 
 const startedAt = performance.now();
@@ -69,7 +69,7 @@ async function runAll() {
     if (isInterrupted) await new Promise(() => {});
   }
   if (totals.notRun > 0)
-    console.log(`\n${totals.notRun} test file(s) did not run, for want of what is named above.`);
+    console.log(`\n${totals.notRun} test file(s) did not run, because the programs named above are missing.`);
   finish("", totals.failed > 0 ? 1 : totals.notRun > 0 ? 3 : 0);
 }
 
