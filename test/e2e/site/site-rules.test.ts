@@ -160,9 +160,9 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
     });
 
   for (const [policy, directive] of [
-    ["script-src 'nonce-abc'", "worker-src allow it"],
-    ["worker-src 'none'", "worker-src allow it"],
-    ["require-trusted-types-for 'script'; trusted-types others", "trusted-types allow rivulet"],
+    ["script-src 'nonce-abc'", "allow it in worker-src"],
+    ["worker-src 'none'", "allow it in worker-src"],
+    ["require-trusted-types-for 'script'; trusted-types others", "add rivulet to trusted-types"],
   ] as const)
     it(`under ${policy} says which directive is missing, and does without the worker`, async () => {
       const viewer = await openPage(strict(policy) + IMAGE);
@@ -171,7 +171,7 @@ tag.src = "/sdk/rivulet.js"; document.head.append(tag);</script>`,
       assert.equal(await controlled(viewer.page), false);
       const lines = await complaints(viewer);
       assert.equal(lines.length, 1);
-      assert.ok(lines[0]?.endsWith(`let ${directive}.`), lines[0]);
+      assert.ok(lines[0]?.endsWith(`: ${directive}.`), lines[0]);
       await viewer.close();
     });
 
