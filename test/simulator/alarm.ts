@@ -1,6 +1,6 @@
 import type { EventQueue } from "./event-queue.ts";
 
-/** A timer that can be set anew at any time. As in a browser it goes off at whole milliseconds, never early. */
+/** A resettable timer. As in a browser, it fires at whole milliseconds, and never early. */
 export class Alarm {
   readonly #queue: EventQueue;
   readonly #ring: () => void;
@@ -14,7 +14,7 @@ export class Alarm {
 
   set(at: number): void {
     this.#wantedAt = Math.ceil(at);
-    // An earlier one that is queued looks again when its time has come.
+    // An earlier queued event checks again when it fires.
     if (this.#wantedAt >= this.#queuedAt || this.#wantedAt === Number.POSITIVE_INFINITY) return;
     const queuedAt = this.#wantedAt;
     this.#queuedAt = queuedAt;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { casesOf, isFull } from "#test/support/full.ts";
-import { DOWNLOAD, line, PAGE, seeder, visitor } from "./scenarios.ts";
+import { DOWNLOAD, link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { World } from "./world.ts";
@@ -11,7 +11,7 @@ import { World } from "./world.ts";
 const FILE = simContent(1, [10_000_000]);
 /** Pieces of sixteen chunks, so that several peers may send parts of one. */
 const COARSE = simContent(2, [16_000_000], 1024 * KIB);
-const FAST = { line: line(50, 50) };
+const FAST = { link: link(50, 50) };
 
 function bannedBy(host: SimHost): string[] {
   return host.events.flatMap((event) => (event.type === "peer-banned" ? [event.peer] : []));
@@ -21,82 +21,91 @@ function requestFor(part: { readonly request: number; readonly offset: number; r
   return { type: "request", handle: 1, piece: 1, ...part } as const;
 }
 
-test("a liar is banned, and the page gets every byte right", () => {
+test("a peer that sends corrupt data is banned, and the page gets correct bytes", () => {
   const world = new World({ seed: 1 });
-  const liar = seeder(world, FILE, { ...FAST, lies: 1 });
+  const poisoner = seeder(world, FILE, { ...FAST, corruptShare: 1 });
   const honest = seeder(world, FILE, FAST);
   world.run(second);
   const { host, consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
-  // The disk refuses to store, and the consumer to take, what was not verified.
+  // The simulated disk and consumer both throw on unverified data.
   assert.ok(consumer.doneAt !== undefined);
-  assert.deepEqual(bannedBy(host), [liar.peer]);
-  assert.ok(host.node.peers(world.queue.now).some(({ peer }) => peer === honest.peer));
+  assert.deepEqual(bannedBy(host), [poisoner.peer]);
+  assert.ok(host.engine.peers(world.queue.now).some(({ peer }) => peer === honest.peer));
 });
 
 for (const seed of casesOf([1, 2, 3, 4, 5, 6])) {
-  test(`of many senders only those who lie are banned, whoever finished the piece (seed ${seed})`, () => {
+  test(`of many senders only the corrupt ones are banned, whichever finished the piece (seed ${seed})`, () => {
     const world = new World({ seed });
-    const liars = [0.3, 0.05].map(
-      (lies) => seeder(world, COARSE, { line: line(20, 50), lies }).peer as string,
+    const poisoners = [0.3, 0.05].map(
+      (corruptShare) => seeder(world, COARSE, { link: link(20, 50), corruptShare }).peer as string,
     );
-    for (let i = 0; i < 3; i++) seeder(world, COARSE, { line: line(2 + i, 50) });
+    for (let i = 0; i < 3; i++) seeder(world, COARSE, { link: link(2 + i, 50) });
     world.run(second);
     const deadline = { firstByteMs: 20 * second, minBytesPerSecond: 200_000 };
     const { host, consumer } = visitor(world, COARSE, { ...FAST, deadline });
-    for (const at of [3, 4, 5]) world.queue.at(at * second, () => world.cutLinks(0.3));
+    for (const at of [3, 4, 5]) world.queue.at(at * second, () => world.dropConnections(0.3));
     world.settle(120 * second);
     assert.ok(consumer.doneAt !== undefined);
     assert.ok(bannedBy(host).length > 0);
-    for (const peer of bannedBy(host)) assert.ok(liars.includes(peer));
+    for (const peer of bannedBy(host)) assert.ok(poisoners.includes(peer));
   });
 }
 
-test("a crowd with three liars completes, and nobody bans an honest one", () => {
+test("a swarm with three corrupt peers completes, and no honest peer is banned", () => {
   const world = new World({ seed: 4 });
-  const liars = [1, 2, 3].map(() => visitor(world, FILE, { ...FAST, lies: 0.2 }).host.peer as string);
+  const poisoners = [1, 2, 3].map(
+    () => visitor(world, FILE, { ...FAST, corruptShare: 0.2 }).host.peer as string,
+  );
   for (let i = 0; i < (isFull ? 12 : 4); i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
   world.settle(120 * second);
   assert.equal(world.wanting.length, 0);
   const banned = world.hosts.flatMap(bannedBy);
   assert.ok(banned.length > 0);
-  for (const peer of banned) assert.ok(liars.includes(peer));
+  for (const peer of banned) assert.ok(poisoners.includes(peer));
 });
 
-test("a peer whose requests make no sense is banned", () => {
+test("a peer that sends invalid requests is banned", () => {
   const world = new World({ seed: 5 });
   const { host: victim } = visitor(world, FILE, FAST);
   world.run(second);
-  const { host: enemy } = visitor(world, FILE, { ...FAST, deadline: PAGE });
+  const { host: attacker } = visitor(world, FILE, { ...FAST, deadline: PAGE });
   world.run(3 * second);
-  assert.ok(enemy.links.isOpen(victim.peer));
+  assert.ok(attacker.connections.isOpen(victim.peer));
   for (let i = 0; i < 5; i++) {
-    enemy.links.send(victim.peer, requestFor({ request: 9000 + i, offset: 60_000, length: 60_000 }));
+    attacker.connections.send(victim.peer, requestFor({ request: 9000 + i, offset: 60_000, length: 60_000 }));
   }
   world.run(4 * second);
-  assert.deepEqual(bannedBy(victim), [enemy.peer]);
-  assert.ok(!enemy.links.isOpen(victim.peer));
+  assert.deepEqual(bannedBy(victim), [attacker.peer]);
+  assert.ok(!attacker.connections.isOpen(victim.peer));
 });
 
-test("a peer that pushes chunks nobody asked for is banned", () => {
+test("a peer that sends unrequested chunks is banned", () => {
   const world = new World({ seed: 6 });
   const { host: victim } = visitor(world, FILE, FAST);
   world.run(second);
-  const { host: enemy } = visitor(world, FILE, FAST);
+  const { host: attacker } = visitor(world, FILE, FAST);
   world.run(3 * second);
   for (let i = 0; i < 5; i++) {
     const data = { byteLength: 65_536, content: FILE.content, piece: 1, offset: 0, good: false };
-    enemy.links.send(victim.peer, { type: "chunk", handle: 1, request: 4e6 + i, piece: 1, offset: 0, data });
+    attacker.connections.send(victim.peer, {
+      type: "chunk",
+      handle: 1,
+      request: 4e6 + i,
+      piece: 1,
+      offset: 0,
+      data,
+    });
   }
   world.run(4 * second);
-  assert.deepEqual(bannedBy(victim), [enemy.peer]);
+  assert.deepEqual(bannedBy(victim), [attacker.peer]);
 });
 
 test("a flood of requests fills the queue and no more", () => {
   const world = new World({ seed: 7 });
-  const victim = seeder(world, FILE, { line: line(1, 50), engine: { maxQueuedUploads: 16 } });
+  const victim = seeder(world, FILE, { link: link(1, 50), engine: { maxQueuedUploads: 16 } });
   world.run(second);
-  const { host: enemy } = visitor(world, FILE, FAST);
+  const { host: attacker } = visitor(world, FILE, FAST);
   world.run(2.5 * second);
   let reads = 0;
   const read = victim.disk.read.bind(victim.disk);
@@ -105,7 +114,7 @@ test("a flood of requests fills the queue and no more", () => {
     read(effect);
   };
   for (let i = 0; i < 1000; i++) {
-    enemy.links.send(victim.peer, requestFor({ request: 5e6 + i, offset: 0, length: 65_536 }));
+    attacker.connections.send(victim.peer, requestFor({ request: 5e6 + i, offset: 0, length: 65_536 }));
   }
   world.run(3.5 * second);
   assert.ok(reads <= 50, `${reads}`);

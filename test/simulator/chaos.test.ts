@@ -5,8 +5,8 @@ import { chaos } from "./chaos.ts";
 
 function survives(seed: number): void {
   const world = chaos(seed);
-  assert.equal(world.wanting.length, 0, `seed ${seed}: somebody waits for ever`);
-  // Only the origin's word ends a want without its bytes.
+  assert.equal(world.wanting.length, 0, `seed ${seed}: a want never completed`);
+  // Only an origin error may fail a want.
   if (world.origin.options.outages.length === 0)
     for (const { failure } of world.consumers) assert.equal(failure, undefined, `seed ${seed}`);
 }
@@ -14,7 +14,7 @@ function survives(seed: number): void {
 const SEEDS_PER_TEST = isFull ? 10 : 3;
 
 for (const first of casesOf([0, 10, 20, 30, 40, 50, 60, 70])) {
-  test(`whatever goes wrong, whoever stays gets its bytes or an error (seeds ${first}–${first + SEEDS_PER_TEST - 1})`, () => {
+  test(`under random faults, every remaining peer gets its bytes or an error (seeds ${first}–${first + SEEDS_PER_TEST - 1})`, () => {
     for (let seed = first; seed < first + SEEDS_PER_TEST; seed++) survives(seed);
   });
 }

@@ -1,26 +1,26 @@
 import { KIB, MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
-import { homeLine } from "./scenarios.ts";
+import { homeLink } from "./scenarios.ts";
 import { type SimContent, simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { World } from "./world.ts";
 
 /**
- * A small world in which everything goes wrong that can: lost links, failed dials, liars, the mute, leavers, outages,
- * evictions, impatient and cancelling pages. Whoever stays must get what it wants, or hear why not. `besides` happens to
- * each host ten times a second.
+ * A small world with every kind of fault: dropped connections, failed dials, corrupt, silent and leaving peers, origin
+ * outages, evictions, tight deadlines and cancelled requests. Every remaining want must complete or fail with an error.
+ * `besides` runs for each host ten times a second.
  */
 export function chaos(
   seed: number,
   besides?: (host: SimHost, contents: readonly SimContent[]) => void,
 ): World {
-  const dice = new World({ seed }).random;
-  const outage = dice.next() < 0.3 ? [[2 * second, (3 + 6 * dice.next()) * second] as const] : [];
+  const setup = new World({ seed }).random;
+  const outage = setup.next() < 0.3 ? [[2 * second, (3 + 6 * setup.next()) * second] as const] : [];
   const world = new World({
     seed,
-    origin: { ranges: dice.next() < 0.8, outages: outage, upBytesPerSecond: 1e6 + 2e7 * dice.next() },
-    tracker: { up: dice.next() < 0.9, connectMs: 1500 * dice.next() },
-    options: { dialFailures: 0.3 * dice.next(), iceMs: 100 + 800 * dice.next() },
+    origin: { ranges: setup.next() < 0.8, outages: outage, upBytesPerSecond: 1e6 + 2e7 * setup.next() },
+    tracker: { up: setup.next() < 0.9, connectMs: 1500 * setup.next() },
+    options: { dialFailures: 0.3 * setup.next(), iceMs: 100 + 800 * setup.next() },
   });
   const { queue, random } = world;
   const contents = [
@@ -37,8 +37,13 @@ export function chaos(
   };
   for (let i = 0; i < 10; i++) {
     queue.after(random.next() * 6 * second, () => {
-      const lies = random.next() < 0.15 ? random.next() : 0;
-      const host = world.join({ line: homeLine(world), engine, lies, unreachable: random.next() < 0.1 });
+      const corruptShare = random.next() < 0.15 ? random.next() : 0;
+      const host = world.join({
+        link: homeLink(world),
+        engine,
+        corruptShare,
+        unreachable: random.next() < 0.1,
+      });
       for (const content of contents) {
         const { pieceCount } = content.geometry;
         const share = random.next() < 0.3 ? random.next() : 0;
@@ -74,7 +79,7 @@ export function chaos(
         });
     });
   }
-  for (let at = 1; at < 30; at += 2) queue.at(at * second, () => world.cutLinks(0.1));
+  for (let at = 1; at < 30; at += 2) queue.at(at * second, () => world.dropConnections(0.1));
   if (besides)
     for (let at = 0; at < 9 * second; at += second / 10)
       queue.at(at, () => {

@@ -3,7 +3,7 @@ import type { Effect, Want } from "#sdk/engine/io.ts";
 
 type Deliver = Extract<Effect, { type: "deliver" }>;
 
-/** The page's side of one want: takes bytes in order, notes how late each came, and reads as fast as it is told to. */
+/** The page's side of one want: receives bytes in order, and records how late they are. */
 export class Consumer {
   readonly want: Want;
   readonly startedAt: number;

@@ -3,13 +3,13 @@ type Action = () => void;
 const FIRST_CAPACITY = 1024;
 
 /**
- * Virtual time: a binary heap of what will happen. What is due at the same time happens in the order it was asked for.
- * Times and orders are in typed arrays: a world of thousands has a hundred thousand events waiting.
+ * Virtual time: a binary heap of events. Simultaneous events run in the order in which they were scheduled. Times and
+ * orders are in typed arrays, because a large world has a hundred thousand pending events.
  */
 export class EventQueue {
   /** Milliseconds since the world began. */
   now = 0;
-  /** How much has happened. */
+  /** The number of events run so far. */
   happened = 0;
   #times = new Float64Array(FIRST_CAPACITY);
   #orders = new Float64Array(FIRST_CAPACITY);

@@ -4,7 +4,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { isFull } from "#test/support/full.ts";
 import { chaos } from "./chaos.ts";
 
-test("whatever goes wrong, pieces that turn up some other way are not asked for any more, nor stored twice", () => {
+test("under random faults, pieces obtained outside the engine are neither requested again nor stored twice", () => {
   let [found, amid] = [0, 0];
   const seeds = isFull ? 10 : 3;
   for (let seed = 200; seed < 200 + seeds; seed++) {
@@ -15,17 +15,17 @@ test("whatever goes wrong, pieces that turn up some other way are not asked for 
       if (host.hasLeft || !content) return;
       const piece = random.below(content.geometry.pieceCount);
       const wasStored = host.stored(content.content).has(piece);
-      const cancels = host.watch?.cancelsSent ?? 0;
+      const cancels = host.checker?.cancelsSent ?? 0;
       host.finds(content, piece);
       assert.ok(host.stored(content.content).has(piece));
       if (!wasStored) found++;
-      if ((host.watch?.cancelsSent ?? 0) > cancels) amid++;
+      if ((host.checker?.cancelsSent ?? 0) > cancels) amid++;
     });
-    assert.equal(world.wanting.length, 0, `seed ${seed}: somebody waits for ever`);
+    assert.equal(world.wanting.length, 0, `seed ${seed}: a want never completed`);
     for (const { wrongBytes } of world.hosts) assert.equal(wrongBytes, 0);
   }
   assert.ok(
     found > 50 * seeds && amid > 2 * seeds,
-    `${found} pieces were found, ${amid} of them while a peer owed them`,
+    `${found} pieces were found, ${amid} of them while requested from a peer`,
   );
 });

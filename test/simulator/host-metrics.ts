@@ -1,8 +1,8 @@
 import type { PeerId } from "#sdk/base/ids.ts";
 import type { EngineEvent } from "#sdk/engine/io.ts";
 
-/** Counts of one host, in worlds of any size. */
-export class HostFigures {
+/** One host's counters, kept in worlds of any size. */
+export class HostMetrics {
   originBytes = 0;
   peerBytes = 0;
   usefulPeerBytes = 0;
@@ -10,7 +10,7 @@ export class HostFigures {
   uploadedBytes = 0;
   /** Peers that it banned. */
   bans = 0;
-  /** Those among them that never lied. */
+  /** Bans of peers that never sent corrupt data. */
   honestBans = 0;
   /** Bytes given to the page that no hash was checked against. */
   wrongBytes = 0;

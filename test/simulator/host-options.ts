@@ -1,11 +1,11 @@
 import type { EngineOptions } from "#sdk/engine/options.ts";
-import type { LineOptions } from "./link.ts";
+import type { LinkOptions } from "./link.ts";
 
 export interface HostOptions {
-  readonly line: LineOptions;
+  readonly link: LinkOptions;
   readonly engine: Partial<EngineOptions>;
   /** The share of the chunks it uploads in which it flips a bit. */
-  readonly lies: number;
+  readonly corruptShare: number;
   /** Its own offers and answers never lead to a connection. */
   readonly unreachable: boolean;
   /** Behind a symmetric NAT: two of these never connect, with anybody else it does. */
@@ -15,9 +15,9 @@ export interface HostOptions {
 }
 
 export const HOST_DEFAULTS: HostOptions = {
-  line: { upBytesPerSecond: 2_000_000, downBytesPerSecond: 5_000_000, latencyMs: 15 },
+  link: { upBytesPerSecond: 2_000_000, downBytesPerSecond: 5_000_000, latencyMs: 15 },
   engine: {},
-  lies: 0,
+  corruptShare: 0,
   unreachable: false,
   nat: "open",
   network: "",

@@ -1,4 +1,4 @@
-/** The same text as V8 keeps it for a property's name: two of those are compared by their addresses alone. */
+/** Interns a string, as V8 does for property names, so that comparisons are by address. */
 export function interned(text: string): string {
   return Object.keys({ [text]: 0 })[0] as string;
 }

@@ -3,29 +3,29 @@ import { test } from "node:test";
 import { FileDeadlines } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
 import { casesOf } from "#test/support/full.ts";
-import { type Conditions, home, internet, type WorldName } from "./internet.ts";
+import { type Conditions, home, internet, type ProfileName } from "./internet.ts";
 import { channelRound, liveRound, pageRound, vodRound } from "./internet-rounds.ts";
 import { seeder } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 
-/* All times are virtual. Under random loss seeds differ widely, so those figures are means. */
+/* All times are virtual. Under random loss seeds differ widely, so those results are means. */
 
 const SEEDS = [1, 2, 3];
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 for (const queueMs of casesOf([30, 100, 300]))
   test(`one peer fills a clean link of 20 Mbit/s at any distance, and never overflows its queue of ${queueMs} ms`, () => {
-    for (const [peerRoundTripMs, least] of [
+    for (const [peerRoundTripMs, min] of [
       [30, 17],
       [100, 16],
       [200, 13],
     ] as const) {
       const { mbit, dropped } = channelRound({ peerRoundTripMs, queueMs });
-      assert.ok(mbit >= least && dropped === 0, `${peerRoundTripMs} ms: ${mbit} Mbit/s, ${dropped} dropped`);
+      assert.ok(mbit >= min && dropped === 0, `${peerRoundTripMs} ms: ${mbit} Mbit/s, ${dropped} dropped`);
     }
   });
 
-test("under loss the request window keeps up with a bare channel, which brings 4.8 and 1.7 Mbit/s", () => {
+test("under loss the request window keeps up with a bare data channel, which reaches 4.8 and 1.7 Mbit/s", () => {
   for (const [peerRoundTripMs, bare] of [
     [30, 4.8],
     [100, 1.7],
@@ -49,15 +49,15 @@ for (const world of casesOf(["city", "continent", "far"] as const))
     }
   });
 
-test("in that time one, two and eight holders in a city bring most of what their uplinks carry", () => {
+test("within that time, one, two and eight seeders in a city deliver most of what their uplinks can", () => {
   const aloneMs = pageRound("city", { holders: 0 }).download.ms;
-  for (const [holders, least] of [
+  for (const [holders, min] of [
     [1, 0.15],
     [2, 0.3],
     [8, 0.8],
   ] as const) {
     const { ms, offload } = pageRound("city", { holders }).download;
-    assert.ok(offload >= least && ms <= 1.1 * aloneMs + 300, `${holders}: ${offload} in ${ms} ms`);
+    assert.ok(offload >= min && ms <= 1.1 * aloneMs + 300, `${holders}: ${offload} in ${ms} ms`);
   }
 });
 
@@ -71,7 +71,7 @@ test("`maxSlowdown` trades time for bytes, and keeps its limit", () => {
 interface Chain extends Partial<Conditions> {
   readonly sizes: readonly number[];
   readonly patienceMs?: number;
-  /** What the page believes of the origin when the files are requested, bytes per second. */
+  /** The page's origin throughput estimate when the files are requested, bytes per second. */
   readonly estimate?: number;
 }
 
@@ -79,7 +79,7 @@ interface Chain extends Partial<Conditions> {
 function chain({ sizes, patienceMs, estimate, ...changes }: Chain, holderMbit?: number) {
   const world = internet("city", changes);
   const content = simContent(1, [3_000_000, ...sizes]);
-  if (holderMbit) seeder(world, content, { line: home("city", { upMbit: holderMbit }) });
+  if (holderMbit) seeder(world, content, { link: home("city", { upMbit: holderMbit }) });
   world.run(2000);
   const host = world.join();
   host.add(content);
@@ -112,7 +112,7 @@ for (const [what, files, holderMbit] of [
     assert.ok(shared.ms <= 1.1 * alone.ms + 300, `${shared.ms} ms, alone ${alone.ms}`);
   });
 
-test("a peer that brings next to nothing causes short range requests for the first second only", () => {
+test("a very slow peer causes short range requests only for the first second", () => {
   const [small, large] = [10_000_000, 40_000_000].map((size) => chain({ sizes: [size] }, 0.1).requests);
   assert.ok(Number(large) - Number(small) <= 10, `${small} and ${large} requests`);
 });
@@ -128,7 +128,7 @@ test("`patienceMs` bounds the first byte at the measured rate too", () => {
   assert.ok(firstByteMs <= 500, `${firstByteMs} ms`);
 });
 
-const VIDEO: readonly [typeof vodRound, WorldName, { loss?: number }, most: number][] = [
+const VIDEO: readonly [typeof vodRound, ProfileName, { loss?: number }, max: number][] = [
   [vodRound, "city", {}, 1.25],
   [liveRound, "city", {}, 1],
   [vodRound, "continent", {}, 1.7],
@@ -137,12 +137,12 @@ const VIDEO: readonly [typeof vodRound, WorldName, { loss?: number }, most: numb
   [liveRound, "continent", {}, 1.8],
   [liveRound, "far", {}, 3.3],
 ];
-for (const [round, world, changes, most] of casesOf(VIDEO, 2)) {
+for (const [round, world, changes, max] of casesOf(VIDEO, 2)) {
   const what = `${round === vodRound ? "a video" : "a live stream"} in the ${world} world${changes.loss === 0 ? " without loss" : ""}`;
-  test(`four viewers of ${what} cost at most ${most} copies, and never stall`, () => {
+  test(`four viewers of ${what} cost at most ${max} copies, and never stall`, () => {
     const rounds = SEEDS.map((seed) => round(world, { ...changes, seed }));
     const copies = mean(rounds.map((one) => one.copies));
-    assert.ok(copies >= 1 && copies <= most, `${copies}`);
+    assert.ok(copies >= 1 && copies <= max, `${copies}`);
     assert.deepEqual(
       rounds.map(({ stalls }) => stalls),
       [0, 0, 0],

@@ -1,7 +1,7 @@
 import { second } from "#sdk/base/time.ts";
 import { FileDeadlines } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
-import { type Conditions, internet, type WorldName } from "./internet.ts";
+import { type Conditions, internet, type ProfileName } from "./internet.ts";
 import { MBIT, seeder, visitor } from "./scenarios.ts";
 import { liveContent, type SimContent, simContent } from "./sim-content.ts";
 import { SEGMENT_MS, SimPlayer } from "./sim-player.ts";
@@ -32,7 +32,7 @@ interface PageRound extends Changes {
 
 /** A visitor opens a page of twelve images, and then downloads a large file. Some earlier visitors have all of it. */
 export function pageRound(
-  name: WorldName,
+  name: ProfileName,
   { holders, maxSlowdown = DEFAULTS.maxSlowdown, ...changes }: PageRound,
 ) {
   const world = internet(name, changes);
@@ -73,10 +73,10 @@ export function channelRound(changes: Changes) {
   const startedAt = world.queue.now;
   world.settle(startedAt + 12 * second);
   const ms = (consumer.doneAt ?? world.queue.now) - startedAt;
-  return { mbit: (host.peerBytes * second) / ms / MBIT, dropped: sender.line.uplink.dropped };
+  return { mbit: (host.peerBytes * second) / ms / MBIT, dropped: sender.link.uplink.dropped };
 }
 
-function videoFigures(world: World, players: readonly SimPlayer[], copies: number) {
+function videoMetrics(world: World, players: readonly SimPlayer[], copies: number) {
   return { copies, stalls: players.reduce((sum, { stalls }) => sum + stalls, 0), wasted: wasted(world) };
 }
 
@@ -95,16 +95,16 @@ function joinInTurn(
 }
 
 /** A video of 80 s; four viewers join 10 s apart. */
-export function vodRound(name: WorldName, changes: Changes = {}) {
+export function vodRound(name: ProfileName, changes: Changes = {}) {
   const world = internet(name, changes);
   const content = simContent(1, Array(20).fill(SEGMENT_BYTES));
   const players = joinInTurn(world, content, 10 * second);
   while (players.some(({ next }) => next < 20)) world.run(world.queue.now + second);
-  return videoFigures(world, players, world.copies(content));
+  return videoMetrics(world, players, world.copies(content));
 }
 
 /** A live stream; four viewers join 2 s apart, and twelve segments count once they have caught up. */
-export function liveRound(name: WorldName, changes: Changes = {}) {
+export function liveRound(name: ProfileName, changes: Changes = {}) {
   const world = internet(name, changes);
   const content = liveContent(1);
   const players: SimPlayer[] = [];
@@ -123,5 +123,5 @@ export function liveRound(name: WorldName, changes: Changes = {}) {
   const first = content.geometry.end;
   toPublish = 12;
   world.run(20 * SEGMENT_MS);
-  return videoFigures(world, players, world.origin.bytesFrom(first) / (12 * SEGMENT_BYTES));
+  return videoMetrics(world, players, world.origin.bytesFrom(first) / (12 * SEGMENT_BYTES));
 }

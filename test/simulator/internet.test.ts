@@ -3,15 +3,15 @@ import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
-import { type Conditions, home, internet, type WorldName } from "./internet.ts";
-import { Flow, Line } from "./link.ts";
-import { line, MBIT, seeder, visitor } from "./scenarios.ts";
+import { type Conditions, home, internet, type ProfileName } from "./internet.ts";
+import { Flow, Link } from "./link.ts";
+import { link, MBIT, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { dataChannel } from "./transport.ts";
 import type { World } from "./world.ts";
 
-/* The expected figures were measured between two Chromiums, and from nginx to one, over emulated links. */
+/* The expected values were measured between two Chromiums, and from nginx to one, over emulated links. */
 
 const MEASURED_MS = 12 * second;
 
@@ -30,14 +30,14 @@ function meanOverSeeds(seeds: number, measure: (seed: number) => number): number
 interface BareSender {
   readonly frameBytes?: number;
   /**
-   * The most that are requested and have not arrived, reached by one more for every second arrival. By default it only keeps
+   * The most that are requested and have not arrived, reached by one more forevery second arrival. By default it only keeps
    * the channel's buffer from running empty.
    */
   readonly frames?: number;
 }
 
-/** Sends without an engine, for ever. */
-function send(world: World, ends: { from: Line; to: Line } & BareSender): { bytes: number } {
+/** Sends without an engine, forever. */
+function send(world: World, ends: { from: Link; to: Link } & BareSender): { bytes: number } {
   const { from, to, frameBytes = 64 * KIB, frames } = ends;
   const flow = new Flow(to, dataChannel(world, from, to));
   const received = { bytes: 0 };
@@ -66,9 +66,9 @@ function pair(given: Partial<Conditions> & BareSender & { seed?: number }): {
 } {
   const conditions = { upMbit: 20, downMbit: 20, ...given };
   const world = internet("city", conditions);
-  const link = (): Line => new Line(world.queue, home("city", conditions));
-  const from = link();
-  const received = send(world, { ...given, from, to: link() });
+  const newLink = (): Link => new Link(world.queue, home("city", conditions));
+  const from = newLink();
+  const received = send(world, { ...given, from, to: newLink() });
   world.run(MEASURED_MS);
   return { mbit: mbit(received.bytes, MEASURED_MS), dropped: from.uplink.dropped };
 }
@@ -81,7 +81,7 @@ for (const [peerRoundTripMs, percent, measured] of [
   [100, 2, 0.6],
   [200, 2, 0.4],
 ] as const) {
-  test(`at ${peerRoundTripMs} ms and ${percent} % loss a channel brings about ${measured} Mbit/s, in frames of any size`, () => {
+  test(`at ${peerRoundTripMs} ms and ${percent} % loss a channel reaches about ${measured} Mbit/s, with any frame size`, () => {
     for (const frameBytes of [16 * KIB, 64 * KIB]) {
       const goodput = (seed: number): number =>
         pair({ peerRoundTripMs, loss: percent / 100, frameBytes, seed }).mbit;
@@ -90,15 +90,15 @@ for (const [peerRoundTripMs, percent, measured] of [
   });
 }
 
-for (const [peerRoundTripMs, crawling, gentle] of [
+for (const [peerRoundTripMs, stalled, gentle] of [
   [30, 6.3, 18.7],
   [100, 1.1, 17.8],
   [200, 1.5, 14.2],
 ] as const) {
-  test(`at ${peerRoundTripMs} ms without loss a sender that overruns its uplink crawls, and one that does not fills it`, () => {
+  test(`at ${peerRoundTripMs} ms without loss, a sender that overruns its uplink stalls, and a paced one fills it`, () => {
     const greedy = [1, 2, 3].map((seed) => pair({ peerRoundTripMs, seed }));
     assert.ok(greedy.every(({ dropped }) => dropped > 100));
-    assertClose(greedy.map((run) => run.mbit).sort((a, b) => a - b)[1] ?? 0, crawling, 0.3);
+    assertClose(greedy.map((run) => run.mbit).sort((a, b) => a - b)[1] ?? 0, stalled, 0.3);
     const frameBytes = 16 * KIB;
     const frames = Math.ceil((20 * MBIT * (peerRoundTripMs + 30)) / second / frameBytes);
     const limited = pair({ peerRoundTripMs, frameBytes, frames });
@@ -114,8 +114,8 @@ test("what waits in the router has left the channel's buffer, and overflows a sh
 
   const world = internet("city");
   const [from, to] = [
-    new Line(world.queue, home("city", { upMbit: 1 })),
-    new Line(world.queue, home("city")),
+    new Link(world.queue, home("city", { upMbit: 1 })),
+    new Link(world.queue, home("city")),
   ];
   const flow = new Flow(to, dataChannel(world, from, to));
   let sent = 0;
@@ -126,7 +126,7 @@ test("what waits in the router has left the channel's buffer, and overflows a sh
 });
 
 /** Downloads 20 MB from the origin without an engine, and returns the Mbit/s. */
-function download(world: World, to: Line): number {
+function download(world: World, to: Link): number {
   const content = simContent(1, [20_000_000]);
   let isDone = false;
   const input: SimHost["input"] = ({ type }) => {
@@ -135,7 +135,7 @@ function download(world: World, to: Line): number {
   const fetch = { fetch: 1, resource: 0, ...content.geometry.piecesOf(0) };
   const bandwidth = new BandwidthEstimator(() => world.queue.now);
   type Fetch = Parameters<World["origin"]["start"]>[2];
-  world.origin.start({ line: to, input, originBytes: 0, bandwidth } as SimHost, content, fetch as Fetch);
+  world.origin.start({ link: to, input, originBytes: 0, bandwidth } as SimHost, content, fetch as Fetch);
   world.queue.run(100 * second, () => isDone);
   return mbit(20_000_000, world.queue.now);
 }
@@ -144,11 +144,11 @@ for (const [name, measured] of [
   ["city", 48],
   ["continent", 12.6],
   ["far", 4.9],
-] satisfies [WorldName, number][]) {
-  test(`in ${name} the origin brings about ${measured} Mbit/s`, () => {
+] satisfies [ProfileName, number][]) {
+  test(`in ${name} the origin's throughput is about ${measured} Mbit/s`, () => {
     const goodput = (seed: number): number => {
       const world = internet(name, { seed });
-      return download(world, new Line(world.queue, home(name)));
+      return download(world, new Link(world.queue, home(name)));
     };
     assertClose(meanOverSeeds(3, goodput), measured, 0.15);
   });
@@ -156,7 +156,7 @@ for (const [name, measured] of [
 
 test("the origin and peers share the downlink", () => {
   const world = internet("city");
-  const [from, to] = [new Line(world.queue, home("city")), new Line(world.queue, home("city"))];
+  const [from, to] = [new Link(world.queue, home("city")), new Link(world.queue, home("city"))];
   const received = send(world, { from, to, frames: 2 });
   const origin = download(world, to);
   const peer = mbit(received.bytes, world.queue.now);
@@ -179,6 +179,6 @@ test("engines exchange a file over lossy links, and a seed repeats the run", () 
 
 test("a link with packets cannot be connected to one without", () => {
   const world = internet("city");
-  const [from, to] = [new Line(world.queue, home("city")), new Line(world.queue, line(10, 10))];
+  const [from, to] = [new Link(world.queue, home("city")), new Link(world.queue, link(10, 10))];
   assert.throws(() => dataChannel(world, from, to), /give it to both/);
 });

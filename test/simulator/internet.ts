@@ -1,8 +1,8 @@
-import type { LineOptions } from "./link.ts";
-import { line } from "./scenarios.ts";
+import type { LinkOptions } from "./link.ts";
+import { link } from "./scenarios.ts";
 import { World } from "./world.ts";
 
-/** The network between homes that are all alike, and from them to the origin and the signaling server. */
+/** A network profile: identical home links, and their distance to the origin and the signaling server. */
 export interface Conditions {
   readonly peerRoundTripMs: number;
   readonly originRoundTripMs: number;
@@ -27,27 +27,27 @@ export const CONDITIONS = {
   far: { peerRoundTripMs: 200, originRoundTripMs: 30, downMbit: 20, upMbit: 3, loss: 0.015, queueMs: 100 },
 } as const satisfies Record<string, Conditions>;
 
-export type WorldName = keyof typeof CONDITIONS;
+export type ProfileName = keyof typeof CONDITIONS;
 
 /** Round trips of ICE, DTLS and SCTP until a channel is open, and of TCP, TLS and the upgrade until a WebSocket is. */
 const CHANNEL_ROUND_TRIPS = 5;
 const WEBSOCKET_ROUND_TRIPS = 3;
 
-/** The link of a home in that world, for a host that differs from the others. */
-export function home(name: WorldName, changes: Partial<Conditions> = {}): LineOptions {
+/** A home link of this profile, for a host that differs from the others. */
+export function home(name: ProfileName, changes: Partial<Conditions> = {}): LinkOptions {
   const { upMbit, downMbit, peerRoundTripMs, queueMs, loss } = { ...CONDITIONS[name], ...changes };
-  return { ...line(upMbit, downMbit, peerRoundTripMs / 4), packets: { queueMs, loss: loss / 2 } };
+  return { ...link(upMbit, downMbit, peerRoundTripMs / 4), packets: { queueMs, loss: loss / 2 } };
 }
 
-/** A world in which each host that joins is such a home. */
+/** A world in which every host has this profile's home link. */
 export function internet(
-  name: WorldName,
+  name: ProfileName,
   { seed = 1, ...changes }: Partial<Conditions> & { readonly seed?: number } = {},
 ): World {
   const { peerRoundTripMs, originRoundTripMs } = { ...CONDITIONS[name], ...changes };
   return new World({
     seed,
-    host: { line: home(name, changes) },
+    host: { link: home(name, changes) },
     origin: { roundTripMs: originRoundTripMs },
     tracker: { latencyMs: originRoundTripMs / 2, connectMs: WEBSOCKET_ROUND_TRIPS * originRoundTripMs },
     options: { iceMs: CHANNEL_ROUND_TRIPS * peerRoundTripMs },

@@ -7,20 +7,20 @@ import type { RequestFrame } from "#sdk/protocol/frames/request.ts";
 import { inRun, type PieceRun } from "#sdk/protocol/piece-run.ts";
 import type { SimHost } from "./sim-host.ts";
 
-/** What one peer said, and was asked. */
+/** What one peer has sent us, and our pending requests to it. */
 interface Remote {
   choked: boolean;
   readonly contents: Map<number, ContentId>;
   readonly has: Map<ContentId, Set<number>>;
-  readonly asked: Map<
+  readonly requested: Map<
     number,
     { readonly content: ContentId; readonly piece: number; readonly chunk: number }
   >;
   readonly handles: Map<number, ContentId>;
 }
 
-/** Checks what must hold after each step of an engine, whatever happens. */
-export class EngineWatch {
+/** Checks an engine's invariants after each step. */
+export class InvariantChecker {
   readonly #host: SimHost;
   readonly #options: EngineOptions;
   readonly #remotes = new Map<PeerId, Remote>();
@@ -46,9 +46,9 @@ export class EngineWatch {
     const { frame } = input;
     if (frame.type === "choke") {
       remote.choked = true;
-      remote.asked.clear();
+      remote.requested.clear();
     } else if (frame.type === "unchoke") remote.choked = false;
-    else if (frame.type === "chunk" || frame.type === "reject") remote.asked.delete(frame.request);
+    else if (frame.type === "chunk" || frame.type === "reject") remote.requested.delete(frame.request);
     else if (frame.type === "open") {
       remote.contents.set(frame.handle, frame.content);
       const has = new Set<number>();
@@ -65,14 +65,20 @@ export class EngineWatch {
   effect(effect: Effect): void {
     switch (effect.type) {
       case "send":
-        this.#must(this.#host.links.isOpen(effect.peer), `sends ${effect.frame.type} over no connection`);
+        this.#must(
+          this.#host.connections.isOpen(effect.peer),
+          `sends ${effect.frame.type} over no connection`,
+        );
         return this.#sends(effect.peer, effect.frame);
       case "disconnect":
-        this.#must(this.#host.links.knows(effect.peer), "hangs up on somebody unknown");
+        this.#must(this.#host.connections.knows(effect.peer), "disconnects an unknown peer");
         this.#remotes.delete(effect.peer);
         return;
       case "dial":
-        this.#must(!this.#host.links.knows(effect.peer), "dials somebody it is engaged with");
+        this.#must(
+          !this.#host.connections.knows(effect.peer),
+          "dials a peer that is already connected or dialled",
+        );
         this.#must(effect.peer !== this.#host.peer, "dials itself");
         return;
       case "fetch-origin":
@@ -87,12 +93,12 @@ export class EngineWatch {
 
   /** After all effects of a step. */
   after(input: Input, now: number): void {
-    const { node } = this.#host;
+    const { engine } = this.#host;
     if (input.type === "connected") {
-      const connections = node.peers(now).length;
+      const connections = engine.peers(now).length;
       this.#must(connections <= this.#options.maxConnections, `has ${connections} connections`);
     }
-    this.#must(node.wakeAt > now, `wants to wake at ${node.wakeAt}, which is not later than now`);
+    this.#must(engine.wakeAt > now, `wants to wake at ${engine.wakeAt}, which is not later than now`);
   }
 
   #sends(peer: PeerId, frame: Frame): void {
@@ -103,7 +109,7 @@ export class EngineWatch {
     else if (frame.type === "choke") this.chokes++;
     else if (frame.type === "cancel") {
       this.cancelsSent++;
-      remote.asked.delete(frame.request);
+      remote.requested.delete(frame.request);
     } else if (frame.type === "request") this.#requests(remote, frame);
   }
 
@@ -111,34 +117,33 @@ export class EngineWatch {
     this.requestsSent++;
     const { piece } = frame;
     const content = remote.handles.get(frame.handle) as ContentId;
-    this.#must(!remote.choked, "asks a peer that chokes it");
-    this.#must(remote.has.get(content)?.has(piece) ?? false, "asks for what the peer does not have");
+    this.#must(!remote.choked, "requests from a peer that chokes it");
+    this.#must(remote.has.get(content)?.has(piece) ?? false, "requests a piece that the peer does not have");
     this.#wanted(content, piece, "a peer");
     const chunk = frame.offset / CHUNK_BYTES;
-    for (const one of remote.asked.values()) {
+    for (const one of remote.requested.values()) {
       const twice = one.content === content && one.piece === piece && one.chunk === chunk;
-      this.#must(!twice, "asks one peer for one chunk twice at once");
+      this.#must(!twice, "has two pending requests for one chunk to one peer");
     }
-    remote.asked.set(frame.request, { content, piece, chunk });
-    this.#must(remote.asked.size <= this.#options.maxPipeline, "has too many requests in flight");
+    remote.requested.set(frame.request, { content, piece, chunk });
+    this.#must(remote.requested.size <= this.#options.maxPipeline, "has too many requests in flight");
     if (this.requestsSent % 16 === 0) this.#unverified();
   }
 
   #unverified(): void {
     const started = new Map<string, number>();
-    for (const { asked } of this.#remotes.values()) {
-      for (const { content, piece } of asked.values()) {
+    for (const { requested } of this.#remotes.values()) {
+      for (const { content, piece } of requested.values()) {
         started.set(`${content}${piece}`, this.#host.content(content).geometry.locate(piece).length);
         if (started.size > 1000) return;
       }
     }
     let bytes = 0;
     for (const length of started.values()) bytes += length;
-    this.#must(bytes <= this.#options.maxUnverifiedBytes, "begun more than it may hold unverified");
+    this.#must(bytes <= this.#options.maxUnverifiedBytes, "exceeds maxUnverifiedBytes");
   }
 
-  /** It is fetched only if it is missing, and some want's window reaches it. */
-  /** A request begins within a window, ends within a want, and has no long stretch that is here already. */
+  /** A request starts within a window, ends within a want, and has no long stretch that is already stored. */
   #fetching({
     fetch,
     content,
@@ -150,8 +155,8 @@ export class EngineWatch {
     const { consumers } = this.#host;
     this.#fetches.add(fetch);
     // Without peers each want has a request of its own.
-    const most = this.#options.maxOriginFetches + consumers.filter(({ over }) => !over).length;
-    this.#must(this.#fetches.size <= most, "runs too many origin fetches");
+    const max = this.#options.maxOriginFetches + consumers.filter(({ over }) => !over).length;
+    this.#must(this.#fetches.size <= max, "runs too many origin fetches");
     if (whole) return;
     this.#wanted(content, first, "the origin");
     const { geometry } = this.#host.content(content);
@@ -159,15 +164,15 @@ export class EngineWatch {
     const isWanted = consumers.some(
       ({ want }) => want.content === content && want.resource === resource && offset < want.end,
     );
-    this.#must(isWanted, "asks the origin for what nobody wants");
+    this.#must(isWanted, "requests unwanted bytes from the origin");
     for (let piece = first, hadBytes = 0; piece < first + count; piece++) {
       hadBytes = this.#host.stored(content).has(piece) ? hadBytes + geometry.length(piece) : 0;
-      this.#must(hadBytes < 512 * 1024, `asks the origin for piece ${piece}, which it has`);
+      this.#must(hadBytes < 512 * 1024, `requests stored piece ${piece} from the origin`);
     }
   }
 
   #wanted(content: ContentId, piece: number, from: string): void {
-    this.#must(!this.#host.stored(content).has(piece), `asks ${from} for piece ${piece}, which it has`);
+    this.#must(!this.#host.stored(content).has(piece), `requests stored piece ${piece} from ${from}`);
     if (from === "a peer" && this.#prefetch.some((run) => inRun(run, piece))) return;
     const { resource, offset } = this.#host.content(content).geometry.locate(piece);
     const reached = this.#host.consumers.some(
@@ -177,13 +182,19 @@ export class EngineWatch {
         want.resource === resource &&
         offset < consumed + this.#options.windowBytes,
     );
-    this.#must(reached, `asks ${from} for piece ${piece} beyond every window`);
+    this.#must(reached, `requests piece ${piece}, beyond every window, from ${from}`);
   }
 
   #remote(peer: PeerId): Remote {
     let remote = this.#remotes.get(peer);
     if (!remote) {
-      remote = { choked: true, contents: new Map(), has: new Map(), asked: new Map(), handles: new Map() };
+      remote = {
+        choked: true,
+        contents: new Map(),
+        has: new Map(),
+        requested: new Map(),
+        handles: new Map(),
+      };
       this.#remotes.set(peer, remote);
     }
     return remote;

@@ -2,64 +2,64 @@ import { second } from "#sdk/base/time.ts";
 import type { EventQueue } from "./event-queue.ts";
 import { RouterQueue } from "./packet-path.ts";
 
-/** A host's line to the net. */
-export interface LineOptions {
+/** A host's access link. */
+export interface LinkOptions {
   readonly upBytesPerSecond: number;
   readonly downBytesPerSecond: number;
-  /** From the host to the middle of the net, one way, ms. */
+  /** One-way latency from the host to the network core. */
   readonly latencyMs: number;
-  /** Parcels arrive while they are sent. */
+  /** Messages arrive while they are still being sent. */
   readonly cutThrough?: boolean;
   /** Connections are simulated packet by packet, with congestion control. Both ends of a connection need it. */
   readonly packets?: {
     /** The length of the tail-drop queue in each direction. */
     readonly queueMs: number;
-    /** The share of packets that is lost at random between the host and the middle of the net, each way. */
+    /** Random packet loss between the host and the network core, each way. */
     readonly loss: number;
   };
 }
 
-/** Something on its way. */
-export interface Parcel {
+/** A message in transit. */
+export interface Message {
   readonly bytes: number;
   /** It has left the sender. */
   readonly sent?: () => void;
   readonly arrived: () => void;
-  /** So small that it slips in between the packets of others; it takes no turn. */
+  /** So small that it is interleaved with other messages' packets, without queueing. */
   readonly small?: boolean;
 }
 
-/** Takes the parcels of flows across in packets. */
+/** Carries the messages of flows as packets. */
 export interface Carrier {
-  send(flow: Flow, parcel: Parcel): void;
+  send(flow: Flow, message: Message): void;
 }
 
-/** An ordered stream of parcels from one host to another. */
+/** An ordered stream of messages from one host to another. */
 export class Flow {
-  readonly to: Line;
-  /** Undefined: parcels travel whole. */
+  readonly to: Link;
+  /** If undefined, messages travel whole. */
   readonly carrier: Carrier | undefined;
-  readonly queue: Parcel[] = [];
-  /** Nothing more leaves; what left arrives. */
+  readonly queue: Message[] = [];
+  /** Nothing more is sent; what is in flight still arrives. */
   closed = false;
   /** It waits for its turn on the sender's uplink. */
   waiting = false;
-  /** When its latest small parcel has left. */
+  /** When its latest small message has left. */
   smallAt = 0;
 
-  constructor(to: Line, carrier?: Carrier) {
+  constructor(to: Link, carrier?: Carrier) {
     this.carrier = carrier;
     this.to = to;
   }
 }
 
 /**
- * A parcel occupies the sender's uplink for its length, then, a latency later, the receiver's downlink. Flows take turns
- * on the uplink, as connections do. By default it is stored and forwarded as a whole; with `cutThrough` the receiver's
- * downlink takes it in while it is sent, as packets do, so that a parcel of megabytes does not pay its length twice.
+ * A message occupies the sender's uplink for its transmission time and, one latency later, the receiver's downlink.
+ * Flows share the uplink round-robin. By default a message is stored and forwarded whole. With `cutThrough` it is
+ * received while it is sent, so that a message of megabytes does not pay its transmission time twice.
  */
-export class Line {
-  readonly options: LineOptions;
+export class Link {
+  readonly options: LinkOptions;
   /** Only packets pass these. */
   readonly uplink: RouterQueue;
   readonly downlink: RouterQueue;
@@ -68,7 +68,7 @@ export class Line {
   #sending = false;
   #downFreeAt = 0;
 
-  constructor(queue: EventQueue, options: LineOptions) {
+  constructor(queue: EventQueue, options: LinkOptions) {
     this.#queue = queue;
     this.options = options;
     const queueMs = options.packets?.queueMs ?? Number.POSITIVE_INFINITY;
@@ -76,20 +76,20 @@ export class Line {
     this.downlink = new RouterQueue(options.downBytesPerSecond, queueMs);
   }
 
-  send(flow: Flow, parcel: Parcel): void {
-    if (flow.carrier) return flow.carrier.send(flow, parcel);
-    if (parcel.small) return this.#slipIn(flow, parcel);
-    flow.queue.push(parcel);
+  send(flow: Flow, message: Message): void {
+    if (flow.carrier) return flow.carrier.send(flow, message);
+    if (message.small) return this.#interleave(flow, message);
+    flow.queue.push(message);
     this.#queueUp(flow);
     this.#next();
   }
 
-  #slipIn(flow: Flow, parcel: Parcel): void {
+  #interleave(flow: Flow, message: Message): void {
     const { options } = flow.to;
     const rate = Math.min(this.options.upBytesPerSecond, options.downBytesPerSecond);
-    // In order, as the small ones before it: a longer one must not be overtaken.
-    flow.smallAt = Math.max(flow.smallAt, this.#queue.now) + (parcel.bytes * second) / rate;
-    this.#queue.at(flow.smallAt + this.options.latencyMs + options.latencyMs, parcel.arrived);
+    // Small messages stay in order among themselves.
+    flow.smallAt = Math.max(flow.smallAt, this.#queue.now) + (message.bytes * second) / rate;
+    this.#queue.at(flow.smallAt + this.options.latencyMs + options.latencyMs, message.arrived);
   }
 
   #queueUp(flow: Flow): void {
@@ -103,24 +103,24 @@ export class Line {
     const flow = this.#turns.shift();
     if (!flow) return;
     flow.waiting = false;
-    const parcel = flow.queue.shift();
-    if (!parcel || flow.closed) return this.#next();
+    const message = flow.queue.shift();
+    if (!message || flow.closed) return this.#next();
     this.#sending = true;
-    this.#queue.after((parcel.bytes * second) / this.options.upBytesPerSecond, () => {
+    this.#queue.after((message.bytes * second) / this.options.upBytesPerSecond, () => {
       this.#sending = false;
       this.#queueUp(flow);
       const latencyMs = this.options.latencyMs + flow.to.options.latencyMs;
-      this.#queue.after(latencyMs, () => flow.to.#receive(parcel));
-      if (!flow.closed) parcel.sent?.();
+      this.#queue.after(latencyMs, () => flow.to.#receive(message));
+      if (!flow.closed) message.sent?.();
       this.#next();
     });
   }
 
-  #receive(parcel: Parcel): void {
+  #receive(message: Message): void {
     const { now } = this.#queue;
-    const lengthMs = (parcel.bytes * second) / this.options.downBytesPerSecond;
+    const lengthMs = (message.bytes * second) / this.options.downBytesPerSecond;
     if (this.options.cutThrough) this.#downFreeAt = Math.max(now, this.#downFreeAt + lengthMs);
     else this.#downFreeAt = Math.max(now, this.#downFreeAt) + lengthMs;
-    this.#queue.at(this.#downFreeAt, parcel.arrived);
+    this.#queue.at(this.#downFreeAt, message.arrived);
   }
 }

@@ -12,9 +12,9 @@ const OFFICE = { network: "office" };
 
 /** The tracker ranks peers as the server does by default. */
 const rankingWorld = (seed: number): World =>
-  new World({ seed, tracker: { randomShare: 0.3 }, options: { watched: false } });
+  new World({ seed, tracker: { randomShare: 0.3 }, options: { checked: false } });
 
-/** It has the content open and asks for none of it, so its connections are idle. */
+/** It has the content open but wants none of it, so its connections are idle. */
 function idler(world: World, network: string): SimHost {
   const host = world.join({ network });
   host.add(FILE);
@@ -30,13 +30,13 @@ for (const far of [15, 100]) {
     for (let i = 0; i < 8; i++) {
       const { host } = visitor(world, FILE, OFFICE);
       world.run(world.queue.now + 2 * second);
-      assert.ok(host.links.isOpen(neighbour.peer), `visitor ${i}`);
+      assert.ok(host.connections.isOpen(neighbour.peer), `visitor ${i}`);
       world.leave(host);
     }
   });
 }
 
-test("a full seeder makes room for a near peer, and keeps it while newcomers displace others", () => {
+test("a full seeder frees a slot for a nearby peer, and keeps it while newcomers evict others", () => {
   const world = rankingWorld(2);
   const source = seeder(world, FILE, OFFICE);
   const arrive = (network: string): SimHost => {
@@ -47,15 +47,15 @@ test("a full seeder makes room for a near peer, and keeps it while newcomers dis
   for (let i = 0; i < 16; i++) arrive(`home ${i}`);
   // Neighbours report their connections once a minute.
   world.run(world.queue.now + 60 * second);
-  assert.equal(source.links.open.length, ENGINE_DEFAULTS.maxConnections);
+  assert.equal(source.connections.open.length, ENGINE_DEFAULTS.maxConnections);
   const near = arrive(OFFICE.network);
-  assert.ok(source.links.isOpen(near.peer));
-  const others = source.links.open.filter((host) => host !== near);
+  assert.ok(source.connections.isOpen(near.peer));
+  const others = source.connections.open.filter((host) => host !== near);
   for (let i = 16; i < 70; i++) {
     arrive(`home ${i}`);
-    assert.ok(source.links.isOpen(near.peer), `after newcomer ${i}`);
+    assert.ok(source.connections.isOpen(near.peer), `after newcomer ${i}`);
   }
-  assert.ok(others.filter((host) => !source.links.isOpen(host.peer)).length >= 6);
+  assert.ok(others.filter((host) => !source.connections.isOpen(host.peer)).length >= 6);
 });
 
 test("four networks of thirty peers form one swarm, with a third of its connections or more between them", () => {
@@ -67,10 +67,10 @@ test("four networks of thirty peers form one swarm, with a third of its connecti
   }
   world.run(world.queue.now + 5 * second);
   const reached = new Set(world.hosts.slice(0, 1));
-  for (const host of reached) for (const other of host.links.open) reached.add(other);
+  for (const host of reached) for (const other of host.connections.open) reached.add(other);
   assert.equal(reached.size, 120);
   const isNear = world.hosts.flatMap((host) =>
-    host.links.open.map((to) => networkOf(to) === networkOf(host)),
+    host.connections.open.map((to) => networkOf(to) === networkOf(host)),
   );
   const nearShare = isNear.filter(Boolean).length / isNear.length;
   assert.ok(nearShare < 2 / 3, `${nearShare}`);

@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { second } from "#sdk/base/time.ts";
 import { casesOf } from "#test/support/full.ts";
-import { DOWNLOAD, figures, line, PAGE, seeder, summary, visitor } from "./scenarios.ts";
+import { DOWNLOAD, link, metrics, PAGE, seeder, summary, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
 
 const FILE = simContent(1, [10_000_000]);
-const FAST = { line: line(50, 50) };
+const FAST = { link: link(50, 50) };
 
 test("a second viewer after the first gets 95 % or more from it", (context) => {
   const world = new World({ seed: 1 });
@@ -18,18 +18,18 @@ test("a second viewer after the first gets 95 % or more from it", (context) => {
   const before = world.origin.bytes;
   const { host, consumer } = visitor(world, FILE, FAST);
   world.settle(120 * second);
-  context.diagnostic(summary(figures(world, FILE)));
+  context.diagnostic(summary(metrics(world, FILE)));
   assert.ok(consumer.doneAt !== undefined);
   assert.ok(host.usefulPeerBytes >= 0.95 * 10_000_000, `${host.usefulPeerBytes}`);
   assert.ok(world.origin.bytes - before <= 0.05 * 10_000_000);
 });
 
 for (const seed of casesOf([1, 2, 3, 4])) {
-  test(`three viewers at once share the origin's work: hardly more than 1 copy (seed ${seed})`, (context) => {
+  test(`three simultaneous viewers split the origin requests, and cost about 1 copy (seed ${seed})`, (context) => {
     const world = new World({ seed });
     for (let i = 0; i < 3; i++) visitor(world, FILE, { ...FAST, deadline: DOWNLOAD });
     world.settle(120 * second);
-    const measured = figures(world, FILE);
+    const measured = metrics(world, FILE);
     context.diagnostic(summary(measured));
     assert.equal(world.wanting.length, 0);
     assert.ok(measured.copies <= 1.1, summary(measured));
@@ -37,7 +37,7 @@ for (const seed of casesOf([1, 2, 3, 4])) {
   });
 }
 
-test("a peer that dies in the middle costs no byte twice that was verified", () => {
+test("a peer that dies mid-transfer causes no verified byte to be fetched twice", () => {
   const world = new World({ seed: 2 });
   const first = seeder(world, FILE, FAST);
   seeder(world, FILE, FAST);
@@ -51,18 +51,18 @@ test("a peer that dies in the middle costs no byte twice that was verified", () 
   assert.ok(consumer.worstLateMs < 0, `${consumer.worstLateMs}`);
 });
 
-test("a peer that falls silent is snubbed, and hung up on in the end", () => {
+test("a peer that falls silent is snubbed, and eventually disconnected", () => {
   const world = new World({ seed: 3 });
-  const mute = seeder(world, FILE, FAST);
+  const silentPeer = seeder(world, FILE, FAST);
   world.run(second);
   const { host, consumer } = visitor(world, FILE, FAST);
   world.run(2.2 * second);
   assert.ok(host.usefulPeerBytes > 0 && consumer.doneAt === undefined);
-  mute.silent = true;
+  silentPeer.silent = true;
   world.settle(60 * second);
   assert.ok(consumer.doneAt !== undefined && consumer.worstLateMs < 0, `${consumer.worstLateMs}`);
   world.run(world.queue.now + 30 * second);
-  assert.deepEqual(host.node.peers(world.queue.now), []);
+  assert.deepEqual(host.engine.peers(world.queue.now), []);
 });
 
 test("a peer that is silent from the start delays nothing beyond its deadline", () => {
@@ -88,14 +88,14 @@ test("a connection carries two contents", () => {
   host.want(other, { deadline: PAGE });
   world.settle(60 * second);
   assert.equal(world.wanting.length, 0);
-  assert.equal(host.node.peers(world.queue.now).length, 1);
-  assert.ok(figures(world, FILE).offload > 0.95);
+  assert.equal(host.engine.peers(world.queue.now).length, 1);
+  assert.ok(metrics(world, FILE).offload > 0.95);
 });
 
-test("who may not upload uploads nothing", () => {
+test("a peer with uploads disabled uploads nothing", () => {
   const world = new World({ seed: 6 });
-  const miser = seeder(world, FILE, FAST);
-  miser.input({ type: "upload-allowed", allowed: false });
+  const noUpload = seeder(world, FILE, FAST);
+  noUpload.input({ type: "upload-allowed", allowed: false });
   world.run(second);
   const { consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
@@ -104,7 +104,7 @@ test("who may not upload uploads nothing", () => {
   assert.equal(consumer.bytesFromOrigin, 10_000_000);
 });
 
-test("a media element that stops reading is fetched for no further than its window", () => {
+test("a media element that stops reading causes no download beyond its read-ahead window", () => {
   const windowBytes = 2 * MIB;
   const world = new World({ seed: 7 });
   seeder(world, FILE, FAST);
@@ -141,7 +141,7 @@ test("nobody has more connections than the cap, whoever dials", () => {
   assert.equal(world.wanting.length, 0);
 });
 
-test("a queue that is full says so, and is asked for less", () => {
+test("a peer with a full upload queue rejects requests as busy, and gets fewer", () => {
   const world = new World({ seed: 10 });
   seeder(world, FILE, { ...FAST, engine: { maxQueuedUploads: 3 } });
   world.run(second);

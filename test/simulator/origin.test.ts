@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { second } from "#sdk/base/time.ts";
-import { line, PAGE, seeder, visitor } from "./scenarios.ts";
+import { link, PAGE, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import { World } from "./world.ts";
 
 const FILE = simContent(1, [10_000_000]);
-const FAST = { line: line(50, 50) };
+const FAST = { link: link(50, 50) };
 const FOREVER = [0, Number.POSITIVE_INFINITY] as const;
 
-/** How long one visitor takes without anybody else and without a tracker, ms. */
+/** How long one visitor takes without peers or tracker, ms. */
 function aloneMs(options: ConstructorParameters<typeof World>[0], deadline = PAGE): number {
   const world = new World({ ...options, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
   const { consumer } = visitor(world, FILE, { ...FAST, deadline });
@@ -17,7 +17,7 @@ function aloneMs(options: ConstructorParameters<typeof World>[0], deadline = PAG
   return consumer.tookMs;
 }
 
-test("an origin without ranges is asked once for the whole, and peers bring what they can", () => {
+test("an origin that ignores Range gets one request for the whole file, and later visitors use peers", () => {
   const world = new World({ seed: 1, origin: { ranges: false } });
   const { consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
@@ -28,7 +28,7 @@ test("an origin without ranges is asked once for the whole, and peers bring what
   assert.ok(second_.host.usefulPeerBytes > 9_000_000);
 });
 
-test("two who start at once at an origin without ranges both finish, with at most two copies", () => {
+test("two simultaneous visitors of an origin that ignores Range both finish, with at most two copies", () => {
   const world = new World({ seed: 2, origin: { ranges: false } });
   for (let i = 0; i < 2; i++) visitor(world, FILE, FAST);
   world.settle(60 * second);
@@ -36,16 +36,16 @@ test("two who start at once at an origin without ranges both finish, with at mos
   assert.ok(world.copies(FILE) <= 2.05, `${world.copies(FILE)}`);
 });
 
-test("an origin that answers 503 for a second is tried again, and nobody fails", () => {
+test("an origin that returns 503 for a second is retried, and no want fails", () => {
   const world = new World({ seed: 3, origin: { outages: [[0, 1.2 * second]] } });
   const { consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
   assert.ok(consumer.doneAt !== undefined);
 });
 
-test("an origin that was out for long is asked again after its pause, while peers hold out hope", () => {
+test("after a long outage the origin is retried once its backoff ends", () => {
   const world = new World({ seed: 4, origin: { outages: [[0, 8 * second]] } });
-  // It has half of the file, so the other half is for the origin to bring.
+  // It has half of the file, so the other half must come from the origin.
   const half = world.join(FAST);
   half.add(
     FILE,
@@ -62,7 +62,7 @@ test("an origin that was out for long is asked again after its pause, while peer
   assert.ok(again.doneAt !== undefined);
 });
 
-test("a want made after an outage does not fail by what was known before", () => {
+test("a want made after an outage does not fail with the old error", () => {
   const world = new World({ seed: 5, origin: { outages: [[0, 5 * second]] } });
   const { host, consumer } = visitor(world, FILE, FAST);
   world.settle(20 * second);
@@ -93,7 +93,7 @@ test("with the origin gone and the file nowhere, every want fails with the origi
     assert.equal((failure as { code?: string }).code, "origin-failed");
 });
 
-test("an origin with other bytes than the manifest's is stale: nothing of it reaches the page", () => {
+test("an origin whose bytes differ from the manifest is stale, and none of them reach the page", () => {
   const world = new World({ seed: 8, origin: { changed: true } });
   const { host, consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
@@ -102,7 +102,7 @@ test("an origin with other bytes than the manifest's is stale: nothing of it rea
   assert.ok(host.events.some(({ type }) => type === "stale-resource"));
 });
 
-test("a tracker that is down costs its grace and no more", () => {
+test("a tracker that is down costs only its discovery timeout", () => {
   const timeoutMs = 400;
   const world = new World({ seed: 9, tracker: { up: false, connectMs: 5 * second, timeoutMs } });
   const { consumer } = visitor(world, FILE, FAST);
@@ -110,7 +110,7 @@ test("a tracker that is down costs its grace and no more", () => {
   assert.ok(consumer.tookMs <= aloneMs({ seed: 9 }) + timeoutMs + 50, `${consumer.tookMs}`);
 });
 
-test("a tracker that knows nobody sends us to the origin at once", () => {
+test("an announce response without peers starts the origin request immediately", () => {
   const world = new World({ seed: 10, tracker: { connectMs: 100, latencyMs: 25 } });
   const { consumer } = visitor(world, FILE, FAST);
   world.settle(60 * second);
@@ -119,9 +119,9 @@ test("a tracker that knows nobody sends us to the origin at once", () => {
 
 for (const [what, host, lateMs] of [
   ["no peer answers", { unreachable: true }, 1200],
-  ["peers answer and no connection comes about", { nat: "symmetric" }, 750],
+  ["peers answer and no connection succeeds", { nat: "symmetric" }, 750],
 ] as const)
-  test(`when ${what}, the origin brings all, at most ${lateMs} ms later than without peers`, () => {
+  test(`when ${what}, the origin sends everything, at most ${lateMs} ms later than without peers`, () => {
     const world = new World({ seed: 11 });
     for (let i = 0; i < 8; i++) seeder(world, FILE, { ...FAST, ...host });
     world.run(second);
@@ -132,16 +132,16 @@ for (const [what, host, lateMs] of [
   });
 
 for (const deadline of [PAGE, { firstByteMs: 0, minBytesPerSecond: 4_000_000 }]) {
-  test(`slow peers beside a fast origin are never worse than the pace of ${deadline.minBytesPerSecond} B/s`, () => {
+  test(`slow peers beside a fast origin never cause a rate below ${deadline.minBytesPerSecond} B/s`, () => {
     const world = new World({ seed: 12 });
     for (let i = 0; i < 4; i++)
-      seeder(world, FILE, { line: { upBytesPerSecond: 64_000, downBytesPerSecond: 1e6, latencyMs: 30 } });
+      seeder(world, FILE, { link: { upBytesPerSecond: 64_000, downBytesPerSecond: 1e6, latencyMs: 30 } });
     world.run(second);
     const { consumer } = visitor(world, FILE, { ...FAST, deadline });
     world.settle(60 * second);
     const paceMs = deadline.firstByteMs + (10_000_000 * second) / deadline.minBytesPerSecond;
-    const least = Math.max(paceMs, aloneMs({ seed: 12 }, deadline));
-    assert.ok(consumer.tookMs <= least + 200, `${consumer.tookMs} of ${least}`);
+    const min = Math.max(paceMs, aloneMs({ seed: 12 }, deadline));
+    assert.ok(consumer.tookMs <= min + 200, `${consumer.tookMs} of ${min}`);
     if (deadline.firstByteMs > 0) assert.ok(consumer.worstLateMs <= 100, `${consumer.worstLateMs}`);
   });
 }
@@ -162,7 +162,7 @@ test("small resources come straight from the origin, together", () => {
   assert.equal(host.usefulOriginBytes, 120_000);
 });
 
-test("two wants of one file, far apart, both begin at once", () => {
+test("two distant ranges of one file both start immediately", () => {
   const world = new World({ seed: 14, tracker: { up: false, connectMs: 0, timeoutMs: 0 } });
   const host = world.join(FAST);
   host.add(FILE);

@@ -2,14 +2,14 @@ import { second } from "#sdk/base/time.ts";
 import type { Deadline } from "#sdk/engine/io.ts";
 import type { Consumer } from "./consumer.ts";
 import type { HostOptions } from "./host-options.ts";
-import type { LineOptions } from "./link.ts";
+import type { LinkOptions } from "./link.ts";
 import type { SimContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { sizeOf, type World } from "./world.ts";
 
 export const MBIT = 125_000;
 
-/** The client's defaults for a page, and a patient download. */
+/** Deadlines for a page's assets, and for a slower download. */
 export const PAGE: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 1_000_000 };
 export const DOWNLOAD: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 250_000 };
 
@@ -18,7 +18,7 @@ export interface Visitor {
   readonly consumer: Consumer;
 }
 
-/** Somebody who opens the page and wants the first resource. */
+/** A host that opens the page and wants the first resource. */
 export function visitor(
   world: World,
   content: SimContent,
@@ -33,7 +33,7 @@ export function visitor(
   };
 }
 
-/** Somebody who has everything already, since before time began. */
+/** A host that starts with the whole content. */
 export function seeder(world: World, content: SimContent, options: Partial<HostOptions> = {}): SimHost {
   const host = world.join(options);
   host.add(
@@ -43,17 +43,17 @@ export function seeder(world: World, content: SimContent, options: Partial<HostO
   return host;
 }
 
-export function line(upMbit: number, downMbit: number, latencyMs = 15): LineOptions {
+export function link(upMbit: number, downMbit: number, latencyMs = 15): LinkOptions {
   return { upBytesPerSecond: upMbit * MBIT, downBytesPerSecond: downMbit * MBIT, latencyMs };
 }
 
-/** Homes of all kinds: 1–20 Mbit/s up, 5–50 down, 10–100 ms from the middle of the net. */
-export function homeLine(world: World): LineOptions {
+/** A random home link: 1–20 Mbit/s up, 5–50 down, and 10–100 ms from the network core. */
+export function homeLink(world: World): LinkOptions {
   const { random } = world;
-  return line(1 + 19 * random.next(), 5 + 45 * random.next(), 10 + 90 * random.next());
+  return link(1 + 19 * random.next(), 5 + 45 * random.next(), 10 + 90 * random.next());
 }
 
-/** So many visitors with all kinds of lines, who come within `withinMs`. */
+/** `count` visitors with random home links, who arrive within `withinMs`. */
 export function crowd(
   world: World,
   content: SimContent,
@@ -61,24 +61,24 @@ export function crowd(
 ): void {
   for (let i = 0; i < options.count; i++) {
     world.queue.after(world.random.next() * options.withinMs, () => {
-      visitor(world, content, { deadline: options.deadline ?? DOWNLOAD, line: homeLine(world) });
+      visitor(world, content, { deadline: options.deadline ?? DOWNLOAD, link: homeLink(world) });
     });
   }
   world.run(world.queue.now + options.withinMs);
 }
 
-/** What a run cost. All in bytes of the content's size, save the requests. */
-export interface Figures {
+/** What a run cost. `copies` is the origin's egress ÷ the content's size. */
+export interface Metrics {
   readonly copies: number;
   readonly originRequests: number;
   /** Of the bytes that peers sent, the share that nobody needed. */
   readonly peerWaste: number;
   readonly originWaste: number;
-  /** Of all useful bytes, the share that peers brought. */
+  /** The share of useful bytes that came from peers. */
   readonly offload: number;
 }
 
-export function figures(world: World, content: SimContent): Figures {
+export function metrics(world: World, content: SimContent): Metrics {
   const sum = (of: (host: SimHost) => number) => world.hosts.reduce((total, host) => total + of(host), 0);
   const [peers, origin] = [sum((host) => host.usefulPeerBytes), sum((host) => host.usefulOriginBytes)];
   return {
@@ -96,7 +96,7 @@ export function figures(world: World, content: SimContent): Figures {
   };
 }
 
-export function summary(figures: Figures): string {
+export function summary(metrics: Metrics): string {
   const percent = (share: number) => `${(100 * share).toFixed(1)} %`;
-  return `${figures.copies.toFixed(2)} copies in ${figures.originRequests} requests, offload ${percent(figures.offload)}, wasted of peers ${percent(figures.peerWaste)}, of the origin ${percent(figures.originWaste)}`;
+  return `${metrics.copies.toFixed(2)} copies in ${metrics.originRequests} requests, offload ${percent(metrics.offload)}, wasted of peers ${percent(metrics.peerWaste)}, of the origin ${percent(metrics.originWaste)}`;
 }

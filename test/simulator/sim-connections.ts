@@ -6,14 +6,14 @@ import type { SimHost } from "./sim-host.ts";
 import { dataChannel } from "./transport.ts";
 import type { World } from "./world.ts";
 
-/** An ICE attempt that cannot work says so after a while. */
+/** How long a failing ICE attempt takes. */
 const ICE_FAILURE_MS = 6000;
 /** How often a host without connections dials the one peer that it knows. */
 const BOOTSTRAP_AGAIN_MS = 3000;
 
 type Introduced = Extract<Effect, { type: "introduced" }>;
 
-/** One side of a connection, open or on its way. */
+/** One side of a connection, open or connecting. */
 interface End {
   readonly dial: DialId;
   readonly to: SimHost;
@@ -24,8 +24,8 @@ interface End {
   saidBye: boolean;
 }
 
-/** A host's connections, performed the way the client performs them over WebRTC. */
-export class SimLinks {
+/** A host's peer connections, which behave like the client's WebRTC ones. */
+export class SimConnections {
   readonly #host: SimHost;
   readonly #world: World;
   readonly #ends = new Map<PeerId, End>();
@@ -48,7 +48,7 @@ export class SimLinks {
     return bytes;
   }
 
-  /** The engine may name this peer in a send or a hang-up. */
+  /** True if the engine may name this peer in a `send` or `disconnect` effect. */
   knows(peer: PeerId): boolean {
     return this.#ends.has(peer);
   }
@@ -98,7 +98,7 @@ export class SimLinks {
     if (offer) this.#host.input({ type: "signal", peer, ...offer, signal: { type: "refuse" } });
   }
 
-  /** Offers a connection out of band, as a link from a friend does: no tracker, no neighbour. Tries until it is in. */
+  /** Offers a connection out of band, without tracker or neighbour. Retries until the host has a connection. */
   bootstrap(peer: PeerId, content: ContentId): void {
     const { queue, tracker } = this.#world;
     if (this.#host.hasLeft || this.open.length > 0) return;
@@ -111,13 +111,13 @@ export class SimLinks {
     tracker.carry(this.#host, { to: peer, content, dial, signal: { type: "offer", degree: 0 } });
   }
 
-  /** The answer is here: ICE begins, and comes to something or not. */
+  /** The answer has arrived: ICE starts, and may fail. */
   #connect(peer: PeerId, dial: DialId): void {
     const { queue, options, random } = this.#world;
     const other = this.#world.host(peer);
     const works = random.next() >= options.dialFailures && !(this.#host.symmetric && other.symmetric);
     queue.after(works ? options.iceMs * (0.5 + random.next()) : ICE_FAILURE_MS, () => {
-      const [mine, theirs] = [this.#ends.get(peer), other.links.#ends.get(this.#host.peer)];
+      const [mine, theirs] = [this.#ends.get(peer), other.connections.#ends.get(this.#host.peer)];
       if (mine?.dial === dial && theirs?.dial === dial && works && !other.hasLeft) {
         mine.open = true;
         theirs.open = true;
@@ -126,7 +126,7 @@ export class SimLinks {
         return;
       }
       if (mine?.dial === dial) this.#lose(peer);
-      if (theirs?.dial === dial) other.links.#lose(this.#host.peer);
+      if (theirs?.dial === dial) other.connections.#lose(this.#host.peer);
     });
   }
 
@@ -139,7 +139,7 @@ export class SimLinks {
     const small = controlLane && !end.flow.carrier && frame.type !== "chunk" && frame.type !== "bye";
     if (!small) end.buffered += bytes;
     if (frame.type === "bye") end.saidBye = true;
-    this.#host.line.send(end.flow, {
+    this.#host.link.send(end.flow, {
       bytes,
       small,
       sent: () => {
@@ -149,7 +149,7 @@ export class SimLinks {
         if (this.#ends.get(peer) === end)
           this.#host.input({ type: "writable", peer, queuedBytes: this.queuedBytes });
       },
-      arrived: () => end.to.links.#arrived(this.#host.peer, end.dial, frame),
+      arrived: () => end.to.connections.#arrived(this.#host.peer, end.dial, frame),
     });
     if (end.congested || end.buffered <= highWatermarkBytes) return;
     end.congested = true;
@@ -174,10 +174,11 @@ export class SimLinks {
     if (!end?.open) return;
     // A final `bye` is still sent; everything else in the buffer is lost with the channel.
     end.flow.queue.splice(0, end.flow.queue.length - (end.saidBye ? 1 : 0));
-    this.#host.line.send(end.flow, {
+    this.#host.link.send(end.flow, {
       bytes: 1,
       arrived: () => {
-        if (end.to.links.#ends.get(this.#host.peer)?.dial === end.dial) end.to.links.#lose(this.#host.peer);
+        if (end.to.connections.#ends.get(this.#host.peer)?.dial === end.dial)
+          end.to.connections.#lose(this.#host.peer);
       },
     });
   }
@@ -195,7 +196,7 @@ export class SimLinks {
   }
 
   #end(to: SimHost, dial: DialId): End {
-    const flow = new Flow(to.line, dataChannel(this.#world, this.#host.line, to.line));
+    const flow = new Flow(to.link, dataChannel(this.#world, this.#host.link, to.link));
     return { dial, to, flow, open: false, buffered: 0, congested: false, saidBye: false };
   }
 }

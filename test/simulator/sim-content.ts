@@ -4,7 +4,7 @@ import { HASH_BYTES, MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import { pieceBytesFor, pieceCount, type Resource } from "#sdk/content/manifest.ts";
 import { interned } from "./interned.ts";
 
-/** Bytes of a simulated content: how many, of which piece, and whether they are what the manifest says. */
+/** A stand-in for content bytes: how many, of which piece, and whether they match the manifest. */
 export interface Token {
   readonly byteLength: number;
   readonly content: ContentId;
@@ -74,7 +74,7 @@ function resourceOf(path: string, shape: Pick<Resource, "sizeBytes" | "pieceByte
   };
 }
 
-/** What a hash would tell: the parts are all of the piece, in order, and unchanged. */
+/** The simulated hash check: the parts cover the piece in order, and are not corrupt. */
 export function isWhole(parts: readonly Token[], content: SimContent, piece: number): boolean {
   let at = 0;
   for (const part of parts) {

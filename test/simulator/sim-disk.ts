@@ -28,7 +28,7 @@ export class SimDisk {
   readonly #queue: EventQueue;
   readonly #random: Random;
   readonly #options: DiskOptions;
-  readonly #lies: number;
+  readonly #corruptShare: number;
   readonly #input: (input: Input) => void;
   readonly #contents = new Map<ContentId, Held>();
 
@@ -36,13 +36,13 @@ export class SimDisk {
     queue: EventQueue;
     random: Random;
     options: DiskOptions;
-    lies: number;
+    corruptShare: number;
     input: (input: Input) => void;
   }) {
     this.#options = parts.options;
     this.#queue = parts.queue;
     this.#random = parts.random;
-    this.#lies = parts.lies;
+    this.#corruptShare = parts.corruptShare;
     this.#input = parts.input;
   }
 
@@ -64,7 +64,7 @@ export class SimDisk {
   }
 
   /** True when the piece's hash was checked. */
-  sound(content: ContentId, piece: number): boolean {
+  isVerified(content: ContentId, piece: number): boolean {
     return this.#held(content).verified.has(piece);
   }
 
@@ -104,7 +104,7 @@ export class SimDisk {
   read({ read, content, piece, offset, length }: Of<"read">): void {
     this.#queue.after(this.#options.readMs, () => {
       if (!this.stored(content).has(piece)) return this.#input({ type: "read", read, data: undefined });
-      const good = this.#lies === 0 || this.#random.next() >= this.#lies;
+      const good = this.#corruptShare === 0 || this.#random.next() >= this.#corruptShare;
       const data: Token = { byteLength: length, content, piece, offset, good };
       this.#input({ type: "read", read, data });
     });

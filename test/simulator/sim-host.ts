@@ -8,24 +8,24 @@ import type { Deadline, Effect, EngineEvent, Input } from "#sdk/engine/io.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 import { Alarm } from "./alarm.ts";
 import { Consumer } from "./consumer.ts";
-import { HostFigures } from "./host-metrics.ts";
+import { HostMetrics } from "./host-metrics.ts";
 import type { HostOptions } from "./host-options.ts";
-import { EngineWatch } from "./invariant-checker.ts";
-import { Line } from "./link.ts";
-import { SimLinks } from "./sim-connections.ts";
+import { InvariantChecker } from "./invariant-checker.ts";
+import { Link } from "./link.ts";
+import { SimConnections } from "./sim-connections.ts";
 import type { SimContent } from "./sim-content.ts";
 import { SimDisk } from "./sim-disk.ts";
 import type { World } from "./world.ts";
 
-/** One visitor: an engine, and everything around it that a browser would be. */
-export class SimHost extends HostFigures {
+/** One visitor: an engine, and a simulation of the browser around it. */
+export class SimHost extends HostMetrics {
   readonly index: number;
   readonly peer: PeerId;
-  readonly node: Engine;
-  readonly line: Line;
-  readonly links: SimLinks;
+  readonly engine: Engine;
+  readonly link: Link;
+  readonly connections: SimConnections;
   /** Checks each step of the engine, unless the world is too large. */
-  readonly watch: EngineWatch | undefined;
+  readonly checker: InvariantChecker | undefined;
   readonly disk: SimDisk;
   readonly bandwidth = new BandwidthEstimator(
     () => this.now,
@@ -50,19 +50,25 @@ export class SimHost extends HostFigures {
     this.index = parts.index;
     this.peer = parts.peer;
     this.#alarm = new Alarm(parts.world.queue, () => this.input({ type: "tick" }));
-    this.line = new Line(parts.world.queue, parts.options.line);
-    this.links = new SimLinks(this, parts.world);
+    this.link = new Link(parts.world.queue, parts.options.link);
+    this.connections = new SimConnections(this, parts.world);
     const { queue, random } = parts.world;
     const input = (input: Input) => this.input(this.#measured(input));
     const disk = parts.world.options.disk;
-    this.disk = new SimDisk({ queue, random, options: disk, lies: parts.options.lies, input });
-    this.node = new Engine({
+    this.disk = new SimDisk({
+      queue,
+      random,
+      options: disk,
+      corruptShare: parts.options.corruptShare,
+      input,
+    });
+    this.engine = new Engine({
       self: parts.peer,
       random: seededRandom(parts.seed),
       options: parts.options.engine,
     });
     const options = { ...ENGINE_DEFAULTS, ...parts.options.engine };
-    this.watch = parts.world.options.watched ? new EngineWatch(this, options) : undefined;
+    this.checker = parts.world.options.checked ? new InvariantChecker(this, options) : undefined;
   }
 
   get now(): number {
@@ -74,7 +80,7 @@ export class SimHost extends HostFigures {
   }
 
   get honest(): boolean {
-    return this.#options.lies === 0;
+    return this.#options.corruptShare === 0;
   }
 
   get unreachable(): boolean {
@@ -127,7 +133,7 @@ export class SimHost extends HostFigures {
     return consumer;
   }
 
-  /** The page has a piece some other way, and it is right. */
+  /** The page obtains a valid piece outside the engine. */
   finds({ content, geometry }: SimContent, piece: number): void {
     const data = { byteLength: geometry.length(piece) };
     this.disk.found(content, piece);
@@ -150,22 +156,22 @@ export class SimHost extends HostFigures {
         this.peerBytes += next.frame.data.byteLength;
         this.bandwidth.peersSent(next.frame.data.byteLength);
       }
-      this.watch?.input(next);
-      for (const effect of this.#world.stopwatch.step(this.node, next, this.now)) {
-        if (this.watch) {
+      this.checker?.input(next);
+      for (const effect of this.#world.stopwatch.step(this.engine, next, this.now)) {
+        if (this.checker) {
           this.#world.trace.add(this.index, this.now, effect);
-          this.watch.effect(effect);
+          this.checker.effect(effect);
         }
         this.#perform(effect);
       }
-      this.watch?.after(next, this.now);
+      this.checker?.after(next, this.now);
     }
     this.#running = false;
-    this.#alarm.set(this.node.wakeAt);
+    this.#alarm.set(this.engine.wakeAt);
   }
 
   #measured(input: Input): Input {
-    return input.type === "read" ? { queuedBytes: this.links.queuedBytes, ...input } : input;
+    return input.type === "read" ? { queuedBytes: this.connections.queuedBytes, ...input } : input;
   }
 
   #perform(effect: Effect): void {
@@ -178,17 +184,17 @@ export class SimHost extends HostFigures {
       case "introduce":
         return tracker.carry(this, effect);
       case "introduced":
-        return this.links.introduced(effect);
+        return this.connections.introduced(effect);
       case "dial":
-        return this.links.dial(effect.peer, effect.content);
+        return this.connections.dial(effect.peer, effect.content);
       case "accept":
-        return this.links.accept(effect.peer);
+        return this.connections.accept(effect.peer);
       case "refuse":
-        return this.links.refuse(effect.peer);
+        return this.connections.refuse(effect.peer);
       case "disconnect":
-        return this.links.disconnect(effect.peer);
+        return this.connections.disconnect(effect.peer);
       case "send":
-        return this.links.send(effect.peer, effect.frame);
+        return this.connections.send(effect.peer, effect.frame);
       case "verify":
         return this.disk.verify(effect);
       case "store":
@@ -202,7 +208,7 @@ export class SimHost extends HostFigures {
       case "deliver": {
         if (!this.stored(effect.content).has(effect.piece))
           throw new Error(`Piece ${effect.piece} was delivered before it was verified.`);
-        if (!this.disk.sound(effect.content, effect.piece)) this.wrongBytes += effect.end - effect.start;
+        if (!this.disk.isVerified(effect.content, effect.piece)) this.wrongBytes += effect.end - effect.start;
         const consumer = this.#consumer(effect.want);
         const position = consumer.deliver(effect, this.now);
         if (position !== undefined) this.input({ type: "consumed", want: effect.want, position });
@@ -222,7 +228,7 @@ export class SimHost extends HostFigures {
   }
 
   #note(event: EngineEvent): void {
-    if (this.watch) this.events.push(event);
+    if (this.checker) this.events.push(event);
     this.count(event, (peer) => this.#world.host(peer).honest);
     if (event.type === "piece") this.#world.usefulBytes += event.bytes;
   }

@@ -3,7 +3,7 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import type { Random } from "#sdk/base/random.ts";
 import type { Effect, OriginFetchId } from "#sdk/engine/io.ts";
 import type { EventQueue } from "./event-queue.ts";
-import { Flow, Line } from "./link.ts";
+import { Flow, Link } from "./link.ts";
 import { PacketPath } from "./packet-path.ts";
 import type { SimContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -12,13 +12,15 @@ import { TCP, Transport } from "./transport.ts";
 export interface OriginOptions {
   readonly upBytesPerSecond: number;
   readonly latencyMs: number;
-  /** To every host, whatever the latencies: an origin behind a CDN is nearer than the middle of the net. With `packets` only. */
+  /**
+   * The RTT to every host, regardless of latencies: a CDN edge is closer than the network core. Only with `packets`.
+   */
   readonly roundTripMs?: number;
-  /** False: it answers every range with the whole resource. */
+  /** If false, it ignores `Range` and sends the whole resource. */
   readonly ranges: boolean;
-  /** Bytes that one answer has on the way at once, as TCP's window; a line with `packets` has a real one. */
+  /** Bytes in flight per response, like TCP's window. A link with `packets` has a real window. */
   readonly flowWindowBytes: number;
-  /** It answers 503 in these times, [from, to) ms. */
+  /** It returns 503 in these intervals, [from, to) ms. */
   readonly outages: readonly (readonly [number, number])[];
   /** Its bytes are not those of the manifest. */
   readonly changed: boolean;
@@ -35,22 +37,22 @@ export const ORIGIN_DEFAULTS: OriginOptions = {
 
 type Fetch = Extract<Effect, { type: "fetch-origin" }>;
 
-/** As the browser's adapter amid a response: so many tries before it gives up, ever longer apart. */
+/** Like the browser's adapter in mid-response: this many attempts, with exponential backoff. */
 const TRIES = 3;
 const RETRY_MS = 300;
 const SEGMENT_BYTES = 64 * KIB;
 
-/** The HTTP server that owns the bytes, together with the adapter that asks it. */
+/** The origin server, together with the client's origin adapter. */
 export class SimOrigin {
   readonly options: OriginOptions;
   readonly #queue: EventQueue;
   readonly #random: Random;
-  readonly #line: Line;
+  readonly #link: Link;
   /** All responses to a host share one connection, as in HTTP/2. */
   readonly #connections = new Map<SimHost, Transport>();
   readonly #running = new Map<string, Run>();
   requests = 0;
-  /** Bytes that left it, wanted or not. */
+  /** Egress, whether the bytes were needed or not. */
   bytes = 0;
   readonly #bytesByPiece: number[] = [];
 
@@ -58,12 +60,12 @@ export class SimOrigin {
     this.#random = random;
     this.options = options;
     this.#queue = queue;
-    this.#line = new Line(queue, { ...options, downBytesPerSecond: Number.POSITIVE_INFINITY });
+    this.#link = new Link(queue, { ...options, downBytesPerSecond: Number.POSITIVE_INFINITY });
   }
 
   start(host: SimHost, content: SimContent, fetch: Fetch): void {
-    const flow = new Flow(host.line, this.#connection(host));
-    const run = { host, content, fetch, flow, requestedAt: this.#queue.now, isAnswered: false };
+    const flow = new Flow(host.link, this.#connection(host));
+    const run = { host, content, fetch, flow, requestedAt: this.#queue.now, hasResponded: false };
     this.#running.set(key(host, fetch.fetch), run);
     this.#try(run, 1);
   }
@@ -76,16 +78,16 @@ export class SimOrigin {
   cancel(host: SimHost, fetch: OriginFetchId): void {
     const run = this.#running.get(key(host, fetch));
     if (run) run.flow.closed = true;
-    if (run?.isAnswered) host.bandwidth.originEnded();
+    if (run?.hasResponded) host.bandwidth.originEnded();
     this.#running.delete(key(host, fetch));
   }
 
   #connection(host: SimHost): Transport | undefined {
-    const { packets } = host.line.options;
+    const { packets } = host.link.options;
     if (!packets) return undefined;
     let connection = this.#connections.get(host);
     if (!connection) {
-      const ends = { queue: this.#queue, random: this.#random, from: this.#line, to: host.line };
+      const ends = { queue: this.#queue, random: this.#random, from: this.#link, to: host.link };
       const path = new PacketPath({ ...ends, roundTripMs: this.#roundTripMs(host), loss: packets.loss });
       connection = new Transport(TCP, path);
       this.#connections.set(host, connection);
@@ -93,25 +95,25 @@ export class SimOrigin {
     return connection;
   }
 
-  #roundTripMs({ line }: SimHost): number {
-    const given = line.options.packets && this.options.roundTripMs;
-    return given ?? 2 * (this.options.latencyMs + line.options.latencyMs);
+  #roundTripMs({ link }: SimHost): number {
+    const given = link.options.packets && this.options.roundTripMs;
+    return given ?? 2 * (this.options.latencyMs + link.options.latencyMs);
   }
 
   #try(run: Run, attempt: number): void {
     const { host, fetch, flow } = run;
     const roundTripMs = this.#roundTripMs(host);
     const requestMs = flow.carrier
-      ? host.line.uplink.delayMs(this.#queue.now) + roundTripMs / 2
+      ? host.link.uplink.delayMs(this.#queue.now) + roundTripMs / 2
       : roundTripMs;
     this.#queue.after(requestMs, () => {
       if (flow.closed) return;
       this.requests++;
-      if (!this.#out()) return this.#answer(run);
+      if (!this.#out()) return this.#respond(run);
       if (attempt < TRIES)
         return this.#queue.after(RETRY_MS * 2 ** attempt, () => this.#try(run, attempt + 1));
       this.#running.delete(key(host, fetch.fetch));
-      const error = new RivuletError("origin-failed", "The origin answered 503.");
+      const error = new RivuletError("origin-failed", "The origin returned 503.");
       host.input({ type: "origin-failed", fetch: fetch.fetch, failure: { kind: "unreachable", error } });
     });
   }
@@ -120,7 +122,7 @@ export class SimOrigin {
     return this.options.outages.some(([from, to]) => this.#queue.now >= from && this.#queue.now < to);
   }
 
-  #answer(run: Run): void {
+  #respond(run: Run): void {
     const { host, content, fetch, flow } = run;
     const { geometry } = content;
     let { first, count } = fetch;
@@ -131,24 +133,24 @@ export class SimOrigin {
     this.#queue.after(flow.carrier ? this.#roundTripMs(host) / 2 : 0, () => this.#headArrived(run));
     let piece = first;
     let offset = 0;
-    let underWay = 0;
+    let inFlight = 0;
     const windowBytes = flow.carrier ? Number.POSITIVE_INFINITY : this.options.flowWindowBytes;
     const fill = (): void => {
-      while (piece < first + count && underWay < windowBytes && !flow.closed) {
+      while (piece < first + count && inFlight < windowBytes && !flow.closed) {
         const { length } = geometry.locate(piece);
         const bytes = Math.min(SEGMENT_BYTES, length - offset);
         const ended = offset + bytes === length;
         const [done, last] = [ended ? piece : undefined, ended && piece === first + count - 1];
         const sending = piece;
-        underWay += bytes;
-        this.#line.send(flow, {
+        inFlight += bytes;
+        this.#link.send(flow, {
           bytes,
           sent: () => {
             this.bytes += bytes;
             this.#bytesByPiece[sending] = (this.#bytesByPiece[sending] ?? 0) + bytes;
           },
           arrived: () => {
-            underWay -= bytes;
+            inFlight -= bytes;
             if (flow.closed || host.hasLeft) return;
             host.originBytes += bytes;
             this.#headArrived(run);
@@ -170,8 +172,8 @@ export class SimOrigin {
   }
 
   #headArrived(run: Run): void {
-    if (run.isAnswered || run.flow.closed) return;
-    run.isAnswered = true;
+    if (run.hasResponded || run.flow.closed) return;
+    run.hasResponded = true;
     run.host.bandwidth.originResponded(run.requestedAt);
   }
 
@@ -192,7 +194,7 @@ interface Run {
   readonly fetch: Fetch;
   readonly flow: Flow;
   readonly requestedAt: number;
-  isAnswered: boolean;
+  hasResponded: boolean;
 }
 
 function key(host: SimHost, fetch: OriginFetchId): string {

@@ -9,13 +9,13 @@ import type { SimHost } from "./sim-host.ts";
 
 export interface TrackerOptions {
   readonly latencyMs: number;
-  /** How long a link takes to come up after the host asked for it. */
+  /** How long the connection to the tracker takes to open. */
   readonly connectMs: number;
   readonly timeoutMs: number;
   readonly intervalMs: number;
   /** False: it can never be reached. */
   readonly up: boolean;
-  /** The share of each answer that is drawn at random; the rest is ranked. The server's default is 0.3. */
+  /** The share of each response that is picked at random; the rest is ranked. The server's default is 0.3. */
   readonly randomShare: number;
 }
 
@@ -37,14 +37,14 @@ interface Member {
   up: boolean;
 }
 
-/** The signaling server's own decisions behind a simulated link, which repeats announces when it comes up. */
+/** The signaling server's real peer selection behind a simulated connection, which resends announces when it opens. */
 export class SimTracker {
   readonly options: TrackerOptions;
   readonly #queue: EventQueue;
   readonly #directory: Directory;
   readonly #members = new Map<PeerId, Member>();
   announces = 0;
-  /** Pairs, the dialler first, whose introductions need no tracker. */
+  /** Pairs, the dialler first, whose signaling needs no tracker. */
   readonly outOfBand = new Set<string>();
   #hasVanished = false;
 
@@ -112,7 +112,7 @@ export class SimTracker {
     }
   }
 
-  /** Carries one step of an introduction, or says that there is no way to the peer. */
+  /** Relays one signaling message, or reports that the peer is unknown. */
   carry(from: SimHost, { to, ...step }: Omit<Introducing, "type">): void {
     const pairs = [from.peer + to, to + from.peer];
     const outOfBand = pairs.some((pair) => this.outOfBand.has(pair));
@@ -120,7 +120,7 @@ export class SimTracker {
     this.#queue.after(2 * this.options.latencyMs, () => {
       const introduced = { ...step, type: "introduced", from: from.peer } as const;
       if (outOfBand || this.#reaches(from.peer, to)) return this.#members.get(to)?.host.input(introduced);
-      from.links.unknown(to, step.dial);
+      from.connections.unknown(to, step.dial);
     });
   }
 

@@ -8,11 +8,11 @@ export class Stopwatch {
   stepMs = 0;
   running = false;
 
-  step(node: Engine, input: Input, now: number): Effect[] {
+  step(engine: Engine, input: Input, now: number): Effect[] {
     this.steps++;
-    if (!this.running) return node.step(input, now);
+    if (!this.running) return engine.step(input, now);
     const startedAt = performance.now();
-    const effects = node.step(input, now);
+    const effects = engine.step(input, now);
     this.stepMs += performance.now() - startedAt;
     return effects;
   }

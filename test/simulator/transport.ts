@@ -1,7 +1,7 @@
 import type { Random } from "#sdk/base/random.ts";
 import { Alarm } from "./alarm.ts";
 import type { EventQueue } from "./event-queue.ts";
-import type { Carrier, Flow, Line, Parcel } from "./link.ts";
+import type { Carrier, Flow, Link, Message } from "./link.ts";
 import { PacketPath } from "./packet-path.ts";
 
 /** What sets one transport protocol apart from the other. */
@@ -20,13 +20,13 @@ export interface Protocol {
   readonly delayedAckMs: number;
   /** The retransmission timeout is a round trip and this. */
   readonly timeoutMarginMs: number;
-  /** The chance with which each lost packet starts a crawl: rare under random loss, nearly certain after a burst. */
-  readonly crawlChance: number;
+  /** The chance that a lost packet starts a stall: rare under random loss, and nearly certain after a burst. */
+  readonly stallChance: number;
   /** The window shrinks while the connection is idle. */
   readonly restartsAfterIdle: boolean;
 }
 
-/** A data channel in Chromium. `increasePackets` and `crawlChance` are fitted to measured goodput. */
+/** A data channel in Chromium. `increasePackets` and `stallChance` are fitted to measured goodput. */
 const SCTP: Protocol = {
   payloadBytes: 1160,
   headerBytes: 80,
@@ -36,7 +36,7 @@ const SCTP: Protocol = {
   burstPackets: 4,
   delayedAckMs: 200,
   timeoutMarginMs: 400,
-  crawlChance: 1 / 60,
+  stallChance: 1 / 60,
   restartsAfterIdle: false,
 };
 
@@ -50,24 +50,24 @@ export const TCP: Protocol = {
   burstPackets: Number.POSITIVE_INFINITY,
   delayedAckMs: 40,
   timeoutMarginMs: 200,
-  crawlChance: 0,
+  stallChance: 0,
   restartsAfterIdle: true,
 };
 
 const FIRST_WINDOW_PACKETS = 10;
-const LEAST_WINDOW_PACKETS = 4;
-/** A crawl repairs one loss in this many round trips. Fitted to 0.5 Mbit/s for 7 to 10 s at 30 ms. */
-const CRAWL_ROUND_TRIPS = 2;
+const MIN_WINDOW_PACKETS = 4;
+/** A stall repairs one loss in this many round trips. Fitted to 0.5 Mbit/s for 7 to 10 s at 30 ms. */
+const STALL_ROUND_TRIPS = 2;
 
-/** One direction of a connection between two hosts; undefined where their lines carry parcels whole. */
+/** One direction of a connection between two hosts; undefined if their links carry messages whole. */
 export function dataChannel(
   { queue, random }: { readonly queue: EventQueue; readonly random: Random },
-  from: Line,
-  to: Line,
+  from: Link,
+  to: Link,
 ): Transport | undefined {
   const [ours, theirs] = [from.options.packets, to.options.packets];
   if (!ours && !theirs) return undefined;
-  if (!ours || !theirs) throw new Error("Only one of two hosts has a line with `packets`: give it to both.");
+  if (!ours || !theirs) throw new Error("Only one of two hosts has a link with `packets`: give it to both.");
   const roundTripMs = 2 * (from.options.latencyMs + to.options.latencyMs);
   const loss = ours.loss + theirs.loss;
   return new Transport(SCTP, new PacketPath({ queue, random, from, to, roundTripMs, loss }));
@@ -75,14 +75,14 @@ export function dataChannel(
 
 interface Packet {
   readonly bytes: number;
-  /** The parcels whose last byte it carries. */
-  readonly completes: readonly Parcel[];
+  /** The messages whose last byte it carries. */
+  readonly completes: readonly Message[];
   received: boolean;
 }
 
-interface BegunParcel {
+interface PartialMessage {
   readonly flow: Flow;
-  readonly parcel: Parcel;
+  readonly message: Message;
   leftBytes: number;
 }
 
@@ -95,8 +95,8 @@ interface Transmission {
 }
 
 /**
- * One direction of a reliable, ordered connection, packet by packet, with a congestion window. Its flows take turns.
- * A parcel counts as sent when the window has let its last byte out, however long that then waits in a router.
+ * One direction of a reliable, ordered connection, simulated per packet with a congestion window. Its flows take turns.
+ * A message counts as sent when its last byte has left the window, however long that then waits in a router.
  */
 export class Transport implements Carrier {
   readonly #protocol: Protocol;
@@ -105,7 +105,7 @@ export class Transport implements Carrier {
   readonly #receiver: Receiver;
   readonly #timeout: Alarm;
   readonly #turns: Flow[] = [];
-  #begun: BegunParcel | undefined;
+  #begun: PartialMessage | undefined;
   readonly #flight: Transmission[] = [];
   #flightBytes = 0;
   readonly #lost: Packet[] = [];
@@ -117,7 +117,7 @@ export class Transport implements Carrier {
   #timeouts = 0;
   /** Losses up to this transmission belong to the last decrease of the window. */
   #recoverySerial = 0;
-  #isCrawling = false;
+  #isStalled = false;
 
   constructor(protocol: Protocol, path: PacketPath) {
     this.#protocol = protocol;
@@ -129,9 +129,9 @@ export class Transport implements Carrier {
     this.#roundTripMs = path.parts.roundTripMs;
   }
 
-  send(flow: Flow, parcel: Parcel): void {
+  send(flow: Flow, message: Message): void {
     if (this.#protocol.restartsAfterIdle && this.#flight.length === 0) this.#restart();
-    flow.queue.push(parcel);
+    flow.queue.push(message);
     this.#queueUp(flow);
     this.#fillWindow();
   }
@@ -143,8 +143,8 @@ export class Transport implements Carrier {
   /** Halves the window for each timeout's length of silence (RFC 2861). */
   #restart(): void {
     const halvings = Math.floor((this.#queue.now - this.#sentAt) / this.#timeoutMs);
-    const least = Math.min(this.#windowBytes, FIRST_WINDOW_PACKETS * this.#protocol.payloadBytes);
-    this.#windowBytes = Math.max(least, this.#windowBytes / 2 ** halvings);
+    const min = Math.min(this.#windowBytes, FIRST_WINDOW_PACKETS * this.#protocol.payloadBytes);
+    this.#windowBytes = Math.max(min, this.#windowBytes / 2 ** halvings);
   }
 
   #queueUp(flow: Flow): void {
@@ -154,7 +154,7 @@ export class Transport implements Carrier {
   }
 
   #fillWindow(): void {
-    if (this.#isCrawling) return;
+    if (this.#isStalled) return;
     for (let i = 0; i < this.#protocol.burstPackets && this.#flightBytes < this.#windowBytes; i++) {
       const packet = this.#lost.shift() ?? this.#nextPacket();
       if (!packet) return;
@@ -163,10 +163,10 @@ export class Transport implements Carrier {
   }
 
   #nextPacket(): Packet | undefined {
-    const completes: Parcel[] = [];
+    const completes: Message[] = [];
     let bytes = 0;
     while (bytes < this.#protocol.payloadBytes) {
-      this.#begun ??= this.#nextParcel();
+      this.#begun ??= this.#nextMessage();
       const begun = this.#begun;
       if (!begun) break;
       const taken = Math.min(begun.leftBytes, this.#protocol.payloadBytes - bytes);
@@ -174,10 +174,10 @@ export class Transport implements Carrier {
       begun.leftBytes -= taken;
       if (begun.leftBytes > 0) break;
       this.#begun = undefined;
-      completes.push(begun.parcel);
+      completes.push(begun.message);
       this.#queueUp(begun.flow);
       // As a channel's `bufferedAmount`, which never falls within the call that sends.
-      if (begun.parcel.sent && !begun.flow.closed) this.#queue.after(0, begun.parcel.sent);
+      if (begun.message.sent && !begun.flow.closed) this.#queue.after(0, begun.message.sent);
     }
     if (bytes === 0) return undefined;
     const packet = { bytes, completes, received: false };
@@ -185,11 +185,11 @@ export class Transport implements Carrier {
     return packet;
   }
 
-  #nextParcel(): BegunParcel | undefined {
+  #nextMessage(): PartialMessage | undefined {
     for (let flow = this.#turns.shift(); flow; flow = this.#turns.shift()) {
       flow.waiting = false;
-      const parcel = flow.queue.shift();
-      if (parcel && !flow.closed) return { flow, parcel, leftBytes: parcel.bytes };
+      const message = flow.queue.shift();
+      if (message && !flow.closed) return { flow, message, leftBytes: message.bytes };
     }
     return undefined;
   }
@@ -216,7 +216,7 @@ export class Transport implements Carrier {
       if (first.arrived) bytes += first.packet.bytes;
       else this.#lose(first);
     }
-    if (wasFull && latest.serial > this.#recoverySerial && !this.#isCrawling) this.#widen(bytes);
+    if (wasFull && latest.serial > this.#recoverySerial && !this.#isStalled) this.#widen(bytes);
     this.#timeout.set(this.#flight.length > 0 ? now + this.#timeoutMs : Number.POSITIVE_INFINITY);
     this.#fillWindow();
   }
@@ -231,29 +231,29 @@ export class Transport implements Carrier {
 
   #lose({ packet, serial }: Transmission): void {
     this.#lost.push(packet);
-    if (this.#isCrawling) return;
+    if (this.#isStalled) return;
     if (serial > this.#recoverySerial) this.#decrease();
-    if (this.#path.parts.random.next() >= this.#protocol.crawlChance) return;
-    this.#isCrawling = true;
-    this.#queue.after(this.#timeoutMs, () => this.#crawl());
+    if (this.#path.parts.random.next() >= this.#protocol.stallChance) return;
+    this.#isStalled = true;
+    this.#queue.after(this.#timeoutMs, () => this.#repairOne());
   }
 
   #decrease(): void {
     const { payloadBytes, decrease } = this.#protocol;
-    this.#thresholdBytes = Math.max(LEAST_WINDOW_PACKETS * payloadBytes, decrease * this.#windowBytes);
+    this.#thresholdBytes = Math.max(MIN_WINDOW_PACKETS * payloadBytes, decrease * this.#windowBytes);
     this.#windowBytes = this.#thresholdBytes;
     this.#recoverySerial = this.#serial;
   }
 
   /** Nothing new is sent until the losses are repaired, one by one; a slow start follows. */
-  #crawl(): void {
+  #repairOne(): void {
     const packet = this.#lost.shift();
     if (packet) {
       this.#transmit(packet);
-      this.#queue.after(CRAWL_ROUND_TRIPS * this.#path.parts.roundTripMs, () => this.#crawl());
+      this.#queue.after(STALL_ROUND_TRIPS * this.#path.parts.roundTripMs, () => this.#repairOne());
       return;
     }
-    this.#isCrawling = false;
+    this.#isStalled = false;
     this.#windowBytes = this.#protocol.payloadBytes;
     this.#fillWindow();
   }
@@ -261,14 +261,14 @@ export class Transport implements Carrier {
   #timedOut(): void {
     for (const { packet } of this.#flight.splice(0)) this.#lost.push(packet);
     this.#flightBytes = 0;
-    if (this.#isCrawling) return;
+    if (this.#isStalled) return;
     if (this.#timeouts++ === 0) this.#decrease();
     this.#windowBytes = this.#protocol.payloadBytes;
     this.#fillWindow();
   }
 }
 
-/** Hands parcels over in order, and acknowledges every second packet, or each one while there is a gap. */
+/** Delivers messages in order, and acknowledges every second packet, or each one while there is a gap. */
 class Receiver {
   readonly #protocol: Protocol;
   readonly #back: PacketPath;
@@ -298,7 +298,7 @@ class Receiver {
     if (mayWait) this.#delayedAck.set(this.#back.parts.queue.now + this.#protocol.delayedAckMs);
     else this.#acknowledge();
     while (this.#expected[0]?.received)
-      for (const parcel of this.#expected.shift()?.completes ?? []) parcel.arrived();
+      for (const message of this.#expected.shift()?.completes ?? []) message.arrived();
   }
 
   #acknowledge(): void {

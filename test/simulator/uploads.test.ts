@@ -3,39 +3,46 @@ import { type TestContext, test } from "node:test";
 import { second } from "#sdk/base/time.ts";
 import { ENGINE_DEFAULTS, type EngineOptions } from "#sdk/engine/options.ts";
 import { isFull } from "#test/support/full.ts";
-import { line, MBIT, seeder, visitor } from "./scenarios.ts";
+import { link, MBIT, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { World } from "./world.ts";
 
 const FILE = simContent(1, [20_000_000]);
-/** Takers would ask an origin while they take the seeder for silent. */
+/** With an origin, leechers would fall back to it whenever they snub the seeder. */
 const WITHOUT_ORIGIN = { ...FILE, origin: false };
-const PATIENT = { firstByteMs: 3600 * second, minBytesPerSecond: 1 };
+const LATE_DEADLINE = { firstByteMs: 3600 * second, minBytesPerSecond: 1 };
 const CHUNK = 65_536;
 const SAMPLE_MS = 50;
-/** As before there was one: the uplink is left to its channels. */
+/** Disables upload pacing, which leaves only the channels' backpressure. */
 const UNPACED = { uplinkStartBytesPerSecond: Number.POSITIVE_INFINITY };
 
-/** One seeder, and `takers` hosts that want everything and upload nothing. */
-function serving(up: number, options: { takers: number; engine?: Partial<EngineOptions>; seconds: number }) {
+/** One seeder, and `leechers` hosts that want everything and upload nothing. */
+function serving(
+  up: number,
+  options: { leechers: number; engine?: Partial<EngineOptions>; seconds: number },
+) {
   const world = new World({ seed: 11 });
   const { engine = {} } = options;
-  const host = seeder(world, WITHOUT_ORIGIN, { engine, line: line(up, 1000) });
+  const host = seeder(world, WITHOUT_ORIGIN, { engine, link: link(up, 1000) });
   world.run(second);
-  const takers = Array.from({ length: options.takers }, () =>
-    visitor(world, WITHOUT_ORIGIN, { deadline: PATIENT, line: line(100, 1000), engine: { uploadSlots: 0 } }),
+  const leechers = Array.from({ length: options.leechers }, () =>
+    visitor(world, WITHOUT_ORIGIN, {
+      deadline: LATE_DEADLINE,
+      link: link(100, 1000),
+      engine: { uploadSlots: 0 },
+    }),
   );
   const queueMs: number[] = [];
   const sent: number[] = [];
   const from = world.queue.now;
   for (let at = from; at < from + options.seconds * second; at += SAMPLE_MS) {
     world.run(at);
-    queueMs.push((host.links.queuedBytes * second) / (up * MBIT));
+    queueMs.push((host.connections.queuedBytes * second) / (up * MBIT));
     sent.push(sentBy(host));
     if (world.wanting.length === 0) break;
   }
-  return { world, takers, queueMs: queueMs.sort((a, b) => a - b), sent, tookMs: world.queue.now - from };
+  return { world, leechers, queueMs: queueMs.sort((a, b) => a - b), sent, tookMs: world.queue.now - from };
 }
 
 function sentBy(host: SimHost): number {
@@ -47,9 +54,9 @@ function sentBy(host: SimHost): number {
 const at = (sorted: readonly number[], share: number) =>
   sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] as number;
 
-test("a line of 1 Mbit/s to eight peers has a second of queue at most, and still does its work", (context) => {
-  const paced = serving(1, { takers: 8, seconds: 60 });
-  const free = serving(1, { takers: 8, seconds: 60, engine: UNPACED });
+test("an uplink of 1 Mbit/s to eight peers queues at most a second, and is still well used", (context) => {
+  const paced = serving(1, { leechers: 8, seconds: 60 });
+  const free = serving(1, { leechers: 8, seconds: 60, engine: UNPACED });
   for (const [name, { queueMs, sent }] of Object.entries({ paced, free }))
     context.diagnostic(
       `${name}: queue p50 ${at(queueMs, 0.5)} p95 ${at(queueMs, 0.95)} worst ${at(queueMs, 1)} ms, ${sent.at(-1)} bytes`,
@@ -61,28 +68,28 @@ test("a line of 1 Mbit/s to eight peers has a second of queue at most, and still
 
 function compared(context: TestContext, up: number): number {
   const [paced, free] = [{}, UNPACED].map(
-    (engine) => serving(up, { takers: 1, seconds: 60, engine }).tookMs,
+    (engine) => serving(up, { leechers: 1, seconds: 60, engine }).tookMs,
   ) as [number, number];
   context.diagnostic(`${up} Mbit/s: ${paced} ms, without the bucket ${free} ms`);
   return free / paced;
 }
 
-test("one pair on a line of 320 Mbit/s is as fast as without the bucket, within 5 %", (context) => {
+test("on a link of 320 Mbit/s, pacing costs one pair of peers less than 5 %", (context) => {
   assert.ok(compared(context, 320) >= 0.95);
 });
 
-test("who is the only one to take has nine tenths of an ordinary uplink, though it can give nothing back", (context) => {
+test("a single leecher gets nine tenths of an ordinary uplink, although it uploads nothing", (context) => {
   // From the first chunk on: the handshake is not the uplink's.
-  const tookMs = serving(20, { takers: 1, seconds: 60 }).sent.filter(Boolean).length * SAMPLE_MS;
+  const tookMs = serving(20, { leechers: 1, seconds: 60 }).sent.filter(Boolean).length * SAMPLE_MS;
   const share = FILE.geometry.resource(0).sizeBytes / (20 * MBIT) / (tookMs / second);
-  context.diagnostic(`${share} of the line`);
+  context.diagnostic(`${share} of the link`);
   assert.ok(share >= 0.9, `${share}`);
 });
 
 test("uploads never exceed their cap by more than a burst, over any stretch of time", () => {
   const rate = 500_000;
   const { sent } = serving(100, {
-    takers: 4,
+    leechers: 4,
     seconds: 20,
     engine: { uploadBytesPerSecond: rate, uploadBurstBytes: 2 * CHUNK },
   });
@@ -95,31 +102,31 @@ test("uploads never exceed their cap by more than a burst, over any stretch of t
   assert.ok((sent.at(-1) ?? 0) > 0.95 * rate * 20);
 });
 
-test("who may not upload gives not a byte, and its neighbours wait for nobody", () => {
+test("a peer with uploads disabled sends no byte, and its neighbour still finishes", () => {
   const world = new World({ seed: 12 });
   const metered = seeder(world, FILE);
   metered.input({ type: "upload-allowed", allowed: false });
-  const { consumer } = visitor(world, FILE, { line: line(10, 50) });
+  const { consumer } = visitor(world, FILE, { link: link(10, 50) });
   world.settle(60 * second);
   assert.ok(consumer.doneAt !== undefined);
   assert.equal(sentBy(metered), 0);
 });
 
 /**
- * A crowd of equal lines in which every third host never gives, or does like the others: p90 of the others, ms, and how
- * much longer than they those take at the median.
+ * A swarm of equal links in which three in ten hosts have `uploadSlots`. Returns the others' p90 completion time in ms,
+ * and the ratio of the two groups' medians.
  */
-function crowdWith(uploadSlots: number, seed: number): { readonly p90: number; readonly price: number } {
-  const film = simContent(2, [isFull ? 12_000_000 : 6_000_000]);
+function crowdWith(uploadSlots: number, seed: number): { readonly p90: number; readonly penalty: number } {
+  const video = simContent(2, [isFull ? 12_000_000 : 6_000_000]);
   const world = new World({ seed });
   const engine = { newcomerBytes: 256 * 1024, newcomerMs: second, chokeEveryMs: second };
-  seeder(world, film, { engine, line: line(16, 50) });
+  seeder(world, video, { engine, link: link(16, 50) });
   world.run(second);
   const crowd = Array.from({ length: 20 }, (_, n) => {
     const rider = (n % 10) % 4 === 0;
     const slots = rider ? { uploadSlots } : {};
-    const options = { deadline: PATIENT, line: line(8, 50), engine: { ...engine, ...slots } };
-    return { rider, consumer: visitor(world, film, options).consumer };
+    const options = { deadline: LATE_DEADLINE, link: link(8, 50), engine: { ...engine, ...slots } };
+    return { rider, consumer: visitor(world, video, options).consumer };
   });
   while (crowd.some(({ consumer }) => !consumer.over)) world.run(world.queue.now + second / 10);
   const [riders, contributors] = [true, false].map((rides) =>
@@ -128,15 +135,15 @@ function crowdWith(uploadSlots: number, seed: number): { readonly p90: number; r
       .map(({ consumer }) => consumer.tookMs)
       .sort((a, b) => a - b),
   ) as [number[], number[]];
-  return { p90: at(contributors, 0.9), price: at(riders, 0.5) / at(contributors, 0.5) };
+  return { p90: at(contributors, 0.9), penalty: at(riders, 0.5) / at(contributors, 0.5) };
 }
 
-test("three in ten that never upload do not slow the others by more than a fifth, and pay for it", (context) => {
-  const ridden = crowdWith(0, 2);
+test("30 % free riders slow the others by at most a fifth, and are slower themselves", (context) => {
+  const withRiders = crowdWith(0, 2);
   const honest = crowdWith(ENGINE_DEFAULTS.uploadSlots, 2);
-  const summary = `p90 of the contributors ${ridden.p90} ms, ${honest.p90} ms if all gave; free riders take ${ridden.price} times as long`;
+  const summary = `p90 of the contributors ${withRiders.p90} ms, ${honest.p90} ms if all gave; free riders take ${withRiders.penalty} times as long`;
   context.diagnostic(summary);
-  assert.ok(ridden.p90 <= 1.2 * honest.p90, summary);
+  assert.ok(withRiders.p90 <= 1.2 * honest.p90, summary);
   // 1.39 to 2.08 in three worlds of either size, and 0.98 to 1.03 if all give.
-  assert.ok(ridden.price >= 1.3, summary);
+  assert.ok(withRiders.penalty >= 1.3, summary);
 });

@@ -15,36 +15,36 @@ import { SimTracker, TRACKER_DEFAULTS, type TrackerOptions } from "./sim-tracker
 import { Stopwatch } from "./stopwatch.ts";
 import { Trace } from "./trace.ts";
 
-/** How often the world is asked whether it is done. */
+/** How often the stop condition is checked. */
 const SETTLE_STEP_MS = 20;
 
 export interface WorldOptions {
   /** How long ICE takes at the median, ms. */
   readonly iceMs: number;
-  /** The share of dials that come to nothing. */
+  /** The share of dials that fail. */
   readonly dialFailures: number;
   /** The share of all open connections that breaks in each second. */
-  readonly linkLossPerSecond: number;
-  /** Small frames slip in between the packets of chunks, rather than wait behind chunks of megabytes. */
+  readonly disconnectsPerSecond: number;
+  /** Control frames are interleaved with the packets of chunks, rather than waiting behind megabytes. */
   readonly controlLane: boolean;
   /** A channel that has more than this to send says it is congested, until a quarter of it is left. */
   readonly highWatermarkBytes: number;
   /** How fast hosts check and read pieces. */
   readonly disk: DiskOptions;
-  /** Every step of every engine is checked, traced, and its events are kept: for worlds of dozens. */
-  readonly watched: boolean;
+  /** Check invariants, trace effects and keep events at every step. For worlds of dozens of hosts. */
+  readonly checked: boolean;
 }
 
 export const WORLD_DEFAULTS: WorldOptions = {
   iceMs: 200,
   dialFailures: 0,
-  linkLossPerSecond: 0,
+  disconnectsPerSecond: 0,
   controlLane: false,
   // As in the browser's adapter.
   highWatermarkBytes: 1 * MIB,
   // WebCrypto in a browser, and its storage.
   disk: { hashBytesPerSecond: 500_000_000, readMs: 1 },
-  watched: true,
+  checked: true,
 };
 
 /** A whole network in one thread: virtual time, engines, an origin, a tracker. The same seed always gives the same run. */
@@ -82,7 +82,7 @@ export class World {
     this.origin = new SimOrigin(this.queue, { ...ORIGIN_DEFAULTS, ...parts.origin }, this.random);
     const options = { ...TRACKER_DEFAULTS, ...parts.tracker };
     this.tracker = new SimTracker({ queue: this.queue, random: this.random, options });
-    if (this.options.linkLossPerSecond > 0) this.#loseLinks();
+    if (this.options.disconnectsPerSecond > 0) this.#dropEverySecond();
   }
 
   /** A visitor opens the page. */
@@ -105,25 +105,25 @@ export class World {
   /** A visitor closes the page without saying `bye`. */
   leave(host: SimHost): void {
     this.tracker.leave(host.peer);
-    const peers = host.links.open;
+    const peers = host.connections.open;
     host.hasLeft = true;
-    for (const other of peers) other.links.cut(host.peer);
+    for (const other of peers) other.connections.cut(host.peer);
   }
 
-  /** Cuts this share of all open connections. */
-  cutLinks(share: number): void {
+  /** Drops this share of all open connections. */
+  dropConnections(share: number): void {
     for (const host of this.hosts) {
-      for (const other of host.links.open) {
+      for (const other of host.connections.open) {
         // Each connection has two ends; either may be the one that breaks it.
-        if (this.random.next() < share / 2) host.links.cut(other.peer);
+        if (this.random.next() < share / 2) host.connections.cut(other.peer);
       }
     }
   }
 
-  #loseLinks(): void {
+  #dropEverySecond(): void {
     this.queue.after(1 * second, () => {
-      this.cutLinks(this.options.linkLossPerSecond);
-      this.#loseLinks();
+      this.dropConnections(this.options.disconnectsPerSecond);
+      this.#dropEverySecond();
     });
   }
 

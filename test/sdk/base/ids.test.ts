@@ -9,10 +9,10 @@ for (const [what, parse, digits] of [
   ["dial id", parseDialId, 16],
 ] as const) {
   test(`a ${what} is ${digits} lower-case hex digits and nothing else`, () => {
-    const sound = "0a".repeat(digits / 2);
-    assert.equal(parse(sound), sound);
-    const wrong = [`${sound}0`, sound.slice(1), sound.toUpperCase(), `${sound}\n`, ` ${sound.slice(1)}`, ""];
-    for (const value of [...wrong, undefined, null, 7, {}, [sound]]) {
+    const valid = "0a".repeat(digits / 2);
+    assert.equal(parse(valid), valid);
+    const wrong = [`${valid}0`, valid.slice(1), valid.toUpperCase(), `${valid}\n`, ` ${valid.slice(1)}`, ""];
+    for (const value of [...wrong, undefined, null, 7, {}, [valid]]) {
       const isRefusal = (error: unknown): boolean =>
         error instanceof RivuletError && error.code === "message-malformed" && error.message.includes(what);
       assert.throws(() => parse(value), isRefusal);

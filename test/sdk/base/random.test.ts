@@ -33,7 +33,7 @@ test("the same seed gives the same numbers, and another seed others", () => {
   assert.notDeepEqual(story(7), story(8));
 });
 
-test("below gives all whole numbers under its bound about equally often", () => {
+test("below gives all integers under its bound about equally often", () => {
   const random = seededRandom(3);
   const counts = new Array<number>(10).fill(0);
   for (let i = 0; i < 10_000; i++) {

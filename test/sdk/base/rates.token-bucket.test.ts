@@ -57,7 +57,7 @@ test("bytes beyond the burst wait for a full bucket, and are paid off afterwards
   assert.ok(Math.abs(limited.waitMs(CHUNK, 0) - (10 * CHUNK) / 1000) < 1e-6);
 });
 
-test("a bucket for a slow line does not save up seconds of it", () => {
+test("a bucket for a slow link does not save up seconds of traffic", () => {
   const slow = bucket(100_000, 10 * CHUNK);
   slow.take(CHUNK, 100_000);
   assert.ok(slow.waitMs(CHUNK, 100_000) > 0);

@@ -38,11 +38,11 @@ test("the pieces cover every resource exactly once, whichever are empty", () => 
         assert.equal(run.first, next);
         let offset = 0;
         for (; next < run.first + run.count; next++) {
-          const place = geometry.locate(next);
-          assert.deepEqual([place.resource, place.offset], [resource, offset]);
-          assert.ok(place.length > 0 && place.length <= MIN_PIECE_BYTES);
+          const location = geometry.locate(next);
+          assert.deepEqual([location.resource, location.offset], [resource, offset]);
+          assert.ok(location.length > 0 && location.length <= MIN_PIECE_BYTES);
           assert.equal(geometry.hash(next)[31], next);
-          offset += place.length;
+          offset += location.length;
         }
         assert.equal(offset, sizeBytes);
       });

@@ -64,11 +64,11 @@ test("a playlist in a multivariant one is not a segment", () => {
 });
 
 test("the playlists that playback needs come before those of further languages and subtitles", () => {
-  const sound = (name: string, more = "") =>
+  const audio = (name: string, more = "") =>
     `#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID="a",NAME="x,TYPE=SUBTITLES"${more},URI="${name}"`;
   const text = [
     '#EXTM3U\n#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID="s",NAME="en",DEFAULT=YES,URI="en.m3u8"',
-    ...[sound("fr.m3u8"), sound("de.m3u8"), sound("en-sound.m3u8", ",DEFAULT=YES")],
+    ...[audio("fr.m3u8"), audio("de.m3u8"), audio("en-sound.m3u8", ",DEFAULT=YES")],
     '#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID="c",INSTREAM-ID="CC1"',
     ...["#EXT-X-STREAM-INF:BANDWIDTH=1", "low.m3u8", "#EXT-X-STREAM-INF:BANDWIDTH=2", "high.m3u8"],
   ].join("\n");
@@ -78,7 +78,7 @@ test("the playlists that playback needs come before those of further languages a
   ]);
 });
 
-test("playlists for fast forward are left out", () => {
+test("I-frame playlists are omitted", () => {
   const text = '#EXTM3U\n#EXT-X-I-FRAME-STREAM-INF:BANDWIDTH=1,URI="fast.m3u8"\n';
   assert.deepEqual(readHlsPlaylist(text), NOTHING);
 });
@@ -125,20 +125,20 @@ test("keys and parts are told apart from segments", () => {
 test("a file that is listed by byte ranges is complete once the playlist has ended", () => {
   const text = [
     "#EXTM3U",
-    '#EXT-X-MAP:URI="film.mp4",BYTERANGE="700@0"',
+    '#EXT-X-MAP:URI="video.mp4",BYTERANGE="700@0"',
     "#EXT-X-BYTERANGE:1000@700",
     "#EXTINF:4,",
-    "film.mp4",
+    "video.mp4",
     "#EXTINF:4,",
     "#EXT-X-BYTERANGE:1000",
-    "film.mp4",
+    "video.mp4",
     "",
   ].join("\n");
-  const films = ["film.mp4", "film.mp4", "film.mp4"];
-  assert.deepEqual(readHlsPlaylist(text), { ...NOTHING, unfinished: films, nextSequence: 2 });
+  const videos = ["video.mp4", "video.mp4", "video.mp4"];
+  assert.deepEqual(readHlsPlaylist(text), { ...NOTHING, unfinished: videos, nextSequence: 2 });
   assert.deepEqual(readHlsPlaylist(`${text}#EXT-X-ENDLIST\n`), {
     ...NOTHING,
-    segments: films,
+    segments: videos,
     nextSequence: 2,
     isEnded: true,
   });

@@ -17,10 +17,10 @@ import { anyCharacter } from "#test/support/signaling/any-character.ts";
 /** Paths of unusual characters. */
 const RUNS = isFull ? 20_000 : 2000;
 const HASH = "A".repeat(43);
-const SOUND = { path: "a/b.png", size: 5, pieceLength: MIN_PIECE_BYTES, root: HASH, pieces: HASH };
+const VALID = { path: "a/b.png", size: 5, pieceLength: MIN_PIECE_BYTES, root: HASH, pieces: HASH };
 
 function text(resource: object, rest: object = {}): string {
-  return JSON.stringify({ rivulet: 1, resources: [{ ...SOUND, ...resource }], ...rest });
+  return JSON.stringify({ rivulet: 1, resources: [{ ...VALID, ...resource }], ...rest });
 }
 
 function refuses(source: string, message: RegExp, code = "manifest-malformed"): void {
@@ -84,11 +84,11 @@ test("a manifest that is not an object of this version is refused", () => {
   for (const base of [null, 1, {}]) refuses(text({}, { base }), /"base" must be a string/);
   for (const resources of [undefined, null, {}, "x"]) refuses(text({}, { resources }), /"resources" must/);
   for (const entry of [null, 1, "x", []]) {
-    refuses(text({}, { resources: [SOUND, entry] }), /resources\[1\] must be an object/);
+    refuses(text({}, { resources: [VALID, entry] }), /resources\[1\] must be an object/);
   }
 });
 
-test("a malformed field is refused, and the error names its place", () => {
+test("a malformed field is rejected, and the error names it", () => {
   for (const path of [undefined, null, 1, "", "x".repeat(MAX_PATH_LENGTH + 1)])
     refuses(text({ path }), /path/);
   for (const size of [undefined, null, "5", -1, 0.5, 2 ** 53, 1e300]) {
@@ -111,7 +111,7 @@ test("a malformed field is refused, and the error names its place", () => {
     refuses(text({ root: hash }), /base64url/);
     refuses(text({ pieces: hash }), /base64url/);
   }
-  refuses(text({}, { resources: [SOUND, SOUND] }), /resources\[1\]\.path "a\/b.png" appears twice/);
+  refuses(text({}, { resources: [VALID, VALID] }), /resources\[1\]\.path "a\/b.png" appears twice/);
 });
 
 const ESCAPES = [
@@ -189,7 +189,7 @@ test("limits are checked before anything is allocated", () => {
 test("the pieces of all resources together are limited too", () => {
   const half = MAX_PIECES / 2 + 1;
   const pieces = "A".repeat(Math.ceil((half * 32 * 4) / 3));
-  const big = { ...SOUND, size: half * MIN_PIECE_BYTES, pieces };
+  const big = { ...VALID, size: half * MIN_PIECE_BYTES, pieces };
   const resources = [big, { ...big, path: "other" }];
   refuses(text({}, { resources }), /pieces; split the content/, "manifest-too-large");
 });

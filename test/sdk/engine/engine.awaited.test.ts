@@ -15,7 +15,7 @@ function awaiting(): Stage {
   return stage;
 }
 
-test("an awaited content is announced as incomplete, and not opened with peers", () => {
+test("an id-only content is announced as incomplete, and not opened with peers", () => {
   const stage = awaiting();
   const [announce] = of(stage.effects, "announce");
   assert.deepEqual([announce?.complete, announce?.content], [false, CONTENT.content]);
@@ -24,7 +24,7 @@ test("an awaited content is announced as incomplete, and not opened with peers",
   assert.deepEqual(of(stage.effects, "disconnect"), [], "a peer that opens it does not break the protocol");
 });
 
-test("once an awaited content is known, it is opened with connected peers and requested from them", () => {
+test("once an id-only content gets its geometry, it is opened with connected peers and requested from them", () => {
   const stage = awaiting();
   const known = stage.add();
   assert.equal(sent(known, "open", A).length, 1);
@@ -42,7 +42,7 @@ test("a content that is known already is not replaced", () => {
   assert.equal(stage.engine.have(CONTENT.content)?.count, 1);
 });
 
-test("a piece that is found without its bytes is sent as had, and not stored", () => {
+test("a piece found without its bytes is advertised to peers, and not stored", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A, { wants: true });

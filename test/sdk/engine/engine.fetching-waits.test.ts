@@ -8,7 +8,7 @@ import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engi
 const [A, B] = [peerNo(1), peerNo(2)];
 const { content } = CONTENT;
 const ALL_TWENTY = { first: 0, count: 20 };
-/** As long as the origin was not measured, it is asked this long before a piece is due. */
+/** The origin's lead while it is not measured. */
 const LEAD_MS = 100;
 const BACKUP_MS = 3000;
 
@@ -30,7 +30,7 @@ function nudge(stage: Stage): void {
 }
 
 /** How long it takes until anything is fetched from the origin, in steps of 50 ms. */
-function askedAfter(stage: Stage, everyStep: (ms: number) => void = () => undefined): number {
+function fetchedAfter(stage: Stage, everyStep: (ms: number) => void = () => undefined): number {
   for (let ms = 0; ; ms += 50) {
     if (of(stage.effects, "fetch-origin").length > 0 || ms > 30_000) return ms;
     everyStep(ms);
@@ -38,29 +38,29 @@ function askedAfter(stage: Stage, everyStep: (ms: number) => void = () => undefi
   }
 }
 
-test("pieces that a serving peer is getting from the origin are left to it until they are due", () => {
+test("pieces that a serving peer is fetching from the origin are left to it until they are due", () => {
   const stage = meeting();
   stage.fetches(A, ALL_TWENTY);
   play(stage, { firstByteMs: 2000 });
-  const waited = askedAfter(stage);
+  const waited = fetchedAfter(stage);
   assert.ok(waited > 2000 - LEAD_MS - 100 && waited <= 2000, `${waited} ms`);
 });
 
-test("pieces that no peer is getting from the origin are fetched at once", () => {
+test("pieces that no peer is fetching from the origin are fetched immediately", () => {
   const stage = meeting();
   stage.fetches(A, { first: 1, count: 19 });
   play(stage, { firstByteMs: 2000 });
-  assert.equal(askedAfter(stage), 0);
+  assert.equal(fetchedAfter(stage), 0);
 });
 
-test("once a peer no longer fetches a piece, we fetch it at once", () => {
+test("once a peer stops fetching a piece, we fetch it immediately", () => {
   const stage = meeting();
   stage.fetches(A, ALL_TWENTY);
   play(stage, { firstByteMs: 20_000 });
   stage.wait(500);
   assert.equal(of(stage.effects, "fetch-origin").length, 0);
   stage.fetches(A);
-  assert.equal(askedAfter(stage), 0);
+  assert.equal(fetchedAfter(stage), 0);
 });
 
 test("once the peer has the piece, it is requested from the peer", () => {
@@ -80,7 +80,7 @@ test("a peer that fetches without progress is waited for as long as for a backup
   const stage = meeting();
   stage.fetches(A, ALL_TWENTY);
   play(stage, { firstByteMs: 20_000 });
-  const waited = askedAfter(stage);
+  const waited = fetchedAfter(stage);
   assert.ok(waited >= BACKUP_MS && waited <= BACKUP_MS + 100, `${waited} ms`);
 });
 
@@ -89,7 +89,7 @@ test("a peer that makes progress is waited for until the piece is due", () => {
   stage.fetches(A, ALL_TWENTY);
   play(stage, { firstByteMs: 10_000 });
   let next = 19;
-  const waited = askedAfter(stage, (ms) => {
+  const waited = fetchedAfter(stage, (ms) => {
     if (ms % 1000 !== 0) return;
     stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [next--] });
     nudge(stage);
@@ -101,7 +101,7 @@ test("a peer that does not serve us is not waited for, unless it is new", () => 
   const fresh = meeting({ serves: false });
   fresh.fetches(A, ALL_TWENTY);
   play(fresh, { firstByteMs: 10_000 });
-  const waited = askedAfter(fresh, () => nudge(fresh));
+  const waited = fetchedAfter(fresh, () => nudge(fresh));
   assert.ok(waited >= 950 && waited <= 1100, `a new peer has a second: ${waited} ms`);
   const choking = meeting();
   choking.wait(1500);
@@ -110,7 +110,7 @@ test("a peer that does not serve us is not waited for, unless it is new", () => 
   choking.wait(50);
   assert.equal(of(choking.effects, "fetch-origin").length, 0);
   choking.receives(A, { type: "choke", handle: 0, request: 0 });
-  assert.equal(askedAfter(choking), 0);
+  assert.equal(fetchedAfter(choking), 0);
 });
 
 test("a snubbed peer is not waited for", () => {
@@ -133,16 +133,16 @@ for (const [blocks, firstByteMs] of [
   [1, 500],
 ] as const)
   test(`when two peers fetch the same ${blocks} block(s), due in ${firstByteMs} ms, exactly one continues`, () => {
-    const film = simContent(6, [blocks * MIB]);
-    const pieces = { first: 0, count: film.geometry.pieceCount };
+    const video = simContent(6, [blocks * MIB]);
+    const pieces = { first: 0, count: video.geometry.pieceCount };
     for (let pair = 1; pair <= 12; pair++) {
       const ids = [peerNo(pair), peerNo(pair + 100)] as const;
       const stopped = ids.map((self, at) => {
         const stage = new Stage({ assignmentBlockBytes: 5 * MIB }, self);
         const other = ids[1 - at] ?? A;
-        stage.add(film);
-        stage.meet(other, { content: film });
-        const want = { content: film.content, end: blocks * MIB, playing: true };
+        stage.add(video);
+        stage.meet(other, { content: video });
+        const want = { content: video.content, end: blocks * MIB, playing: true };
         const [fetch] = of(stage.want(want, { firstByteMs }), "fetch-origin");
         assert.equal(fetch?.count, pieces.count, "alone, a peer fetches all of it");
         stage.fetches(other, pieces);
@@ -178,22 +178,22 @@ test("a fetch for a player is not cancelled because a peer of higher rank wants 
   assert.deepEqual([cancelled(false), cancelled(true)], [1, 0]);
 });
 
-test("peers that are not connected yet are waited for as long as the page allows", () => {
-  const askedAt = (deadline: Partial<Deadline>) => {
+test("peers that are not connected yet are waited for until the discovery timeout", () => {
+  const fetchedAt = (deadline: Partial<Deadline>) => {
     const stage = new Stage({ originLeadMs: LEAD_MS });
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add();
     stage.input({ type: "candidates", content, candidates: [{ peer: A, complete: true }], intervalMs: 6e5 });
     play(stage, { firstByteMs: 5000, ...deadline });
-    return askedAfter(stage);
+    return fetchedAfter(stage);
   };
-  assert.equal(askedAt({ discoveryTimeoutMs: 1000 }), 1000 - LEAD_MS);
-  assert.equal(askedAt({}), 5000 - LEAD_MS, "as long as the first byte, when left out");
-  assert.equal(askedAt({ discoveryTimeoutMs: 9000 }), 5000 - LEAD_MS, "and no longer than that");
+  assert.equal(fetchedAt({ discoveryTimeoutMs: 1000 }), 1000 - LEAD_MS);
+  assert.equal(fetchedAt({}), 5000 - LEAD_MS, "as long as the first byte, when left out");
+  assert.equal(fetchedAt({ discoveryTimeoutMs: 9000 }), 5000 - LEAD_MS, "and no longer than that");
 });
 
 test("connected peers that have the piece are waited for longer than that", () => {
   const stage = meeting({ have: ALL });
   play(stage, { firstByteMs: 4000, discoveryTimeoutMs: 0 });
-  assert.ok(askedAfter(stage) >= 4000 - LEAD_MS);
+  assert.ok(fetchedAfter(stage) >= 4000 - LEAD_MS);
 });

@@ -11,9 +11,7 @@ const [A, B] = [peerNo(1), peerNo(2)];
 const { content } = CONTENT;
 const FIRST_FOUR = { first: 0, count: 4 };
 
-/**
- * A player needs the first four pieces from the origin at once. A and B are connected, have nothing and want nothing.
- */
+/** A player needs the first four pieces from the origin now. A and B are connected, have nothing and want nothing. */
 function playing(want: Partial<Want> = {}) {
   const stage = new Stage();
   stage.add();
@@ -83,14 +81,14 @@ test("pieces whose haves are still to be sent count as being fetched", () => {
   assert.deepEqual(updates(stage.wait(100)), ["have 1,2,3", "done"]);
 });
 
-test("when the origin breaks off, fetching ends at once", () => {
+test("when an origin request fails, an empty fetching frame is sent immediately", () => {
   const { stage, fetch } = playing();
   const error = new RivuletError("origin-failed", "gone");
   const effects = stage.input({ type: "origin-failed", fetch, failure: { kind: "unreachable", error } });
   assert.deepEqual(sentRuns(effects), [[]]);
 });
 
-test("what is fetched of a file is sent too: the peer on duty would fetch it again", () => {
+test("a file's origin requests are advertised too, or the assigned peer would repeat them", () => {
   const { stage, effects, fetch } = playing({ playing: false });
   assert.deepEqual(sentRuns(effects), [[FIRST_FOUR]]);
   stage.originBrings(fetch, [0, 1, 2, 3]);

@@ -16,7 +16,10 @@ function finds(stage: Stage, piece: number): Effect[] {
 }
 
 /** A want waits for a piece that was requested from a peer. */
-function owed(): { stage: Stage; request: NonNullable<ReturnType<typeof sent<"request">>[number]> } {
+function withPendingRequest(): {
+  stage: Stage;
+  request: NonNullable<ReturnType<typeof sent<"request">>[number]>;
+} {
   const stage = new Stage({ snubAfterMs: 60_000 });
   stage.add();
   stage.meet(A, { have: [0] });
@@ -25,7 +28,7 @@ function owed(): { stage: Stage; request: NonNullable<ReturnType<typeof sent<"re
   return { stage, request };
 }
 
-test("a piece that is found is stored, reported, and sent as had", () => {
+test("a piece that is found is stored, reported, and advertised to peers", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A, { wants: true });
@@ -44,14 +47,14 @@ test("a piece that is found is stored, reported, and sent as had", () => {
 });
 
 test("a want that waits for a piece gets it when it is found, as one from the store", () => {
-  const { stage } = owed();
+  const { stage } = withPendingRequest();
   const [delivery, ...more] = of(finds(stage, 0), "deliver");
   assert.deepEqual([delivery?.piece, delivery?.end, more.length], [0, CHUNK, 0]);
   assert.deepEqual(delivery?.source, { from: "store" });
 });
 
 test("requests for a piece that is found are cancelled, and late chunks ignored", () => {
-  const { stage, request } = owed();
+  const { stage, request } = withPendingRequest();
   const effects = finds(stage, 0);
   assert.deepEqual(
     sent(effects, "cancel", A).map((frame) => frame.request),
@@ -67,7 +70,7 @@ test("a fetch is cancelled when all its pieces are found", () => {
   stage.add();
   const [fetch] = of(stage.want({ end: 2 * CHUNK }), "fetch-origin");
   const effects = [0, 1].flatMap((piece) => finds(stage, piece));
-  // At the next plan: without the news, the origin's part would be planned later.
+  // At the next plan: without that input, the origin's part would be planned later.
   assert.deepEqual(of([...effects, ...stage.wait(25)], "cancel-origin"), [
     { type: "cancel-origin", fetch: fetch?.fetch },
   ]);
@@ -76,7 +79,7 @@ test("a fetch is cancelled when all its pieces are found", () => {
 
 test("a piece that is found while it is being verified is stored once, whatever the result", () => {
   for (const verdict of ["verified", "corrupt"] as const) {
-    const { stage, request } = owed();
+    const { stage, request } = withPendingRequest();
     assert.equal(of(stage.answers(A, request), "verify").length, 1);
     assert.equal(of(finds(stage, 0), "deliver").length, 1);
     const input = { content, piece: 0 };
@@ -84,14 +87,14 @@ test("a piece that is found while it is being verified is stored once, whatever 
       verdict === "verified" ? { type: verdict, ...input, data } : { type: verdict, ...input },
     );
     assert.deepEqual([of(after, "store"), of(after, "deliver")], [[], []]);
-    // A peer that lied is still banned.
+    // The sender of corrupt data is still banned.
     assert.equal(sent(after, "bye", A).length, verdict === "corrupt" ? 1 : 0);
     assert.ok(stage.engine.have(content)?.has(0));
   }
 });
 
 test("a piece that was found and lost is fetched again", () => {
-  const { stage } = owed();
+  const { stage } = withPendingRequest();
   finds(stage, 0);
   stage.input({ type: "lost", content, piece: 0 });
   assert.equal(sent(stage.want({ end: CHUNK }, { firstByteMs: 60_000 }), "request")[0]?.piece, 0);

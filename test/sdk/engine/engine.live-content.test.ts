@@ -6,7 +6,7 @@ import { liveContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engine/stage.ts";
 
 const [A, B] = [peerNo(1), peerNo(2)];
-const PATIENT = { firstByteMs: 20_000 };
+const LATE_DEADLINE = { firstByteMs: 20_000 };
 
 /** A stage with a stream of one segment of four pieces. */
 function streaming() {
@@ -14,7 +14,7 @@ function streaming() {
   const stage = new Stage({ minPipeline: 4 });
   stage.add(live);
   stage.publish(live, 4);
-  const want = (resource: number, pieces = 4, deadline = PATIENT) =>
+  const want = (resource: number, pieces = 4, deadline = LATE_DEADLINE) =>
     stage.want({ content: live.content, resource, end: pieces * CHUNK, playing: true }, deadline);
   return { live, stage, want };
 }
@@ -144,7 +144,7 @@ test("a peer that opens a fixed content as a live one, or a live one as fixed, b
   );
 });
 
-test("a peer that opened a content as fixed is asked for nothing when we add it as live", () => {
+test("a peer that opened a content as fixed gets no requests when we add it as live", () => {
   const live = liveContent(7);
   const stage = new Stage();
   opens(stage, { pieces: 4, bits: Uint8Array.of(0xf0) });
@@ -152,7 +152,7 @@ test("a peer that opened a content as fixed is asked for nothing when we add it 
   stage.add(live);
   const resource = stage.publish(live, 4);
   stage.receives(A, { type: "unchoke", handle: 0, request: 0 });
-  const effects = stage.want({ content: live.content, resource, end: 4 * CHUNK }, PATIENT);
+  const effects = stage.want({ content: live.content, resource, end: 4 * CHUNK }, LATE_DEADLINE);
   assert.deepEqual([sent(effects, "request").length, of(effects, "fetch-origin").length], [0, 1]);
 });
 

@@ -22,18 +22,18 @@ function streaming({ wants = true } = {}) {
 }
 
 /** Publishes this many segments. After 82 the first one is too old to be remembered. */
-function goOn({ stage, live }: { stage: Stage; live: LiveContent }, segments = 90): void {
+function publishMore({ stage, live }: { stage: Stage; live: LiveContent }, segments = 90): void {
   for (let n = 0; n < segments; n++) stage.publish(live, SEGMENT);
 }
 
 test("segments are forgotten once there are more pieces than are remembered, and not before", () => {
   const stream = streaming({ wants: false });
   const { live, stage, first } = stream;
-  goOn(stream, 81);
+  publishMore(stream, 81);
   assert.equal(live.geometry.hasResource(first), true);
-  goOn(stream, 1);
+  publishMore(stream, 1);
   assert.deepEqual([live.geometry.hasResource(first), live.geometry.hasResource(first + 1)], [false, true]);
-  goOn(stream);
+  publishMore(stream);
   const { first: begin, end } = live.geometry;
   assert.ok(end - begin >= MAX_LIVE_PIECES && end - begin < MAX_LIVE_PIECES + SEGMENT, `${end - begin}`);
   const have = stage.engine.have(live.content);
@@ -46,7 +46,7 @@ test("a wanted segment is forgotten only after it was delivered", () => {
   stage.meet(A, { content: live });
   stage.fetches(A, { first: 3, count: 1 });
   stage.want({ content: live.content, resource: first, end: CHUNK, playing: true });
-  goOn(stream);
+  publishMore(stream);
   assert.ok(live.geometry.hasResource(first));
   assert.deepEqual(of(stage.effects, "fetch-origin"), [], "nothing is being fetched yet");
   stage.fetches(A);
@@ -54,7 +54,7 @@ test("a wanted segment is forgotten only after it was delivered", () => {
   assert.deepEqual([fetch?.first, fetch?.count], [3, 1]);
   assert.equal(of(stage.originBrings(fetch?.fetch ?? 0, [3], live), "deliver").length, 1);
   stage.input({ type: "origin-done", fetch: fetch?.fetch ?? 0 });
-  goOn(stream, 1);
+  publishMore(stream, 1);
   assert.ok(!live.geometry.hasResource(first));
 });
 
@@ -64,10 +64,10 @@ test("a segment with a piece that is being verified is not forgotten, even if it
   const fetch = of(stage.effects, "fetch-origin")[0]?.fetch ?? 0;
   stage.input({ type: "origin-piece", fetch, piece: 3, data: { byteLength: CHUNK } });
   stage.input({ type: "want-cancelled", want: 1 });
-  goOn(stream);
+  publishMore(stream);
   assert.ok(live.geometry.hasResource(first));
   assert.equal(of(stage.verifies(3, live), "store").length, 1);
-  goOn(stream, 1);
+  publishMore(stream, 1);
   assert.ok(!live.geometry.hasResource(first));
 });
 
@@ -106,15 +106,15 @@ test("a request for a forgotten or future piece is rejected as not had, and is n
   const { live, stage } = stream;
   stage.originBrings(of(stage.effects, "fetch-origin")[0]?.fetch ?? 0, [3], live);
   stage.meet(A, { content: live, wants: true });
-  goOn(stream);
-  const asks = (piece: number) => {
+  publishMore(stream);
+  const responsesFor = (piece: number) => {
     const request = 1000 + piece;
     const frame = { type: "request", handle: 1, request, piece, offset: 0, length: CHUNK } as const;
     return sent(stage.receives(A, frame), "reject", A).map(({ reason }) => reason);
   };
   for (let turn = 0; turn < 2 * ENGINE_DEFAULTS.maxStrikes; turn++) {
-    assert.deepEqual(asks(3), ["not-had"]);
-    assert.deepEqual(asks(live.geometry.end + turn), ["not-had"]);
+    assert.deepEqual(responsesFor(3), ["not-had"]);
+    assert.deepEqual(responsesFor(live.geometry.end + turn), ["not-had"]);
   }
   assert.deepEqual(sent(stage.effects, "bye"), []);
 });
@@ -130,7 +130,7 @@ test("a request past the end of a known piece is an offence", () => {
 test("peers can open a stream with each other however long it has run, even while an old segment is wanted", () => {
   for (const wants of [false, true]) {
     const ours = streaming({ wants });
-    goOn(ours);
+    publishMore(ours);
     const newest = ours.live.geometry.piecesOf(ours.live.geometry.indices.end - 1).first;
     ours.stage.want({ content: ours.live.content, resource: 90, end: CHUNK });
     const fetch = of(ours.stage.effects, "fetch-origin").find(({ first }) => first === newest);
@@ -138,14 +138,14 @@ test("peers can open a stream with each other however long it has run, even whil
     const [open] = sent(ours.stage.meet(A, { content: liveContent(7) }), "open", A);
     assert.ok(open && open.pieces <= MAX_LIVE_PIECES, `${open?.pieces} pieces`);
     const theirs = streaming({ wants: false });
-    goOn(theirs);
+    publishMore(theirs);
     theirs.stage.meet(B, { content: liveContent(8) });
     theirs.stage.receives(B, { ...open, handle: 2 });
     theirs.stage.receives(B, { type: "interested", handle: 2, request: 0, now: 0, runs: [] });
     assert.deepEqual(sent(theirs.stage.effects, "bye"), []);
-    const asked = theirs.stage.want({ content: theirs.live.content, resource: 90, end: CHUNK });
+    const requested = theirs.stage.want({ content: theirs.live.content, resource: 90, end: CHUNK });
     assert.deepEqual(
-      sent(asked, "request", B).map(({ piece }) => piece),
+      sent(requested, "request", B).map(({ piece }) => piece),
       [newest],
       "what it has counts",
     );
@@ -155,7 +155,7 @@ test("peers can open a stream with each other however long it has run, even whil
 test("a want of a forgotten segment fails, and nothing else does", () => {
   const stream = streaming({ wants: false });
   const { live, stage, first } = stream;
-  goOn(stream);
+  publishMore(stream);
   const effects = stage.want({ content: live.content, resource: first, end: CHUNK });
   const [failed] = of(effects, "want-failed");
   assert.ok(failed?.error instanceof RivuletError);

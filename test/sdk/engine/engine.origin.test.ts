@@ -14,14 +14,14 @@ const [A, B] = [peerNo(1), peerNo(2)];
 const { content } = CONTENT;
 const DIAL = parseDialId("0123456789abcdef");
 
-test("without any peers to wait for, everything is fetched from the origin at once, in one range", () => {
+test("without peers to wait for, everything is fetched from the origin immediately, in one range", () => {
   const stage = new Stage();
   stage.add();
   const [fetch, ...more] = of(stage.want(), "fetch-origin");
   assert.deepEqual([fetch?.first, fetch?.count, fetch?.whole, more.length], [0, 20, true, 0]);
 });
 
-test("the origin is not asked while the tracker is in its grace, and is when that ends", () => {
+test("the origin request waits for the tracker's discovery timeout, and starts when that expires", () => {
   const stage = new Stage();
   stage.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 700 } });
   stage.add();
@@ -30,7 +30,7 @@ test("the origin is not asked while the tracker is in its grace, and is when tha
   assert.equal(of(stage.wait(2), "fetch-origin").length, 1);
 });
 
-test("after an answer without candidates the origin is asked at once", () => {
+test("after an announce response without candidates, the origin request starts immediately", () => {
   const stage = new Stage();
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add();
@@ -40,16 +40,16 @@ test("after an answer without candidates the origin is asked at once", () => {
 });
 
 test("a want is one request when no peer helps; that of a media element ends with its window", () => {
-  const asked = (peers: boolean, isStreamed: boolean) => {
-    // The page's patience of 5 s opens a twelfth of the widest window.
+  const requested = (peers: boolean, isStreamed: boolean) => {
+    // A first-byte deadline of 5 s opens a twelfth of the widest window.
     const stage = new Stage({ windowBytes: 12 * CHUNK, firstWindowBytes: 2 * CHUNK });
     stage.add();
     stage.input({ type: "tracker", tracker: { state: "down" } });
     if (peers) stage.meet(A);
     return of(stage.want({ isStreamed }), "fetch-origin").map(({ count }) => count);
   };
-  assert.deepEqual([asked(false, false), asked(true, false)], [[20], [20]]);
-  assert.deepEqual([asked(false, true), asked(true, true)], [[12], [3]]);
+  assert.deepEqual([requested(false, false), requested(true, false)], [[20], [20]]);
+  assert.deepEqual([requested(false, true), requested(true, true)], [[12], [3]]);
 });
 
 test("dialled peers that do not answer are waited for a second; then we fetch our share of the blocks first", () => {
@@ -65,7 +65,7 @@ test("dialled peers that do not answer are waited for a second; then we fetch ou
   assert.equal(of(stage.wait(999), "fetch-origin").length, 0);
   stage.wait(2);
   const ours = of(stage.effects, "fetch-origin");
-  assert.ok(ours.length === 1 && (ours[0]?.count ?? 20) < 20, "the other block will be the peer's duty");
+  assert.ok(ours.length === 1 && (ours[0]?.count ?? 20) < 20, "the other block will be assigned to the peer");
   stage.input({
     type: "origin-piece",
     fetch: ours[0]?.fetch ?? 0,
@@ -81,7 +81,7 @@ test("dialled peers that do not answer are waited for a second; then we fetch ou
 });
 
 test("a dialled peer that answers is waited for in proportion to the time that its answer took", () => {
-  const hopedMs = (answeredAfterMs: number) => {
+  const waitedMs = (answeredAfterMs: number) => {
     const stage = new Stage({ originLeadMs: 0 });
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add();
@@ -95,17 +95,17 @@ test("a dialled peer that answers is waited for in proportion to the time that i
     for (; of(stage.effects, "fetch-origin").length === 0; ms += 50) stage.wait(50);
     return ms;
   };
-  assert.deepEqual([100, 200, 300, 900].map(hopedMs), [500, 800, 1200, 1900]);
+  assert.deepEqual([100, 200, 300, 900].map(waitedMs), [500, 800, 1200, 1900]);
 });
 
-test("after dials in vain on the last visit no peer is waited for until a connection comes about", () => {
+test("if the last visit reached no peer, discovery is skipped until a connection succeeds", () => {
   const stage = new Stage({ peersUnreachable: true });
-  const asked = () => of(stage.want({ end: CHUNK }, { firstByteMs: 2000 }), "fetch-origin").length;
+  const requested = () => of(stage.want({ end: CHUNK }, { firstByteMs: 2000 }), "fetch-origin").length;
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add();
   stage.input({ type: "candidates", content, candidates: [{ peer: B, complete: true }], intervalMs: 6e5 });
   assert.equal(stage.engine.hasPeers(content, stage.now), false);
-  assert.equal(asked(), 1);
+  assert.equal(requested(), 1);
   stage.input({ type: "connected", peer: B });
   assert.equal(stage.engine.hasPeers(content, stage.now), true);
 });
@@ -122,10 +122,10 @@ test("a failure of the origin does not wait for peers that are being dialled", (
   assert.equal(of(stage.effects, "want-failed").length, 1);
 });
 
-test("if no connection comes about, only the first want waits for one", () => {
+test("if no connection succeeds, only the first want waits for one", () => {
   const stage = new Stage({ originLeadMs: 100 });
   const two = simContent(9, [5 * CHUNK, 5 * CHUNK, 5 * CHUNK]);
-  /** How many fetches of the resource begin at once. */
+  /** How many fetches of the resource start immediately. */
   const want = (resource: number) => {
     const wanted = { content: two.content, resource, end: 5 * CHUNK };
     const fetches = of(stage.want(wanted, { firstByteMs: 2000 }), "fetch-origin");
@@ -164,7 +164,7 @@ test("two peers that dial each other share the origin's blocks before they are c
   );
 });
 
-test("with a patience of 0 the first piece is fetched from the origin at once, even if a peer has it", () => {
+test("with a first-byte deadline of 0 the first piece comes from the origin immediately, even if a peer has it", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A, { have: ALL });
@@ -173,7 +173,7 @@ test("with a patience of 0 the first piece is fetched from the origin at once, e
   assert.ok((fetch?.count ?? 20) < 5);
 });
 
-test("a peer is asked for the pieces that it has, and the origin only when they are about to be late", () => {
+test("pieces are requested from a peer that has them, and from the origin only just before their deadline", () => {
   const stage = new Stage({ minPipeline: 2, originLeadMs: 100, snubAfterMs: 60_000 });
   stage.add();
   stage.meet(A, { have: ALL });
@@ -184,8 +184,8 @@ test("a peer is asked for the pieces that it has, and the origin only when they 
   assert.equal(of(stage.wait(2), "fetch-origin")[0]?.first, 0);
 });
 
-test("the slower the origin was, the earlier it is asked, by up to a second", () => {
-  const askedAt = (originMs: number) => {
+test("the slower the origin was, the longer its lead, up to a second", () => {
+  const fetchedAt = (originMs: number) => {
     const stage = new Stage({ minPipeline: 2, originLeadMs: 100, snubAfterMs: 60_000 });
     stage.add();
     stage.input({ type: "tracker", tracker: { state: "down" } });
@@ -200,7 +200,7 @@ test("the slower the origin was, the earlier it is asked, by up to a second", ()
     while (waited < 6000 && of(stage.wait(50), "fetch-origin").length === 0) waited += 50;
     return waited;
   };
-  assert.deepEqual([50, 700, 3000].map(askedAt), [4850, 4250, 3950]);
+  assert.deepEqual([50, 700, 3000].map(fetchedAt), [4850, 4250, 3950]);
 });
 
 test("a small resource never waits for a peer", () => {
@@ -216,7 +216,7 @@ test("a small resource never waits for a peer", () => {
 for (const known of ["before they begin", "only after both have begun"]) {
   test(`two peers that want the same and meet ${known} share the origin's blocks`, () => {
     const big = simContent(6, [16 * MIB]);
-    const asked = [A, B].map((self) => {
+    const requested = [A, B].map((self) => {
       const stage = new Stage({}, self);
       const other = self === A ? B : A;
       stage.add(big);
@@ -238,7 +238,7 @@ for (const known of ["before they begin", "only after both have begun"]) {
       }
       return fetchAll(stage, big);
     });
-    const [mine, theirs] = asked as [Set<number>, Set<number>];
+    const [mine, theirs] = requested as [Set<number>, Set<number>];
     assert.equal(mine.size + theirs.size, 256);
     assert.deepEqual(
       [...mine].filter((piece) => theirs.has(piece)),
@@ -248,10 +248,10 @@ for (const known of ["before they begin", "only after both have begun"]) {
   });
 }
 
-test("a page that cannot read on takes over the missing block from the peer on duty, and fetches all of it", () => {
+test("a stalled page takes over the missing block from the assigned peer, and fetches all of it", () => {
   const big = simContent(6, [16 * MIB]);
   const blockOf = (fetch: { first: number } | undefined) => Math.floor((fetch?.first ?? 0) / 16);
-  // One of the two is on duty for the first block; we are the other one.
+  // One of the two is assigned the first block; we are the other one.
   const stages = [A, B].map((self) => {
     const stage = new Stage({}, self);
     const other = self === A ? B : A;
@@ -262,7 +262,7 @@ test("a page that cannot read on takes over the missing block from the peer on d
     return { stage, other };
   });
   const ours = stages.find(({ stage }) => of(stage.effects, "fetch-origin").every((one) => blockOf(one) > 0));
-  assert.ok(ours, "only one of two is on duty");
+  assert.ok(ours, "only one of two is assigned");
   const { stage, other } = ours;
   const block = () => of(stage.effects, "fetch-origin").find((one) => one.first === 0);
   let [answered, waited] = [0, 0];
@@ -324,7 +324,7 @@ test("a new peer takes over from the origin once it delivers, if it will be in t
     for (let turn = 0; turn < 4 && everyMs > 0; turn++) {
       stage.wait(everyMs);
       const request = sent(stage.effects, "request")[turn];
-      // It is not even asked for what is due soon, and on its way from the origin.
+      // It gets no request for what is due soon and already in flight from the origin.
       if (request) stage.answers(A, request);
     }
     if (everyMs === 0) stage.wait(2_000);
@@ -333,7 +333,7 @@ test("a new peer takes over from the origin once it delivers, if it will be in t
   }
 });
 
-test("a peer that opened a content has a second to send what it wants, as it may share the work", () => {
+test("a peer that opened a content has a second to send its interest, because origin assignment depends on it", () => {
   const big = simContent(7, [4 * MIB]);
   const open = () => {
     const stage = new Stage();
@@ -347,16 +347,16 @@ test("a peer that opened a content has a second to send what it wants, as it may
     assert.deepEqual(of(stage.effects, "fetch-origin"), []);
     return stage;
   };
-  const asked = (effects: readonly Effect[]) =>
+  const requested = (effects: readonly Effect[]) =>
     of(effects, "fetch-origin").reduce((sum, { count }) => sum + count, 0);
   const says = (runs: readonly PieceRun[]) =>
-    asked(open().receives(A, { type: "interested", handle: 1, request: 0, now: 1, runs }));
+    requested(open().receives(A, { type: "interested", handle: 1, request: 0, now: 1, runs }));
   const mine = says([{ first: 0, count: 64 }]);
   assert.ok(mine > 0 && mine < 64, `${mine} of 64 pieces are ours to fetch`);
   assert.equal(says([]), 64, "a peer that wants nothing leaves all blocks to us");
   const silent = open();
-  assert.equal(asked(silent.wait(999)), 0);
-  assert.equal(asked(silent.wait(2)), 64);
+  assert.equal(requested(silent.wait(999)), 0);
+  assert.equal(requested(silent.wait(2)), 64);
 });
 
 test("a fetch that no want needs any more is cancelled", () => {
@@ -381,7 +381,7 @@ test("a want fails with the origin's error only when no peer can help", () => {
   }
 });
 
-test("when the origin fails amid a file a silent peer is waited for, but not forever", () => {
+test("when the origin fails mid-file, a snubbed peer is waited for, but not forever", () => {
   for (const returns of [true, false]) {
     const stage = new Stage();
     stage.add(CONTENT, [0]);
@@ -405,10 +405,10 @@ test("when the origin fails amid a file a silent peer is waited for, but not for
     passes(20);
     assert.deepEqual(of(stage.effects, "want-failed"), []);
     if (returns) {
-      const asked = sent(stage.effects, "request").length;
+      const requested = sent(stage.effects, "request").length;
       stage.answers(A, sent(stage.effects, "request").at(-1) as RequestFrame);
       stage.wait(100);
-      assert.ok(sent(stage.effects, "request").length > asked, "the peer is asked for more");
+      assert.ok(sent(stage.effects, "request").length > requested, "the peer gets more requests");
       continue;
     }
     passes(60);
@@ -418,7 +418,7 @@ test("when the origin fails amid a file a silent peer is waited for, but not for
   }
 });
 
-test("a snubbed peer is asked again within a second where there is no origin, and left alone beside one", () => {
+test("a snubbed peer is retried within a second without an origin, but not with one", () => {
   for (const maxOriginFetches of [0, 6]) {
     const stage = new Stage({ maxOriginFetches });
     stage.add();
@@ -429,7 +429,7 @@ test("a snubbed peer is asked again within a second where there is no origin, an
   }
 });
 
-test("a file that the origin lacks is no reason to ask a silent peer for other files sooner", () => {
+test("a 404 for one file does not shorten a peer's snub for other files", () => {
   const two = simContent(1, [20 * CHUNK, 20 * CHUNK]);
   const stage = new Stage();
   stage.add(two);
@@ -444,7 +444,7 @@ test("a file that the origin lacks is no reason to ask a silent peer for other f
 
 for (const [what, options, rival] of [
   ["lies beyond the window", { windowBytes: 4 * CHUNK }, false],
-  ["is the duty of another peer", {}, true],
+  ["is assigned to another peer", {}, true],
 ] as const) {
   test(`a whole resource is read to its end, even if the rest ${what}`, () => {
     const big = simContent(6, [4 * MIB]);
@@ -471,7 +471,7 @@ for (const [what, options, rival] of [
   });
 }
 
-test("an origin that ignores ranges is asked for the whole resource once, whatever is missing", () => {
+test("an origin that ignores Range gets one request for the whole resource, whatever is missing", () => {
   const stage = new Stage();
   stage.add(CONTENT, [0, 1, 2, 10]);
   const fetches = [{ end: 10 * CHUNK }, { start: 11 * CHUNK }].flatMap((range) =>
@@ -523,7 +523,7 @@ test("a piece that the store lost is fetched again when it is wanted", () => {
   assert.deepEqual([fetch?.first, fetch?.count], [4, 1]);
 });
 
-test("peers are asked for what was left to an origin that stalls, and not before", () => {
+test("pieces left to the origin are requested from peers once it stalls, and not before", () => {
   const stage = new Stage({ snubAfterMs: 60_000 });
   stage.add();
   stage.want({ end: CHUNK }, { firstByteMs: 0 });

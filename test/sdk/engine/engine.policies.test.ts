@@ -54,14 +54,14 @@ test("the first pieces are random, except those that are due", () => {
   assert.notDeepEqual(first, started);
 });
 
-test("each of many peers is on duty about equally often, and only one at a time", () => {
+test("each of many peers is assigned about equally many blocks, and each block has one", () => {
   const identities = Array.from({ length: 10 }, (_, n) => identityOf(peerNo(n * 7919 + 1), CONTENT.content));
   const times = new Map<number, number>();
   for (let block = 0; block < 2000; block++) {
     const weights = identities.map((identity) => assignmentWeight(identity, block));
     assert.equal(new Set(weights).size, 10);
-    const onDuty = weights.indexOf(Math.max(...weights));
-    times.set(onDuty, (times.get(onDuty) ?? 0) + 1);
+    const assigned = weights.indexOf(Math.max(...weights));
+    times.set(assigned, (times.get(assigned) ?? 0) + 1);
   }
   assert.equal(times.size, 10);
   for (const count of times.values()) assert.ok(count > 120 && count < 290, `${count}`);
@@ -136,8 +136,8 @@ test("a peer claims no pieces while it may not upload", () => {
   assert.ok(open?.bits.every((byte) => byte === 0));
   const [announced] = of(stage.effects, "announce");
   assert.equal(announced?.complete, false);
-  const [news] = sent(stage.input({ type: "upload-allowed", allowed: true }), "have");
-  assert.deepEqual(news?.pieces, ALL);
+  const [have] = sent(stage.input({ type: "upload-allowed", allowed: true }), "have");
+  assert.deepEqual(have?.pieces, ALL);
 });
 
 test("an announce says what the peer has, and how many further connections it takes", () => {
@@ -169,7 +169,7 @@ test("a peer announces soon that it is full, or has room again, but not all the 
   assert.deepEqual([third > 0, others], [true, []]);
 });
 
-test("a connection that was lost is dialled again at once, unless its peer left", () => {
+test("a lost connection is redialled immediately, unless its peer left", () => {
   const peer = peerNo(1);
   const dialledAfter = (openMs: number, end: Input): number => {
     const stage = new Stage({ redialAfterMs: 30_000 });

@@ -16,7 +16,7 @@ function prefetching(have: readonly number[]): Stage {
 
 const requested = ({ effects }: Stage) => sent(effects, "request").map(({ piece }) => piece);
 
-test("what is prefetched comes from peers in order, never from the origin, and is no duty of ours", () => {
+test("prefetched pieces come from peers in order, never from the origin, and are not part of our interest", () => {
   const stage = prefetching([10, 11]);
   stage.wait(60_000);
   assert.deepEqual(requested(stage), [10, 11]);

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, of, Stage } from "../../support/engine/stage.ts";
 
-/** A plan is made while the tracker may still bring peers. A moment later the tracker is down. */
-function hopeGoes(pieces: number) {
+/** A plan is made during the tracker's discovery timeout. A moment later the tracker is down. */
+function trackerGoesDown(pieces: number) {
   const page = simContent(8, [pieces * CHUNK]);
   const stage = new Stage();
   stage.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 10_000 } });
@@ -15,20 +15,20 @@ function hopeGoes(pieces: number) {
   return { page, stage, effects: stage.input({ type: "tracker", tracker: { state: "down" } }) };
 }
 
-test("with few pieces due the origin's part is planned at any news; with many it rests for up to 100 ms", () => {
-  assert.equal(of(hopeGoes(100).effects, "fetch-origin").length, 1);
-  const { stage, effects } = hopeGoes(200);
+test("with few due pieces the origin is replanned at any input; with many, that is throttled by up to 100 ms", () => {
+  assert.equal(of(trackerGoesDown(100).effects, "fetch-origin").length, 1);
+  const { stage, effects } = trackerGoesDown(200);
   assert.deepEqual(of(effects, "fetch-origin"), []);
   // 0.3 ms for each of the hundred pieces above a hundred.
   assert.deepEqual(of(stage.wait(28), "fetch-origin"), []);
   assert.equal(of(stage.wait(2), "fetch-origin").length, 1);
-  const most = hopeGoes(1500).stage;
+  const most = trackerGoesDown(1500).stage;
   assert.deepEqual(of(most.wait(98), "fetch-origin"), []);
   assert.equal(of(most.wait(2), "fetch-origin").length, 1);
 });
 
 test("however many pieces are due, the next fetch begins as soon as one has ended", () => {
-  const { page, stage } = hopeGoes(1500);
+  const { page, stage } = trackerGoesDown(1500);
   const [first] = of(stage.wait(100), "fetch-origin");
   assert.ok(first);
   stage.wait(1);

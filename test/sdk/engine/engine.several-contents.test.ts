@@ -53,7 +53,7 @@ test("a full peer gives up one idle connection for a second content, once that i
 });
 
 for (const { what, bits, dials } of [
-  { what: "have some of a second content need no company", bits: [0x80, 0, 0], dials: 0 },
+  { what: "have some of a second content are enough", bits: [0x80, 0, 0], dials: 0 },
   { what: "only wait for a second content too are not enough", bits: [0, 0, 0], dials: 2 },
 ]) {
   test(`neighbours that ${what}`, () => {

@@ -111,10 +111,10 @@ test("a small resource comes from the origin, and from peers once the origin has
   const stage = new Stage();
   stage.add(small);
   stage.meet(A, { have: [0], content: small });
-  const asked = stage.want({ content: small.content, end: 5000 });
-  const [fetch] = of(asked, "fetch-origin");
+  const requested = stage.want({ content: small.content, end: 5000 });
+  const [fetch] = of(requested, "fetch-origin");
   assert.ok(fetch);
-  assert.equal(sent(asked, "request").length, 0);
+  assert.equal(sent(requested, "request").length, 0);
   const error = new RivuletError("origin-failed", "The origin is down.");
   const failure = { kind: "unreachable" as const, error };
   const after = stage.input({ type: "origin-failed", fetch: fetch.fetch, failure });
@@ -123,7 +123,7 @@ test("a small resource comes from the origin, and from peers once the origin has
 
 test("a piece that is due soon is requested from several peers, one with more time from one alone", () => {
   const coarse = simContent(9, [4 * CHUNK], 4 * CHUNK);
-  const askedOf = (firstByteMs: number) => {
+  const requestCount = (firstByteMs: number) => {
     const stage = new Stage({ minPipeline: 2 });
     stage.add(coarse);
     stage.meet(A, { content: coarse, have: [0] });
@@ -132,6 +132,6 @@ test("a piece that is due soon is requested from several peers, one with more ti
     const want = { want: 1, content: coarse.content, resource: 0, start: 0, end: 4 * CHUNK, deadline };
     return sent(stage.input({ type: "wanted", want }), "request").length;
   };
-  assert.equal(askedOf(2000), 4);
-  assert.equal(askedOf(60_000), 2);
+  assert.equal(requestCount(2000), 4);
+  assert.equal(requestCount(60_000), 2);
 });

@@ -5,7 +5,7 @@ import { ALL, CHUNK, CONTENT, of, peerNo, Stage, sent } from "../../support/engi
 
 const [A, B] = [peerNo(1), peerNo(2)];
 
-function ask(request: number, piece: number): RequestFrame {
+function requestFor(request: number, piece: number): RequestFrame {
   return { type: "request", handle: 1, request, piece, offset: 0, length: CHUNK };
 }
 
@@ -20,7 +20,7 @@ test("once all is uploaded that may be, nothing more is read and all peers are c
   const stage = seeder(2.5 * CHUNK);
   for (const peer of [A, B]) stage.meet(peer, { wants: true });
   for (let piece = 0; piece < 3; piece++)
-    for (const peer of [A, B]) stage.receives(peer, ask(piece + 1, piece));
+    for (const peer of [A, B]) stage.receives(peer, requestFor(piece + 1, piece));
   stage.wait(1000);
   assert.equal(of(stage.effects, "read").length, 2);
   assert.deepEqual(
@@ -28,14 +28,14 @@ test("once all is uploaded that may be, nothing more is read and all peers are c
     [1, 1],
   );
   assert.equal(of(stage.effects, "disconnect").length, 0);
-  assert.equal(sent(stage.receives(A, ask(9, 4)), "reject")[0]?.reason, "choked");
+  assert.equal(sent(stage.receives(A, requestFor(9, 4)), "reject")[0]?.reason, "choked");
 });
 
 test("a page that has used up its uploads does not resume when uploads are allowed again", () => {
   const stage = seeder(CHUNK);
   stage.meet(A, { wants: true });
-  stage.receives(A, ask(1, 0));
-  stage.receives(A, ask(2, 1));
+  stage.receives(A, requestFor(1, 0));
+  stage.receives(A, requestFor(2, 1));
   stage.wait(0);
   stage.effects.length = 0;
   for (const allowed of [false, true]) stage.input({ type: "upload-allowed", allowed });
@@ -50,7 +50,7 @@ test("a peer that may upload nothing claims no pieces", () => {
   assert.ok(open?.bits.every((byte) => byte === 0));
 });
 
-test("uploads reach their cap, though a chunk takes no whole number of milliseconds", () => {
+test("uploads reach their cap, even if a chunk takes a fractional number of milliseconds", () => {
   const stage = new Stage({
     uploadBytesPerSecond: (1000 * CHUNK) / 2.5,
     uploadBurstBytes: CHUNK,
@@ -60,7 +60,7 @@ test("uploads reach their cap, though a chunk takes no whole number of milliseco
   });
   stage.add(CONTENT, ALL);
   stage.meet(A, { wants: true });
-  for (const piece of ALL) stage.receives(A, ask(piece + 1, piece));
+  for (const piece of ALL) stage.receives(A, requestFor(piece + 1, piece));
   stage.wait(40);
   assert.equal(of(stage.effects, "read").length, 17);
 });

@@ -50,12 +50,12 @@ test("a peer that was silent because it slept gets new requests when it is back,
   const stage = new Stage();
   stage.add();
   stage.meet(ALIVE, { have: ALL });
-  const asked = (effects: readonly Effect[]) => sent(effects, "request", ALIVE).length > 0;
-  assert.ok(asked(stage.want({}, { firstByteMs: 600_000, minBytesPerSecond: 1 })));
+  const requested = (effects: readonly Effect[]) => sent(effects, "request", ALIVE).length > 0;
+  assert.ok(requested(stage.want({}, { firstByteMs: 600_000, minBytesPerSecond: 1 })));
   stage.wait(9000);
-  assert.ok(asked(stage.receives(ALIVE, pong)));
+  assert.ok(requested(stage.receives(ALIVE, pong)));
   stage.wait(9000);
-  assert.ok(!asked(stage.receives(ALIVE, pong)));
+  assert.ok(!requested(stage.receives(ALIVE, pong)));
 });
 
 test("an offer from a connected peer replaces the old connection, unless the two offers crossed", () => {
@@ -70,7 +70,7 @@ test("an offer from a connected peer replaces the old connection, unless the two
   assert.equal(of(effects, "accept").length, 1);
 });
 
-test("a lost peer is dialled again with pauses that grow as long as that fails", () => {
+test("a lost peer is redialled with exponential backoff", () => {
   const stage = new Stage({ dialTimeoutMs: 1000 });
   stage.input(UP);
   stage.add();

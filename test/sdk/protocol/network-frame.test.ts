@@ -45,7 +45,7 @@ for (const [frame, hex] of VECTORS)
     assert.deepEqual(readNetworkFrame(bytesOf(hex)), frame);
   });
 
-test("what is over a limit, or no text, is malformed", () => {
+test("a frame over a limit, or with invalid UTF-8, is malformed", () => {
   for (const bytes of [
     write({ ...header, type: "neighbours", member: true, nodeIds: Array(17).fill(A) }),
     write({ ...envelope, type: "seek", path: Array(33).fill(A) }),

@@ -94,7 +94,7 @@ test("a real engine is woken by its own timer", async () => {
     });
     const have = new Bitfield(geometry.pieceCount);
     runner.input({ type: "content-added", content: CONTENT, geometry, have });
-    // While the tracker connects there is hope for peers: the origin is asked once its grace is over.
+    // The origin request waits for the tracker's discovery timeout.
     runner.input({ type: "tracker", tracker: { state: "connecting", timeoutMs: 30 } });
     const deadline = { firstByteMs: 10_000, minBytesPerSecond: 1_000_000 };
     const want = { want: 1, content: CONTENT, resource: 0, start: 0, end: 100_000, deadline };

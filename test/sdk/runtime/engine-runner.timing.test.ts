@@ -27,7 +27,7 @@ test("a tick comes when the engine asked for it, and not before", () => {
   }
 });
 
-test("only the engine's last wish counts, a past one is due at once, and a far one does not overflow", () => {
+test("only the latest `wakeAt` counts, a past one is due immediately, and a distant one does not overflow", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   try {
     const engine = new ScriptedEngine();
@@ -55,7 +55,7 @@ test("only the engine's last wish counts, a past one is due at once, and a far o
   }
 });
 
-test("a wish for later, at each of many inputs, sets no timer", () => {
+test("a `wakeAt` that moves later with each input sets no new timer", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   const { setTimeout: mocked } = globalThis;
   let timers = 0;
@@ -84,11 +84,11 @@ test("a wish for later, at each of many inputs, sets no timer", () => {
   }
 });
 
-test("a tick that comes late because the page was busy lets the engine have first what came meanwhile", () => {
+test("a tick that is late on a busy page is postponed, so that queued inputs come first", () => {
   mock.timers.enable({ apis: ["setTimeout"] });
   try {
     for (const lateMs of [5, 60, 2000]) {
-      for (const news of [true, false]) {
+      for (const hasInput of [true, false]) {
         const engine = new ScriptedEngine();
         let now = 0;
         const runner = new EngineRunner({ engine, now: () => now, perform: () => undefined });
@@ -99,11 +99,11 @@ test("a tick that comes late because the page was busy lets the engine have firs
         const waits = lateMs === 60;
         assert.deepEqual(engine.types, waits ? ["tracker"] : ["tracker", "tick"], `${lateMs} ms`);
         if (!waits) continue;
-        if (news) runner.input(UP);
+        if (hasInput) runner.input(UP);
         // Once only: a page that is busy all the time gets its ticks too.
         now += 3 * lateMs;
         mock.timers.tick(lateMs);
-        assert.deepEqual(engine.types, ["tracker", news ? "tracker" : "tick"]);
+        assert.deepEqual(engine.types, ["tracker", hasInput ? "tracker" : "tick"]);
       }
     }
   } finally {

@@ -9,11 +9,11 @@ import { EngineRunner } from "#sdk/runtime/engine-runner.ts";
 import { FIRST_DIAL, OFFER, PEER, PING, stage } from "../../support/client/connections-stage.ts";
 import { CONTENT, peerId } from "../../support/client/sample.ts";
 
-/** Words that an honest engine may have waiting for a peer that takes nothing for half a minute. */
+/** Frames that an honest engine may queue for a peer that does not read for half a minute. */
 const HONEST = 4000;
 const FLOOD = 5000;
 
-test("a peer that takes nothing and has ever more to answer breaks the protocol", () => {
+test("a peer that does not read while its queue keeps growing violates the protocol", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);
   nth(0).full = true;
@@ -26,7 +26,7 @@ test("a peer that takes nothing and has ever more to answer breaks the protocol"
   );
 });
 
-test("a peer that floods with pings and reads no answer is disconnected", () => {
+test("a peer that floods with pings and reads no pong is disconnected", () => {
   const { connections, inputs, nth } = stage();
   const events: EngineEvent[] = [];
   const runner = new EngineRunner({

@@ -38,7 +38,7 @@ test("what a full channel does not take waits, in order, each frame's bytes its 
   for (let request = 1; request <= 4; request++) queue.send(chunk(request));
   assert.deepEqual(channel.sent, [1, 2]);
   drain(1);
-  assert.deepEqual(channel.sent, [1, 2, 3], "No more than the link takes.");
+  assert.deepEqual(channel.sent, [1, 2, 3], "No more than the channel accepts.");
   drain(9);
   assert.deepEqual(channel.sent, [1, 2, 3, 4]);
 });
@@ -78,7 +78,7 @@ test("what waits counts as queued, with what the channel holds", () => {
   assert.equal(queue.queuedBytes, 2 * 64 * KIB + 1000);
 });
 
-test("a goodbye goes at once, full channel or not: what waits is of no use any more", () => {
+test("a bye is sent immediately, even on a full channel", () => {
   const { queue, channel } = stage(1);
   for (let request = 1; request <= 3; request++) queue.send(chunk(request));
   queue.send({ type: "bye", handle: 0, request: 7, reason: "leaving" });

@@ -7,7 +7,7 @@ import { encodeFrame, type Frame } from "#sdk/protocol/frame.ts";
 import { FIRST_DIAL, OFFER, PEER, PING, stage } from "../../support/client/connections-stage.ts";
 import { CONTENT, dialId, peerId } from "../../support/client/sample.ts";
 
-test("a dial makes an initiator whose signals the engine sends on their way", () => {
+test("a dial creates an initiator, whose signals go to the engine", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);
   const connection = nth(0);
@@ -41,7 +41,7 @@ test("the answer to a dial reaches its connection, and what belongs to an older 
   assert.deepEqual(inputs, []);
 });
 
-test("an offer is put to the engine, and taken or refused as it says", () => {
+test("an offer goes to the engine, which accepts or refuses it", () => {
   const { connections, inputs, opened, nth } = stage();
   const dial = dialId("5");
   const offer = { from: PEER, content: CONTENT, dial, signal: OFFER };
@@ -78,7 +78,7 @@ test("of two offers by one peer the last is taken", () => {
   assert.deepEqual(nth(0).signals, [{ type: "offer", sdp: "second" }]);
 });
 
-test("when both dial each other, the own dial gives way to the offer that is taken, silently", () => {
+test("in glare, our own dial is silently replaced by the accepted offer", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);
   connections.introduced({ from: PEER, content: CONTENT, dial: dialId("5"), signal: OFFER });
@@ -109,7 +109,7 @@ test("a dial whose peer the tracker does not know has failed; an older one is no
   assert.deepEqual(inputs, [{ type: "disconnected", peer: PEER }]);
 });
 
-test("a dial that is refused has failed at once, and a connection that is open cannot be refused any more", () => {
+test("a refused dial fails immediately, and an open connection can no longer be refused", () => {
   const { connections, inputs, nth } = stage();
   const refusal = { from: PEER, content: CONTENT, dial: FIRST_DIAL, signal: { type: "refuse" } };
   connections.dial(PEER, CONTENT);
@@ -160,7 +160,7 @@ function chunk(request: number): Frame {
   return { type: "chunk", handle: 1, request, piece: 0, offset: 0, data: new Uint8Array(CHUNK_BYTES) };
 }
 
-test("hanging up closes the connection and is no event", () => {
+test("disconnecting closes the connection without an event", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);
   connections.disconnect(PEER);
@@ -170,7 +170,7 @@ test("hanging up closes the connection and is no event", () => {
   assert.deepEqual(inputs, []);
 });
 
-test("leaving says goodbye to all peers first", () => {
+test("leaving sends bye to all peers first", () => {
   const { connections, inputs, opened } = stage();
   connections.dial(PEER, CONTENT);
   connections.dial(peerId("d"), CONTENT);

@@ -17,7 +17,7 @@ async function keeping(store = new MemoryStore({ quotaBytes: MIB })) {
   /** Keeps the nth segment's piece. */
   const keep = async (n: number) => {
     const bytes = await verified.verify(FIRST + n, [SEGMENTS[n] ?? assert.fail()]);
-    verified.keep(FIRST + n, bytes ?? assert.fail("It is sound."));
+    verified.keep(FIRST + n, bytes ?? assert.fail("The piece is valid."));
     await settled();
   };
   return { geometry, verified, store, keep };
@@ -31,7 +31,7 @@ test("pieces of a stream that was joined late are verified and kept by their own
   assert.deepEqual(await verified.stored(), [FIRST]);
 });
 
-test("a piece that the content forgot is gone, whenever it is asked for, and breaks nothing", async () => {
+test("reading an evicted live piece returns nothing, immediately and later", async () => {
   const { geometry, verified, keep } = await keeping();
   await keep(0);
   await keep(1);
@@ -39,7 +39,7 @@ test("a piece that the content forgot is gone, whenever it is asked for, and bre
   assert.deepEqual(
     [await verified.read(FIRST), await verified.readForPage(FIRST, 0, 5)],
     [undefined, undefined],
-    "at once",
+    "immediately",
   );
   await keep(2);
   assert.deepEqual(
@@ -50,7 +50,7 @@ test("a piece that the content forgot is gone, whenever it is asked for, and bre
   assert.deepEqual(await verified.read(FIRST + 1), SEGMENTS[1]);
 });
 
-test("a store that is full lets the pieces go that were used longest ago", async () => {
+test("a full store evicts the least recently used pieces", async () => {
   const { verified, keep } = await keeping(new MemoryStore({ quotaBytes: 2 * PIECE_BYTES }));
   for (const n of [0, 1, 2]) await keep(n);
   assert.deepEqual(

@@ -9,16 +9,16 @@ const PIECE = new Uint8Array(MIB);
 
 /** A store that confirms nothing until the test lets it. */
 function slowStore() {
-  const asked: { readonly name: string; readonly confirm: () => void }[] = [];
+  const saves: { readonly name: string; readonly confirm: () => void }[] = [];
   return {
-    names: () => asked.map(({ name }) => name),
+    names: () => saves.map(({ name }) => name),
     confirmAll: async () => {
-      for (const { confirm } of asked) confirm();
+      for (const { confirm } of saves) confirm();
       await settled();
     },
     put: (name: string) => {
       const { promise, resolve } = deferred();
-      asked.push({ name, confirm: resolve });
+      saves.push({ name, confirm: resolve });
       return promise;
     },
   };
@@ -30,7 +30,7 @@ function add(queue: SaveQueue, from: number, to: number): string[] {
   return names;
 }
 
-test("what comes is given to the store at once, and what comes meanwhile after that, eight megabytes at a time", async () => {
+test("the first piece is written immediately, and those that arrive meanwhile in batches of eight megabytes", async () => {
   const store = slowStore();
   const queue = new SaveQueue(store, 0);
   add(queue, 0, 12);
@@ -42,7 +42,7 @@ test("what comes is given to the store at once, and what comes meanwhile after t
   assert.deepEqual([store.names().length, queue.bytes, queue.pieces.size], [12, 0, 0]);
 });
 
-test("while a busy page waits nothing is written but what is more than may be held, and all of it a moment after", async (t) => {
+test("while a busy page is loading only the excess over the limit is written, and the rest a moment after", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const store = slowStore();
   const queue = new SaveQueue(store, 3 * MIB);
@@ -63,7 +63,7 @@ test("while a busy page waits nothing is written but what is more than may be he
   assert.deepEqual(store.names().slice(4), ["4", "5"]);
 });
 
-test("what a page waits for that is not busy, or is busy no more, is written as it comes", async () => {
+test("pieces are written as they arrive while the page is not busy", async () => {
   const store = slowStore();
   const queue = new SaveQueue(store, 9 * MIB);
   let isBusy = false;
@@ -79,7 +79,7 @@ test("what a page waits for that is not busy, or is busy no more, is written as 
   assert.deepEqual(store.names(), ["0", "1", "2", "3"]);
 });
 
-test("a page that ends has what is held written at once, as much as the store takes", async () => {
+test("flushing writes the held pieces immediately, in larger batches", async () => {
   const store = slowStore();
   const queue = new SaveQueue(store, 64 * MIB);
   queue.pageWaits(busy);

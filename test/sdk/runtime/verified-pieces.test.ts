@@ -203,7 +203,7 @@ test("the part of a piece that the page wants is cut out of whatever parts it ca
   }
 });
 
-test("what a page never asks for is not held twice for long", async () => {
+test("received parts that the page never reads are not kept for long", async () => {
   const zeros = new Uint8Array(PIECE_BYTES);
   const many = await manifestIndexOf({ "zeros.bin": new Uint8Array(17 * MIB) });
   const store = new MemoryStore({ quotaBytes: 32 * MIB });

@@ -10,18 +10,18 @@ import { SimNetwork, type SimPeer } from "./world.ts";
  * visits end within 27 s.
  */
 const VISIT = { shape: 0.7, scaleMs: 45 * second, meanMs: 57 * second };
-/** Assumed: of the visits that end without a goodbye, and of the pairs of pages that cannot connect. */
+/** Assumed shares: of visits that end without `bye`, and of pairs of pages that cannot connect. */
 const SILENT_SHARE = 0.2;
-const CUT_SHARE = 0.1;
+const BLOCKED_SHARE = 0.1;
 /** A super peer takes 20 dials a second, and a page dials two. */
 const PAGES_PER_SUPER_PEER = 500;
 
-/** An overlay whose pages come and go as on real sites. Each holds a content that nobody else has. */
+/** An overlay with the churn of a real site. Each page is the only source of one content. */
 export class Crowd {
   readonly world: SimNetwork;
-  /** Those who count their bytes, also when they have left. */
+  /** The peers that count their bytes, including those that have left. */
   readonly metered: SimPeer[] = [];
-  readonly enemies = new Set<SimPeer>();
+  readonly attackers = new Set<SimPeer>();
   visits = 0;
   readonly #size: number;
 
@@ -31,7 +31,7 @@ export class Crowd {
     const world = new SimNetwork({
       seed,
       superPeers,
-      cutShare: CUT_SHARE,
+      blockedShare: BLOCKED_SHARE,
       meterEvery: Math.min(50, Math.ceil(size / 10)),
     });
     this.world = world;
@@ -45,26 +45,26 @@ export class Crowd {
     this.#arrive();
   }
 
-  /** Pages that are in the overlay, and honest. */
+  /** The honest pages that have joined the overlay. */
   get present(): SimPeer[] {
-    return this.world.pages.filter((page) => page.node.isConnected && !this.enemies.has(page));
+    return this.world.pages.filter((page) => page.node.isConnected && !this.attackers.has(page));
   }
 
   /**
-   * Enemies take the places next to some keys of a content, and never leave. They keep up the ring, swallow the content's
-   * notes and all offers of engines, and answer its seeks with holders that they invent.
+   * An eclipse attack: attackers take the node ids next to some of a content's keys, and never leave. They maintain the
+   * ring, but drop the content's `note` frames and all swarm offers, and respond to its lookups with fake peers.
    */
-  besiege(keys: readonly NodeId[], { count, keysTaken }: { count: number; keysTaken: number }): void {
+  eclipse(keys: readonly NodeId[], { count, keysTaken }: { count: number; keysTaken: number }): void {
     const { world } = this;
     for (let index = 0; index < count; index++) {
       const offset = (world.random.next() - 0.5) / this.#size / 10;
-      const enemy = world.add({ nodeId: nodeIdAt(pointOf(keys[index % keysTaken] as NodeId) + offset) });
-      this.enemies.add(enemy);
-      enemy.intercept = (frame, from) => {
+      const attacker = world.add({ nodeId: nodeIdAt(pointOf(keys[index % keysTaken] as NodeId) + offset) });
+      this.attackers.add(attacker);
+      attacker.intercept = (frame, from) => {
         const isAimedAt = (frame.type === "note" || frame.type === "seek") && keys.includes(frame.to);
         if (!isAimedAt && !(frame.type === "carry" && frame.purpose === "swarm")) return false;
-        enemy.node.connections.receive(from, { type: "alive", handle: 0, request: 0 });
-        enemy.send(from, { type: "taken", handle: 0, request: 0 });
+        attacker.node.connections.receive(from, { type: "alive", handle: 0, request: 0 });
+        attacker.send(from, { type: "taken", handle: 0, request: 0 });
         if (frame.type !== "seek") return true;
         const nodeIds = Array.from({ length: MAX_HOLDERS }, () => world.newNodeId());
         const holders = nodeIds.map((nodeId) => ({
@@ -73,7 +73,7 @@ export class Crowd {
           peer: nodeId,
           complete: true,
         }));
-        enemy.node.router.respond(frame, { type: "sought", steps: 1, last: true, holders });
+        attacker.node.router.respond(frame, { type: "sought", steps: 1, last: true, holders });
         return true;
       };
       world.run((10 * second) / count);

@@ -13,29 +13,29 @@ import { SimNetwork, type SimPeer } from "./world.ts";
 
 const newWorld = (options = {}) => new SimNetwork({ meterEvery: 10, ...options });
 
-function seek(world: SimNetwork, asker: SimPeer, keys: readonly NodeId[]): Holder[] {
+function seek(world: SimNetwork, requester: SimPeer, keys: readonly NodeId[]): Holder[] {
   const found: Holder[] = [];
   let ends = 0;
-  asker.node.lookup.seek(keys, { onFound: (holders) => found.push(...holders), onEnd: () => ends++ });
+  requester.node.lookup.seek(keys, { onFound: (holders) => found.push(...holders), onEnd: () => ends++ });
   world.run(6 * second);
   assert.equal(ends, 1);
   return found;
 }
 
-/** Undefined when nothing comes back. */
-function offer(world: SimNetwork, asker: SimPeer, holder: Pick<Holder, "nodeId" | "via">) {
+/** Undefined without a response. */
+function offer(world: SimNetwork, requester: SimPeer, holder: Pick<Holder, "nodeId" | "via">) {
   let reply: boolean | undefined;
-  asker.offer(holder, (isAnswered) => {
+  requester.offer(holder, (isAnswered) => {
     reply ??= isAnswered;
   });
   world.run(5 * second);
   return reply;
 }
 
-function assertMeets(world: SimNetwork, asker: SimPeer, holder: SimPeer): void {
-  const [found] = seek(world, asker, holder.keys);
+function assertMeets(world: SimNetwork, requester: SimPeer, holder: SimPeer): void {
+  const [found] = seek(world, requester, holder.keys);
   assert.equal(found?.nodeId, holder.nodeId);
-  assert.equal(offer(world, asker, found), true);
+  assert.equal(offer(world, requester, found), true);
 }
 
 function assertRing({ peers }: SimNetwork): void {
@@ -46,7 +46,7 @@ function assertRing({ peers }: SimNetwork): void {
   }
 }
 
-function heardBy(peer: SimPeer): NetworkFrame[] {
+function receivedBy(peer: SimPeer): NetworkFrame[] {
   const frames: NetworkFrame[] = [];
   peer.intercept = (frame) => void frames.push(frame);
   return frames;
@@ -67,16 +67,16 @@ for (const count of casesOf([1, 2, 5, 13, 60], 4))
 test("a guest of one super peer is found and reached from another", () => {
   const world = newWorld({ superPeers: 2 });
   world.gather(30);
-  const [asker, holder] = world.superPeers.map(({ nodeId }) => world.add({ superPeers: [nodeId] }));
-  assert.ok(asker && holder);
-  asker.mayServe = false;
+  const [requester, holder] = world.superPeers.map(({ nodeId }) => world.add({ superPeers: [nodeId] }));
+  assert.ok(requester && holder);
+  requester.mayServe = false;
   holder.mayServe = false;
   holder.hold(world.newKeys());
   world.run(2 * second);
-  assertMeets(world, asker, holder);
+  assertMeets(world, requester, holder);
 });
 
-test("a super peer that comes back without its connections is in the ring again, and lets a newcomer in", () => {
+test("a restarted super peer rejoins the ring, and admits a newcomer", () => {
   const world = newWorld();
   const holder = world.pick(world.gather(30));
   holder.hold(world.newKeys());
@@ -100,14 +100,14 @@ test("the one living super peer of five is found within seconds", () => {
   assert.ok(pages.every(({ node }) => node.isConnected));
 });
 
-test("a page that may no longer serve keeps two connections, gets no frames of others, and still finds", () => {
+test("a page that may no longer upload keeps two connections, routes nothing, and can still look up", () => {
   const world = newWorld();
   const pages = world.gather(30);
   for (const page of pages) page.hold(world.newKeys());
   const [guest, holder] = pages as [SimPeer, SimPeer];
   guest.mayServe = false;
   world.run(10 * second);
-  const heard = heardBy(guest);
+  const heard = receivedBy(guest);
   world.run(minute);
   assert.ok(guest.node.connections.all.size <= 2);
   assert.deepEqual(
@@ -117,47 +117,47 @@ test("a page that may no longer serve keeps two connections, gets no frames of o
   assertMeets(world, guest, holder);
 });
 
-test("pages that reach no other page find each other at the super peer, and dial ever more seldom", () => {
-  const world = newWorld({ cutShare: 1 });
-  const [asker, holder] = world.gather(20) as [SimPeer, SimPeer];
+test("pages that reach no other page find each other through the super peer, and back off their dials", () => {
+  const world = newWorld({ blockedShare: 1 });
+  const [requester, holder] = world.gather(20) as [SimPeer, SimPeer];
   holder.hold(world.newKeys());
   world.run(10 * minute);
-  const before = asker.connectionsMade;
+  const before = requester.connectionsMade;
   world.run(10 * minute);
-  assert.ok(asker.connectionsMade - before <= 30, `${asker.connectionsMade - before} connections`);
-  assertMeets(world, asker, holder);
+  assert.ok(requester.connectionsMade - before <= 30, `${requester.connectionsMade - before} connections`);
+  assertMeets(world, requester, holder);
 });
 
-test("a frame goes round a neighbour that has just vanished", () => {
+test("a frame is routed around a neighbour that has just vanished", () => {
   const world = newWorld();
   const pages = world.gather(60);
-  const asker = world.pick(pages);
+  const requester = world.pick(pages);
   const { nodeId } = pages.find(
-    (one) => one !== asker && !asker.node.connections.all.has(one.nodeId),
+    (one) => one !== requester && !requester.node.connections.all.has(one.nodeId),
   ) as SimPeer;
-  world.peers.get(asker.node.router.nearest(nodeId, [])?.nodeId as NodeId)?.vanish();
-  assert.equal(offer(world, asker, { nodeId, via: nodeId }), true);
+  world.peers.get(requester.node.router.nearest(nodeId, [])?.nodeId as NodeId)?.vanish();
+  assert.equal(offer(world, requester, { nodeId, via: nodeId }), true);
 });
 
-test("an offer to a holder that has left is refused, and its records run out", () => {
+test("an offer to a peer that has left is refused, and its records expire", () => {
   const world = newWorld();
-  const [asker, holder] = world.gather(30) as [SimPeer, SimPeer];
+  const [requester, holder] = world.gather(30) as [SimPeer, SimPeer];
   holder.hold(world.newKeys());
   world.run(second);
   holder.leave();
-  assert.equal(offer(world, asker, seek(world, asker, holder.keys)[0] as Holder), false);
+  assert.equal(offer(world, requester, seek(world, requester, holder.keys)[0] as Holder), false);
   world.run(minute);
-  assert.deepEqual(seek(world, asker, holder.keys), []);
+  assert.deepEqual(seek(world, requester, holder.keys), []);
 });
 
-test("a content that all hold burdens no page with all its notes", () => {
+test("a content that every page has does not send all its announcements to one page", () => {
   const world = newWorld();
   const pages = world.gather(200);
   world.pick(world.superPeers).leave();
   const keys = world.newKeys();
   for (const page of pages) page.hold(keys);
   world.run(10 * second);
-  const heard = pages.map(heardBy);
+  const heard = pages.map(receivedBy);
   world.run(30 * second);
   const most = Math.max(
     ...heard.map((frames) => frames.filter((one) => one.type === "note" && one.to === keys[0]).length),
@@ -166,7 +166,7 @@ test("a content that all hold burdens no page with all its notes", () => {
   assert.ok(seek(world, world.pick(pages), keys).length >= 12);
 });
 
-test("shortcuts take a frame across a ring of 200 in a few steps", () => {
+test("long-distance connections take a frame across a ring of 200 in a few hops", () => {
   const world = newWorld();
   const pages = world.gather(200);
   world.pick(world.superPeers).leave();
@@ -196,7 +196,7 @@ test("a super peer keeps 400 connections", () => {
 function pair() {
   const world = newWorld();
   const [superPeer, page] = [world.pick(world.superPeers), world.add()];
-  const question = {
+  const request = {
     type: "seek",
     handle: 0,
     request: 1,
@@ -204,21 +204,21 @@ function pair() {
     path: [page.nodeId],
     route: [],
   } as const;
-  return { world, superPeer, page, question, heard: heardBy(page) };
+  return { world, superPeer, page, request, heard: receivedBy(page) };
 }
 
-test("a flood from one connection is answered only in part", () => {
-  const { world, superPeer, page, question, heard } = pair();
+test("a flood from one connection is rate-limited", () => {
+  const { world, superPeer, page, request, heard } = pair();
   world.run(2 * second);
-  for (let count = 0; count < 1000; count++) page.send(superPeer.nodeId, question);
+  for (let count = 0; count < 1000; count++) page.send(superPeer.nodeId, request);
   world.run(second);
   assert.equal(heard.filter(({ type }) => type === "sought").length, 400);
 });
 
 test("a node that omits itself from a frame's path is disconnected", () => {
-  const { world, superPeer, page, question, heard } = pair();
+  const { world, superPeer, page, request, heard } = pair();
   world.run(2 * second);
-  page.send(superPeer.nodeId, { ...question, path: [world.newNodeId()] });
+  page.send(superPeer.nodeId, { ...request, path: [world.newNodeId()] });
   world.run(second / 2);
   assert.deepEqual(heard.at(-1), { type: "bye", handle: 0, request: 0, reason: "violation" });
 });
@@ -242,19 +242,19 @@ test("a peer gets only the frames that its hello announces, and unknown bits do 
 
 test("one neighbour cannot replace another's records of a key, and all records are bounded", () => {
   const world = newWorld();
-  const [key, honest, liar] = world.newKeys() as [NodeId, NodeId, NodeId];
+  const [key, honest, attacker] = world.newKeys() as [NodeId, NodeId, NodeId];
   const holderAt = (nodeId: NodeId) => ({ nodeId, via: nodeId, peer: nodeId, complete: true });
   const records = new Records();
   records.add(key, { holder: holderAt(honest), connection: honest }, 0);
   for (let count = 0; count < 100; count++)
-    records.add(key, { holder: holderAt(world.newNodeId()), connection: liar }, 0);
+    records.add(key, { holder: holderAt(world.newNodeId()), connection: attacker }, 0);
   assert.deepEqual([records.size, records.holders(key, 0)[0]?.nodeId], [9, honest]);
   for (let count = 0; count < 5000; count++)
-    records.add(world.newNodeId(), { holder: holderAt(liar), connection: liar }, 0);
+    records.add(world.newNodeId(), { holder: holderAt(attacker), connection: attacker }, 0);
   assert.equal(records.size, MAX_RECORDS);
 });
 
-test("pages that an outage has left alone together find the others again", () => {
+test("pages that an outage has partitioned rejoin the ring", () => {
   const world = newWorld();
   const pages = world.gather(30);
   const [one, superPeer] = [world.pick(pages), world.pick(world.superPeers)];
@@ -270,14 +270,14 @@ test("pages that an outage has left alone together find the others again", () =>
   assertRing(world);
 });
 
-test("a super peer of another version is dialled ever more seldom", () => {
+test("dials to a super peer of another version back off", () => {
   const { world, page } = pair();
   page.intercept = (frame) => void Object.assign(frame, { version: 3 });
   world.run(10 * minute);
   assert.ok(page.connectionsMade < 25, `${page.connectionsMade}`);
 });
 
-test("strangers' offers make a page begin 16 connections at once, and no more", () => {
+test("untrusted offers make a page start at most 16 concurrent connections", () => {
   const { world, superPeer, page } = pair();
   world.run(20 * second);
   const before = page.connectionsMade;

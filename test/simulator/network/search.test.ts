@@ -4,55 +4,58 @@ import { second } from "#sdk/base/time.ts";
 import { fileFinder } from "#sdk/client/extensions/overlay/files.ts";
 import { SimNetwork, type SimPeer } from "./world.ts";
 
-const namesOf = (asker: SimPeer, words: string, most?: number) =>
-  asker.search(words, most)?.map(({ name }) => name);
+const namesOf = (requester: SimPeer, words: string, most?: number) =>
+  requester.search(words, most)?.map(({ name }) => name);
 
 function stage(...folders: readonly (readonly string[])[]) {
   const world = new SimNetwork();
-  const [asker, ...others] = [[], ...folders].map((files) => world.add({ files })) as [SimPeer, ...SimPeer[]];
+  const [requester, ...others] = [[], ...folders].map((files) => world.add({ files })) as [
+    SimPeer,
+    ...SimPeer[],
+  ];
   world.run(2 * second);
-  return { world, asker, others };
+  return { world, requester, others };
 }
 
 test("a name has all the words, whatever their order, case and accents, and comes once", () => {
   const names = ["Zürich/ALPS_2024.jpg", "Zu\u0308rich.txt", "富士山.png", "a+b (1).txt"];
-  const { asker } = stage(names, names);
-  assert.deepEqual(namesOf(asker, " alps  zurich"), [names[0]]);
-  assert.deepEqual(namesOf(asker, "ZÜRICH"), names.slice(0, 2));
-  assert.deepEqual(namesOf(asker, "富士"), [names[2]]);
-  assert.deepEqual(namesOf(asker, "a+b ("), [names[3]]);
-  for (const words of ["andes", " ", ".*"]) assert.deepEqual(namesOf(asker, words), []);
+  const { requester } = stage(names, names);
+  assert.deepEqual(namesOf(requester, " alps  zurich"), [names[0]]);
+  assert.deepEqual(namesOf(requester, "ZÜRICH"), names.slice(0, 2));
+  assert.deepEqual(namesOf(requester, "富士"), [names[2]]);
+  assert.deepEqual(namesOf(requester, "a+b ("), [names[3]]);
+  for (const words of ["andes", " ", ".*"]) assert.deepEqual(namesOf(requester, words), []);
 });
 
-test("in a small overlay everybody is asked, guests and members alike", () => {
-  const { world, asker } = stage(...Array.from({ length: 15 }, (_, index) => [`alps-${index}`]));
-  assert.equal(namesOf(asker, "alps")?.length, 15);
+test("in a small overlay a search reaches every node, guests and members alike", () => {
+  const { world, requester } = stage(...Array.from({ length: 15 }, (_, index) => [`alps-${index}`]));
+  assert.equal(namesOf(requester, "alps")?.length, 15);
   world.run(60 * second);
-  assert.equal(namesOf(asker, "alps")?.length, 15);
-  assert.equal(namesOf(asker, "alps", 4)?.length, 4);
+  assert.equal(namesOf(requester, "alps")?.length, 15);
+  assert.equal(namesOf(requester, "alps", 4)?.length, 4);
 });
 
-test("a search ends when all have answered, and after three seconds when one has vanished", () => {
-  const { asker, others } = stage(["alps"], []);
-  const tookMs = (since = asker.now()) => {
-    assert.deepEqual(namesOf(asker, "alps"), ["alps"]);
-    return asker.now() - since;
+test("a search ends when all have responded, or after three seconds if one has vanished", () => {
+  const { requester, others } = stage(["alps"], []);
+  const tookMs = (since = requester.now()) => {
+    assert.deepEqual(namesOf(requester, "alps"), ["alps"]);
+    return requester.now() - since;
   };
   assert.ok(tookMs() < second / 2);
   others[1]?.vanish();
   assert.equal(Math.floor(tookMs() / second), 3);
 });
 
-test("names that do not fit a frame are left out, and cost nobody a connection", () => {
+test("names that do not fit a frame are omitted, and close no connection", () => {
   const long = Array.from({ length: 40 }, (_, index) => `alps ${index}`.padEnd(1000, "x"));
-  const { asker } = stage([`alps${"é".repeat(600)}`, ...long]);
-  assert.deepEqual(namesOf(asker, "alps", 50), long.slice(0, 16));
+  const { requester } = stage([`alps${"é".repeat(600)}`, ...long]);
+  assert.deepEqual(namesOf(requester, "alps", 50), long.slice(0, 16));
 });
 
-test("names that were not asked for are dropped", () => {
-  const { asker, others } = stage(["alps", "buy now"]);
+test("results that do not match the query are dropped", () => {
+  const { requester, others } = stage(["alps", "buy now"]);
   (others[0] as SimPeer).intercept = (frame) => void Object.assign(frame, { words: "buy" });
-  assert.deepEqual(namesOf(asker, "alps"), []);
+  assert.deepEqual(namesOf(requester, "alps"), []);
 });
 
 test("a hit's URLs have no query and no password", () => {
@@ -67,11 +70,11 @@ test("a hit's URLs have no query and no password", () => {
   ]);
 });
 
-test("a peer looks through its names for 20 queries at once, and no more", () => {
-  const { world, asker, others } = stage(["alps"]);
+test("a peer serves a burst of at most 20 queries", () => {
+  const { world, requester, others } = stage(["alps"]);
   const [superPeer, { nodeId }] = [world.pick(world.superPeers), others[0] as SimPeer];
   let answers = 0;
-  asker.intercept = (frame) => void (frame.type === "hits" && frame.hits.length > 0 && answers++);
+  requester.intercept = (frame) => void (frame.type === "hits" && frame.hits.length > 0 && answers++);
   const query = {
     type: "query",
     handle: 0,
@@ -82,7 +85,7 @@ test("a peer looks through its names for 20 queries at once, and no more", () =>
     words: "alps",
   } as const;
   for (let request = 1; request <= 100; request++)
-    superPeer.send(nodeId, { ...query, request, path: [asker.nodeId, superPeer.nodeId] });
+    superPeer.send(nodeId, { ...query, request, path: [requester.nodeId, superPeer.nodeId] });
   world.run(second);
   assert.equal(answers, 20);
 });

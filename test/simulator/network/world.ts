@@ -38,20 +38,20 @@ interface PeerOptions {
   readonly files?: readonly string[];
 }
 
-/** The real `OverlayNode` on many peers, with delays and without limits of bandwidth. */
+/** The real overlay node on many peers, with latency but unlimited bandwidth. */
 export class SimNetwork {
   readonly queue = new EventQueue();
   readonly random: Random;
   readonly peers = new Map<NodeId, SimPeer>();
   readonly superPeers: SimPeer[] = [];
   /** The share of pairs of pages that cannot connect. */
-  readonly cutShare: number;
+  readonly blockedShare: number;
   /** One peer in so many writes and reads its frames, and counts their bytes. All would take ten times as long. */
   readonly meterEvery: number;
 
-  constructor({ seed = 1, superPeers = 1, cutShare = 0, meterEvery = 1 } = {}) {
+  constructor({ seed = 1, superPeers = 1, blockedShare = 0, meterEvery = 1 } = {}) {
     this.random = seededRandom(seed);
-    this.cutShare = cutShare;
+    this.blockedShare = blockedShare;
     this.meterEvery = meterEvery;
     for (let count = 0; count < superPeers; count++) this.superPeers.push(this.add({ superPeers: [] }));
   }
@@ -67,7 +67,7 @@ export class SimNetwork {
     return peer;
   }
 
-  /** Pages come within 20 s, and have 40 s more to find their places. */
+  /** Pages arrive within 20 s, and have 40 s more to join the ring. */
   gather(count: number, options: (index: number) => PeerOptions = () => ({})): SimPeer[] {
     const pages = Array.from({ length: count }, (_, index) => {
       this.run((20 * second) / count);
@@ -100,7 +100,7 @@ export class SimPeer implements NodeIo {
   readonly node: OverlayNode;
   readonly isSuperPeer: boolean;
   readonly isMetered: boolean;
-  readonly cameAt: number;
+  readonly joinedAt: number;
   leftAt = Number.POSITIVE_INFINITY;
   mayServe = true;
   /** Of the content that it holds. */
@@ -111,7 +111,7 @@ export class SimPeer implements NodeIo {
   intercept: ((frame: NetworkFrame, from: NodeId) => boolean | undefined) | undefined;
   readonly #world: SimNetwork;
   readonly #ends = new Map<NodeId, End>();
-  /** To the middle of the Internet, one way. */
+  /** One-way latency to the network core. */
   readonly #delayMs: number;
   readonly #offers = new Map<DialId, (isAnswered: boolean) => void>();
 
@@ -119,7 +119,7 @@ export class SimPeer implements NodeIo {
     this.#world = world;
     this.nodeId = nodeId;
     this.random = world.random;
-    this.cameAt = this.now();
+    this.joinedAt = this.now();
     this.isSuperPeer = superPeers.length === 0;
     this.isMetered = this.random.below(world.meterEvery) === 0;
     this.#delayMs = 5 + this.random.below(36);
@@ -147,7 +147,7 @@ export class SimPeer implements NodeIo {
     this.node.lookup.hold(keys, { peer: this.nodeId, complete: true });
   }
 
-  /** Has an offer carried to a holder, as the engine would. */
+  /** Routes an SDP offer to a holder, as the engine would. */
   offer({ nodeId, via }: Pick<Holder, "nodeId" | "via">, onReply: (isAnswered: boolean) => void): void {
     const dial = this.#world.newNodeId().slice(0, 16) as DialId;
     this.#offers.set(dial, onReply);
@@ -176,7 +176,7 @@ export class SimPeer implements NodeIo {
     this.vanish();
   }
 
-  /** Without a word. */
+  /** Leaves without `bye`. */
   vanish(): void {
     if (this.hasLeft) return;
     this.leftAt = this.now();
@@ -211,7 +211,7 @@ export class SimPeer implements NodeIo {
 
   signal(nodeId: NodeId, signal: { type?: string }): void {
     const other = this.#world.peers.get(nodeId);
-    if (signal.type !== "answer" || !other || this.#isCut(other)) return;
+    if (signal.type !== "answer" || !other || this.#isBlocked(other)) return;
     const [ours, theirs] = [this.#ends.get(nodeId), other.#ends.get(this.nodeId)];
     if (ours && theirs && !ours.other && !theirs.other) this.#join(other, ours, theirs);
   }
@@ -270,10 +270,10 @@ export class SimPeer implements NodeIo {
     this.#world.queue.after(delayMs, () => end.state !== "closed" && act());
   }
 
-  /** By the low bits of both places, so that the same pair always fails. */
-  #isCut(other: SimPeer): boolean {
+  /** Decided by the low bits of both node ids, so that the same pair always fails. */
+  #isBlocked(other: SimPeer): boolean {
     const drawn = ((pointOf(this.nodeId) + pointOf(other.nodeId)) * 2 ** 36) % 1;
-    return !this.isSuperPeer && !other.isSuperPeer && drawn < this.#world.cutShare;
+    return !this.isSuperPeer && !other.isSuperPeer && drawn < this.#world.blockedShare;
   }
 
   #onCarried(frame: Routed<"carry">): void {

@@ -6,8 +6,8 @@ import { createRoomKeys, type MemberKeys, type RoomKeys } from "#sdk/room/keys.t
 export const digest = (bytes: Uint8Array | string, algorithm = "sha256") =>
   new Uint8Array(createHash(algorithm).update(bytes).digest());
 
-/** Stand-ins of the real sizes that follow from the seed and protect nothing: real keys are random, and slow. */
-export function standInKeys(secret: string, publicKeys: Uint8Array): RoomKeys {
+/** Insecure, deterministic stubs of the real sizes. Real keys are random, and slow. */
+export function stubKeys(secret: string, publicKeys: Uint8Array): RoomKeys {
   const signature = (keys: Uint8Array, message: Uint8Array) => digest(concatBytes([keys, message]), "sha512");
   const member = (keys: Uint8Array): MemberKeys => ({
     id: toHex(digest(keys).subarray(0, 16)),

@@ -7,12 +7,12 @@ import { readHandshakeMessage } from "#sdk/protocol/handshake.ts";
 import { type Frame, readFrames, writeFrame } from "#sdk/room/mesh/frames.ts";
 import { EventQueue } from "../event-queue.ts";
 
-/** A member's device and line. */
+/** A member's device and access link. */
 export class Device {
-  /** To the middle of the network. */
+  /** One-way latency to the network core. */
   latencyMs: number;
   upBytesPerSecond = 1_250_000;
-  /** While it is false, nothing comes or goes, and nobody is told. A connection that has lost a message stays dead. */
+  /** While false, all traffic is dropped silently. A connection that has lost a message stays dead. */
   isOnline = true;
   /** What it sends in place of each frame. */
   alter?: ((frame: Frame, to: Device) => readonly Frame[]) | undefined;
@@ -29,7 +29,7 @@ export class Device {
 }
 
 /** The server drops a peer that has missed two heartbeats. */
-const SERVER_PATIENCE_MS = 50 * second;
+const SERVER_TIMEOUT_MS = 50 * second;
 /** What has not arrived this long after `close` is lost. */
 const LINGER_MS = 1 * second;
 const CONNECT_TIMEOUT_MS = 15 * second;
@@ -67,7 +67,7 @@ export class RoomNetwork {
       const wasUp = isUp;
       isUp = this.isServerUp && device.isOnline;
       if (isUp) own.seenAt = queue.now;
-      else if (!this.isServerUp || queue.now - own.seenAt > SERVER_PATIENCE_MS) this.#listed.delete(peer);
+      else if (!this.isServerUp || queue.now - own.seenAt > SERVER_TIMEOUT_MS) this.#listed.delete(peer);
       if (isUp === wasUp) return;
       if (!isUp) return events.onDown();
       announce();

@@ -3,7 +3,7 @@ import { second } from "#sdk/base/time.ts";
 import type { MemberId, Room, RoomOptions } from "#sdk/room/api.ts";
 import type { RoomKeys } from "#sdk/room/keys.ts";
 import { openRoom } from "#sdk/room/room.ts";
-import { digest, realKeys, standInKeys } from "./keys.ts";
+import { digest, realKeys, stubKeys } from "./keys.ts";
 import { Device, RoomNetwork } from "./network.ts";
 
 /** The SDK's room on a simulated device, and what it has reported. */
@@ -31,7 +31,7 @@ export class SimMember extends Device {
       createKeys: async (secret, key) => {
         this.keys = world.hasRealKeys
           ? await realKeys(world.pending, secret, key)
-          : standInKeys(secret, randomBytes(130));
+          : stubKeys(secret, randomBytes(130));
         return this.keys;
       },
       startTimer: (callback, delayMs) => {
@@ -63,7 +63,7 @@ export class SimMember extends Device {
     return this.room.topic("chat").send(value, { to: to?.id });
   }
 
-  /** Stops without a word. */
+  /** Suspends without `bye`. */
   sleep(): void {
     this.isOnline = false;
     this.#overdue = [];
@@ -105,7 +105,7 @@ export class SimRoom extends RoomNetwork {
     return [...this.members] as [SimMember, SimMember, SimMember, SimMember, ...SimMember[]];
   }
 
-  /** These pairs, by their places in `members`, cannot connect. */
+  /** These pairs, given by their indices in `members`, cannot connect. */
   cut(pairs: readonly (readonly [number, number])[]): void {
     const names = new Set(pairs.flatMap(([one, other]) => [`${one},${other}`, `${other},${one}`]));
     this.canConnect = (...pair) =>

@@ -5,12 +5,12 @@ import { costOf, HomeSwarm, type HomeSwarmSize, sized, tookMs } from "./home-swa
 const LEAVERS = 0.5;
 /** Leavers go, and as many others come, at any time within this. */
 const CHURN_MS = 60 * second;
-const LINK_LOSS_PER_SECOND = 0.002;
+const DISCONNECTS_PER_SECOND = 0.002;
 const BYTES = 50_000_000;
 
 /** Half of the viewers leave without a `bye`, as many others come, and connections break all the time. */
 export function churnWorld(size: HomeSwarmSize, progress: Progress) {
-  const swarm = new HomeSwarm(size, { linkLossPerSecond: LINK_LOSS_PER_SECOND });
+  const swarm = new HomeSwarm(size, { disconnectsPerSecond: DISCONNECTS_PER_SECOND });
   const { world } = swarm;
   const leavers = Math.round(LEAVERS * size.peers);
   for (const [home, atMs] of swarm.arrivals().entries()) {
@@ -36,23 +36,24 @@ export function churnWorld(size: HomeSwarmSize, progress: Progress) {
 
 export const churn: Scenario = {
   name: "churn",
-  about: "50 MB among 200 homes, one seeder; half leave at random times, as many others join, links break",
+  about:
+    "50 MB among 200 homes, one seeder; half leave at random times, as many others join, connections drop",
   peers: 200,
   run(run) {
     const result = churnWorld(sized(run, BYTES), run.progress);
     return {
       boundMs: result.swarm.boundMs,
-      figures: [
+      metrics: [
         {
           name: "finishedShare",
           value: result.tookMs.length / result.stayed,
-          meaning: "of those that stayed, who finished",
+          meaning: "share of the remaining viewers that finished",
           goal: "= 1",
         },
         {
           name: "lostBytes",
           value: result.lostBytes,
-          meaning: "bytes that who stayed never got",
+          meaning: "bytes that the remaining viewers never got",
           goal: "= 0",
         },
         { name: "stayed", value: result.stayed, meaning: "viewers that stayed" },

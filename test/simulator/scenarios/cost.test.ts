@@ -14,6 +14,6 @@ test("the steps of a small world are counted and timed, and everybody in it fini
   assert.equal(tookMs.length, 20);
   assert.ok(percentile(tookMs, 1) > 0);
   const perPiece = steps / (20 * swarm.content.geometry.pieceCount);
-  // Wall time says nothing on a busy machine, how many steps a piece takes does: a chunk in and out, its news, its hash.
+  // Wall time is meaningless on a busy machine, so count the steps per piece: chunk in and out, `have`, and hash.
   assert.ok(perPiece > 4 && perPiece < 60, `${perPiece} steps a piece`);
 });

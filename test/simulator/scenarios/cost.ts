@@ -10,7 +10,7 @@ import type { Progress, Scenario } from "../tool/scenario.ts";
 import { costOf, HomeSwarm, type HomeSwarmSize, sized, tookMs } from "./home-swarm.ts";
 
 const BYTES = 50_000_000;
-/** Of the contents that memory is measured with: of 1,000 pieces each, as a film of 250 MB. */
+/** The contents that memory is measured with have 1,000 pieces each, like a video of 250 MB. */
 const PIECES = 1000;
 const PIECE_BYTES = 256 * 1024;
 /** How many engines are measured together, because a single one is too small to measure. */
@@ -130,7 +130,7 @@ export const cost: Scenario = {
     const { stepMs, steps } = costOf(swarm);
     return {
       boundMs: swarm.boundMs,
-      figures: [
+      metrics: [
         {
           name: "stepsPerSecond",
           value: (1000 * steps) / stepMs,

@@ -1,19 +1,19 @@
 import { minute, second } from "#sdk/base/time.ts";
 import type { Deadline } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
-import type { LineOptions } from "../link.ts";
+import type { LinkOptions } from "../link.ts";
 import { World } from "../world.ts";
 
 /** A data centre: no NAT, a round trip of 1 ms between hosts, a tracker in the same building. */
 const HANDSHAKE_MS = 2;
 const LATENCY_MS = 0.25;
 const TRACKER = { latencyMs: 0.5, connectMs: HANDSHAKE_MS, timeoutMs: 100, intervalMs: 3 * second };
-/** SHA-256 with the processor's own instructions, and pieces that are still in memory. */
+/** SHA-256 with hardware acceleration, and pieces that are still in memory. */
 const DISK = { hashBytesPerSecond: 2e9, readMs: 0.1 };
-/** What a piece takes from one host to the next beside its time on the wire: asking, checking and telling. */
+/** A piece's time per hop besides its transmission: request, hash check and `have`. */
 const HANDLING_MS = 3;
-/** Nobody has an origin to turn to, so that no piece is urgent. */
-export const NO_HURRY: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+/** There is no origin to fall back to, so no piece is urgent. */
+export const NO_DEADLINE: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
 
 export function dataCentreWorld(seed: number, pieceBytes: number): World {
   const net = new World({
@@ -24,14 +24,14 @@ export function dataCentreWorld(seed: number, pieceBytes: number): World {
       controlLane: true,
       highWatermarkBytes: 2 * pieceBytes,
       disk: DISK,
-      watched: false,
+      checked: false,
     },
   });
   net.stopwatch.running = true;
   return net;
 }
 
-export function dataCentreLine(bytesPerSecond: number): LineOptions {
+export function dataCentreLink(bytesPerSecond: number): LinkOptions {
   return {
     upBytesPerSecond: bytesPerSecond,
     downBytesPerSecond: bytesPerSecond,
@@ -41,15 +41,15 @@ export function dataCentreLine(bytesPerSecond: number): LineOptions {
 }
 
 /**
- * The engine's options for hosts of one building: a chunk is a whole piece, times are those of a round trip of a
- * millisecond, the line's rate is known and the engine paces its uploads by it, so that what others lack goes first, and
- * nobody is a stranger. Who waits too long behind rarer pieces is sent elsewhere.
+ * Engine options for a data centre: a chunk is a whole piece, timeouts suit a 1 ms RTT, and all peers are trusted.
+ * Uploads are paced at the known link rate, so that rare pieces go first. Requests that wait too long behind rarer
+ * pieces are rejected, and go to another peer.
  */
-export function dataCentre(line: {
+export function dataCentre(link: {
   readonly bytesPerSecond: number;
   readonly pieceBytes: number;
 }): Partial<EngineOptions> {
-  const { bytesPerSecond, pieceBytes } = line;
+  const { bytesPerSecond, pieceBytes } = link;
   const pieceMs = (1000 * pieceBytes) / bytesPerSecond;
   const hopMs = pieceMs + HANDLING_MS;
   return {

@@ -13,7 +13,7 @@ export const datacenter: Scenario = {
     const lastMs = unfinished > 0 ? Number.POSITIVE_INFINITY : percentile(tookMs, 1);
     return {
       boundMs,
-      figures: [
+      metrics: [
         {
           name: "completionOverBound",
           value: lastMs / boundMs,

@@ -4,13 +4,14 @@ import { isFull } from "#test/support/full.ts";
 import { crowdWorlds } from "./flash-crowd.ts";
 
 /*
- * In a small world of few bytes the first seconds weigh more than in the scenario's: viewers who know nobody yet wait up to
- * 2.5 s for peers, of the 32 s that 20 MB take on the slowest line, and turn to the origin for their first piece. The
- * smaller one hangs on whom the slowest line meets: 1.06 to 1.16 of alone in three worlds of four, 1.68 in the other.
+ * The first seconds weigh more in a small world than in the scenario: viewers without peers wait up to 2.5 s of the 32
+ * s that 20 MB take on the slowest link, and get their first piece from the origin. The smaller world depends on the
+ * slowest viewer's neighbours: it takes 1.06 to 1.16 times as long as alone with three seeds of four, and 1.68 with the
+ * other.
  */
 const SIZE = isFull ? { peers: 40, bytes: 20_000_000 } : { peers: 20, bytes: 16_000_000 };
 
-test(`${SIZE.peers} viewers of one film take 2 copies from the origin at most, and the slowest is hardly slower than alone`, (context) => {
+test(`${SIZE.peers} viewers of one video cost at most 2 copies, and the slowest is hardly slower than alone`, (context) => {
   const worlds = crowdWorlds({ seed: 1, ...SIZE }, () => {});
   const summary = `${worlds.copies.toFixed(2)} copies, slowest ${worlds.slowestOverAlone.toFixed(3)} of alone, late ${worlds.lateShare}`;
   context.diagnostic(summary);

@@ -1,8 +1,8 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { minute, second } from "#sdk/base/time.ts";
 import type { Deadline } from "#sdk/engine/io.ts";
-import type { LineOptions } from "../link.ts";
-import { homeLine, type Visitor, visitor } from "../scenarios.ts";
+import type { LinkOptions } from "../link.ts";
+import { homeLink, type Visitor, visitor } from "../scenarios.ts";
 import { simContent } from "../sim-content.ts";
 import { fluidBoundMs } from "../tool/fluid-bound.ts";
 import { observedRun } from "../tool/observed-run.ts";
@@ -12,16 +12,16 @@ import { World } from "../world.ts";
 
 const BYTES = 200_000_000;
 const JOIN_WITHIN_MS = 10 * second;
-/** As a film of 2.5 Mbit/s that may take 2.5 s to begin: half of the slowest line. */
-const FILM: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 312_500 };
-/** The fastest line there is, for each viewer at once: with this origin nobody needs peers. */
+/** A video of 2.5 Mbit/s, half of the slowest link, with a startup time of 2.5 s. */
+const VIDEO: Deadline = { firstByteMs: 2.5 * second, minBytesPerSecond: 312_500 };
+/** The fastest link for every viewer at the same time, so that nobody needs peers. */
 const ORIGIN_BYTES_PER_VIEWER = 6_250_000;
-/** As TCP's window after a while: a line of 50 Mbit/s at a round trip of 240 ms is full with 1.5 MB. */
+/** TCP's window in the steady state: 1.5 MB fill a link of 50 Mbit/s at an RTT of 240 ms. */
 const FLOW_WINDOW_BYTES = 4 * MIB;
-/** Who cannot connect to others like them, and dials that fail for no reason. */
+/** The shares of viewers behind a symmetric NAT, and of dials that fail at random. */
 const SYMMETRIC = 0.1;
 const DIAL_FAILURES = 0.05;
-/** A player has this much in hand before it stalls. */
+/** A byte this late would cause rebuffering. */
 const STALL_MS = 1 * second;
 const UNTIL_MS = 30 * minute;
 
@@ -66,22 +66,22 @@ function crowdWorld(
       flowWindowBytes: FLOW_WINDOW_BYTES,
     },
     tracker: { up: meet },
-    options: { watched: false, dialFailures: DIAL_FAILURES },
+    options: { checked: false, dialFailures: DIAL_FAILURES },
   });
   world.stopwatch.running = true;
   const content = simContent(1, [bytes]);
   // Drawn first, so that both worlds have the same viewers, whatever happens in them.
   const homes = Array.from({ length: peers }, () => ({
-    line: homeLine(world),
+    link: homeLink(world),
     symmetric: world.random.next() < SYMMETRIC,
     atMs: world.random.next() * JOIN_WITHIN_MS,
   }));
   const visitors: Visitor[] = [];
   const arrived = { count: 0 };
-  for (const [i, { line, symmetric, atMs }] of homes.entries()) {
+  for (const [i, { link, symmetric, atMs }] of homes.entries()) {
     world.queue.at(atMs, () => {
       const nat = symmetric ? "symmetric" : "open";
-      visitors[i] = visitor(world, content, { deadline: FILM, line, nat });
+      visitors[i] = visitor(world, content, { deadline: VIDEO, link, nat });
       arrived.count++;
     });
   }
@@ -93,14 +93,14 @@ function crowdWorld(
     progress: (share) => progress(share, `${(world.queue.now / second).toFixed(0)} s`),
     more: () => arrived.count < peers,
   });
-  const lines: LineOptions[] = homes.map(({ line }) => line);
+  const links: LinkOptions[] = homes.map(({ link }) => link);
   const sourceBytesPerSecond = ORIGIN_BYTES_PER_VIEWER * peers;
-  return { world, visitors, seen, boundMs: fluidBoundMs({ bytes, sourceBytesPerSecond, peers: lines }) };
+  return { world, visitors, seen, boundMs: fluidBoundMs({ bytes, sourceBytesPerSecond, peers: links }) };
 }
 
 export const flashCrowd: Scenario = {
   name: "flash-crowd",
-  about: "200 MB at the pace of a film to 1,000 homes within 10 s, and an origin that could serve each alone",
+  about: "200 MB of 2.5 Mbit/s video to 1,000 homes within 10 s, and an origin that could serve each alone",
   peers: 1000,
   run({ seed, peers, progress }) {
     const worlds = crowdWorlds({ seed, peers, bytes: BYTES }, progress);
@@ -108,7 +108,7 @@ export const flashCrowd: Scenario = {
     const finite = (values: readonly number[]) => values.filter((ms) => Number.isFinite(ms));
     return {
       boundMs: together.boundMs,
-      figures: [
+      metrics: [
         { name: "copies", value: worlds.copies, meaning: "copies that left the origin", goal: "≤ 3" },
         {
           name: "slowestOverAlone",
@@ -119,13 +119,13 @@ export const flashCrowd: Scenario = {
         {
           name: "lateShare",
           value: worlds.lateShare,
-          meaning: "viewers for whom a byte came over 1 s later than the film's pace",
+          meaning: "share of viewers with a byte over 1 s past its deadline",
         },
-        { name: "worstLateMs", value: worlds.worstLateMs, meaning: "the latest byte after its time, ms" },
+        { name: "worstLateMs", value: worlds.worstLateMs, meaning: "the worst delay past a deadline, ms" },
         {
           name: "slowerShare",
           value: worlds.slowerShare,
-          meaning: "viewers who had the whole film later than alone",
+          meaning: "share of viewers that finished later than without peers",
         },
         { name: "originRequests", value: together.world.origin.requests, meaning: "requests to the origin" },
         { name: "unfinished", value: worlds.unfinished, meaning: "viewers that did not finish", goal: "= 0" },

@@ -5,7 +5,7 @@ import { costOf, HomeSwarm, type HomeSwarmSize, sized, tookMs } from "./home-swa
 const FREE_RIDERS = 0.3;
 const BYTES = 50_000_000;
 
-/** Two worlds of the same homes: in one, some of them claim their pieces, and never let anybody have one. */
+/** Two worlds with the same homes. In one, some advertise their pieces but never upload. */
 export function freeRiderWorlds(size: HomeSwarmSize, progress: Progress) {
   const worlds = [FREE_RIDERS, 0].map((share, at) => {
     const swarm = new HomeSwarm(size);
@@ -27,12 +27,13 @@ export function freeRiderWorlds(size: HomeSwarmSize, progress: Progress) {
     );
     return { swarm, seen, name, contributorsMs: giving ?? [], othersMs: taking ?? [] };
   });
-  const [ridden, free] = worlds;
-  if (!ridden || !free) throw new Error("There are two worlds.");
+  const [withRiders, free] = worlds;
+  if (!withRiders || !free) throw new Error("There are two worlds.");
   return {
-    ridden,
+    withRiders,
     free,
-    contributorsP90OverNone: percentile(ridden.contributorsMs, 0.9) / percentile(free.contributorsMs, 0.9),
+    contributorsP90OverNone:
+      percentile(withRiders.contributorsMs, 0.9) / percentile(free.contributorsMs, 0.9),
     unfinished: worlds.reduce((sum, { swarm }) => sum + swarm.world.wanting.length, 0),
   };
 }
@@ -47,10 +48,10 @@ export const freeRiders: Scenario = {
   peers: 200,
   run(run) {
     const worlds = freeRiderWorlds(sized(run, BYTES), run.progress);
-    const { ridden, free } = worlds;
+    const { withRiders, free } = worlds;
     return {
       boundMs: free.swarm.boundMs,
-      figures: [
+      metrics: [
         {
           name: "contributorsP90OverNone",
           value: worlds.contributorsP90OverNone,
@@ -59,22 +60,22 @@ export const freeRiders: Scenario = {
         },
         {
           name: "ridersP50OverContributors",
-          value: percentile(ridden.othersMs, 0.5) / percentile(ridden.contributorsMs, 0.5),
+          value: percentile(withRiders.othersMs, 0.5) / percentile(withRiders.contributorsMs, 0.5),
           meaning: "free riders' median over contributors'",
         },
         { name: "unfinished", value: worlds.unfinished, meaning: "viewers that did not finish" },
       ],
       completions: [
-        { name: "contributors", values: ridden.contributorsMs },
-        { name: "free riders", values: ridden.othersMs },
+        { name: "contributors", values: withRiders.contributorsMs },
+        { name: "free riders", values: withRiders.othersMs },
         { name: "contributors, nobody riding", values: free.contributorsMs },
       ],
       load: [
-        { name: ridden.name, values: ridden.seen.load },
+        { name: withRiders.name, values: withRiders.seen.load },
         { name: free.name, values: free.seen.load },
       ],
       loadEveryMs: free.seen.everyMs,
-      ...costOf(ridden.swarm, free.swarm),
+      ...costOf(withRiders.swarm, free.swarm),
     };
   },
 };

@@ -2,8 +2,8 @@ import { minute, second } from "#sdk/base/time.ts";
 import type { Deadline } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
 import type { HostOptions } from "../host-options.ts";
-import type { LineOptions } from "../link.ts";
-import { homeLine, line, seeder, type Visitor, visitor } from "../scenarios.ts";
+import type { LinkOptions } from "../link.ts";
+import { homeLink, link, seeder, type Visitor, visitor } from "../scenarios.ts";
 import { type SimContent, simContent } from "../sim-content.ts";
 import type { SimHost } from "../sim-host.ts";
 import { fluidBoundMs } from "../tool/fluid-bound.ts";
@@ -13,12 +13,12 @@ import { World, type WorldOptions } from "../world.ts";
 
 /** There is no origin, and nothing is ever urgent. */
 const NO_ORIGIN: Partial<EngineOptions> = { maxOriginFetches: 0 };
-const NO_HURRY: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
-/** A machine somewhere with a symmetric line of 100 Mbit/s. */
-const SEEDER_LINE = line(100, 100);
+const NO_DEADLINE: Deadline = { firstByteMs: 600 * minute, minBytesPerSecond: 1_000_000 };
+/** A server with a symmetric link of 100 Mbit/s. */
+const SEEDER_LINK = link(100, 100);
 /** Everybody who is there from the start comes within this time. */
 export const JOIN_WITHIN_MS = 10 * second;
-/** When a world is given up, unless it says so itself. */
+/** The default time limit of a run. */
 const UNTIL_MS = 30 * minute;
 
 /** How large a world without an origin is. */
@@ -27,28 +27,28 @@ export interface HomeSwarmSize {
   readonly peers: number;
   /** Of the one resource that all want. */
   readonly bytes: number;
-  /** When the world is given up, ms. */
+  /** The time limit of the run, ms. */
   readonly untilMs?: number;
 }
 
-/** Homes with all kinds of lines who share one file of one seeder; there is no origin. */
+/** Homes with random links that share one file from one seeder, without an origin. */
 export class HomeSwarm {
   readonly world: World;
   readonly content: SimContent;
   readonly source: SimHost;
   readonly visitors: Visitor[] = [];
   readonly size: HomeSwarmSize;
-  readonly lines: readonly LineOptions[];
+  readonly links: readonly LinkOptions[];
   #expected = 0;
 
   constructor(size: HomeSwarmSize, options: Partial<WorldOptions> = {}) {
     this.size = size;
-    this.world = new World({ seed: size.seed, options: { watched: false, ...options } });
+    this.world = new World({ seed: size.seed, options: { checked: false, ...options } });
     this.world.stopwatch.running = true;
     this.content = simContent(1, [size.bytes]);
     // Drawn first, so that two worlds of one seed have the same homes, whatever happens in them.
-    this.lines = Array.from({ length: size.peers }, () => homeLine(this.world));
-    this.source = seeder(this.world, this.content, { engine: NO_ORIGIN, line: SEEDER_LINE });
+    this.links = Array.from({ length: size.peers }, () => homeLink(this.world));
+    this.source = seeder(this.world, this.content, { engine: NO_ORIGIN, link: SEEDER_LINK });
     this.world.run(1 * second);
   }
 
@@ -62,8 +62,8 @@ export class HomeSwarm {
     this.#expected++;
     this.world.queue.at(atMs, () => {
       const come = visitor(this.world, this.content, {
-        deadline: NO_HURRY,
-        line: this.lines[home % this.lines.length] ?? SEEDER_LINE,
+        deadline: NO_DEADLINE,
+        link: this.links[home % this.links.length] ?? SEEDER_LINK,
         engine: { ...NO_ORIGIN, ...engine },
         ...rest,
       });
@@ -84,8 +84,8 @@ export class HomeSwarm {
   get boundMs(): number {
     return fluidBoundMs({
       bytes: this.size.bytes,
-      sourceBytesPerSecond: SEEDER_LINE.upBytesPerSecond,
-      peers: this.lines,
+      sourceBytesPerSecond: SEEDER_LINK.upBytesPerSecond,
+      peers: this.links,
     });
   }
 

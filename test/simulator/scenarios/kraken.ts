@@ -14,7 +14,7 @@ export const kraken: Scenario = {
     const overBound = (share: number) => percentile(tookMs, share) / boundMs;
     return {
       boundMs,
-      figures: [
+      metrics: [
         { name: "p50OverBound", value: overBound(0.5), meaning: "median over the bound", goal: "≤ 1.05" },
         { name: "p99OverBound", value: overBound(0.99), meaning: "99 % over the bound", goal: "≤ 1.2" },
         { name: "lastOverBound", value: overBound(1), meaning: "the last one over the bound" },

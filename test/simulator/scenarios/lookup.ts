@@ -3,45 +3,45 @@ import { minute, second } from "#sdk/base/time.ts";
 import { Crowd } from "../network/crowd.ts";
 import type { SimPeer } from "../network/world.ts";
 import { percentile } from "../tool/percentile.ts";
-import type { Figure, Scenario, ScenarioResult, ScenarioRun } from "../tool/scenario.ts";
+import type { Metric, Scenario, ScenarioResult, ScenarioRun } from "../tool/scenario.ts";
 
-/** A lookup counts if both peers stay for this time, and the holder had been there for `NOTED_MS`. */
-const TRIAL_MS = 5 * second;
-const NOTED_MS = 2 * second;
+/** A lookup counts if both peers stay for this time, and the holder had been there for `ANNOUNCED_MS`. */
+const ATTEMPT_MS = 5 * second;
+const ANNOUNCED_MS = 2 * second;
 const LOOKUPS_PER_SECOND = 200;
-const ENEMY_SHARE = 1 / 20;
+const ATTACKER_SHARE = 1 / 20;
 
-/** One seek, without a second try, and an offer to the holder that it names. */
-interface Trial {
+/** One lookup without a retry, and an offer to the holder that it finds. */
+interface Attempt {
   readonly at: number;
   readonly peers: readonly SimPeer[];
   found?: { readonly steps: number; readonly ms: number };
   isAnswered?: boolean;
 }
 
-function tryLookup(asker: SimPeer, holder: SimPeer): Trial {
-  const trial: Trial = { at: asker.now(), peers: [asker, holder] };
-  asker.node.lookup.seek(holder.keys, {
+function tryLookup(requester: SimPeer, holder: SimPeer): Attempt {
+  const attempt: Attempt = { at: requester.now(), peers: [requester, holder] };
+  requester.node.lookup.seek(holder.keys, {
     onEnd: () => undefined,
     onFound(holders, steps) {
       const named = holders.find(({ nodeId }) => nodeId === holder.nodeId);
-      if (!named || trial.found) return;
-      trial.found = { steps, ms: asker.now() - trial.at };
-      asker.offer(named, (isAnswered) => {
-        trial.isAnswered ??= isAnswered;
+      if (!named || attempt.found) return;
+      attempt.found = { steps, ms: requester.now() - attempt.at };
+      requester.offer(named, (isAnswered) => {
+        attempt.isAnswered ??= isAnswered;
       });
     },
   });
-  return trial;
+  return attempt;
 }
 
-function summary(all: readonly Trial[]) {
-  const trials = all.filter(({ at, peers }) => peers.every(({ leftAt }) => leftAt > at + TRIAL_MS));
-  const found = trials.flatMap(({ found }) => found ?? []);
+function summary(all: readonly Attempt[]) {
+  const attempts = all.filter(({ at, peers }) => peers.every(({ leftAt }) => leftAt > at + ATTEMPT_MS));
+  const found = attempts.flatMap(({ found }) => found ?? []);
   return {
-    count: trials.length,
-    found: found.length / trials.length,
-    answered: trials.filter(({ isAnswered }) => isAnswered).length / trials.length,
+    count: attempts.length,
+    found: found.length / attempts.length,
+    answered: attempts.filter(({ isAnswered }) => isAnswered).length / attempts.length,
     steps: (share: number) =>
       percentile(
         found.map(({ steps }) => steps),
@@ -51,84 +51,85 @@ function summary(all: readonly Trial[]) {
   };
 }
 
-/** One world meets, in this order: the usual churn, a third vanishing, enemies, and the end of all super peers. */
+/** The phases, in order: normal churn, a third of the nodes failing, an eclipse attack, and all super peers failing. */
 export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioResult {
   const startedAt = performance.now();
-  const crowd = new Crowd(seed, peers, (share) => progress(share / 10, "pages come"));
+  const crowd = new Crowd(seed, peers, (share) => progress(share / 10, "pages join"));
   const { world } = crowd;
   const load: number[] = [];
-  let mostLinks = 0;
+  let maxConnections = 0;
   const sentBytes = () => crowd.metered.reduce((sum, page) => sum + page.sentBytes, 0);
 
   /** Lets seconds pass; with `holder`, random pages look up what it gives meanwhile. */
-  const pass = (seconds: number, doing: string, holder?: (present: SimPeer[]) => SimPeer): Trial[] => {
-    const trials: Trial[] = [];
+  const pass = (seconds: number, doing: string, holder?: (present: SimPeer[]) => SimPeer): Attempt[] => {
+    const attempts: Attempt[] = [];
     const perSecond = Math.min(LOOKUPS_PER_SECOND, Math.ceil(peers / 5));
     for (let passed = 0; passed < seconds; passed++) {
       progress(0.1 + (0.9 * load.length) / 185, doing);
       const before = sentBytes();
-      const present = crowd.present.filter(({ cameAt }) => cameAt <= world.queue.now - NOTED_MS);
-      for (const { node } of present) mostLinks = Math.max(mostLinks, node.connections.all.size);
+      const present = crowd.present.filter(({ joinedAt }) => joinedAt <= world.queue.now - ANNOUNCED_MS);
+      for (const { node } of present) maxConnections = Math.max(maxConnections, node.connections.all.size);
       for (let count = 0; count < perSecond; count++) {
-        const [asker, other] = [world.pick(present), holder?.(present)];
-        if (asker && other && other !== asker && !asker.hasLeft) trials.push(tryLookup(asker, other));
+        const [requester, other] = [world.pick(present), holder?.(present)];
+        if (requester && other && other !== requester && !requester.hasLeft)
+          attempts.push(tryLookup(requester, other));
         world.run(second / perSecond);
       }
       load.push((sentBytes() - before) / Math.max(1, crowd.metered.filter(({ hasLeft }) => !hasLeft).length));
     }
-    return trials;
+    return attempts;
   };
   const anybody = (present: SimPeer[]) => world.pick(present);
 
-  pass(40, "they come and go");
+  pass(40, "churn");
   const usual = pass(20, "lookups", anybody);
   pass(5, "lookups");
   const pages = world.pages.length;
   const outside = world.pages.filter(
-    (page) => page.cameAt <= page.now() - NOTED_MS && !page.node.isConnected,
+    (page) => page.joinedAt <= page.now() - ANNOUNCED_MS && !page.node.isConnected,
   ).length;
   const upkeep = percentile(load.slice(20, 40), 0.5);
   const visitMs = crowd.metered.reduce(
-    (sum, page) => sum + Math.min(page.leftAt, page.now()) - page.cameAt,
+    (sum, page) => sum + Math.min(page.leftAt, page.now()) - page.joinedAt,
     0,
   );
   const connections = crowd.metered.reduce((sum, page) => sum + page.connectionsMade, 0);
 
   for (const page of shuffle(world.pages, world.random).slice(0, pages / 3)) page.vanish();
-  const atOnce = pass(5, "a third has vanished", anybody);
+  const afterFailure = pass(5, "a third has vanished", anybody);
   pass(15, "a third has vanished");
-  const mended = pass(10, "a third has vanished", anybody);
+  const recovered = pass(10, "a third has vanished", anybody);
 
   const target = world.add();
   const keys = world.newKeys();
-  crowd.besiege(keys, { count: Math.round(peers * ENEMY_SHARE), keysTaken: 1 });
-  pass(25, "enemies gather");
+  crowd.eclipse(keys, { count: Math.round(peers * ATTACKER_SHARE), keysTaken: 1 });
+  pass(25, "attackers join");
   target.hold(keys);
-  pass(2, "enemies gather");
-  const besieged = pass(10, "enemies around a key", () => target);
-  pass(5, "enemies around a key");
-  for (const enemy of crowd.enemies) enemy.leave();
+  pass(2, "attackers join");
+  const underAttack = pass(10, "attackers around a key", () => target);
+  pass(5, "attackers around a key");
+  for (const attacker of crowd.attackers) attacker.leave();
 
-  pass(8, "the enemies have left");
+  pass(8, "the attackers have left");
   for (const superPeer of world.superPeers) superPeer.vanish();
   pass(25, "no super peer");
   const alone = pass(10, "no super peer", anybody);
   pass(5, "no super peer");
 
   const phases = [
-    ["", usual, "as pages come and go"],
-    ["AtOnce", atOnce, "in the 5 s after a third vanished"],
-    ["Again", mended, "20 to 30 s after that"],
-    ["Besieged", besieged, `with ${crowd.enemies.size} enemies around one key`],
-    ["Alone", alone, "25 to 35 s after all super peers vanished"],
+    ["", usual, "under churn"],
+    ["AfterFailure", afterFailure, "in the 5 s after a third vanished"],
+    ["Recovered", recovered, "20 to 30 s after that"],
+    ["UnderAttack", underAttack, `with ${crowd.attackers.size} attackers around one key`],
+    ["WithoutSuperPeers", alone, "25 to 35 s after all super peers vanished"],
   ] as const;
-  const figures = phases.flatMap(([name, trials, when]): Figure[] => {
-    const { found, answered, count, steps } = summary(trials);
+  const metrics = phases.flatMap(([name, attempts, when]): Metric[] => {
+    const { found, answered, count, steps } = summary(attempts);
     return [
       {
         name: `found${name}`,
         value: found,
-        ...(name !== "AtOnce" && { goal: "≥ 0.99" }),
+        ...(name !== "AfterFailure" && { goal: "≥ 0.99" }),
         meaning: `of ${count} lookups ${when}`,
       },
       {
@@ -142,23 +143,23 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
   });
   return {
     boundMs: 0,
-    figures: [
-      ...figures,
+    metrics: [
+      ...metrics,
       {
         name: "pages",
         value: pages,
-        meaning: `at once, of ${crowd.visits} visits; ${world.superPeers.length} super peers`,
+        meaning: `concurrent, of ${crowd.visits} visits; ${world.superPeers.length} super peers`,
       },
-      { name: "outside", value: outside, meaning: "of them had no link, and took no part in lookups" },
-      { name: "mostLinks", value: mostLinks, goal: "≤ 12", meaning: "of one page" },
+      { name: "outside", value: outside, meaning: "of them had no connection, and took no part in lookups" },
+      { name: "maxConnections", value: maxConnections, goal: "≤ 12", meaning: "of one page" },
       { name: "upkeepBytesPerSecond", value: upkeep, meaning: "frames that a page sends, on average" },
       {
         name: "connectionsPerMinute",
         value: (connections * minute) / visitMs,
-        meaning: "that a page begins or takes",
+        meaning: "that a page opens or accepts",
       },
     ],
-    completions: phases.map(([name, trials]) => ({ name: `found${name}`, values: summary(trials).ms })),
+    completions: phases.map(([name, attempts]) => ({ name: `found${name}`, values: summary(attempts).ms })),
     load: [{ name: "one page", values: load }],
     loadEveryMs: second,
     steps: world.queue.happened,
@@ -168,7 +169,7 @@ export function lookupWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
 
 export const lookup: Scenario = {
   name: "lookup",
-  about: "pages that come and go find the one holder of a content, without a server",
+  about: "pages under churn find the one holder of a content, without a server",
   peers: 10_000,
   run: lookupWorld,
 };

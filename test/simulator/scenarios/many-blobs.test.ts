@@ -6,12 +6,12 @@ import { manyBlobs } from "./many-blobs.ts";
 const [HOSTS, DOWNLOADS, WITH_SEVERAL] = isFull ? [180, 240, 40] : [36, 48, 8];
 
 test(`${HOSTS} hosts finish ${DOWNLOADS} downloads within 30 s, those that want several blobs too`, (context) => {
-  const { figures, boundMs } = manyBlobs.run({ seed: 2, peers: HOSTS, progress: () => {} });
-  const figure = (name: string) => figures.find((one) => one.name === name)?.value ?? Number.NaN;
-  context.diagnostic(`${figure("allSeconds")} s, the bound is ${boundMs} ms`);
-  assert.equal(figure("downloads"), DOWNLOADS);
-  assert.ok(figure("hostsWithSeveral") >= WITH_SEVERAL);
-  assert.equal(figure("unfinished"), 0);
-  assert.ok(figure("allSeconds") >= boundMs / 1000, "nobody beats the bound");
-  assert.ok(figure("allSeconds") <= 30, `${figure("allSeconds")} s`);
+  const { metrics, boundMs } = manyBlobs.run({ seed: 2, peers: HOSTS, progress: () => {} });
+  const metric = (name: string) => metrics.find((one) => one.name === name)?.value ?? Number.NaN;
+  context.diagnostic(`${metric("allSeconds")} s, the bound is ${boundMs} ms`);
+  assert.equal(metric("downloads"), DOWNLOADS);
+  assert.ok(metric("hostsWithSeveral") >= WITH_SEVERAL);
+  assert.equal(metric("unfinished"), 0);
+  assert.ok(metric("allSeconds") >= boundMs / 1000, "nobody beats the bound");
+  assert.ok(metric("allSeconds") <= 30, `${metric("allSeconds")} s`);
 });

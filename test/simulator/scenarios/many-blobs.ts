@@ -8,13 +8,13 @@ import { observedRun } from "../tool/observed-run.ts";
 import { percentile } from "../tool/percentile.ts";
 import type { Scenario, ScenarioResult, ScenarioRun } from "../tool/scenario.ts";
 import { sizeOf } from "../world.ts";
-import { dataCentre, dataCentreLine, dataCentreWorld, NO_HURRY } from "./data-centre.ts";
+import { dataCentre, dataCentreLink, dataCentreWorld, NO_DEADLINE } from "./data-centre.ts";
 
 /** As Uber published them for Kraken. */
 const BYTES_PER_SECOND = 300e6;
 const PIECE_BYTES = 4 * MIB;
-const LEAST_BYTES = 100e6;
-const MOST_BYTES = 1e9;
+const MIN_BYTES = 100e6;
+const MAX_BYTES = 1e9;
 const DOWNLOADS_PER_HOST = 20_000 / 15_000;
 
 /** Our own assumptions. The blob of rank r is wanted in proportion to r to the power of minus `ZIPF`. */
@@ -31,7 +31,7 @@ const HOST = { haveEveryMs, shedAfterMs };
 /** By then all hosts have reached the tracker. */
 const START_AT = 1 * second;
 /** A download that takes longer counts as not finished. */
-const AT_MOST_MS = 60 * second;
+const TIMEOUT_MS = 60 * second;
 
 /** Kraken's peak in production: a few blobs that thousands want, hundreds that a few want, and hosts that want several. */
 export const manyBlobs = {
@@ -43,37 +43,37 @@ export const manyBlobs = {
 
 function run({ seed, peers, progress }: ScenarioRun): ScenarioResult {
   const net = dataCentreWorld(seed, PIECE_BYTES);
-  const line = dataCentreLine(BYTES_PER_SECOND);
+  const link = dataCentreLink(BYTES_PER_SECOND);
   const engine = {
     ...dataCentre({ bytesPerSecond: BYTES_PER_SECOND, pieceBytes: PIECE_BYTES }),
-    windowBytes: MOST_BYTES,
+    windowBytes: MAX_BYTES,
     planEveryMs,
   };
   const blobs = drawBlobs(net.random, Math.max(BLOBS_PER_SEEDER, Math.round(peers / HOSTS_PER_BLOB)));
-  const wishes = drawWishes(net.random, blobs, peers);
-  const shelves = dealt(blobs, Math.ceil(blobs.length / BLOBS_PER_SEEDER));
-  const seeders = shelves.map((shelf) => {
-    const host = net.join({ line, engine: { ...engine, ...SEEDER } });
-    for (const blob of shelf) host.add(blob, Array(blob.geometry.pieceCount).keys());
+  const demands = drawDemands(net.random, blobs, peers);
+  const seededBlobs = roundRobin(blobs, Math.ceil(blobs.length / BLOBS_PER_SEEDER));
+  const seeders = seededBlobs.map((own) => {
+    const host = net.join({ link, engine: { ...engine, ...SEEDER } });
+    for (const blob of own) host.add(blob, Array(blob.geometry.pieceCount).keys());
     return host;
   });
-  const hosts = wishes.map((wish) => {
-    const host = net.join({ line, engine: { ...engine, ...HOST } });
-    for (const blob of wish) {
+  const hosts = demands.map((demand) => {
+    const host = net.join({ link, engine: { ...engine, ...HOST } });
+    for (const blob of demand) {
       net.queue.at(START_AT + net.random.next() * START_WITHIN_MS, () => {
         host.add(blob);
-        host.want(blob, { deadline: NO_HURRY });
+        host.want(blob, { deadline: NO_DEADLINE });
       });
     }
     return host;
   });
 
-  const downloads = wishes.flat();
+  const downloads = demands.flat();
   const bytes = bytesOf(downloads);
   const seededBytes = () => sum(seeders.map((host) => host.uploadedBytes));
   net.run(START_AT);
   const seen = observedRun(net, {
-    untilMs: START_AT + AT_MOST_MS,
+    untilMs: START_AT + TIMEOUT_MS,
     everyMs: 50,
     sentBytes: seededBytes,
     share: () => net.usefulBytes / bytes,
@@ -88,10 +88,10 @@ function run({ seed, peers, progress }: ScenarioRun): ScenarioResult {
   const single = hosts.filter(({ consumers }) => consumers.length === 1);
   const several = hosts.filter(({ consumers }) => consumers.length > 1);
   // Each host has to receive its blobs, and each seeder to send those that are wanted once.
-  const lines = [...wishes, ...shelves.map((shelf) => shelf.filter((blob) => wanted.has(blob)))];
+  const links = [...demands, ...seededBlobs.map((own) => own.filter((blob) => wanted.has(blob)))];
   return {
-    boundMs: (percentile(lines.map(bytesOf), 1) * second) / BYTES_PER_SECOND,
-    figures: [
+    boundMs: (percentile(links.map(bytesOf), 1) * second) / BYTES_PER_SECOND,
+    metrics: [
       {
         name: "allSeconds",
         value: percentile(ends, 1) / second,
@@ -130,31 +130,31 @@ function run({ seed, peers, progress }: ScenarioRun): ScenarioResult {
 /** The most wanted first. Sizes are even on a logarithmic scale, whatever the rank. */
 function drawBlobs(random: Random, count: number): SimContent[] {
   return Array.from({ length: count }, (_, rank) => {
-    const bytes = Math.round(LEAST_BYTES * (MOST_BYTES / LEAST_BYTES) ** random.next());
+    const bytes = Math.round(MIN_BYTES * (MAX_BYTES / MIN_BYTES) ** random.next());
     return { ...simContent(rank + 1, [bytes], PIECE_BYTES), origin: false };
   });
 }
 
 /** The blobs of each host: all want one, and the further downloads go to hosts at random. */
-function drawWishes(random: Random, blobs: readonly SimContent[], hosts: number): SimContent[][] {
+function drawDemands(random: Random, blobs: readonly SimContent[], hosts: number): SimContent[][] {
   let total = 0;
   const upTo = blobs.map((_, rank) => (total += (rank + 1) ** -ZIPF));
   const draw = () => {
     const at = random.next() * total;
     return blobs[upTo.findIndex((weight) => at < weight)] as SimContent;
   };
-  const wishes = Array.from({ length: hosts }, () => [draw()]);
+  const demands = Array.from({ length: hosts }, () => [draw()]);
   for (let downloads = hosts; downloads < Math.round(hosts * DOWNLOADS_PER_HOST); ) {
-    const [wish, blob] = [wishes[random.below(hosts)] as SimContent[], draw()];
-    if (wish.includes(blob)) continue;
-    wish.push(blob);
+    const [demand, blob] = [demands[random.below(hosts)] as SimContent[], draw()];
+    if (demand.includes(blob)) continue;
+    demand.push(blob);
     downloads++;
   }
-  return wishes;
+  return demands;
 }
 
-/** As cards are: one to each seeder in turn. */
-function dealt(blobs: readonly SimContent[], seeders: number): SimContent[][] {
+/** Deals the blobs to the seeders in turn. */
+function roundRobin(blobs: readonly SimContent[], seeders: number): SimContent[][] {
   return Array.from({ length: seeders }, (_, at) => blobs.filter((_, rank) => rank % seeders === at));
 }
 

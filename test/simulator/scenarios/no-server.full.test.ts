@@ -7,7 +7,7 @@ import { serverlessWorld } from "./no-server.ts";
 /** Those who were there before are still busy when the tracker vanishes, after 30 s. */
 const SIZE = isFull ? { peers: 40, bytes: 40_000_000 } : { peers: 16, bytes: 30_000_000 };
 
-test("the tracker vanishes, and newcomers who know one peer all finish", (context) => {
+test("after the tracker dies, newcomers that know one peer all finish", (context) => {
   const result = serverlessWorld({ seed: 1, ...SIZE, untilMs: 3 * minute }, () => {});
   context.diagnostic(`${result.newcomersMs.length} of ${result.newcomers} newcomers finished`);
   assert.equal(result.othersMs.length, result.others);

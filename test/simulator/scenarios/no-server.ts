@@ -22,7 +22,7 @@ export function serverlessWorld(size: HomeSwarmSize, progress: Progress) {
       swarm.visit(comesAt, { home }, (visitor) => {
         const there = world.hosts.slice(0, visitor.host.index).filter(({ hasLeft }) => !hasLeft);
         const known = there[world.random.below(there.length)];
-        if (known) visitor.host.links.bootstrap(known.peer, content.content);
+        if (known) visitor.host.connections.bootstrap(known.peer, content.content);
         newcomers.push(visitor);
       });
     }
@@ -49,19 +49,19 @@ export const noServer: Scenario = {
     const result = serverlessWorld(sized(run, BYTES), run.progress);
     return {
       boundMs: result.swarm.boundMs,
-      figures: [
+      metrics: [
         {
           name: "newcomersFinished",
           value: result.newcomersMs.length / result.newcomers,
-          meaning: "of the newcomers, who finished",
+          meaning: "share of the newcomers that finished",
           goal: "= 1",
         },
         {
           name: "othersFinished",
           value: result.othersMs.length / result.others,
-          meaning: "of those before them, who finished",
+          meaning: "share of the earlier peers that finished",
         },
-        { name: "newcomers", value: result.newcomers, meaning: "who came when the tracker was gone" },
+        { name: "newcomers", value: result.newcomers, meaning: "peers that joined after the tracker died" },
       ],
       completions: [
         { name: "before", values: result.othersMs },

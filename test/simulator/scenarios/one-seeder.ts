@@ -6,12 +6,12 @@ import { simContent } from "../sim-content.ts";
 import { fluidBoundMs } from "../tool/fluid-bound.ts";
 import { observedRun } from "../tool/observed-run.ts";
 import type { ScenarioRun } from "../tool/scenario.ts";
-import { dataCentre, dataCentreLine, dataCentreWorld, NO_HURRY } from "./data-centre.ts";
+import { dataCentre, dataCentreLink, dataCentreWorld, NO_DEADLINE } from "./data-centre.ts";
 
 /** Everybody comes within this share of the bound. */
 const JOIN_WITHIN = 0.01;
 /** Anything that takes longer than this many bounds counts as not finished. */
-const BOUNDS_AT_MOST = 20;
+const TIMEOUT_BOUNDS = 20;
 
 export interface OneSeederResult {
   readonly boundMs: number;
@@ -27,7 +27,7 @@ export interface OneSeederResult {
   readonly events: number;
 }
 
-/** One seeder and many hosts with the same line in one data centre, who all want one large resource at once. */
+/** One seeder and many hosts with equal links in one data centre, which all want one large resource simultaneously. */
 export function oneSeeder(
   { seed, peers, progress }: ScenarioRun,
   world: {
@@ -39,7 +39,7 @@ export function oneSeeder(
 ): OneSeederResult {
   const { pieces, pieceBytes, bytesPerSecond } = world;
   const bytes = pieces * pieceBytes;
-  const line = dataCentreLine(bytesPerSecond);
+  const link = dataCentreLink(bytesPerSecond);
   const engine: Partial<EngineOptions> = {
     ...dataCentre({ bytesPerSecond, pieceBytes }),
     windowBytes: bytes,
@@ -48,20 +48,20 @@ export function oneSeeder(
   const boundMs = fluidBoundMs({
     bytes,
     sourceBytesPerSecond: bytesPerSecond,
-    peers: Array.from({ length: peers }, () => line),
+    peers: Array.from({ length: peers }, () => link),
   });
   const net = dataCentreWorld(seed, pieceBytes);
   const content = { ...simContent(1, [bytes], pieceBytes), origin: false };
-  const source = seeder(net, content, { engine, line });
+  const source = seeder(net, content, { engine, link });
   net.run(1 * second);
   const consumers: Consumer[] = [];
   for (let i = 0; i < peers; i++) {
     net.queue.after(net.random.next() * JOIN_WITHIN * boundMs, () => {
-      consumers.push(visitor(net, content, { engine, line, deadline: NO_HURRY }).consumer);
+      consumers.push(visitor(net, content, { engine, link, deadline: NO_DEADLINE }).consumer);
     });
   }
   const seen = observedRun(net, {
-    untilMs: 1 * second + BOUNDS_AT_MOST * boundMs,
+    untilMs: 1 * second + TIMEOUT_BOUNDS * boundMs,
     everyMs: boundMs / 100,
     sentBytes: () => source.uploadedBytes,
     share: () => net.usefulBytes / (bytes * peers),

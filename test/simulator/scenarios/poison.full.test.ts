@@ -6,7 +6,7 @@ import { poisonWorlds } from "./poison.ts";
 
 const SIZE = isFull ? { peers: 30, bytes: 10_000_000 } : { peers: 20, bytes: 8_000_000 };
 
-test(`of ${SIZE.peers} viewers a fifth send wrong bytes: no page gets one, and the honest are hardly slower`, (context) => {
+test(`of ${SIZE.peers} viewers a fifth send corrupt data: none reaches a page, and honest peers are hardly slower`, (context) => {
   const worlds = poisonWorlds({ seed: 1, ...SIZE, untilMs: 3 * minute }, () => {});
   context.diagnostic(`p90 ${worlds.p90OverNone} of that without poison, ${worlds.bans} bans`);
   assert.equal(worlds.wrongBytesDelivered, 0);

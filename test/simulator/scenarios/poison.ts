@@ -3,8 +3,8 @@ import type { Progress, Scenario } from "../tool/scenario.ts";
 import { costOf, HomeSwarm, type HomeSwarmSize, sized, tookMs } from "./home-swarm.ts";
 
 const POISONERS = 0.2;
-/** Of the chunks that a poisoner sends: enough to spoil three pieces in four, few enough to look well at times. */
-const LIES = 0.3;
+/** The share of a poisoner's chunks that are corrupt: enough to spoil three pieces in four, but not all. */
+const CORRUPT_SHARE = 0.3;
 const BYTES = 50_000_000;
 
 /** Two worlds of the same homes: in one, some of them flip a bit in many of the chunks they send. */
@@ -15,8 +15,8 @@ export function poisonWorlds(size: HomeSwarmSize, progress: Progress) {
     const honest = Math.round((1 - POISONERS) * size.peers);
     const compared = new Set<number>();
     for (const [home, atMs] of swarm.arrivals().entries()) {
-      const lies = home >= size.peers - poisoners ? LIES : 0;
-      swarm.visit(atMs, { home, lies }, ({ host }) => {
+      const corruptShare = home >= size.peers - poisoners ? CORRUPT_SHARE : 0;
+      swarm.visit(atMs, { home, corruptShare }, ({ host }) => {
         if (home < honest) compared.add(host.index);
       });
     }
@@ -46,18 +46,18 @@ export function poisonWorlds(size: HomeSwarmSize, progress: Progress) {
 
 export const poison: Scenario = {
   name: "poison",
-  about: "50 MB among 200 homes, one seeder; 20 % send wrong bytes, against the same homes when none does",
+  about: "50 MB among 200 homes, one seeder; 20 % send corrupt data, against the same homes when none does",
   peers: 200,
   run(run) {
     const worlds = poisonWorlds(sized(run, BYTES), run.progress);
     const { poisoned, clean } = worlds;
     return {
       boundMs: clean.swarm.boundMs,
-      figures: [
+      metrics: [
         {
           name: "wrongBytesDelivered",
           value: worlds.wrongBytesDelivered,
-          meaning: "wrong bytes that a page got",
+          meaning: "corrupt bytes delivered to a page",
           goal: "= 0",
         },
         {

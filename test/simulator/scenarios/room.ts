@@ -10,12 +10,12 @@ const ROUNDS = 30;
 const LEAVING_ROUND = 10;
 const TEXT = "x".repeat(2000);
 
-/** Ten members talk while a fifth of the room vanishes without a word. A tenth of all pairs cannot connect. */
+/** Ten members send while a fifth of the room drops out silently. A tenth of all pairs cannot connect. */
 export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promise<ScenarioResult> {
   const startedAt = performance.now();
   const world = new SimRoom({ seed });
-  const places = Array.from({ length: peers }, (_, place) => place);
-  const pairs = places.flatMap((one) => places.slice(0, one).map((other) => [one, other] as const));
+  const indices = Array.from({ length: peers }, (_, index) => index);
+  const pairs = indices.flatMap((one) => indices.slice(0, one).map((other) => [one, other] as const));
   world.cut(shuffle(pairs, world.random).slice(0, pairs.length / 10));
   progress(0, "members join");
   const staying = shuffle(await world.gather(peers), world.random);
@@ -61,7 +61,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
   );
   return {
     boundMs: (TEXT.length * second) / (senders[0]?.upBytesPerSecond ?? 1),
-    figures: [
+    metrics: [
       {
         name: "copies",
         value: copies / due,
@@ -79,7 +79,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
         name: "lastLeaveSeconds",
         value: percentile([0, ...seenToLeave], 1) / second,
         goal: "≤ 20",
-        meaning: "until all have seen all leave who vanished",
+        meaning: "until all members have noticed all dropouts",
       },
       {
         name: "wrongLeaves",
@@ -87,7 +87,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
         meaning: "times that a member who stays was seen to leave",
       },
       {
-        name: "mostNeighbours",
+        name: "maxNeighbours",
         value: Math.max(...staying.map(({ ends }) => ends.size)),
         goal: "≤ 16",
         meaning: "connections of one member",
@@ -95,7 +95,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
       {
         name: "bytesOverPayload",
         value: bytes / (due * TEXT.length),
-        meaning: "all frames, upkeep included ÷ the texts that were due",
+        meaning: "all frames, upkeep included ÷ the payload",
       },
     ],
     completions: [
@@ -111,7 +111,7 @@ export async function talkingRoom({ seed, peers, progress }: ScenarioRun): Promi
 
 export const room: Scenario = {
   name: "room",
-  about: "ten members of a room talk while a fifth vanishes at once",
+  about: "ten members of a room talk while a fifth drops out",
   peers: 200,
   run: talkingRoom,
 };

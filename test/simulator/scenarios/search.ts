@@ -12,17 +12,22 @@ const WORDS = { common: 1, usual: 20, rare: 100, lone: Number.POSITIVE_INFINITY 
 /** Pages that stay search for words that many, some, few or one of them have. */
 export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioResult {
   const startedAt = performance.now();
-  const world = new SimNetwork({ seed, superPeers: Math.ceil(peers / 200), cutShare: 0.1, meterEvery: 50 });
-  progress(0, "pages come");
+  const world = new SimNetwork({
+    seed,
+    superPeers: Math.ceil(peers / 200),
+    blockedShare: 0.1,
+    meterEvery: 50,
+  });
+  progress(0, "pages join");
   const pages = world.gather(peers, (index) => ({
     files: Object.entries(WORDS).flatMap(([word, every]) =>
       index % every === 0 ? `${word}-${index}.jpg` : [],
     ),
   }));
-  const askedBy = new Map<number, string[]>();
+  const queriedBy = new Map<number, string[]>();
   for (const peer of world.peers.values())
     peer.intercept = ({ type, request }) => {
-      if (type === "query") askedBy.set(request, [...(askedBy.get(request) ?? []), peer.nodeId]);
+      if (type === "query") queriedBy.set(request, [...(queriedBy.get(request) ?? []), peer.nodeId]);
     };
   const results = Object.entries(WORDS).map(([word, every], index) => {
     progress((4 + index) / 8, "they search");
@@ -38,31 +43,31 @@ export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
     world.run(4 * second);
     return { name: word, holders: Math.max(1, Math.ceil(peers / every)), counts, values };
   });
-  const asked = [...askedBy.values()];
+  const queried = [...queriedBy.values()];
   return {
     boundMs: 0,
-    figures: [
+    metrics: [
       ...results.map(({ name, holders, counts }) => ({
         name,
         value: counts.filter(Boolean).length / counts.length,
         meaning: `of ${counts.length} searches find a word that ${holders} of the pages have`,
       })),
       {
-        name: "mostQueries",
-        value: Math.max(...asked.map(({ length }) => length)),
+        name: "maxQueries",
+        value: Math.max(...queried.map(({ length }) => length)),
         goal: `≤ ${SEARCH_BUDGET}`,
         meaning: "frames that one search sends out",
       },
       {
-        name: "peersAsked",
+        name: "peersQueried",
         value: percentile(
-          asked.map((nodeIds) => new Set(nodeIds).size),
+          queried.map((nodeIds) => new Set(nodeIds).size),
           0.5,
         ),
         meaning: "by one search, median",
       },
       {
-        name: "mostHits",
+        name: "maxHits",
         value: Math.max(...results.flatMap(({ counts }) => counts)),
         goal: `≤ ${LIMIT}`,
         meaning: "of one search",
@@ -78,7 +83,7 @@ export function searchWorld({ seed, peers, progress }: ScenarioRun): ScenarioRes
 
 export const search: Scenario = {
   name: "search",
-  about: "pages search by words among the peers around",
+  about: "pages search the overlay by keyword",
   peers: 2000,
   run: searchWorld,
 };

@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
 import type { Scenario } from "./scenario.ts";
 
-/** What the command line asks for. */
-export interface Order {
+/** The parsed command line. */
+export interface Arguments {
   readonly scenario: Scenario;
   readonly seed: number;
   readonly peers: number;
@@ -10,11 +10,11 @@ export interface Order {
   readonly folder: string;
 }
 
-/** Reads the command line; `problem` says what is wrong with it, and is empty when nothing was asked for. */
-export function readOrder(
+/** Parses the command line. `problem` says what is wrong with it, and is empty if no scenario was given. */
+export function readArguments(
   args: readonly string[],
   scenarios: readonly Scenario[],
-): Order | { readonly problem: string } {
+): Arguments | { readonly problem: string } {
   try {
     const { values, positionals } = parseArgs({
       args: [...args],
@@ -24,18 +24,19 @@ export function readOrder(
     const [name, ...rest] = positionals;
     if (name === undefined) return { problem: "" };
     const scenario = scenarios.find((one) => one.name === name);
-    if (!scenario) return { problem: `There is no scenario ${name}.` };
-    if (rest.length > 0) return { problem: `One scenario at a time: ${rest.join(" ")} is too much.` };
-    const seed = whole("seed", values.seed ?? "1", 0);
-    const peers = whole("peers", values.peers ?? `${scenario.peers}`, 2);
+    if (!scenario) return { problem: `Unknown scenario ${name}.` };
+    if (rest.length > 0)
+      return { problem: `Unexpected arguments: ${rest.join(" ")}. Run one scenario at a time.` };
+    const seed = integer("seed", values.seed ?? "1", 0);
+    const peers = integer("peers", values.peers ?? `${scenario.peers}`, 2);
     return { scenario, seed, peers, folder: values.out ?? "sim-results" };
   } catch (error) {
     return { problem: error instanceof Error ? error.message : `${error}` };
   }
 }
 
-function whole(option: string, text: string, least: number): number {
+function integer(option: string, text: string, min: number): number {
   const value = Number(text);
-  if (Number.isSafeInteger(value) && value >= least) return value;
-  throw new Error(`--${option} takes a whole number of at least ${least}, not ${text}.`);
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  throw new Error(`--${option} must be an integer of at least ${min}, not ${text}.`);
 }

@@ -11,17 +11,17 @@ const [WIDTH, HEIGHT] = [920, 640];
 export function chart({ scenario, seed, peers, result }: FinishedRun): string {
   const { completions, load, loadEveryMs, boundMs } = result;
   const longestS = Math.max(boundMs, ...completions.map(({ values }) => percentile(values, 1) || 0)) / second;
-  const done: Panel = { top: 96, xMost: longestS * 1.05, yMost: 100, xName: "s since it came", yName: "%" };
-  const loadMost = Math.max(1, ...load.flatMap(({ values }) => values)) / 1e6;
+  const done: Panel = { top: 96, xMax: longestS * 1.05, yMax: 100, xName: "s since arrival", yName: "%" };
+  const loadMax = Math.max(1, ...load.flatMap(({ values }) => values)) / 1e6;
   const spanS = (Math.max(1, ...load.map(({ values }) => values.length)) * loadEveryMs) / second;
   const sent: Panel = {
     top: 376,
-    xMost: spanS,
-    yMost: loadMost * 1.1,
-    xName: "s of the world's time",
+    xMax: spanS,
+    yMax: loadMax * 1.1,
+    xName: "s of virtual time",
     yName: "MB/s",
   };
-  const boundX = FRAME.left + (boundMs / second / done.xMost) * FRAME.width;
+  const boundX = FRAME.left + (boundMs / second / done.xMax) * FRAME.width;
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${escaped(scenario.name)}">
 <style>${STYLE}</style>
 <rect class="paper" width="${WIDTH}" height="${HEIGHT}" rx="12"/>

@@ -2,22 +2,22 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { second } from "#sdk/base/time.ts";
 import { SCENARIOS } from "../scenarios/all.ts";
-import { type Order, readOrder } from "./arguments.ts";
+import { type Arguments, readArguments } from "./arguments.ts";
 import { chart } from "./chart.ts";
 import { jsonLine, table } from "./result-text.ts";
 import { shownProgress } from "./shown-progress.ts";
 
-const order = readOrder(process.argv.slice(2), SCENARIOS);
-if ("problem" in order) {
-  if (order.problem) console.error(order.problem);
+const options = readArguments(process.argv.slice(2), SCENARIOS);
+if ("problem" in options) {
+  if (options.problem) console.error(options.problem);
   const list = SCENARIOS.map(({ name, about }) => `  ${name.padEnd(14)} ${about}`).join("\n");
   console.log(
     `npm run sim -- SCENARIO [--seed N] [--peers N] [--out DIR], where SCENARIO is one of:\n${list}`,
   );
   process.exitCode = 2;
-} else await simulate(order);
+} else await simulate(options);
 
-async function simulate({ scenario, seed, peers, folder }: Order): Promise<void> {
+async function simulate({ scenario, seed, peers, folder }: Arguments): Promise<void> {
   console.log(`${scenario.name}: ${scenario.about}; ${peers} peers, seed ${seed}`);
   const shown = shownProgress(process.stderr);
   const startedAt = performance.now();

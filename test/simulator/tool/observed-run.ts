@@ -1,14 +1,14 @@
 import { second } from "#sdk/base/time.ts";
 import type { World } from "../world.ts";
 
-/** What was seen of a world from outside while it ran. */
+/** The measurements of one run. */
 export interface Observation {
   readonly everyMs: number;
   /** What the observed source sent, bytes per second, one value each `everyMs`. */
   readonly load: readonly number[];
 }
 
-/** Runs a world until nobody waits any more or `untilMs`, telling how far it is and noting a source's load. */
+/** Runs a world until no want is pending or `untilMs`. Reports progress, and samples a source's load. */
 export function observedRun(
   world: World,
   options: {

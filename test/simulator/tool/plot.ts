@@ -1,11 +1,11 @@
-/** The part of the picture that a curve may fill, in the chart's own units. */
+/** The plot area, in the chart's own units. */
 export const FRAME = { left: 72, width: 816, height: 200 };
 
-/** One picture in the chart: where it is, and what its axes mean. Both begin at 0. */
+/** One plot in the chart: its position and its axes, which both start at 0. */
 export interface Panel {
   readonly top: number;
-  readonly xMost: number;
-  readonly yMost: number;
+  readonly xMax: number;
+  readonly yMax: number;
   readonly xName: string;
   readonly yName: string;
 }
@@ -22,17 +22,17 @@ svg{--paper:#fff;--ink:#1c2733;--soft:#5b6b7b;--grid:#e3e8ee;--s0:#0b6bcb;--s1:#
 `;
 
 export function axes(panel: Panel): string {
-  const { top, xMost, yMost, xName, yName } = panel;
+  const { top, xMax, yMax, xName, yName } = panel;
   const parts: string[] = [];
-  for (const value of ticks(yMost, 4)) {
-    const y = top + FRAME.height * (1 - value / yMost);
+  for (const value of ticks(yMax, 4)) {
+    const y = top + FRAME.height * (1 - value / yMax);
     parts.push(
       `<line class="grid" x1="${FRAME.left}" x2="${FRAME.left + FRAME.width}" y1="${fixed(y)}" y2="${fixed(y)}"/>`,
       `<text class="note end" x="${FRAME.left - 8}" y="${fixed(y + 4)}">${value} ${yName}</text>`,
     );
   }
-  for (const value of ticks(xMost, 8)) {
-    const x = FRAME.left + (FRAME.width * value) / xMost;
+  for (const value of ticks(xMax, 8)) {
+    const x = FRAME.left + (FRAME.width * value) / xMax;
     parts.push(`<text class="note mid" x="${fixed(x)}" y="${top + FRAME.height + 18}">${value}</text>`);
   }
   const [right, below] = [FRAME.left + FRAME.width, top + FRAME.height + 34];
@@ -42,7 +42,7 @@ export function axes(panel: Panel): string {
 
 export function path(points: readonly (readonly [number, number])[], panel: Panel, name: string): string {
   const steps = points.map(([x, y], at) => {
-    const [px, py] = [FRAME.left + (FRAME.width * x) / panel.xMost, FRAME.height * (1 - y / panel.yMost)];
+    const [px, py] = [FRAME.left + (FRAME.width * x) / panel.xMax, FRAME.height * (1 - y / panel.yMax)];
     return `${at === 0 ? "M" : "L"}${fixed(px)} ${fixed(panel.top + py)}`;
   });
   return `<path class="curve ${name}" d="${steps.join("")}"/>`;
@@ -52,13 +52,13 @@ export function escaped(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
 }
 
-/** Round values from 0 up to `most`, about so many. */
-function ticks(most: number, count: number): number[] {
-  const rough = most / count;
+/** Round values from 0 up to `max`, about so many. */
+function ticks(max: number, count: number): number[] {
+  const rough = max / count;
   const power = 10 ** Math.floor(Math.log10(rough));
   const step = [1, 2, 5, 10].map((factor) => factor * power).find((size) => size >= rough) ?? rough;
   const values: number[] = [];
-  for (let i = 0; i * step <= most; i++) values.push(Number((i * step).toPrecision(6)));
+  for (let i = 0; i * step <= max; i++) values.push(Number((i * step).toPrecision(6)));
   return values;
 }
 

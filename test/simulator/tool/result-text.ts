@@ -14,21 +14,21 @@ export interface FinishedRun {
   readonly peakRssBytes: number;
 }
 
-/** What a person reads: each figure with its goal, then completion times beside the bound. */
+/** For people: each metric with its goal, then completion times beside the bound. */
 export function table({ result, wallSeconds, cpuSeconds, peakRssBytes }: FinishedRun): string {
-  const rows = [["figure", "measured", "goal", "meaning"]];
-  for (const { name, value, goal, meaning } of result.figures)
+  const rows = [["metric", "measured", "goal", "meaning"]];
+  for (const { name, value, goal, meaning } of result.metrics)
     rows.push([name, number(value), goal ?? "", meaning]);
   const times = [["completion, s", "p50", "p90", "p99", "last", "fluid bound"]];
   for (const { name, values } of result.completions) {
     const at = (share: number) => (percentile(values, share) / second).toFixed(2);
     times.push([name, at(0.5), at(0.9), at(0.99), at(1), (result.boundMs / second).toFixed(2)]);
   }
-  const cost = `${result.steps} engine steps at ${number(stepsPerSecond(result))} a second; ${wallSeconds.toFixed(1)} s of wall time, ${(result.stepMs / second).toFixed(1)} s of it in the engines; ${cpuSeconds.toFixed(1)} s of CPU time; ${(peakRssBytes / 2 ** 20).toFixed(0)} MiB at most`;
+  const cost = `${result.steps} engine steps at ${number(stepsPerSecond(result))} a second; ${wallSeconds.toFixed(1)} s of wall time, ${(result.stepMs / second).toFixed(1)} s of it in the engines; ${cpuSeconds.toFixed(1)} s of CPU time; ${(peakRssBytes / 2 ** 20).toFixed(0)} MiB peak memory`;
   return `\n${columns(rows)}\n\n${columns(times)}\n\n${cost}`;
 }
 
-/** What a program reads: one line. */
+/** For programs: one line of JSON. */
 export function jsonLine({
   scenario,
   seed,
@@ -43,7 +43,7 @@ export function jsonLine({
     seed,
     peers,
     boundMs: rounded(result.boundMs),
-    ...Object.fromEntries(result.figures.map(({ name, value }) => [name, rounded(value)])),
+    ...Object.fromEntries(result.metrics.map(({ name, value }) => [name, rounded(value)])),
     engineSteps: result.steps,
     engineStepsPerSecond: Math.round(stepsPerSecond(result)),
     wallSeconds: rounded(wallSeconds),

@@ -8,8 +8,8 @@ export interface ScenarioRun {
   readonly progress: Progress;
 }
 
-/** One measured figure of the table and of the line of JSON. */
-export interface Figure {
+/** One result, for the table and the JSON line. */
+export interface Metric {
   readonly name: string;
   readonly value: number;
   readonly meaning: string;
@@ -25,9 +25,9 @@ export interface Series {
 
 /** The results of a run. */
 export interface ScenarioResult {
-  /** What the physical world would allow, ms. */
+  /** The fluid bound, ms. */
   readonly boundMs: number;
-  readonly figures: readonly Figure[];
+  readonly metrics: readonly Metric[];
   /** How long each who finished took, ms, one series a world that was run. */
   readonly completions: readonly Series[];
   /** What the origin or the seeder sent over time, bytes per second, one value each `loadEveryMs`. */

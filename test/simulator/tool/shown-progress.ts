@@ -4,7 +4,7 @@ import type { Progress } from "./scenario.ts";
 
 const LINE_EVERY_MS = 10 * second;
 
-/** A bar where somebody watches, a plain line now and then where it goes to a file. */
+/** A progress bar on a TTY; otherwise an occasional plain line. */
 export function shownProgress(stream: NodeJS.WriteStream): {
   readonly progress: Progress;
   readonly stop: () => void;

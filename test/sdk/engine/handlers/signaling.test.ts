@@ -28,7 +28,7 @@ function ended(stage: Stage): string[] {
   return reasons.filter((type) => type === "peer-banned" || type === "peer-disconnected");
 }
 
-test("what is to be relayed goes to the neighbour that is named, from the one who sent it, and nobody is dialled", () => {
+test("a signal is relayed to the named neighbour with its sender's id, and nobody is dialled", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -41,7 +41,7 @@ test("what is to be relayed goes to the neighbour that is named, from the one wh
   assert.deepEqual([of(effects, "dial"), sent(effects, "introduce", A)], [[], []]);
 });
 
-test("a link full of media takes what is to be relayed all the same: a dial that misses one word is lost", () => {
+test("a signal is relayed even over a congested connection, because a dial that misses one fails", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -50,7 +50,7 @@ test("a link full of media takes what is to be relayed all the same: a dial that
   assert.equal(sent(stage.receives(A, frame("to", B, { type: "answer" })), "introduce", B).length, 1);
 });
 
-test("for somebody unknown the relay says no at once, and passes nothing on", () => {
+test("a signal for an unknown peer is refused immediately, and not relayed", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -58,7 +58,7 @@ test("for somebody unknown the relay says no at once, and passes nothing on", ()
   assert.deepEqual([refusal?.way, refusal?.peer, refusal?.signal], ["from", C, bytes({ type: "refuse" })]);
 });
 
-test("a peer that a neighbour told of is dialled through it when there is no tracker", () => {
+test("without a tracker, a peer known from peer exchange is dialled through the neighbour that reported it", () => {
   const stage = new Stage();
   stage.add();
   stage.want();
@@ -77,7 +77,7 @@ test("a peer that a neighbour told of is dialled through it when there is no tra
   );
 });
 
-test("while the tracker is up it introduces, and whom nobody can reach is refused at once", () => {
+test("signaling goes through the tracker while it is up, and a dial without any route fails immediately", () => {
   const stage = new Stage();
   stage.add();
   const signal = { type: "signal", peer: C, content, dial: DIAL, signal: OFFER } as const;
@@ -89,7 +89,7 @@ test("while the tracker is up it introduces, and whom nobody can reach is refuse
   assert.deepEqual(of(alone.input(signal), "introduced")[0]?.signal, { type: "refuse" });
 });
 
-test("nobody can speak in a dial that went another way, nor touch a connection that stands", () => {
+test("a signal from another route cannot affect a dial or an established connection", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -101,7 +101,7 @@ test("nobody can speak in a dial that went another way, nor touch a connection t
   assert.deepEqual(ended(stage), []);
 });
 
-test("junk in a signal is dropped, and is not held against who relayed it", () => {
+test("a malformed signal is dropped, and its relay gets no strike", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -112,7 +112,7 @@ test("junk in a signal is dropped, and is not held against who relayed it", () =
   assert.deepEqual(ended(stage), []);
 });
 
-test("who pretends to be somebody gets himself banned, not him whom he named", () => {
+test("a ban for impersonation applies only through that relay, not to the impersonated peer", () => {
   const stage = new Stage({ maxStrikes: 1 });
   stage.add();
   stage.meet(A);
@@ -127,7 +127,7 @@ test("who pretends to be somebody gets himself banned, not him whom he named", (
   assert.equal(of(stage.input({ type: "offered", peer: C, content }), "accept").length, 1);
 });
 
-test("gossip that calls everybody gone ends no connection", () => {
+test("gossip that reports all peers as dropped closes no connection", () => {
   const stage = new Stage();
   stage.add();
   for (const peer of [A, B, C]) stage.meet(peer);
@@ -137,7 +137,7 @@ test("gossip that calls everybody gone ends no connection", () => {
   assert.deepEqual(ended(stage), []);
 });
 
-test("who gossips too often is banned in the end, and a flood of ids owns a third of what is remembered", () => {
+test("excessive gossip leads to a ban, and a flood of ids fills at most a third of the candidates", () => {
   const stage = new Stage({ targetConnections: 100, maxDials: 100, maxConnections: 12 });
   stage.add();
   stage.want();
@@ -154,7 +154,7 @@ test("who gossips too often is banned in the end, and a flood of ids owns a thir
   assert.deepEqual(banned, [A]);
 });
 
-test("a flood of introductions is cut off, and only far beyond that held against its sender", () => {
+test("excess signaling is dropped, and only a flood leads to a ban", () => {
   const stage = new Stage();
   stage.add();
   stage.meet(A);
@@ -167,7 +167,7 @@ test("a flood of introductions is cut off, and only far beyond that held against
   assert.deepEqual(ended(stage).sort(), ["peer-banned", "peer-disconnected"]);
 });
 
-test("a new neighbour is told at once who is here, later once a minute what changed, and never whom we banned", () => {
+test("peer exchange is sent immediately to a new neighbour, then once a minute, and drops banned peers", () => {
   const stage = new Stage({ maxStrikes: 1 });
   stage.add();
   stage.meet(A);
@@ -189,7 +189,7 @@ test("a new neighbour is told at once who is here, later once a minute what chan
   );
 });
 
-test("what is verified in a moment is told in two have frames, the first at once", () => {
+test("pieces verified in quick succession are sent in two have frames, the first immediately", () => {
   const stage = new Stage({ haveEveryMs: 50 });
   stage.add();
   stage.want();

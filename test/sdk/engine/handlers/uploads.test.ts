@@ -7,7 +7,7 @@ import { ALL, CHUNK, CONTENT, of, peerNo, Stage } from "#test/support/engine/sta
 const [FIRST, SECOND] = [peerNo(1), peerNo(2)];
 
 /** Whether a peer that took half of the pieces, and was not seen to pass any on, is served right after another one. */
-function isServedAtOnce(given: {
+function isServedImmediately(given: {
   readonly had: readonly number[];
   readonly options?: Partial<EngineOptions>;
 }) {
@@ -36,14 +36,14 @@ function isServedAtOnce(given: {
   return takes(FIRST, 11);
 }
 
-test("a seeder lets a peer wait that passes nothing on", () => {
-  assert.equal(isServedAtOnce({ had: ALL }), false);
+test("a seeder delays a peer that forwards nothing", () => {
+  assert.equal(isServedImmediately({ had: ALL }), false);
 });
 
-test("what was sent before we had everything does not count against a peer, as nobody told us who else got it", () => {
-  assert.equal(isServedAtOnce({ had: ALL.slice(0, 19) }), true);
+test("pieces sent before we were a seeder do not count against a peer, because their haves were suppressed", () => {
+  assert.equal(isServedImmediately({ had: ALL.slice(0, 19) }), true);
 });
 
 test("a fast uplink is not kept idle for contributors", () => {
-  assert.equal(isServedAtOnce({ had: ALL, options: { uplinkStartBytesPerSecond: 20_000_000 } }), true);
+  assert.equal(isServedImmediately({ had: ALL, options: { uplinkStartBytesPerSecond: 20_000_000 } }), true);
 });

@@ -16,7 +16,7 @@ function byes(effects: Parameters<typeof sent>[0]): string[] {
 }
 
 /** Requests the first chunk of a piece. */
-function ask(request: number, piece: number): RequestFrame {
+function requestFor(request: number, piece: number): RequestFrame {
   return { type: "request", handle: 1, request, piece, offset: 0, length: CHUNK };
 }
 
@@ -150,7 +150,7 @@ test("a request is answered with our handle and the peer's request number", () =
   const stage = new Stage();
   stage.add(CONTENT, ALL);
   stage.meet(A, { wants: true });
-  const request = ask(5, 3);
+  const request = requestFor(5, 3);
   const [read] = of(stage.receives(A, request), "read");
   assert.equal(read?.piece, 3);
   const data = { byteLength: CHUNK };
@@ -163,8 +163,8 @@ test("a request for a missing piece, or while choked, is rejected with the reaso
   stage.add(CONTENT, [0]);
   stage.meet(A, { wants: true });
   stage.meet(B);
-  assert.equal(sent(stage.receives(A, ask(1, 7)), "reject")[0]?.reason, "not-had");
-  assert.equal(sent(stage.receives(B, ask(2, 0)), "reject")[0]?.reason, "choked");
+  assert.equal(sent(stage.receives(A, requestFor(1, 7)), "reject")[0]?.reason, "not-had");
+  assert.equal(sent(stage.receives(B, requestFor(2, 0)), "reject")[0]?.reason, "choked");
 });
 
 test("a served peer that wants nothing keeps its slot until another peer needs it", () => {
@@ -180,7 +180,7 @@ test("a served peer that wants nothing keeps its slot until another peer needs i
   } as const;
   assert.equal(sent(stage.receives(A, interested), "unchoke").length, 1);
   assert.equal(sent(stage.receives(A, { ...interested, runs: [] }), "choke").length, 0, "it rests");
-  assert.equal(of(stage.receives(A, ask(1, 0)), "read").length, 1);
+  assert.equal(of(stage.receives(A, requestFor(1, 0)), "read").length, 1);
   stage.meet(B, { wants: true });
   assert.deepEqual(
     [sent(stage.effects, "choke", A).length, sent(stage.effects, "unchoke", B).length],
@@ -193,7 +193,7 @@ test("nothing is read for a channel that is full, until it drains", () => {
   stage.add(CONTENT, ALL);
   stage.meet(A, { wants: true });
   stage.input({ type: "congested", peer: A });
-  const request = ask(5, 3);
+  const request = requestFor(5, 3);
   assert.equal(of(stage.receives(A, request), "read").length, 0);
   assert.equal(of(stage.input({ type: "writable", peer: A }), "read").length, 1);
 });
@@ -206,10 +206,10 @@ test("a free rider is served when no contributor was for a second and a half", (
     stage.meet(A, { have: [15], wants: true });
     // It has what we need, and does not send it.
     stage.meet(B, { have: [16], wants: true, serves: false });
-    const [asked] = sent(stage.effects, "request", A);
-    if (asked) stage.answers(A, asked);
+    const [requested] = sent(stage.effects, "request", A);
+    if (requested) stage.answers(A, requested);
     const serve = (peer: PeerId, piece: number) => {
-      const reads = of(stage.receives(peer, ask(piece, piece)), "read");
+      const reads = of(stage.receives(peer, requestFor(piece, piece)), "read");
       for (const { read } of reads) stage.input({ type: "read", read, data: { byteLength: CHUNK } });
       return reads.length;
     };
@@ -228,7 +228,7 @@ test("when uploads are forbidden all peers are choked, and their waiting request
   const stage = new Stage();
   stage.add(CONTENT, ALL);
   stage.meet(A, { wants: true });
-  const request = ask(5, 3);
+  const request = requestFor(5, 3);
   const [read] = of(stage.receives(A, request), "read");
   const effects = stage.input({ type: "upload-allowed", allowed: false });
   assert.equal(sent(effects, "choke").length, 1);

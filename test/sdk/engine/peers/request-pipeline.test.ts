@@ -7,14 +7,14 @@ import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 const OPTIONS = { ...ENGINE_DEFAULTS, minChunkBytes: CHUNK, minPipeline: 64, snubAfterMs: 3000 };
 const { content } = CONTENT;
 
-function asked(count: number, at = 0): RequestPipeline {
+function pipelineWith(count: number, at = 0): RequestPipeline {
   const pipeline = new RequestPipeline(OPTIONS);
   for (let n = 1; n <= count; n++) pipeline.add(n, { content, piece: n, offset: 0, length: CHUNK, at });
   return pipeline;
 }
 
-test("a peer that owes chunks and sends none is to be snubbed, and revived after a pause", () => {
-  const pipeline = asked(2, 1000);
+test("a peer that sends none of the requested chunks is snubbed, and retried later", () => {
+  const pipeline = pipelineWith(2, 1000);
   assert.equal(pipeline.wakeAt, 4000);
   pipeline.snub(4000);
   assert.ok(pipeline.snubbed && pipeline.freeSlots(0) === 0);
@@ -23,8 +23,8 @@ test("a peer that owes chunks and sends none is to be snubbed, and revived after
   assert.equal(pipeline.snubbed, false);
 });
 
-test("a chunk ends a snub at once", () => {
-  const pipeline = asked(1);
+test("a chunk ends a snub immediately", () => {
+  const pipeline = pipelineWith(1);
   pipeline.withdraw();
   pipeline.snub(3000);
   assert.equal(pipeline.delivered(1, CHUNK, 3500)?.piece, 1);
@@ -32,21 +32,21 @@ test("a chunk ends a snub at once", () => {
 });
 
 test("a slow but steady peer gets more time before it is snubbed, up to a limit", () => {
-  const pipeline = asked(9);
+  const pipeline = pipelineWith(9);
   for (let n = 1; n <= 6; n++) pipeline.delivered(n, CHUNK, 2500 * n);
   assert.ok(pipeline.wakeAt > 15_000 + 6000 && pipeline.wakeAt <= 15_000 + 12_000, `${pipeline.wakeAt}`);
 });
 
-test("an idle peer owes nothing and is never snubbed", () => {
-  const pipeline = asked(1);
+test("a peer without pending requests is never snubbed", () => {
+  const pipeline = pipelineWith(1);
   pipeline.delivered(1, CHUNK, 100);
   assert.equal(pipeline.wakeAt, Number.POSITIVE_INFINITY);
 });
 
-test("an answer to a cancelled request is recognised once, an answer without a request never", () => {
-  const pipeline = asked(3);
+test("a response to a cancelled request is recognised once, and an unrequested one never", () => {
+  const pipeline = pipelineWith(3);
   assert.deepEqual(
-    pipeline.withdraw((ask) => ask.piece === 2),
+    pipeline.withdraw((request) => request.piece === 2),
     [2],
   );
   assert.equal(pipeline.size, 2);
@@ -56,14 +56,14 @@ test("an answer to a cancelled request is recognised once, an answer without a r
 });
 
 test("only a limited number of cancelled requests is remembered", () => {
-  const pipeline = asked(2000);
+  const pipeline = pipelineWith(2000);
   pipeline.withdraw();
   assert.equal(pipeline.refused(1, 0), undefined);
   assert.equal(pipeline.refused(2000, 0)?.piece, 2000);
 });
 
 test("a busy peer gets fewer requests, and more again as it delivers", () => {
-  const pipeline = asked(8);
+  const pipeline = pipelineWith(8);
   for (let n = 4; n <= 8; n++) pipeline.refused(n, 10);
   pipeline.busy(10);
   assert.ok(pipeline.freeSlots(10) <= 0);
@@ -74,16 +74,16 @@ test("a busy peer gets fewer requests, and more again as it delivers", () => {
   assert.equal(pipeline.size + pipeline.freeSlots(1000), 64);
 });
 
-test("each connection of a striped peer may owe three small chunks, until the stripes are gone", () => {
+test("each connection of a striped peer may have three small chunks pending, until the stripes are gone", () => {
   const pipeline = new RequestPipeline(ENGINE_DEFAULTS);
-  const owed = (): number => {
+  const inFlight = (): number => {
     for (let n = pipeline.size + 1; pipeline.freeSlots(0) > 0; n++)
       pipeline.add(n, { content, piece: n, offset: 0, length: pipeline.chunkBytes, at: 0 });
     return pipeline.withdraw().length;
   };
-  const alone = owed();
+  const alone = inFlight();
   pipeline.setStripes(5);
-  assert.equal(owed(), 18);
+  assert.equal(inFlight(), 18);
   pipeline.setStripes(0);
-  assert.equal(owed(), alone);
+  assert.equal(inFlight(), alone);
 });

@@ -16,11 +16,11 @@ function run({
 }) {
   const window = new RequestWindow(ENGINE_DEFAULTS);
   const flights: { at: number; arrivesAt: number; bytes: number; before: number }[] = [];
-  let [owed, delivered, freeAt, longestQueueMs, now] = [0, 0, 0, 0, 0];
+  let [inFlight, delivered, freeAt, longestQueueMs, now] = [0, 0, 0, 0, 0];
   for (; now < 10_000; now += batchMs) {
     for (let next = flights[0]; next && next.arrivesAt <= now; next = flights[0]) {
       flights.shift();
-      owed -= next.bytes;
+      inFlight -= next.bytes;
       delivered += next.bytes;
       window.delivered(
         {
@@ -32,12 +32,12 @@ function run({
         now,
       );
     }
-    while (owed < window.bytes && window.pacedBytes(now) > 0) {
+    while (inFlight < window.bytes && window.pacedBytes(now) > 0) {
       const bytes = window.chunkBytes;
       longestQueueMs = Math.max(longestQueueMs, freeAt - now);
       freeAt = Math.max(freeAt, now) + bytes / bytesPerMs;
       flights.push({ at: now, arrivesAt: freeAt + roundTripMs, bytes, before: delivered });
-      owed += bytes;
+      inFlight += bytes;
       window.requested(bytes, now);
     }
   }
@@ -61,7 +61,7 @@ test("a busy thread that sees responses in batches is not taken for a queue", ()
   assert.ok(used > 0.75, `${used}`);
 });
 
-test("after a pause the window is not requested at once, and pacing says when the next chunk may be", () => {
+test("after a pause the window is not requested in one burst, and pacing gives the time of the next chunk", () => {
   const { window, now } = run({ bytesPerMs: 2500, roundTripMs: 200 });
   const later = now + 5000;
   assert.ok(window.pacedBytes(later) < window.bytes / 8);

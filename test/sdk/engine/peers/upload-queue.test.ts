@@ -74,13 +74,13 @@ test("equal peers take turns, and none waits long behind rarer pieces", () => {
   assert.equal(scheduler.next([one, common], held, 500), common);
 });
 
-test("a peer that is behind goes before one that asks for a rarer piece", () => {
+test("a peer that is behind goes before one that requests a rarer piece", () => {
   const ahead = servedPeer([1], { piecesAhead: () => 30 });
   const behind = servedPeer([3], { piecesAhead: () => 29 });
   assert.equal(scheduler.next([ahead, behind], held, 0), behind);
 });
 
-test("a peer that has not begun to serve us comes last, but has its turn before it would snub us", () => {
+test("a non-reciprocating peer comes last, but is served before it would snub us", () => {
   const nonReciprocating = servedPeer([1], { nonReciprocating: true });
   const contributor = servedPeer([9], { lastReadAt: 1900, piecesAhead: () => 1000 });
   assert.equal(scheduler.next([nonReciprocating], held, 0), nonReciprocating);

@@ -5,7 +5,7 @@ import { CONTENT } from "../../../support/engine/stage.ts";
 
 const { content } = CONTENT;
 
-test("peers are expected from an announce until it is answered or its grace is over", () => {
+test("peers are expected from an announce until its response or its timeout", () => {
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.tracker({ state: "up" }, 0);
   announcer.add(content, 0);
@@ -30,7 +30,7 @@ test("no peers are expected from a tracker that is down, and for a limited time 
   assert.equal(announcer.timeoutAt(content), 0);
 });
 
-test("the tracker cannot make us announce more often than every five seconds, but `hurry` can", () => {
+test("the tracker cannot make us announce more often than every five seconds, but `announceBy` can", () => {
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.due(0);
@@ -40,7 +40,7 @@ test("the tracker cannot make us announce more often than every five seconds, bu
   assert.deepEqual(announcer.due(1000), [content]);
 });
 
-test("`hurry` with `leastMs` announces no sooner than that after the last time", () => {
+test("`announceBy` keeps `minIntervalMs` since the last announce", () => {
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.announceBy(content, 0, 10_000);
@@ -54,7 +54,7 @@ test("`hurry` with `leastMs` announces no sooner than that after the last time",
   assert.deepEqual(announcer.due(25_000), [content]);
 });
 
-test("an unanswered announce is repeated", () => {
+test("an announce without a response is retried", () => {
   const announcer = new Announcer({ timeoutMs: 500 });
   announcer.add(content, 0);
   announcer.due(0);

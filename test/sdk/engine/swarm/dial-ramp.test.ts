@@ -12,7 +12,7 @@ function newcomer(origin = false): Stage {
   return stage;
 }
 
-/** The tracker names `count` peers from this number on, the first `seeders` of them complete. */
+/** The tracker lists `count` peers from this number on; the first `seeders` are complete. */
 function answer(stage: Stage, from: number, count: number, seeders = 0): Effect[] {
   const candidates = Array.from({ length: count }, (_, n) => ({
     peer: peerNo(from + n),
@@ -21,7 +21,7 @@ function answer(stage: Stage, from: number, count: number, seeders = 0): Effect[
   return stage.input({ type: "candidates", content, candidates, intervalMs: 120_000 });
 }
 
-test("in a crowd a newcomer doubles its connections with each fresh answer of the tracker, up to its target", () => {
+test("in a flash crowd a newcomer doubles its connections with each announce response, up to its target", () => {
   const stage = newcomer();
   const rounds = [0, 20, 40].map((from) => {
     const dials = of(answer(stage, 1 + from, 16), "dial");
@@ -43,24 +43,24 @@ test("in a small swarm the others are dialled within half a second, without anot
   assert.deepEqual([of(later, "dial").length, of(later, "announce").length], [3, 0]);
 });
 
-test("when the tracker does not answer again, the peers that it named before are dialled", () => {
+test("if the tracker does not respond again, the peers that it listed before are dialled", () => {
   const stage = newcomer();
   answer(stage, 1, 16);
   assert.equal(of(stage.wait(1000), "dial").length, 4);
 });
 
-test("a newcomer that everybody refuses asks the tracker four more times", () => {
+test("a newcomer that everybody refuses announces four more times", () => {
   const stage = newcomer();
   let announces = 0;
-  for (let asks = true; asks && announces < 10; announces += Number(asks)) {
+  for (let announced = true; announced && announces < 10; announces += Number(announced)) {
     const dials = of(answer(stage, 1 + 20 * announces, 16), "dial");
     for (const { peer } of dials) dials.push(...of(stage.input({ type: "disconnected", peer }), "dial"));
-    asks = of(stage.wait(500), "announce").length > 0;
+    announced = of(stage.wait(500), "announce").length > 0;
   }
   assert.equal(announces, 4);
 });
 
-test("with an origin, or with several seeders, all are dialled at once", () => {
+test("with an origin, or with several seeders, all are dialled immediately", () => {
   assert.equal(of(answer(newcomer(true), 1, 16), "dial").length, 6);
   assert.equal(of(answer(newcomer(), 1, 16, 2), "dial").length, 6);
 });

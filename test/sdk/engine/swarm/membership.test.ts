@@ -15,7 +15,7 @@ function candidates(...numbers: number[]) {
   return numbers.map((n) => ({ peer: peerNo(n), complete: n % 2 === 0 }));
 }
 
-test("complete candidates are dialled first, never ourselves, and no more than `maxDials` at once", () => {
+test("seeders are dialled first, never ourselves, and no more than `maxDials` concurrently", () => {
   const some = membership({ maxDials: 3, targetConnections: 8 });
   some.learn(content, candidates(1, 2, 3, 4, 50));
   const dialled = some.dial(content, 0);

@@ -26,7 +26,7 @@ function enlisted(options: ConstructorParameters<typeof Stage>[0], have: readonl
   return stage.engine.roster(content, stage.now).includes(peerNo(500));
 }
 
-test("a peer is not on duty when the others need pieces beyond its window", () => {
+test("a peer opts out of the origin fetchers when the others need pieces beyond its window", () => {
   assert.equal(enlisted(WINDOW, PAST_OURS), false);
   assert.equal(enlisted(WINDOW, [0, 1]), true);
 });

@@ -11,7 +11,7 @@ const PIECES = 64;
 const BLOCK = 16;
 const NUMBERS = Array.from({ length: 12 }, (_, n) => n + 1);
 
-function film(number: number): SimContent {
+function video(number: number): SimContent {
   return simContent(number, [4 * MIB], MIB / 16);
 }
 
@@ -21,13 +21,13 @@ function live(number: number): SimContent {
   return stream;
 }
 
-/** Members of a committee that we are not connected to. */
+/** Origin fetchers that we are not connected to. */
 function members(count: number) {
   return Array.from({ length: count }, (_, n) => ({ peer: peerNo(1000 + n), age: 0 }));
 }
 
-/** How many of twelve contents are requested from the origin at once when a neighbour reports this many members. */
-function askedAtOnce(make: typeof film, options: { playing: boolean; members: number }): number {
+/** How many of twelve contents are fetched from the origin immediately when a neighbour reports this many fetchers. */
+function fetchedImmediately(make: typeof video, options: { playing: boolean; members: number }): number {
   return NUMBERS.filter((number) => {
     const content = make(number);
     const stage = new Stage();
@@ -41,25 +41,25 @@ function askedAtOnce(make: typeof film, options: { playing: boolean; members: nu
   }).length;
 }
 
-test("a page that loads a file leaves their share to the members of a committee, full or not", () => {
-  for (const make of [film, live])
+test("a page that loads a file leaves assigned blocks to the origin fetchers, whether or not their set is full", () => {
+  for (const make of [video, live])
     for (const count of [3, OriginFetchers.size])
-      assert.ok(askedAtOnce(make, { playing: false, members: count }) < NUMBERS.length);
+      assert.ok(fetchedImmediately(make, { playing: false, members: count }) < NUMBERS.length);
 });
 
-test("the viewer of a film ignores the committee, whose members may be at other places of the film", () => {
+test("a VOD viewer ignores the origin fetchers, which may be at other playback positions", () => {
   for (const count of [3, OriginFetchers.size])
-    assert.equal(askedAtOnce(film, { playing: true, members: count }), NUMBERS.length);
+    assert.equal(fetchedImmediately(video, { playing: true, members: count }), NUMBERS.length);
 });
 
-test("the viewer of a live stream leaves their share to the members of a full committee only", () => {
-  assert.equal(askedAtOnce(live, { playing: true, members: 3 }), NUMBERS.length);
+test("a live viewer leaves assigned blocks to the origin fetchers only if their set is full", () => {
+  assert.equal(fetchedImmediately(live, { playing: true, members: 3 }), NUMBERS.length);
   // This viewer is the next member.
-  assert.equal(askedAtOnce(live, { playing: true, members: OriginFetchers.size - 2 }), NUMBERS.length);
-  assert.ok(askedAtOnce(live, { playing: true, members: OriginFetchers.size }) < NUMBERS.length / 2);
+  assert.equal(fetchedImmediately(live, { playing: true, members: OriginFetchers.size - 2 }), NUMBERS.length);
+  assert.ok(fetchedImmediately(live, { playing: true, members: OriginFetchers.size }) < NUMBERS.length / 2);
 });
 
-test("when two peers fetch a live segment at once exactly one continues, even if neither is on the full committee", () => {
+test("when two peers fetch a live segment simultaneously exactly one continues, even if neither is an origin fetcher", () => {
   let pairs = 0;
   for (let pair = 1; pair <= 40; pair++) {
     const ids = [peerNo(pair), peerNo(pair + 100)] as const;
@@ -81,11 +81,11 @@ test("when two peers fetch a live segment at once exactly one continues, even if
     const stopped = stages.map(({ stage }) => of(stage.effects, "cancel-origin").length);
     assert.deepEqual(stopped.sort(), [0, 1], `pair ${pair}`);
   }
-  assert.ok(pairs > 3, `${pairs} pairs without a seat`);
+  assert.ok(pairs > 3, `${pairs} pairs of non-fetchers`);
 });
 
 test("a live viewer with peers fetches one block at a time; without peers, late, or for a file it fetches more", () => {
-  const asked = (options: { alone?: boolean; firstByteMs?: number; playing?: boolean }) => {
+  const requested = (options: { alone?: boolean; firstByteMs?: number; playing?: boolean }) => {
     const { alone = false, firstByteMs = 60_000, playing = true } = options;
     const content = live(7);
     const stage = new Stage();
@@ -98,7 +98,7 @@ test("a live viewer with peers fetches one block at a time; without peers, late,
     );
     return fetches.reduce((sum, { count }) => sum + count, 0);
   };
-  assert.equal(asked({}), BLOCK);
+  assert.equal(requested({}), BLOCK);
   for (const more of [{ alone: true }, { firstByteMs: 0 }, { playing: false }])
-    assert.ok(asked(more) > BLOCK, JSON.stringify(more));
+    assert.ok(requested(more) > BLOCK, JSON.stringify(more));
 });

@@ -26,7 +26,7 @@ function hear(some: OriginFetchers, peers: readonly PeerId[], from: PeerId, now 
   for (const peer of peers) some.seen(peer, now, from, now);
 }
 
-test("a committee has the sixteen peers of highest rank, in whatever order they were reported", () => {
+test("the origin fetchers are the sixteen peers of highest rank, in whatever order they were reported", () => {
   for (const order of [RANKED, [...RANKED].reverse()]) {
     const some = fetchers();
     hear(some, order, A);
@@ -45,7 +45,7 @@ test("the next in rank are known too: when a member leaves, all peers agree on w
   }
 });
 
-test("a member expires twelve seconds after its last sign of life, and we are a member ourselves", () => {
+test("a member expires twelve seconds after its last heartbeat, and we are a member ourselves", () => {
   const some = fetchers();
   some.seen(RANKED[0] as PeerId, -2000, A, 0);
   some.enlist(0);
@@ -74,7 +74,7 @@ test("a member whose connection ended expires sooner, unless others have seen it
   some.seen(gone, 500, B, 1500);
   some.seen(alive, 1200, B, 1500);
   assert.deepEqual(
-    some.news(A, 1500, false).map(({ peer }) => peer),
+    some.toGossip(A, 1500, false).map(({ peer }) => peer),
     [alive],
     "nor is it sent to neighbours any more",
   );
@@ -94,7 +94,7 @@ test("a withdrawal overrides older reports, and only a peer itself can withdraw"
   assert.deepEqual(roster.members(content, 400), [A]);
 });
 
-test("invented members of high rank from one neighbour get half of the seats at most", () => {
+test("invented members of high rank from one neighbour get at most half of the active set", () => {
   const some = fetchers();
   const [made, honest] = [RANKED.slice(0, 30), RANKED.slice(30)];
   hear(some, honest, B);

@@ -26,7 +26,7 @@ test("pieces that must come in order keep their own deadlines, whatever else has
   assert.deepEqual(fallbacks({}, { have: [2, 3], expected: [0] }), [1, 2, 5]);
 });
 
-test("each piece that a peer has brought gives the earlier ones its time, up to `reorderMs`", () => {
+test("each piece from a peer postpones the earlier ones, up to `reorderMs`", () => {
   assert.deepEqual(fallbacks({ reorderMs: 9000 }), [1, 2, 3, 4, 5]);
   assert.deepEqual(fallbacks({ reorderMs: 9000 }, { have: [2, 3] }), [3, 4, 5]);
   assert.deepEqual(fallbacks({ reorderMs: 500 }, { have: [2, 3] }), [1.5, 2.5, 5]);
@@ -40,7 +40,7 @@ test("the next piece is due within `stallMs`, however much time the whole has", 
   assert.deepEqual(fallbacks({ firstByteMs: 8000, reorderMs: 9000, stallMs: 4000 }), [4, 9, 10, 11, 12]);
 });
 
-test("everything is due at once until the origin is measured, and then at its bandwidth ÷ the slowdown", () => {
+test("everything is due immediately until the origin is measured, and then at its throughput ÷ the slowdown", () => {
   const schedule = new DeadlineSchedule(MEASURED, { now: 0, backlogBytes: 0 });
   assert.equal(schedule.dueAt(1e9), 0);
   schedule.measured(2000, 300);

@@ -5,11 +5,11 @@ import { TakeOver } from "#sdk/engine/transfer/origin-needs.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 
-const [NEVER, PATIENCE] = [Number.POSITIVE_INFINITY, ENGINE_DEFAULTS.backupAfterMs];
+const [NEVER, BACKUP_MS] = [Number.POSITIVE_INFINITY, ENGINE_DEFAULTS.backupAfterMs];
 const options = { ...ENGINE_DEFAULTS, assignmentBlockBytes: 4 * CHUNK };
 
 /**
- * When a piece that is another peer's duty is fetched after all. By default the page has been waiting for piece 0 since
+ * When a piece that is assigned to another peer is taken over. By default the page has been waiting for piece 0 since
  * 1000.
  */
 function takenAt(
@@ -30,11 +30,11 @@ function takenAt(
   return takeOver.time({ piece, discoveryTimeoutAt: 2500 });
 }
 
-test("a page that cannot read on takes over the block that it needs next, by rank, and no other", () => {
-  assert.equal(takenAt(0), 1000 + PATIENCE);
-  assert.equal(takenAt(3), 1000 + PATIENCE);
+test("a stalled page takes over the block that it needs next, by rank, and no other", () => {
+  assert.equal(takenAt(0), 1000 + BACKUP_MS);
+  assert.equal(takenAt(3), 1000 + BACKUP_MS);
   assert.equal(takenAt(4), NEVER);
-  assert.equal(takenAt(0, { rank: 2 }), 1000 + 2 * PATIENCE);
+  assert.equal(takenAt(0, { rank: 2 }), 1000 + 2 * BACKUP_MS);
 });
 
 test("a last piece of one byte counts as a normal block, and does not cost a million steps", () => {
@@ -66,8 +66,8 @@ test("one file that makes no progress while others do waits four times as long",
     [0, 1000],
     [10, 50_000],
   ];
-  assert.equal(takenAt(0, { heads }), 1000 + 4 * PATIENCE);
-  assert.equal(takenAt(0, { heads: [heads[0] as [number, number], [10, 2000]] }), 2000 + PATIENCE);
+  assert.equal(takenAt(0, { heads }), 1000 + 4 * BACKUP_MS);
+  assert.equal(takenAt(0, { heads: [heads[0] as [number, number], [10, 2000]] }), 2000 + BACKUP_MS);
 });
 
 test("a peer with pieces of its own to fetch does that first, unless the whole page makes no progress", () => {
@@ -75,15 +75,15 @@ test("a peer with pieces of its own to fetch does that first, unless the whole p
     [0, 1000],
     [10, 50_000],
   ];
-  assert.equal(takenAt(0, { heads, hasOwnBlocks: true }), 50_000 + PATIENCE);
-  assert.equal(takenAt(0, { hasOwnBlocks: true }), 1000 + PATIENCE);
+  assert.equal(takenAt(0, { heads, hasOwnBlocks: true }), 50_000 + BACKUP_MS);
+  assert.equal(takenAt(0, { hasOwnBlocks: true }), 1000 + BACKUP_MS);
 });
 
 test("nothing is taken over while no further fetch can start", () => {
   assert.equal(takenAt(0, { originBusy: true }), NEVER);
 });
 
-test("the share of a peer that is not connected yet is ours once we stop waiting for it, after our own", () => {
+test("the blocks of a peer that is not connected yet are taken over at the discovery timeout, after our own", () => {
   assert.equal(takenAt(7, { rank: 0 }), 2500);
   assert.equal(takenAt(7, { rank: 0, hasOwnBlocks: true }), NEVER);
 });

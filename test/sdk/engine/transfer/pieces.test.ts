@@ -61,7 +61,7 @@ test("when two peers have sent a chunk each, either may send the rest", () => {
   assert.equal(download.takenByAnother(B, everybody), false);
 });
 
-test("a download knows which peers still owe it chunks", () => {
+test("a download knows which peers have pending requests", () => {
   const download = new Download(3 * CHUNK, CHUNK);
   download.request(0, A, 1);
   download.request(1, A, 1);
@@ -74,7 +74,7 @@ test("a download knows which peers still owe it chunks", () => {
   assert.ok(!download.pending);
 });
 
-test("unverified bytes are counted from the first request to the verdict", () => {
+test("unverified bytes are counted from the first request to the hash check", () => {
   const some = pieces();
   some.begin(0, CHUNK);
   some.begin(0, CHUNK);
@@ -98,7 +98,7 @@ test("a piece that is being verified is not missing, and is missing again when i
   assert.equal(some.accept(1), undefined);
 });
 
-test("only a wrong piece from several senders is restricted to one sender next", () => {
+test("only a corrupt piece from several senders is restricted to one sender next", () => {
   const some = pieces();
   some.beginVerification(1, new Set([A]));
   some.reject(1);

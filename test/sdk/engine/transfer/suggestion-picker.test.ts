@@ -42,7 +42,7 @@ function all(picks: Map<PeerId, number[]>): number[] {
   return [...picks.values()].flat().sort((a, b) => a - b);
 }
 
-test("each piece is offered to one peer, in turns, and no more at once than there is room for", () => {
+test("each piece is suggested to one peer, round-robin, within the budget", () => {
   const seeder = new Seeder();
   const picks = seeder.picks([A, B]);
   assert.deepEqual(all(picks), [0, 1, 2, 3]);
@@ -50,7 +50,7 @@ test("each piece is offered to one peer, in turns, and no more at once than ther
   assert.deepEqual(all(seeder.picks([A, B])), [], "open offers are not repeated");
 });
 
-test("accepted offers make room, and pieces that nobody has come first until each was offered", () => {
+test("taken suggestions free the budget, and unsent pieces come first until each was suggested", () => {
   const seeder = new Seeder();
   for (const [peer, pieces] of seeder.picks([A, B]))
     for (const piece of pieces) seeder.picker.taken(peer, piece, 0);
@@ -62,7 +62,7 @@ test("accepted offers make room, and pieces that nobody has come first until eac
   assert.equal(all(seeder.picks([A, B], { repeat: true })).length, 4, "unless there is capacity to spare");
 });
 
-test("with spare capacity the rarest piece is offered first", () => {
+test("with spare capacity the rarest piece is suggested first", () => {
   const seeder = new Seeder();
   for (let piece = 0; piece < PIECES; piece++) {
     if (piece !== 5) seeder.of(A).add(piece);
@@ -73,7 +73,7 @@ test("with spare capacity the rarest piece is offered first", () => {
   assert.deepEqual([...picks], [[A, [5]]]);
 });
 
-test("an expired offer goes to another peer, and not to the same one soon", () => {
+test("an expired suggestion goes to another peer, and not soon to the same one", () => {
   const seeder = new Seeder();
   const first = seeder.picks([A, B], { budget: 1 });
   assert.deepEqual([...first], [[A, [0]]]);
@@ -83,7 +83,7 @@ test("an expired offer goes to another peer, and not to the same one soon", () =
   assert.deepEqual([...seeder.picks([A], { budget: 1, now: 2001 })], [], "A did not want it a moment ago");
 });
 
-test("when a peer leaves, its offers and the pieces that only it had are offered to others", () => {
+test("when a peer leaves, its suggestions and the pieces that only it had are suggested to others", () => {
   const seeder = new Seeder();
   for (const [peer, pieces] of seeder.picks([A, B])) for (const piece of pieces) seeder.of(peer).add(piece);
   seeder.picks([A, B]);
@@ -91,13 +91,13 @@ test("when a peer leaves, its offers and the pieces that only it had are offered
   assert.ok(all(seeder.picks([B, C], { budget: 8 })).includes(0), "A had it");
 });
 
-test("a piece that a peer chose itself is not offered to others", () => {
+test("a piece that a peer chose itself is not suggested to others", () => {
   const seeder = new Seeder();
   seeder.picker.taken(A, 0, 0);
   assert.deepEqual(all(seeder.picks([A, B], { budget: 8 })), [1, 2, 3, 4, 5, 6, 7]);
 });
 
-test("when requests leave no room, each peer still gets a first offer", () => {
+test("when requests use up the budget, each peer still gets a first suggestion", () => {
   const seeder = new Seeder();
   assert.deepEqual([...seeder.picks([A, B], { budget: 0 }).keys()], [A, B]);
   assert.deepEqual([...seeder.picks([A, B, C], { budget: 0 }).keys()], [C]);
@@ -169,7 +169,7 @@ test("a seeder suggests nothing that lies beyond a peer's window, though the pee
 
 test("a peer requests the suggested pieces, urgent ones, and others after a while without any", () => {
   const coarse = simContent(12, [20 * CHUNK]);
-  const ask = (deadline: { firstByteMs: number; minBytesPerSecond: number }) => {
+  const requestFor = (deadline: { firstByteMs: number; minBytesPerSecond: number }) => {
     const stage = new Stage({ idleAfterMs: 500 });
     stage.add(coarse);
     stage.meet(A, { content: coarse, have: ALL, serves: false });
@@ -178,8 +178,8 @@ test("a peer requests the suggested pieces, urgent ones, and others after a whil
     const first = sent(stage.receives(A, { type: "unchoke", handle: 0, request: 0 }), "request");
     return { stage, first: first.map(({ piece }) => piece) };
   };
-  const patient = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
-  const calm = ask(patient);
+  const relaxed = { firstByteMs: 60_000, minBytesPerSecond: 1000 };
+  const calm = requestFor(relaxed);
   assert.deepEqual(calm.first, [13]);
   const [request] = sent(calm.stage.effects, "request");
   calm.stage.answers(A, request as NonNullable<typeof request>);
@@ -189,7 +189,7 @@ test("a peer requests the suggested pieces, urgent ones, and others after a whil
   calm.stage.receives(A, { type: "have", handle: 1, request: 0, pieces: [0] });
   assert.ok(sent(calm.stage.effects, "request").length > 1, "and in the end it requests whatever it can get");
   assert.ok(
-    ask({ firstByteMs: 1000, minBytesPerSecond: 10_000_000 }).first.includes(0),
+    requestFor({ firstByteMs: 1000, minBytesPerSecond: 10_000_000 }).first.includes(0),
     "deadlines come first",
   );
 });

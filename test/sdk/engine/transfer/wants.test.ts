@@ -7,11 +7,10 @@ import { Wants } from "#sdk/engine/transfer/wants.ts";
 import { simContent } from "#test/simulator/sim-content.ts";
 import { CHUNK, CONTENT } from "../../../support/engine/stage.ts";
 
-const PATIENCE = { firstByteMs: 1000, minBytesPerSecond: CHUNK };
-/** The timing of a want that is added at 0 with that patience. */
+const DEADLINE = { firstByteMs: 1000, minBytesPerSecond: CHUNK };
 
 function want(number: number, start: number, end: number): Want {
-  return { want: number, content: CONTENT.content, resource: 0, start, end, deadline: PATIENCE };
+  return { want: number, content: CONTENT.content, resource: 0, start, end, deadline: DEADLINE };
 }
 
 function wants(windowBytes = 100 * CHUNK): Wants {
@@ -137,15 +136,15 @@ test("interest consists of merged runs, at most as many as fit", () => {
   assert.deepEqual(some.interest(1), { now: 1, runs: [runs[0], runs[0]] });
 });
 
-/** A page that can wait a minute has its whole window at once. */
-const PATIENT = { firstByteMs: 60 * second, minBytesPerSecond: MIB };
+/** A want that is due in a minute starts with its full window. */
+const LATE_DEADLINE = { firstByteMs: 60 * second, minBytesPerSecond: MIB };
 
 test("interest begins with the window, in whole MiB, and its version changes when that moves", () => {
   const some = new Wants(simContent(2, [70 * CHUNK], CHUNK).geometry, {
     windowBytes: 32 * CHUNK,
     firstWindowBytes: 0,
   });
-  some.add({ ...want(1, 0, 70 * CHUNK), deadline: PATIENT }, 0);
+  some.add({ ...want(1, 0, 70 * CHUNK), deadline: LATE_DEADLINE }, 0);
   const told = () => [some.version, ...some.interest(8).runs.map(({ count }) => count)];
   assert.deepEqual(told(), [1, 32, 70]);
   some.consumed(1, CHUNK);
@@ -156,7 +155,7 @@ test("interest begins with the window, in whole MiB, and its version changes whe
   assert.deepEqual(told(), [3, 70, 70]);
 });
 
-test("a window starts with its first size and the page's patience, and grows by each byte that is read", () => {
+test("a window's initial size depends on the first-byte deadline, and it grows by each byte that is read", () => {
   const some = new Wants(simContent(2, [200 * CHUNK], CHUNK).geometry, {
     windowBytes: 60 * CHUNK,
     firstWindowBytes: 16 * CHUNK,

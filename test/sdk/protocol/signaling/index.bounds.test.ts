@@ -64,7 +64,7 @@ test("a deep signal is refused, and 10,000 levels overflow no stack", () => {
   assert.throws(() => decodeClientMessage(text(10_000)), failsWith("message-malformed"));
 });
 
-test("at most fifty peers may be asked for, or listed", () => {
+test("at most fifty peers may be requested or listed", () => {
   const ask = `{"type":"announce","content":"${C}","want":51,"complete":true}`;
   assert.throws(() => decodeClientMessage(ask), failsWith("message-malformed"));
   const peers = Array.from({ length: 51 }, () => ({ peer: P, complete: false }));
@@ -77,7 +77,7 @@ test("an interval that is too long for a browser's timer is refused", () => {
   assert.throws(() => decodeServerMessage(reply), failsWith("message-malformed"));
 });
 
-test("too many ICE servers, too many URLs of one, and texts that are too long are refused", () => {
+test("too many ICE servers, too many URLs of one, and overlong strings are rejected", () => {
   const server = { urls: ["turn:t.example"], username: "u", credential: "c" };
   const read = (ice: unknown) => decodeServerMessage(JSON.stringify({ type: "ice", ice }));
   const many = <T>(length: number, item: T) => Array.from({ length }, () => item);

@@ -24,7 +24,7 @@ for (const [name, decode] of [
   ["a peer's", decodeClientMessage],
   ["a server's", decodeServerMessage],
 ] as const) {
-  test(`${RUNS} hostile texts read as ${name} message throw nothing but the protocol's own errors`, (t) => {
+  test(`${RUNS} hostile strings decoded as ${name} message throw only the protocol's own errors`, (t) => {
     const seed = Number(process.env.RIVULET_FUZZ_SEED ?? Math.floor(Math.random() * 2 ** 31));
     t.diagnostic(`seed ${seed} (RIVULET_FUZZ_SEED=${seed} repeats it)`);
     const seen = new Set<string>();

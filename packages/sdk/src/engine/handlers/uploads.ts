@@ -244,7 +244,7 @@ function assignSlots(state: EngineState, isRound: boolean): void {
   for (const { peer } of kept) chosen.add(peer);
   let spare = slots - chosen.size;
   for (const peer of state.peers.values()) {
-    // A player requests a segment every few seconds. If it were choked in between, it would ask the origin first.
+    // A player requests a segment every few seconds. If it were choked in between, it would fall back to the origin.
     const isBetweenSegments = !peer.choking && !peer.freeRider && !peer.interestedIn(state.contents);
     const stays = isBetweenSegments && spare-- > 0;
     setChoking(state, peer, !stays && !chosen.has(peer.id));

@@ -69,8 +69,8 @@ export class OriginRoster {
 
   /** What to send to a neighbour: all members or, with `freshOnly`, the new ones. */
   entries(content: ContentId, to: PeerId, now: number, freshOnly: boolean): RosterEntry[] {
-    const news = this.#fetcherSets.get(content)?.news(to, now, freshOnly) ?? [];
-    return news.map(({ peer, aliveAt }) => ({
+    const entries = this.#fetcherSets.get(content)?.toGossip(to, now, freshOnly) ?? [];
+    return entries.map(({ peer, aliveAt }) => ({
       peer,
       // Each hop adds one, so that an entry in a gossip loop still expires.
       age: Math.min(WITHDRAWN - 1, Math.ceil((now - aliveAt) / AGE_UNIT_MS) + (peer === this.#self ? 0 : 1)),
@@ -204,7 +204,11 @@ export class OriginFetchers {
   }
 
   /** The members to send to a neighbour; with `freshOnly` the new ones that it did not report itself. */
-  news(to: PeerId, now: number, freshOnly: boolean): { readonly peer: PeerId; readonly aliveAt: number }[] {
+  toGossip(
+    to: PeerId,
+    now: number,
+    freshOnly: boolean,
+  ): { readonly peer: PeerId; readonly aliveAt: number }[] {
     this.#expire(now);
     return [...this.#members.values()].filter(
       ({ peer, lostAt, reporters, fresh }) =>
