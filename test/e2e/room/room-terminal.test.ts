@@ -93,7 +93,7 @@ describe("a terminal and a browser in one room", { timeout: 120_000 }, () => {
     const { stdout, stderr } = await terminal.endInput();
     assert.deepEqual(stdout.split("\n"), [
       "<bob#1> <U+001B>[2J<U+000D><U+009B><U+202E> ↵ <cat#2> hi",
-      `<bob#1> ${"x".repeat(4000)}… (cut off)`,
+      `<bob#1> ${"x".repeat(4000)}… (truncated)`,
       "",
     ]);
     assert.match(stderr, /^(\* [ -~]+\n)+$/);

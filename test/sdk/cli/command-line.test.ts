@@ -57,7 +57,7 @@ test("a missing folder, or a file in place of one, gives exit code 1", async (co
   const folder = plant(context, { "a.txt": "a" });
   for (const [directory, message] of [
     [join(folder, "missing"), /There is no readable folder/],
-    [join(folder, "a.txt"), /is a file; name the folder/],
+    [join(folder, "a.txt"), /is a file\. Pass the folder/],
   ] as const) {
     const { status, stderr } = await runCli(["manifest", directory]);
     assert.equal(status, 1);

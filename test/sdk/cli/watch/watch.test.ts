@@ -108,7 +108,7 @@ test("--watch returns 2 for wrong arguments and 1 for a missing folder", async (
     ),
     [["--watch", folder, "--out", join(folder, "no/m.json")], 2, /does not exist/],
     [["--watch", join(folder, "missing")], 1, /There is no readable folder/],
-    [["--watch", join(folder, "a.txt")], 1, /is a file; name the folder/],
+    [["--watch", join(folder, "a.txt")], 1, /is a file\. Pass the folder/],
   ];
   for (const [args, expected, message] of calls) {
     const stderr = new PassThrough();
