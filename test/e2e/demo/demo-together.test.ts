@@ -65,6 +65,9 @@ describe("the demo's page for watching together", () => {
       await ben.press("Play");
       await inStep(t, "after play", [ada, ben]);
 
+      // A click on the thumb does not seek, and on a slow machine playback has reached the middle by now.
+      await ada.page.focus("#position");
+      await ada.page.keyboard.press("Home");
       await ada.page.click("#position");
       await ben.sees(".note", "skipped to 0:1");
       await ben.until("video.currentTime > 17");
