@@ -15,7 +15,7 @@ function inPicture(room: HTMLElement, source: string, img: string): HTMLImageEle
   return room.querySelector("img") as HTMLImageElement;
 }
 
-describe("Marked pictures, among whose files the browser chooses", () => {
+describe("Responsive images with data-rivulet", () => {
   it(
     "by the width that sizes gives: that file alone is fetched, and has its size on the page",
     onPage(async ({ list, add, serve, fetched }) => {

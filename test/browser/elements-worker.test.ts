@@ -14,7 +14,7 @@ const NEVER = new Promise<never>(() => undefined);
 
 const stateOf = (element: HTMLElement) => element.dataset.rivuletState;
 
-describe("Marked elements where a Service Worker answers", () => {
+describe("data-rivulet elements under a Service Worker", () => {
   it(
     "a picture keeps its own URL, and nothing is fetched or held for it",
     onPage(async ({ list, add, serve, fetched, created }) => {

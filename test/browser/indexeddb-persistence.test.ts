@@ -133,7 +133,7 @@ describe("IndexedDbStore, finding the database in disorder", () => {
     ["half a piece", (raw) => set(hashOf(1), piece(1, 50), raw)],
   ];
   for (const [what, damage] of damages) {
-    it(`takes ${what} for no piece, and can store it anew`, async () => {
+    it(`takes ${what} for no piece, and can store it again`, async () => {
       const name = newDatabase();
       const before = await openQuietly({ name });
       await before.put(hashOf(1), piece(1, 100));

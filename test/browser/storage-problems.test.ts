@@ -61,7 +61,7 @@ describe("openStore", () => {
     });
   });
 
-  it("falls back to memory when the browser does not answer", async () => {
+  it("falls back to memory when the browser does not respond", async () => {
     const { open: openDatabase } = IDBFactory.prototype;
     // A request that waits for ever: nobody hears its events.
     const value = function (this: IDBFactory, ...args: Parameters<typeof openDatabase>) {

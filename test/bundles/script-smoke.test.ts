@@ -143,7 +143,7 @@ async function stored(page: Page): Promise<void> {
   await waitFor(look, { until: (pieces) => pieces === 3, seconds: 10, otherwise: "Not all is stored" });
 }
 
-test("with a worker a marked element keeps its URL, which the worker answers, the next time from the store", async () => {
+test("a data-rivulet element keeps its URL, which the Service Worker serves, the next time from the store", async () => {
   const problems: string[] = [];
   const { context, page } = await open(problems, "/worker.html");
   const look = () =>

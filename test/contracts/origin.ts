@@ -6,7 +6,7 @@ import { startTestOrigin, type TestOrigin } from "../support/test-origin.ts";
 
 /** Longer than one block of the test origin, so that a body arrives in several parts. */
 export const FILE = Uint8Array.from({ length: 200_000 }, (_, i) => (i * 31 + (i >> 8)) & 0xff);
-export const PATH = "/film.bin";
+export const PATH = "/video.bin";
 
 /** The result of one fetch. */
 export interface Fetched {
@@ -185,7 +185,7 @@ export function describeOrigin(
       assert.equal(server.log.requests().length, 0);
     });
 
-    it("stops at once when it is aborted amid the body", async ({ origin, server, url }) => {
+    it("stops immediately when it is aborted during the body", async ({ origin, server, url }) => {
       server.faults.set(PATH, { stallAfterBytes: 70_000 });
       const abort = new AbortController();
       const found = await fetchAll(origin, { url, signal: abort.signal, onBytes: () => abort.abort() });

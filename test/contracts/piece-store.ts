@@ -139,7 +139,7 @@ export function describePieceStore(
       same(await store.get(hashOf(1)), piece(1, 90));
     });
 
-    it("holds no more than its quota after many puts at once", async (open) => {
+    it("holds no more than its quota after many concurrent puts", async (open) => {
       const store = await open(1000);
       const numbers = Array.from({ length: 100 }, (_, n) => n);
       await Promise.all(numbers.map((n) => store.put(hashOf(n), piece(n, 50))));
@@ -147,7 +147,7 @@ export function describePieceStore(
       for (const n of numbers.slice(80)) same(await store.get(hashOf(n)), piece(n, 50));
     });
 
-    it("answers many reads of one piece at once", async (open) => {
+    it("serves many concurrent reads of one piece", async (open) => {
       const store = await open(1000);
       await store.put(hashOf(1), piece(1, 100));
       const reads = await Promise.all(Array.from({ length: 20 }, () => store.get(hashOf(1))));

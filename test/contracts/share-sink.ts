@@ -88,7 +88,7 @@ export function describeShareSink(
       await sink.finish();
     });
 
-    it("takes many pieces at once, large ones too", async (visit) => {
+    it("takes many pieces concurrently, large ones too", async (visit) => {
       const files = LARGE;
       const sink = await visit();
       await sink.open(streamOf(files, 262_144));

@@ -92,7 +92,7 @@ export function describeShareSource(
       await checkReads(source, TINY, 16 * 1024);
     });
 
-    it("reads many pieces at once", async (open) => {
+    it("reads many pieces concurrently", async (open) => {
       const { source } = await open(CROSSING);
       const stream = streamOf(CROSSING, 1000);
       const expected = piecesOf(CROSSING, 1000);

@@ -18,7 +18,7 @@ function draw(index: number): Uint8Array {
   return new Picture(SIZE).paint(shader).toBytes(2, seededRandom(index));
 }
 
-test("each scene gives the same picture every time, with something to see in it", () => {
+test("each scene gives the same image every time, with something to see in it", () => {
   for (const index of SCENES.keys()) {
     const bytes = draw(index);
     assert.deepEqual(bytes, draw(index));

@@ -53,7 +53,7 @@ test("a folder called as a property of every object is a folder like any other",
   assert.deepEqual(namesIn(root.children), ["__proto__"]);
 });
 
-test("marks that turn a name around are made visible: no program passes for a picture", () => {
+test("bidi control characters are made visible, so that no program passes for an image", () => {
   assert.equal(shownName("photo_\u202egpj.exe"), "photo_\ufffdgpj.exe");
   assert.equal(shownName("a\nb\u2067c"), "a\ufffdb\ufffdc");
   assert.equal(shownName("تقرير.pdf"), "تقرير.pdf");

@@ -4,7 +4,7 @@ import { connect, createServer } from "node:net";
 import { test } from "node:test";
 import { Relay } from "./relay.ts";
 
-test("a relay that is cut ends its connections and refuses new ones; mended, it answers at the same port", async () => {
+test("a relay that is cut ends its connections and refuses new ones; restored, it listens on the same port", async () => {
   const echo = createServer((socket) => socket.pipe(socket));
   echo.listen(0, "127.0.0.1");
   await once(echo, "listening");

@@ -72,7 +72,7 @@ test("the origin serves directories, and nothing outside them", () =>
     }),
   ));
 
-test("the origin answers ranges as RFC 9110 has it", () =>
+test("the origin serves ranges as RFC 9110 specifies", () =>
   withOrigin({}, async ({ url }) => {
     const cases: readonly [string, number, string | null, number][] = [
       ["bytes=0-9", 206, "bytes 0-9/300000", 10],
@@ -101,7 +101,7 @@ test("a HEAD request and one for what the client has cost no bytes", () =>
     assert.equal(log.bytes(), 0);
   }));
 
-test("the log counts the bytes of each answer", () =>
+test("the log counts the bytes of each response", () =>
   withOrigin({}, async ({ url, log }) => {
     await (await fetch(`${url}/a.bin`)).arrayBuffer();
     await (await fetch(`${url}/a.bin`, range("bytes=0-149999"))).arrayBuffer();
@@ -198,7 +198,7 @@ test("a fault befalls as many requests as it is told to, and a path's own goes b
     assert.equal((await fetch(`${url}/a.bin`, { method: "HEAD" })).status, 200);
   }));
 
-test("an answer that is held back comes, whole, once it may", () => {
+test("a held response arrives whole once it is released", () => {
   let release: () => void = () => undefined;
   const until = new Promise<void>((resolve) => {
     release = resolve;

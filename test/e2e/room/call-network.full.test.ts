@@ -53,7 +53,7 @@ describe("a call on a network that changes", { concurrency: 2 }, () => {
     return { line, way: { iceServers: [{ urls, username, credential }], iceTransportPolicy: "relay" } };
   }
 
-  it("moves its connection to new addresses when both sides restart at once", async (t) => {
+  it("moves its connection to new addresses when both sides restart simultaneously", async (t) => {
     const [enter, first, second] = [stage.room(t), await network(t), await network(t)];
     const pair = [await enter(), await enter()] as const;
     for (const each of pair) await reroute(each, first.way);

@@ -110,7 +110,7 @@ test("sender and receiver report an unreachable signaling server, and when it is
   }
 });
 
-test("--relay without a relay is reported at once", async (context) => {
+test("--relay without a relay is reported immediately", async (context) => {
   const signal = await signalingServer(context);
   for (const call of [
     ["send", "package.json"],

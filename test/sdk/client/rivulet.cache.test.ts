@@ -18,7 +18,7 @@ async function site(t: TestContext, store: PieceStore = new MemoryStore({ quotaB
     origin,
     store,
     /** One visit from beginning to end, and what it requested from the origin. */
-    async visited(url = "/film.bin", manifest = "/rivulet.json") {
+    async visited(url = "/video.bin", manifest = "/rivulet.json") {
       origin.log.reset();
       const { rivulet, of } = visit({ options: { manifest }, environment: { store: async () => kept } });
       const bytes = await bytesIn(await rivulet.fetch(url));
@@ -57,7 +57,7 @@ test("a stored piece that is damaged is dropped, fetched again and stored right,
   const { bytes, storeBytes, problems } = await visited();
   assert.deepEqual(bytes, VIDEO);
   assert.equal(storeBytes, VIDEO.length - 2 * PIECE_BYTES);
-  assert.equal(origin.log.bytes("/film.bin"), 2 * PIECE_BYTES);
+  assert.equal(origin.log.bytes("/video.bin"), 2 * PIECE_BYTES);
   assert.deepEqual(problems, []);
   assert.deepEqual(await store.get(damaged), VIDEO.slice(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   assert.deepEqual((await visited()).originBytes, 0);
@@ -70,12 +70,12 @@ test("where storage is forbidden the page gets its bytes all the same, and one p
     openStore({ ...options, kind: options.store, onProblem });
   const { rivulet, of } = visit({ options: { store: "indexeddb" }, environment: { store } });
   for (const turn of [1, 2])
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO, `${turn}`);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO, `${turn}`);
   assert.deepEqual(
     of("problem").map(({ code }) => code),
     ["storage-unavailable"],
   );
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length, "The second time it is read from memory.");
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length, "The second time it is read from memory.");
 });
 
 test("a disk that never completes a write keeps no byte from the page", async (t) => {

@@ -9,20 +9,20 @@ import { waitFor } from "../../support/wait-for.ts";
 
 test("destroy amid a body errors it, ends what runs, and leaves the page its own fetch", async (t) => {
   const { origin, network, visit } = await openSite(t);
-  origin.faults.set("/film.bin", { stallAfterBytes: PIECE_BYTES + 10, times: 1 });
+  origin.faults.set("/video.bin", { stallAfterBytes: PIECE_BYTES + 10, times: 1 });
   const { rivulet, plain } = visit();
-  const response = await rivulet.fetch("/film.bin");
+  const response = await rivulet.fetch("/video.bin");
   const reader = response.body?.getReader() ?? assert.fail();
   await reader.read();
   const reading = reader.read();
   await Promise.all([assert.rejects(reading, { code: "destroyed" }), rivulet.destroy()]);
   await rivulet.destroy();
-  while (!origin.log.requests("/film.bin").every(({ closed }) => closed)) await settled();
+  while (!origin.log.requests("/video.bin").every(({ closed }) => closed)) await settled();
   assert.deepEqual(network.peers, []);
   assert.equal(rivulet.state, "destroyed");
-  assert.deepEqual([rivulet.stats.tracker, rivulet.lists("/film.bin")], ["off", false]);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
-  assert.deepEqual(plain, ["/film.bin"]);
+  assert.deepEqual([rivulet.stats.tracker, rivulet.lists("/video.bin")], ["off", false]);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+  assert.deepEqual(plain, ["/video.bin"]);
 });
 
 test("destroy between any two steps of a fetch leaves none of them waiting", async (t) => {
@@ -30,7 +30,7 @@ test("destroy between any two steps of a fetch leaves none of them waiting", asy
   for (const turns of [0, 1, 2, 3, 4, 6, 8, 12, 20, 40]) {
     const { rivulet } = site.visit();
     await rivulet.ready;
-    const fetching = rivulet.fetch("/film.bin").then(bytesIn);
+    const fetching = rivulet.fetch("/video.bin").then(bytesIn);
     for (let i = 0; i < turns; i++) await Promise.resolve();
     await rivulet.destroy();
     const got = await fetching.catch((error: unknown) => error);
@@ -50,7 +50,7 @@ test("destroy while it starts: ready rejects, nothing stays open, and no event f
     return memory;
   };
   const visitor = visit({ environment: { store } });
-  const early = visitor.rivulet.fetch("/film.bin");
+  const early = visitor.rivulet.fetch("/video.bin");
   while (origin.log.requests("/rivulet.json").length === 0) await settled();
   await visitor.rivulet.destroy();
   opened.resolve();

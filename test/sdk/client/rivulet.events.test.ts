@@ -50,7 +50,7 @@ test("a store's problem is an event, and nothing else breaks", async (t) => {
       },
     },
   });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), VIDEO);
   assert.ok(wasTold);
 });
 
@@ -58,7 +58,7 @@ test("stats are emitted when they changed, at most each half second, and only if
   t.mock.timers.enable({ apis: ["setInterval"] });
   const { visit } = await openSite(t);
   const visitor = visit({ options: { upload: false } });
-  await bytesIn(await visitor.rivulet.fetch("/film.bin"));
+  await bytesIn(await visitor.rivulet.fetch("/video.bin"));
   assert.equal(visitor.of("stats").length, 0);
   t.mock.timers.tick(499);
   assert.equal(visitor.of("stats").length, 0);
@@ -70,7 +70,7 @@ test("stats are emitted when they changed, at most each half second, and only if
   await bytesIn(await visitor.rivulet.fetch("/data.json"));
   t.mock.timers.tick(5000);
   assert.equal(visitor.of("stats").length, 2);
-  await bytesIn(await visitor.rivulet.fetch("/film.bin"));
+  await bytesIn(await visitor.rivulet.fetch("/video.bin"));
   await visitor.rivulet.destroy();
   t.mock.timers.tick(5000);
   assert.equal(visitor.of("stats").length, 2);
@@ -86,9 +86,9 @@ test("a listener that throws is reported on the console, and neither the others 
     for (const name of names) rivulet.on(name, angry);
   };
   const first = visit({ onMade });
-  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/video.bin")), VIDEO);
   const second = visit({ onMade, options: { patienceMs: 60_000, minBytesPerSecond: 1 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
   assert.equal(second.of("piece").length, 9, "The page's other listener got less.");
   const said = t.mock.method(console, "error").mock;
@@ -109,17 +109,17 @@ test("a listener that throws at a problem does not keep the page from the origin
       }),
   });
   await assert.rejects(visitor.rivulet.ready, { code: "bad-option" });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), VIDEO);
 });
 
 test("a listener may destroy it amid an event, and nothing is dialled or sent after that", async (t) => {
   const { network, visit } = await openSite(t);
   const first = visit();
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   const second = visit({ options: { patienceMs: 60_000, minBytesPerSecond: 1 } });
   second.rivulet.on("peer-connected", () => void second.rivulet.destroy());
   // Whether the fetch had begun by then is a matter of luck; it ends either way.
-  const got = await second.rivulet.fetch("/film.bin").then(bytesIn, (error: unknown) => error);
+  const got = await second.rivulet.fetch("/video.bin").then(bytesIn, (error: unknown) => error);
   if (got instanceof RivuletError) assert.equal(got.code, "destroyed");
   else assert.deepEqual(got, VIDEO);
   await first.first("peer-disconnected");
@@ -136,6 +136,6 @@ test("a removed listener gets no more events", async (t) => {
   rivulet.on("piece", off);
   remove();
   rivulet.off("piece", off);
-  await bytesIn(await rivulet.fetch("/film.bin"));
+  await bytesIn(await rivulet.fetch("/video.bin"));
   assert.deepEqual(received, []);
 });

@@ -7,12 +7,12 @@ import { bytesIn, FILES, openSite, VIDEO } from "../../support/client/site.ts";
 test("a fetch of a listed URL is a Response like the origin's own", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, plain } = visit();
-  origin.faults.set("/film.bin", { headers: { "Content-Type": "video/mp4", "X-Cache": "HIT" } });
-  const response = await rivulet.fetch("/film.bin#t=5");
+  origin.faults.set("/video.bin", { headers: { "Content-Type": "video/mp4", "X-Cache": "HIT" } });
+  const response = await rivulet.fetch("/video.bin#t=5");
   assert.equal(response.headers.get("x-cache"), "HIT");
   assert.ok(response instanceof Response);
   assert.deepEqual([response.status, response.ok, response.statusText], [200, true, "OK"]);
-  assert.equal(response.url, `${origin.url}/film.bin`);
+  assert.equal(response.url, `${origin.url}/video.bin`);
   assert.equal(response.headers.get("content-type"), "video/mp4");
   assert.equal(response.headers.get("content-length"), String(VIDEO.length));
   assert.equal(response.headers.get("accept-ranges"), "bytes");
@@ -59,21 +59,21 @@ test("ranges are served as the origin would, and only what they need is fetched"
     [`bytes=${length - 3}-${length + 50}`, length - 3, length],
   ];
   for (const [range, start, end] of cases) {
-    const response = await rivulet.fetch("/film.bin", { headers: { range } });
+    const response = await rivulet.fetch("/video.bin", { headers: { range } });
     assert.equal(response.status, 206, range);
     assert.equal(response.headers.get("content-range"), `bytes ${start}-${end - 1}/${length}`);
     assert.equal(response.headers.get("content-length"), String(end - start));
     assert.deepEqual(await bytesIn(response), VIDEO.slice(start, end), range);
   }
   // Pieces 0 and 1, the last whole one and the rest.
-  assert.ok(origin.log.bytes("/film.bin") < 4 * PIECE_BYTES);
+  assert.ok(origin.log.bytes("/video.bin") < 4 * PIECE_BYTES);
   for (const range of [`bytes=${length}-`, "bytes=-0"]) {
-    const response = await rivulet.fetch("/film.bin", { headers: { range } });
+    const response = await rivulet.fetch("/video.bin", { headers: { range } });
     assert.equal(response.status, 416, range);
     assert.equal(response.headers.get("content-range"), `bytes */${length}`);
-    assert.equal(response.url, `${origin.url}/film.bin`);
+    assert.equal(response.url, `${origin.url}/video.bin`);
   }
-  const two = await rivulet.fetch("/film.bin", { headers: { Range: "bytes=0-1,4-5" } });
+  const two = await rivulet.fetch("/video.bin", { headers: { Range: "bytes=0-1,4-5" } });
   assert.equal(two.status, 200);
   await two.body?.cancel();
   assert.deepEqual(plain, []);
@@ -84,17 +84,17 @@ test("requests that peers cannot serve go to the page's own fetch", async (t) =>
   const { rivulet, plain } = visit();
   await rivulet.ready;
   const integrity = `sha256-${Buffer.from(await sha256(VIDEO)).toString("base64")}`;
-  const head = await rivulet.fetch("/film.bin", { method: "HEAD" });
+  const head = await rivulet.fetch("/video.bin", { method: "HEAD" });
   assert.deepEqual([head.status, (await bytesIn(head)).length], [200, 0]);
-  const post = await rivulet.fetch("/film.bin", { method: "POST", body: "x" });
+  const post = await rivulet.fetch("/video.bin", { method: "POST", body: "x" });
   assert.equal(post.status, 405);
   for (const init of [{ cache: "no-store" }, { integrity }, { headers: { "X-Own": "1" } }] as const) {
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", init)), VIDEO);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin", init)), VIDEO);
   }
-  const request = new Request(`${origin.url}/film.bin`, { headers: { "X-Own": "2" } });
+  const request = new Request(`${origin.url}/video.bin`, { headers: { "X-Own": "2" } });
   assert.deepEqual(await bytesIn(await rivulet.fetch(request)), VIDEO);
-  assert.equal(origin.log.requests("/film.bin").at(-1)?.headers["x-own"], "2");
-  assert.deepEqual(plain, Array(6).fill("/film.bin"));
+  assert.equal(origin.log.requests("/video.bin").at(-1)?.headers["x-own"], "2");
+  assert.deepEqual(plain, Array(6).fill("/video.bin"));
   assert.equal(rivulet.stats.resources.length, 0);
 });
 
@@ -103,15 +103,15 @@ test("a URL that is not listed, or has a query, is the page's own fetch", async 
   const { rivulet, plain } = visit();
   assert.equal((await rivulet.fetch("/other.txt")).status, 200);
   assert.equal((await rivulet.fetch("/none.txt")).status, 404);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?v=2")), VIDEO);
-  assert.deepEqual(plain, ["/other.txt", "/none.txt", "/film.bin?v=2"]);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin?v=2")), VIDEO);
+  assert.deepEqual(plain, ["/other.txt", "/none.txt", "/video.bin?v=2"]);
   await assert.rejects(rivulet.fetch("http://["), TypeError);
 });
 
 test("a URL object and a Request with a range are served too", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet, plain } = visit();
-  const url = new URL("/film.bin", origin.url);
+  const url = new URL("/video.bin", origin.url);
   assert.deepEqual(await bytesIn(await rivulet.fetch(url)), VIDEO);
   const request = new Request(url, { headers: { Range: "bytes=0-9" } });
   const response = await rivulet.fetch(request);
@@ -123,22 +123,22 @@ test("five concurrent fetches of one URL download it from the origin once", asyn
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   const bodies = await Promise.all(
-    Array.from({ length: 5 }, async () => bytesIn(await rivulet.fetch("/film.bin"))),
+    Array.from({ length: 5 }, async () => bytesIn(await rivulet.fetch("/video.bin"))),
   );
   for (const body of bodies) assert.deepEqual(body, VIDEO);
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length);
 });
 
 test("it says what the manifest lists, and how long that is", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   assert.equal(rivulet.state, "starting");
-  assert.equal(rivulet.sizeOf("/film.bin"), undefined, "Nothing is known while it starts.");
+  assert.equal(rivulet.sizeOf("/video.bin"), undefined, "Nothing is known while it starts.");
   await rivulet.ready;
   assert.equal(rivulet.state, "running");
-  assert.equal(rivulet.sizeOf("film.bin"), VIDEO.length);
+  assert.equal(rivulet.sizeOf("video.bin"), VIDEO.length);
   assert.equal(rivulet.sizeOf(`${origin.url}/empty.txt#x`), 0);
-  assert.ok(rivulet.lists("/empty.txt") && !rivulet.lists("/other.txt") && !rivulet.lists("/film.bin?x"));
+  assert.ok(rivulet.lists("/empty.txt") && !rivulet.lists("/other.txt") && !rivulet.lists("/video.bin?x"));
   assert.ok(!rivulet.lists("http://["), "An invalid URL is not listed.");
   assert.equal(rivulet.error, undefined);
 });
@@ -146,9 +146,9 @@ test("it says what the manifest lists, and how long that is", async (t) => {
 test("the ETag of a response that the origin had no part in names the bytes", async (t) => {
   const { visit } = await openSite(t);
   const { rivulet } = visit();
-  for (const url of ["/film.bin", "/data.json"]) await bytesIn(await rivulet.fetch(url));
+  for (const url of ["/video.bin", "/data.json"]) await bytesIn(await rivulet.fetch(url));
   const [one, same, other] = await Promise.all(
-    ["/film.bin", "/film.bin", "/data.json"].map(async (url) => {
+    ["/video.bin", "/video.bin", "/data.json"].map(async (url) => {
       const response = await rivulet.fetch(url);
       await response.body?.cancel();
       return response.headers.get("etag");
@@ -176,5 +176,5 @@ test("a relative URL is resolved at the time of the call, even if the page navig
   assert.deepEqual(got, [shoes, bytesOf(5, 7), hats, bytesOf(5, 6)]);
   assert.deepEqual(plain, ["/shoes/news.txt", "/hats/news.txt"]);
   await rivulet.ready;
-  assert.deepEqual([rivulet.lists("prices.csv"), rivulet.lists("film.bin")], [true, false]);
+  assert.deepEqual([rivulet.lists("prices.csv"), rivulet.lists("video.bin")], [true, false]);
 });

@@ -19,7 +19,7 @@ async function visitWith(t: TestContext, responses: (() => Promise<Response | un
   /** Requests the file as if the backoff were over. */
   const request = async () => {
     clock.skippedMs += 100_000;
-    return bytesIn(await visitor.rivulet.fetch("/film.bin"));
+    return bytesIn(await visitor.rivulet.fetch("/video.bin"));
   };
   return { ...visitor, request, trackers };
 }
@@ -67,5 +67,5 @@ test("after a 404, a 503 and a dropped connection the manifest is used, with one
   }
   assert.deepEqual([rivulet.error, recovered, of("problem").length], [undefined, [{ state: "running" }], 1]);
   assert.equal(trackers.mock.callCount(), dials + 1);
-  assert.ok(rivulet.lists("/film.bin"));
+  assert.ok(rivulet.lists("/video.bin"));
 });

@@ -29,7 +29,7 @@ test("a response that nobody reads pauses its download, and holds up no other re
   const { rivulet, of } = visit();
   const unread = await rivulet.fetch("/large.zip");
   await waitFor(() => of("piece").length >= (15 * MIB) / PIECE_BYTES);
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));
   assert.ok(of("piece").length < (20 * MIB) / PIECE_BYTES);
   assert.ok(isSame(await bytesIn(await rivulet.fetch("/large.zip")), large));
   assert.ok(isSame(await bytesIn(unread), large));
@@ -39,15 +39,15 @@ test("a response that nobody reads pauses its download, and holds up no other re
 test("each try of the page is one request, and gets the origin's own error", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
-  origin.faults.set("/film.bin", { status: 503, retryAfter: "3600", times: 2 });
+  origin.faults.set("/video.bin", { status: 503, retryAfter: "3600", times: 2 });
   for (const count of [1, 2]) {
-    const response = await rivulet.fetch("/film.bin");
+    const response = await rivulet.fetch("/video.bin");
     assert.deepEqual([response.status, response.headers.get("retry-after")], [503, "3600"]);
     await bytesIn(response);
-    assert.equal(origin.log.requests("/film.bin").length, count);
+    assert.equal(origin.log.requests("/video.bin").length, count);
   }
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
-  assert.ok(rivulet.has("/film.bin"));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));
+  assert.ok(rivulet.has("/video.bin"));
 });
 
 test("small ranges go out as they are, and together become pieces that are seeded", async (t) => {
@@ -55,24 +55,24 @@ test("small ranges go out as they are, and together become pieces that are seede
   const { rivulet } = visit();
   const step = PIECE_BYTES / 2 + 7;
   for (let start = 0; start < VIDEO.length; start += step) {
-    const response = await rivulet.fetch("/film.bin", {
+    const response = await rivulet.fetch("/video.bin", {
       headers: { range: `bytes=${start}-${start + step - 1}` },
     });
     assert.ok(isSame(await bytesIn(response), VIDEO.subarray(start, start + step)));
   }
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
-  await waitFor(() => rivulet.has("/film.bin"));
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length);
+  await waitFor(() => rivulet.has("/video.bin"));
 });
 
 test("a small range is not rounded to pieces where a peer has them and the origin is tried first", async (t) => {
   const { origin, visit } = await openSite(t);
-  await bytesIn(await visit().rivulet.fetch("/film.bin"));
+  await bytesIn(await visit().rivulet.fetch("/video.bin"));
   const { rivulet, first } = visit();
   await first("peer-connected");
-  await waitFor(async () => (await rivulet.availability("/film.bin", 0, VIDEO.length)) === "all");
-  const response = await rivulet.fetch("/film.bin", { headers: { range: "bytes=100-199" } });
+  await waitFor(async () => (await rivulet.availability("/video.bin", 0, VIDEO.length)) === "all");
+  const response = await rivulet.fetch("/video.bin", { headers: { range: "bytes=100-199" } });
   assert.ok(isSame(await bytesIn(response), VIDEO.subarray(100, 200)));
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length + 100);
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length + 100);
 });
 
 test("a file whose stored pieces are gone takes a few requests, not one a piece", async (t) => {
@@ -80,11 +80,11 @@ test("a file whose stored pieces are gone takes a few requests, not one a piece"
   const store = new MemoryStore({ quotaBytes: 64 * MIB });
   const put = t.mock.method(store, "put");
   const { rivulet } = visit({ environment: { store: async () => store } });
-  await bytesIn(await rivulet.fetch("/film.bin"));
+  await bytesIn(await rivulet.fetch("/video.bin"));
   await waitFor(() => rivulet.unsaved().length === 0);
   for (const call of put.mock.calls) await store.delete(call.arguments[0]);
   origin.log.reset();
-  assert.ok(isSame(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO));
+  assert.ok(isSame(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO));
   assert.ok(
     origin.log.requests().length <= 3,
     origin.log
@@ -156,12 +156,12 @@ test("destroy ends a body that is the origin's own, and its request", async (t) 
 
 test("a stalled request that the page gives up does not hold up its next one", async (t) => {
   const { origin, visit } = await openSite(t);
-  origin.faults.set("/film.bin", { silent: true, times: 1 });
+  origin.faults.set("/video.bin", { silent: true, times: 1 });
   const { rivulet } = visit();
   const abort = new AbortController();
-  const stalled = assert.rejects(rivulet.fetch("/film.bin", { signal: abort.signal }));
-  await waitFor(() => origin.log.requests("/film.bin").length > 0);
-  const next = rivulet.fetch("/film.bin");
+  const stalled = assert.rejects(rivulet.fetch("/video.bin", { signal: abort.signal }));
+  await waitFor(() => origin.log.requests("/video.bin").length > 0);
+  const next = rivulet.fetch("/video.bin");
   await settled();
   abort.abort();
   await stalled;

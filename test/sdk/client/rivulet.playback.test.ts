@@ -49,10 +49,10 @@ test("two viewers share a file under different signed URLs, and each requests it
   const urls: string[] = [];
   const alice = visit({ environment: noted(urls) });
   await alice.rivulet.ready;
-  assert.deepEqual(await bytesIn(await alice.rivulet.fetch("/film.bin?token=alice", NOW)), VIDEO);
-  assert.deepEqual([...new Set(urls)], ["/film.bin?token=alice"]);
+  assert.deepEqual(await bytesIn(await alice.rivulet.fetch("/video.bin?token=alice", NOW)), VIDEO);
+  assert.deepEqual([...new Set(urls)], ["/video.bin?token=alice"]);
   const bob = visit({ environment: noted(urls), options: PATIENT });
-  assert.deepEqual(await bytesIn(await bob.rivulet.fetch("/film.bin?token=bob", SOON)), VIDEO);
+  assert.deepEqual(await bytesIn(await bob.rivulet.fetch("/video.bin?token=bob", SOON)), VIDEO);
   assert.ok(bob.rivulet.stats.peerBytes > 0);
   assert.deepEqual([...alice.plain, ...bob.plain], []);
   const carol = visit({ environment: noted(urls), options: { upload: false } });
@@ -60,15 +60,15 @@ test("two viewers share a file under different signed URLs, and each requests it
   await carol.rivulet.ready;
   await bytesIn(await carol.rivulet.fetch("/data.json?token=carol", NOW));
   assert.deepEqual(urls, ["/data.json?token=carol"]);
-  assert.equal(origin.log.copies("/film.bin"), 1);
+  assert.equal(origin.log.copies("/video.bin"), 1);
 });
 
 test("the Response of a signed URL has that URL", async (t) => {
   const { origin, visit } = await openSite(t);
   const { rivulet } = visit();
   await rivulet.ready;
-  const response = await rivulet.fetch("/film.bin?token=1#t=5", NOW);
-  assert.equal(response.url, `${origin.url}/film.bin?token=1`);
+  const response = await rivulet.fetch("/video.bin?token=1#t=5", NOW);
+  assert.equal(response.url, `${origin.url}/video.bin?token=1`);
   await response.body?.cancel();
 });
 
@@ -76,10 +76,10 @@ test("where a query names another segment, media is found with its query only", 
   const { visit } = await openSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "match" } });
   await rivulet.ready;
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?part=2", NOW)), VIDEO);
-  assert.deepEqual(plain, ["/film.bin?part=2"]);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin", NOW)), VIDEO);
-  assert.deepEqual(plain, ["/film.bin?part=2"]);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin?part=2", NOW)), VIDEO);
+  assert.deepEqual(plain, ["/video.bin?part=2"]);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin", NOW)), VIDEO);
+  assert.deepEqual(plain, ["/video.bin?part=2"]);
 });
 
 test("media that no http origin serves is the page's own fetch", async (t) => {
@@ -98,20 +98,20 @@ test("media that no http origin serves is the page's own fetch", async (t) => {
 test("media that is needed now does not wait for a manifest that is slow to come; a file does", async (t) => {
   const { rivulet, plain, release } = await waitingForManifest(t);
   let fileCame = false;
-  const file = rivulet.fetch("/film.bin").finally(() => {
+  const file = rivulet.fetch("/video.bin").finally(() => {
     fileCame = true;
   });
-  const media = await rivulet.fetch("/film.bin", NOW);
+  const media = await rivulet.fetch("/video.bin", NOW);
   assert.deepEqual(await bytesIn(media), VIDEO);
-  assert.deepEqual([plain, fileCame], [["/film.bin"], false]);
+  assert.deepEqual([plain, fileCame], [["/video.bin"], false]);
   release();
   assert.deepEqual(await bytesIn(await file), VIDEO);
-  assert.deepEqual(plain, ["/film.bin"]);
+  assert.deepEqual(plain, ["/video.bin"]);
 });
 
 test("media that is needed later waits for the manifest, for a while", async (t) => {
   const { rivulet, plain, release } = await waitingForManifest(t);
-  const later = rivulet.fetch("/film.bin", { playback: { dueInMs: 1_000_000 } });
+  const later = rivulet.fetch("/video.bin", { playback: { dueInMs: 1_000_000 } });
   // So long that what is needed now has given up waiting.
   await bytesIn(await rivulet.fetch("/data.json", NOW));
   assert.deepEqual(plain, ["/data.json"]);
@@ -125,7 +125,7 @@ test("the time that media waited for the manifest is taken off its deadline", as
   let now = 0;
   const requested = t.mock.method(Session.prototype, "fetch", async () => undefined);
   const { rivulet, release } = await waitingForManifest(t, { now: () => now });
-  const fetching = rivulet.fetchListed("/film.bin", { playback: { dueInMs: 1_000_000 } });
+  const fetching = rivulet.fetchListed("/video.bin", { playback: { dueInMs: 1_000_000 } });
   now = 700;
   release();
   await fetching;
@@ -136,7 +136,7 @@ test("media that nobody waits for any more ends while the manifest is still on i
   const { rivulet } = await waitingForManifest(t);
   const abort = new AbortController();
   const ended: unknown[] = [];
-  const fetching = rivulet.fetch("/film.bin", { ...SOON, signal: abort.signal });
+  const fetching = rivulet.fetch("/video.bin", { ...SOON, signal: abort.signal });
   fetching.catch((reason: unknown) => ended.push(reason));
   await settled();
   assert.deepEqual(ended, []);
@@ -154,7 +154,7 @@ test("there is a bandwidth estimate after the first download, and none before", 
   assert.ok(!known());
   await rivulet.ready;
   assert.ok(!known());
-  await bytesIn(await rivulet.fetch("/film.bin", NOW));
+  await bytesIn(await rivulet.fetch("/video.bin", NOW));
   const { line } = rivulet;
   assert.ok(line && line.bytesPerSecond > 0 && line.bytesPerSecond < 20_000_000, JSON.stringify(line));
   assert.ok(line.firstByteMs >= 0);
@@ -167,11 +167,11 @@ test("when all came from the store so far, the bandwidth estimate is 5 Mbit/s", 
   const kept = storeWith({ close: async () => undefined });
   const environment = { store: async () => kept };
   const first = visit({ environment }).rivulet;
-  await bytesIn(await first.fetch("/film.bin"));
+  await bytesIn(await first.fetch("/video.bin"));
   await first.destroy();
   const { rivulet } = visit({ environment });
   await rivulet.ready;
-  await bytesIn(await rivulet.fetch("/film.bin", NOW));
+  await bytesIn(await rivulet.fetch("/video.bin", NOW));
   assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [VIDEO.length, 0]);
   const { line } = rivulet;
   assert.deepEqual(line, { bytesPerSecond: 625_000, firstByteMs: 0 });

@@ -13,7 +13,7 @@ import { storeWith } from "../../support/client/store-with.ts";
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 
 async function fetchVideo({ rivulet }: Visitor): Promise<void> {
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
 }
 
 /** Waits for what takes turns and no time. */
@@ -89,13 +89,13 @@ test("what is excluded, not included or too small is as if it were not listed", 
     [{}, [video, small]],
     [{ exclude: ["*.json"] }, [video, undefined]],
     [{ include: ["/film.*"] }, [video, undefined]],
-    [{ include: ["/**"], exclude: ["/film.bin"] }, [undefined, small]],
+    [{ include: ["/**"], exclude: ["/video.bin"] }, [undefined, small]],
     [{ minBytes: small + 1 }, [video, undefined]],
     [{ minBytes: small }, [video, small]],
   ] as const) {
     const { rivulet, plain } = visit({ options });
     await rivulet.ready;
-    const names = ["/film.bin", "/data.json"];
+    const names = ["/video.bin", "/data.json"];
     const said = JSON.stringify(options);
     assert.deepEqual(
       names.map((name) => rivulet.sizeOf(name)),
@@ -120,7 +120,7 @@ test("a page uploads what it may in one visit, and then no more", async (t) => {
   await until(() => second.of("peer-connected").length === 1);
   const part = async (from: number, to: number, init?: RivuletRequestInit) => {
     const headers = { range: `bytes=${from}-${to - 1}` };
-    const response = await second.rivulet.fetch("/film.bin", { headers, ...init });
+    const response = await second.rivulet.fetch("/video.bin", { headers, ...init });
     assert.deepEqual(await bytesIn(response), VIDEO.subarray(from, to));
   };
   await part(0, 3 * PIECE_BYTES);

@@ -37,10 +37,10 @@ async function refused(t: TestContext) {
 
 test("an origin whose responses the page cannot read is tried once, reported once, and left to the browser", async (t) => {
   const { server, looks, rivulet, of } = await refused(t);
-  await assert.rejects(rivulet.fetch("/film.bin"), TypeError);
+  await assert.rejects(rivulet.fetch("/video.bin"), TypeError);
   assert.equal(server.requests, 1);
-  assert.deepEqual([rivulet.lists("/film.bin"), rivulet.lists("/data.json")], [false, false]);
-  for (const path of ["/data.json", "/film.bin"]) await bytesIn(await rivulet.fetch(path));
+  assert.deepEqual([rivulet.lists("/video.bin"), rivulet.lists("/data.json")], [false, false]);
+  for (const path of ["/data.json", "/video.bin"]) await bytesIn(await rivulet.fetch(path));
   assert.equal(server.requests, 1);
   // Whether it was not the network is looked into once.
   assert.deepEqual(looks, ["HEAD", "GET", "GET"]);
@@ -52,9 +52,9 @@ test("an origin whose responses the page cannot read is tried once, reported onc
 
 test("a server that was only unreachable is tried again", async (t) => {
   const { server, rivulet } = await refused(t);
-  await assert.rejects(rivulet.fetch("/film.bin"), TypeError);
+  await assert.rejects(rivulet.fetch("/video.bin"), TypeError);
   server.isReadable = true;
-  await bytesIn(await rivulet.fetch("/film.bin"));
+  await bytesIn(await rivulet.fetch("/video.bin"));
   while (!rivulet.lists("/data.json")) await settled();
   const before = server.requests;
   assert.deepEqual(await bytesIn(await rivulet.fetch("/data.json")), FILES["data.json"]);

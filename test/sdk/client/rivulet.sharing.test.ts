@@ -12,11 +12,11 @@ const CHUNK_CODE = 0x0a;
 test("the second visitor gets from the first what the first got from the origin", async (t) => {
   const { origin, visit } = await openSite(t);
   const first = visit();
-  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/film.bin")), VIDEO);
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length);
+  assert.deepEqual(await bytesIn(await first.rivulet.fetch("/video.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length);
   const second = visit(PATIENT);
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
-  assert.equal(origin.log.bytes("/film.bin"), VIDEO.length, "The origin sent something twice.");
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/video.bin"), VIDEO.length, "The origin sent something twice.");
   assert.deepEqual([...first.plain, ...second.plain], []);
   const { peerBytes, originBytes, offloadRatio, resources, peer, tracker } = second.rivulet.stats;
   assert.deepEqual([peerBytes, originBytes, offloadRatio, tracker], [VIDEO.length, 0, 1, "up"]);
@@ -31,7 +31,7 @@ test("the second visitor gets from the first what the first got from the origin"
   assert.deepEqual(second.of("peer-connected"), [{ peer: seeder }]);
   assert.equal(second.of("piece").length, 9);
   for (const piece of second.of("piece")) {
-    assert.equal(piece.path, "film.bin");
+    assert.equal(piece.path, "video.bin");
     assert.deepEqual(piece.source, { from: "peer", peer: seeder });
   }
 });
@@ -40,7 +40,7 @@ test("three visitors who come together share what each of them gets", async (t) 
   const { visit } = await openSite(t);
   const visitors = [visit(), visit(), visit()];
   const bodies = await Promise.all(
-    visitors.map(async ({ rivulet }) => bytesIn(await rivulet.fetch("/film.bin"))),
+    visitors.map(async ({ rivulet }) => bytesIn(await rivulet.fetch("/video.bin"))),
   );
   for (const body of bodies) assert.deepEqual(body, VIDEO);
 });
@@ -48,13 +48,13 @@ test("three visitors who come together share what each of them gets", async (t) 
 test("when the first visitor leaves during the download, the second one gets the rest from the origin", async (t) => {
   const { visit } = await openSite(t);
   const first = visit();
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   const second = visit(PATIENT);
   const left: Promise<void>[] = [];
   second.rivulet.on("piece", () => {
     if (left.length === 0) left.push(first.rivulet.destroy());
   });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   await Promise.all(left);
   const gone = await second.first("peer-disconnected");
   assert.equal(gone.peer, second.of("peer-connected")[0]?.peer);
@@ -64,14 +64,14 @@ test("when the first visitor leaves during the download, the second one gets the
 test("a wire that changes bytes gets its peer banned, and the page the right bytes", async (t) => {
   const { network, visit } = await openSite(t);
   const first = visit();
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   network.tamper = (frame) => {
     // Every chunk, the file's short last one too.
     if (frame[0] === CHUNK_CODE) frame[frame.length - 1] = (frame[frame.length - 1] ?? 0) ^ 1;
     return frame;
   };
   const second = visit(PATIENT);
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   const banned = await second.first("peer-banned");
   assert.equal(banned.peer, first.rivulet.stats.peer);
   assert.ok(banned.reason.length > 0);
@@ -85,12 +85,12 @@ test("what an earlier visit stored is read from there, and not requested again",
   const store = storeWith({ close: async () => undefined });
   const keeping = { store: async () => store };
   const first = visit({ environment: keeping });
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   await first.rivulet.destroy();
   origin.log.reset();
   const { rivulet } = visit({ environment: keeping });
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
-  assert.equal(origin.log.bytes("/film.bin"), 0);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/video.bin"), 0);
   assert.equal(rivulet.stats.storeBytes, VIDEO.length);
 });
 
@@ -99,10 +99,10 @@ test("a page that may not upload does not", async (t) => {
   const conditions = () => new ChangingConditions("no-uploads");
   const byOption = visit({ options: { upload: false } });
   const byConditions = visit({ options: { patienceMs: 0 }, environment: { conditions } });
-  for (const { rivulet } of [byOption, byConditions]) await bytesIn(await rivulet.fetch("/film.bin"));
+  for (const { rivulet } of [byOption, byConditions]) await bytesIn(await rivulet.fetch("/video.bin"));
   origin.log.reset();
   const second = visit({ options: { patienceMs: 100 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, 0);
   assert.equal(byOption.rivulet.stats.uploadedBytes + byConditions.rivulet.stats.uploadedBytes, 0);
 });
@@ -111,7 +111,7 @@ test("without a response from the tracker everything comes from the origin, veri
   const { network, visit } = await openSite(t);
   network.trackerAnswers = false;
   const { rivulet, plain } = visit();
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
   assert.deepEqual(plain, []);
   assert.deepEqual([rivulet.stats.tracker, rivulet.stats.originBytes], ["connecting", VIDEO.length]);
 });
@@ -119,15 +119,15 @@ test("without a response from the tracker everything comes from the origin, veri
 test("a tracker that is reached in time has as long to welcome as to respond to an announce", async (t) => {
   const { origin, network, visit } = await openSite(t);
   const first = visit();
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   origin.log.reset();
   // The manifest takes 200 ms, so the grace ends about 500 ms after the start, or 950 ms when the socket opens at 450.
   origin.pace.latencyMs = 200;
   network.reachedAfterMs = 450;
   network.welcomeAfterMs = 850;
   const second = visit({ options: { patienceMs: 2500 } });
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
-  assert.deepEqual(origin.log.requests("/film.bin"), []);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
+  assert.deepEqual(origin.log.requests("/video.bin"), []);
 });
 
 test("a visitor who knows one other is introduced to the third by it, with the tracker gone", async (t) => {
@@ -135,7 +135,7 @@ test("a visitor who knows one other is introduced to the third by it, with the t
   let aheadMs = 0;
   const environment = { now: () => performance.now() + aheadMs };
   const [first, second] = [visit({ environment }), visit({ environment })];
-  for (const { rivulet } of [first, second]) await bytesIn(await rivulet.fetch("/film.bin"));
+  for (const { rivulet } of [first, second]) await bytesIn(await rivulet.fetch("/video.bin"));
   await second.first("peer-connected");
   const middle = second.rivulet.stats.peer;
   network.handsOut = (peer) => peer === middle;

@@ -77,7 +77,7 @@ for (const [what, { code, options = {}, environment = {}, prepare }] of Object.e
     };
     const visitor = site.visit({ options, environment: { store, ...environment } });
     const { rivulet, plain } = visitor;
-    const early = rivulet.fetch("/film.bin");
+    const early = rivulet.fetch("/video.bin");
     await assert.rejects(rivulet.ready, { name: "RivuletError", code });
     assert.equal(rivulet.state, "origin-only");
     assert.equal(rivulet.error?.code, code);
@@ -86,12 +86,12 @@ for (const [what, { code, options = {}, environment = {}, prepare }] of Object.e
       [code],
     );
     assert.deepEqual(await bytesIn(await early), VIDEO);
-    const range = await rivulet.fetch("/film.bin", { headers: { Range: "bytes=0-9" } });
+    const range = await rivulet.fetch("/video.bin", { headers: { Range: "bytes=0-9" } });
     assert.deepEqual([range.status, (await bytesIn(range)).length], [206, 10]);
-    assert.deepEqual(plain, ["/film.bin", "/film.bin"]);
+    assert.deepEqual(plain, ["/video.bin", "/video.bin"]);
     const { tracker, peer, originBytes } = rivulet.stats;
     assert.deepEqual([tracker, peer, originBytes], ["off", "", 0]);
-    assert.equal(rivulet.sizeOf("/film.bin"), undefined);
+    assert.equal(rivulet.sizeOf("/video.bin"), undefined);
     await settled();
     assert.equal(closed, opened, "A store was left open.");
     assert.deepEqual(site.network.peers, [], "A tracker was left open.");
@@ -109,23 +109,23 @@ test("hashes that do not match their Merkle root are reported, and the resource 
   parseManifest(changed);
   site.origin.files.set("/rivulet.json", text(changed));
   const visitor = site.visit();
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
-  assert.deepEqual(visitor.plain, ["/film.bin"]);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), VIDEO);
+  assert.deepEqual(visitor.plain, ["/video.bin"]);
   assert.deepEqual(
     visitor.of("problem").map(({ code }) => code),
     ["manifest-malformed"],
   );
   assert.equal((await (await visitor.rivulet.fetch("/data.json")).json()).hello, "world");
-  assert.deepEqual(visitor.plain, ["/film.bin"]);
+  assert.deepEqual(visitor.plain, ["/video.bin"]);
 });
 
 test("a file that is not what the manifest says comes from the origin as it is, and is reported as a problem", async (t) => {
   const { origin, visit } = await openSite(t);
   const changed = VIDEO.map((byte) => byte ^ 1);
-  origin.files.set("/film.bin", changed);
+  origin.files.set("/video.bin", changed);
   const visitor = visit();
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), changed);
-  assert.equal(origin.log.requests("/film.bin").length, 1);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), changed);
+  assert.equal(origin.log.requests("/video.bin").length, 1);
   assert.ok(visitor.of("problem").some(({ code }) => code === "stale-manifest"));
 });
 
@@ -133,10 +133,10 @@ test("a file that became shorter comes from the origin as it is, and is reported
   const { origin, visit } = await openSite(t);
   // Shorter than its first piece: of a longer one the page may have got a part by the time it shows.
   const shorter = VIDEO.subarray(0, 10);
-  origin.files.set("/film.bin", shorter);
+  origin.files.set("/video.bin", shorter);
   const visitor = visit();
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), shorter);
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), shorter);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), shorter);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), shorter);
   assert.deepEqual(
     visitor.of("problem").map(({ code }) => code),
     ["stale-manifest"],
@@ -145,18 +145,22 @@ test("a file that became shorter comes from the origin as it is, and is reported
 
 test("a listed file that the origin does not have is its 404, not an endless wait", async (t) => {
   const { origin, visit } = await openSite(t);
-  origin.files.delete("/film.bin");
+  origin.files.delete("/video.bin");
   const { rivulet } = visit();
-  const response = await rivulet.fetch("/film.bin");
+  const response = await rivulet.fetch("/video.bin");
   assert.equal(response.status, 404);
   await bytesIn(response);
 });
 
 test("an origin that fails amid the body errors it", async (t) => {
   const { origin, visit } = await openSite(t);
-  origin.faults.set("/film.bin", { stallAfterBytes: PIECE_BYTES + 10, times: 1, afterwards: { down: true } });
+  origin.faults.set("/video.bin", {
+    stallAfterBytes: PIECE_BYTES + 10,
+    times: 1,
+    afterwards: { down: true },
+  });
   const { rivulet } = visit();
-  const response = await rivulet.fetch("/film.bin");
+  const response = await rivulet.fetch("/video.bin");
   // Not earlier: a failure before the first piece is verified is a failure before the body.
   origin.server.closeAllConnections();
   await assert.rejects(bytesIn(response), { code: "origin-failed" });

@@ -23,10 +23,10 @@ test("a page whose dial is answered and never connects says why, also when an ea
     transport: () => behindNat,
     unreached: { has: (party: string) => party === "peers", set: () => undefined },
   };
-  await bytesIn(await site.visit({ environment }).rivulet.fetch("/film.bin"));
+  await bytesIn(await site.visit({ environment }).rivulet.fetch("/video.bin"));
   const timers = t.mock.method(globalThis, "setTimeout");
   const visitor = site.visit({ environment });
-  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await visitor.rivulet.fetch("/video.bin")), VIDEO);
   await waitFor(() => answers > 0);
   // The dial's timeout, and the time to confirm it.
   for (const delayMs of [15_000, 2_000])

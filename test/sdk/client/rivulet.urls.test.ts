@@ -20,16 +20,16 @@ async function secondHost(t: TestContext, path: string, bytes: Uint8Array): Prom
 test("a look-alike on another host or with a query gets its own bytes, whole and by range", async (t) => {
   const { origin, visit } = await openSite(t);
   const info = console.info as Mock<typeof console.info>;
-  const host = await secondHost(t, "/ads/film.bin", ADVERT);
+  const host = await secondHost(t, "/ads/video.bin", ADVERT);
   origin.files.set("/advert", ADVERT);
   origin.server.prependListener("request", (request) => {
     if (request.url?.includes("?")) request.url = "/advert";
   });
   const { rivulet, of } = visit();
   await rivulet.ready;
-  await bytesIn(await rivulet.fetch("/film.bin"));
-  const other = `${host.url}/ads/film.bin`;
-  for (const url of [other, other, "/film.bin?v=2", "/film.bin?ad=2"])
+  await bytesIn(await rivulet.fetch("/video.bin"));
+  const other = `${host.url}/ads/video.bin`;
+  for (const url of [other, other, "/video.bin?v=2", "/video.bin?ad=2"])
     for (const init of [{}, SEGMENT]) {
       assert.deepEqual(await bytesIn(await rivulet.fetch(url, init)), ADVERT, url);
       const part = await rivulet.fetch(url, { ...init, headers: { range: "bytes=10-" } });
@@ -43,12 +43,12 @@ test("a look-alike on another host or with a query gets its own bytes, whole and
 
 test("a declared mirror and version come from peers, without a request", async (t) => {
   const { visit } = await openSite(t);
-  const host = await secondHost(t, "/cdn/film.bin", VIDEO);
+  const host = await secondHost(t, "/cdn/video.bin", VIDEO);
   const first = visit();
   await first.rivulet.ready;
-  await bytesIn(await first.rivulet.fetch("/film.bin"));
+  await bytesIn(await first.rivulet.fetch("/video.bin"));
   const { rivulet } = visit({ options: { ...PATIENT, mirrors: [`${host.url}/cdn`], ignoreQuery: ["v"] } });
-  const url = `${host.url}/cdn/film.bin?v=2`;
+  const url = `${host.url}/cdn/video.bin?v=2`;
   assert.deepEqual(await bytesIn(await rivulet.fetch(url)), VIDEO);
   assert.deepEqual(
     [rivulet.stats.peerBytes, rivulet.sizeOf(url), host.log.bytes()],
@@ -62,17 +62,17 @@ test("what peers lack is requested by the URL of each request", async (t) => {
   const { rivulet } = visit({ options: { ignoreQuery: ["v"], patienceMs: 0 } });
   await rivulet.ready;
   origin.server.prependListener("request", (request) => urls.push(request.url ?? ""));
-  await bytesIn(await rivulet.fetch("/film.bin?v=2", { headers: { range: "bytes=0-9" } }));
-  assert.deepEqual([...new Set(urls.splice(0))], ["/film.bin?v=2"]);
-  await bytesIn(await rivulet.fetch("/film.bin"));
-  assert.deepEqual([...new Set(urls)], ["/film.bin"]);
+  await bytesIn(await rivulet.fetch("/video.bin?v=2", { headers: { range: "bytes=0-9" } }));
+  assert.deepEqual([...new Set(urls.splice(0))], ["/video.bin?v=2"]);
+  await bytesIn(await rivulet.fetch("/video.bin"));
+  assert.deepEqual([...new Set(urls)], ["/video.bin"]);
 });
 
 test("exclude means the listed path, whichever mirror is asked", async (t) => {
   const { visit } = await openSite(t);
-  const { rivulet } = visit({ options: { mirrors: ["https://cdn.example/a/"], exclude: ["/film.bin"] } });
+  const { rivulet } = visit({ options: { mirrors: ["https://cdn.example/a/"], exclude: ["/video.bin"] } });
   await rivulet.ready;
-  const listed = ["film.bin", "data.json"].map((name) => rivulet.lists(`https://cdn.example/a/${name}`));
+  const listed = ["video.bin", "data.json"].map((name) => rivulet.lists(`https://cdn.example/a/${name}`));
   assert.deepEqual(listed, [false, true]);
 });
 
@@ -80,7 +80,7 @@ test('with mediaQuery "ignore" any query of a segment is the listed one', async 
   const { visit } = await openSite(t);
   const { rivulet, plain } = visit({ options: { mediaQuery: "ignore" } });
   await rivulet.ready;
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin?session=1", SEGMENT)), VIDEO);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin?session=1", SEGMENT)), VIDEO);
   assert.deepEqual(plain, []);
 });
 
@@ -95,5 +95,5 @@ test("the paths of a redirected manifest are relative to its final URL", async (
   const from = `http://127.0.0.1:${(redirecting.address() as AddressInfo).port}`;
   const { rivulet } = visit({ options: { manifest: `${from}/latest.json` } });
   await rivulet.ready;
-  assert.deepEqual([rivulet.lists("/v2/film.bin"), rivulet.lists(`${from}/film.bin`)], [true, false]);
+  assert.deepEqual([rivulet.lists("/v2/video.bin"), rivulet.lists(`${from}/video.bin`)], [true, false]);
 });

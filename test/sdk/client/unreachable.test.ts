@@ -62,7 +62,7 @@ test("a signaling server that never responds delays one page, and no later one u
 test("dials that lead nowhere are waited for by one page, not by the next, until one leads somewhere", async (t) => {
   const { network, visit } = await openSite(t);
   const seeder = visit();
-  await bytesIn(await seeder.rivulet.fetch("/film.bin"));
+  await bytesIn(await seeder.rivulet.fetch("/video.bin"));
   const unreachable = new Kept();
   const hasPeers: (boolean | undefined)[] = [];
   for (const _ of ["first", "next"]) {
@@ -74,7 +74,7 @@ test("dials that lead nowhere are waited for by one page, not by the next, until
     const { rivulet } = visit({ options: PATIENT, environment: { unreached: unreachable, transport } });
     await dialling;
     hasPeers.push(rivulet.company);
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
     assert.equal(rivulet.stats.peerBytes, 0);
     await unreachable.until(["peers"]);
     assert.equal(rivulet.company, false);

@@ -38,7 +38,7 @@ test("`ready` comes with all members, or alone", async () => {
   ]);
 });
 
-test("a newcomer may speak and leave at once, and hears nothing from before it came", async () => {
+test("a newcomer may send and leave immediately, and hears nothing from before it came", async () => {
   const world = new SimRoom();
   world.cut([[0, 2]]);
   const [one, other] = await world.gather(2);
@@ -143,7 +143,7 @@ test("a listener that throws stops neither the others nor the room", async (cont
   assert.deepEqual([other.values, other.leaves, reported.mock.callCount()], [[1, 2], [], 4]);
 });
 
-test("a room that was left has no timer running, also when it was left at once", async () => {
+test("a room that was left has no timer running, also when it was left immediately", async () => {
   const world = new SimRoom();
   await world.gather(3);
   const { room } = world.join();

@@ -14,11 +14,11 @@ import { MemoryNetwork } from "./memory-network.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "./sample.ts";
 
 export const FILES = {
-  "film.bin": bytesOf(8 * PIECE_BYTES + 77, 2),
+  "video.bin": bytesOf(8 * PIECE_BYTES + 77, 2),
   "data.json": new TextEncoder().encode(JSON.stringify({ hello: "world", list: [1, 2, 3] })),
   "empty.txt": new Uint8Array(),
 } as const;
-export const VIDEO = FILES["film.bin"];
+export const VIDEO = FILES["video.bin"];
 
 const NAMES = [
   "stats",
@@ -65,7 +65,7 @@ export async function openSite(
   more: Readonly<Record<string, Uint8Array>> = {},
 ): Promise<Site> {
   const resources = [
-    await resourceOf("film.bin", VIDEO, "video/mp4"),
+    await resourceOf("video.bin", VIDEO, "video/mp4"),
     await resourceOf("data.json", FILES["data.json"], "application/json"),
     await resourceOf("empty.txt", FILES["empty.txt"]),
     ...(await Promise.all(Object.entries(more).map(([name, bytes]) => resourceOf(name, bytes)))),

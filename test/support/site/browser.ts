@@ -10,7 +10,7 @@ import { FakeLocks } from "./fake-locks.ts";
 
 export const VIDEO_BYTES = bytesOf(12_345);
 const PAGE = "https://site.example/page.html";
-export const VIDEO = "https://site.example/film.bin";
+export const VIDEO = "https://site.example/video.bin";
 
 let sites = 0;
 

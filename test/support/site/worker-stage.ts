@@ -7,13 +7,13 @@ import { type FetchListed, RemoteFetchServer } from "#sdk/site/tabs/remote-fetch
 import { bytesOf, PIECE_BYTES, resourceOf } from "../client/sample.ts";
 
 export const MANIFEST = "https://site.example/rivulet.json";
-export const VIDEO = "https://site.example/film.bin";
+export const VIDEO = "https://site.example/video.bin";
 /** Four pieces, the last of them short. */
 export const VIDEO_BYTES = bytesOf(3 * PIECE_BYTES + 77, 5);
 export const OTHER_BYTES = bytesOf(VIDEO_BYTES.length, 6);
 
 export async function listedOf(bytes: Uint8Array, mediaType?: string): Promise<ListedFile> {
-  const { sizeBytes, pieceBytes, root, hashes } = await resourceOf("film.bin", bytes);
+  const { sizeBytes, pieceBytes, root, hashes } = await resourceOf("video.bin", bytes);
   const about = { manifest: MANIFEST, publishedAt: undefined, isOptedIn: false };
   return { url: VIDEO, listedUrl: VIDEO, sizeBytes, pieceBytes, mediaType, root, hashes, ...about };
 }

@@ -14,7 +14,7 @@ export interface Cue {
 
 /** Turns wrap around, so that nobody can freeze playback by taking the last one. */
 const TURNS = 2 ** 32;
-const LONGEST_FILM_SECONDS = 24 * 3600;
+const MAX_VIDEO_SECONDS = 24 * 3600;
 const ID_LENGTH = 32;
 
 export function isTime(value: unknown): value is number {
@@ -25,7 +25,7 @@ export function readCue(value: unknown): Cue | undefined {
   const { turn, by, playing, seconds, atMs } = fieldsOf(value);
   if (!isBetween(turn, 0, TURNS - 1) || !Number.isInteger(turn)) return undefined;
   if (typeof by !== "string" || by.length > ID_LENGTH || typeof playing !== "boolean") return undefined;
-  if (!isBetween(seconds, 0, LONGEST_FILM_SECONDS) || !isTime(atMs)) return undefined;
+  if (!isBetween(seconds, 0, MAX_VIDEO_SECONDS) || !isTime(atMs)) return undefined;
   return { turn, by, playing, seconds, atMs };
 }
 

@@ -94,7 +94,7 @@ test("without an HLS playlist, a file is complete when it has not changed for a 
   assert.deepEqual(await live.look(1), ["1.m4s"]);
 });
 
-test("a file that was renamed from a draft is complete at once", async (context) => {
+test("a file that was renamed from a draft is complete immediately", async (context) => {
   const live = stage(context, { files: { "index.mpd": "<MPD></MPD>", "1.m4s.tmp": segment(0) } });
   assert.deepEqual(await live.settle(), [], "the draft itself is never listed");
   live.remove("1.m4s.tmp");

@@ -57,7 +57,7 @@ test("a changed file of the same size is hashed again, and not listed while inco
   assert.deepEqual(await live.settle(), ["1.ts"]);
 });
 
-test("unchanged files that no playlist names are listed at once", async (context) => {
+test("unchanged files that no playlist names are listed immediately", async (context) => {
   const live = stage(context, { files: { "a.m4s": segment(0), "index.mpd": "<MPD/>" } });
   await live.settle();
   const before = withoutChain(live.text());

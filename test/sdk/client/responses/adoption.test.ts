@@ -11,9 +11,9 @@ test("adopted bytes are the page's without a byte from the origin, and count as 
   const { origin, visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  assert.equal(await rivulet.adopt("/film.bin", VIDEO), VIDEO.length);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
-  assert.deepEqual(origin.log.requests("/film.bin"), []);
+  assert.equal(await rivulet.adopt("/video.bin", VIDEO), VIDEO.length);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+  assert.deepEqual(origin.log.requests("/video.bin"), []);
   assert.deepEqual([rivulet.stats.storeBytes, rivulet.stats.originBytes], [VIDEO.length, 0]);
   assert.ok(of("piece").every(({ source }) => source.from === "store"));
   assert.equal(of("piece").length, 9);
@@ -26,12 +26,12 @@ test("what one visitor adopted another gets from it", async (t) => {
   const second = visit(PATIENT);
   // When they connect, the other has nothing yet.
   await second.first("peer-connected");
-  await first.rivulet.adopt("/film.bin", VIDEO);
+  await first.rivulet.adopt("/video.bin", VIDEO);
   // New pieces are announced to neighbours together, every 50 ms.
   await new Promise((resolve) => setTimeout(resolve, 250));
-  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/film.bin")), VIDEO);
+  assert.deepEqual(await bytesIn(await second.rivulet.fetch("/video.bin")), VIDEO);
   assert.equal(second.rivulet.stats.peerBytes, VIDEO.length);
-  assert.deepEqual(origin.log.requests("/film.bin"), []);
+  assert.deepEqual(origin.log.requests("/video.bin"), []);
 });
 
 test("of a part of a resource the whole pieces are adopted, and once", async (t) => {
@@ -39,11 +39,11 @@ test("of a part of a resource the whole pieces are adopted, and once", async (t)
   const { rivulet, of } = visit();
   await rivulet.ready;
   const part = VIDEO.subarray(PIECE_BYTES - 5, 4 * PIECE_BYTES - 1);
-  assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 2 * PIECE_BYTES);
-  assert.equal(await rivulet.adopt("/film.bin", part, PIECE_BYTES - 5), 0, "They are cached already.");
-  assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(0, 9)), 0);
+  assert.equal(await rivulet.adopt("/video.bin", part, PIECE_BYTES - 5), 2 * PIECE_BYTES);
+  assert.equal(await rivulet.adopt("/video.bin", part, PIECE_BYTES - 5), 0, "They are cached already.");
+  assert.equal(await rivulet.adopt("/video.bin", VIDEO.subarray(0, 9)), 0);
   const end = 8 * PIECE_BYTES;
-  assert.equal(await rivulet.adopt("/film.bin", VIDEO.subarray(end), end), 77, "The last piece is short.");
+  assert.equal(await rivulet.adopt("/video.bin", VIDEO.subarray(end), end), 77, "The last piece is short.");
   assert.equal(of("piece").length, 3);
 });
 
@@ -51,7 +51,7 @@ test("two concurrent calls with the same bytes adopt them once", async (t) => {
   const { visit } = await openSite(t);
   const { rivulet, of } = visit();
   await rivulet.ready;
-  const adopted = await Promise.all([1, 2].map(() => rivulet.adopt("/film.bin", VIDEO)));
+  const adopted = await Promise.all([1, 2].map(() => rivulet.adopt("/video.bin", VIDEO)));
   assert.equal(
     adopted.reduce((sum, bytes) => sum + bytes, 0),
     VIDEO.length,
@@ -65,15 +65,15 @@ test("wrong pieces are left out silently, and nothing is adopted for what is not
   await rivulet.ready;
   const mixed = VIDEO.slice();
   mixed.set(WRONG.subarray(0, 9), 3 * PIECE_BYTES);
-  assert.equal(await rivulet.adopt("/film.bin", mixed), VIDEO.length - PIECE_BYTES);
+  assert.equal(await rivulet.adopt("/video.bin", mixed), VIDEO.length - PIECE_BYTES);
   for (const [url, bytes, offset] of [
-    ["/film.bin", WRONG, 0],
-    ["/film.bin", VIDEO, 1],
-    ["/film.bin", VIDEO, -PIECE_BYTES],
-    ["/film.bin", VIDEO, 1e9],
-    ["/film.bin", VIDEO, Number.NaN],
-    ["/film.bin", new Uint8Array(), 0],
-    ["/film.bin?other", VIDEO, 0],
+    ["/video.bin", WRONG, 0],
+    ["/video.bin", VIDEO, 1],
+    ["/video.bin", VIDEO, -PIECE_BYTES],
+    ["/video.bin", VIDEO, 1e9],
+    ["/video.bin", VIDEO, Number.NaN],
+    ["/video.bin", new Uint8Array(), 0],
+    ["/video.bin?other", VIDEO, 0],
     ["/other.txt", bytesOf(9), 0],
     ["/empty.txt", VIDEO, 0],
     ["http://", VIDEO, 0],
@@ -81,8 +81,8 @@ test("wrong pieces are left out silently, and nothing is adopted for what is not
     assert.equal(await rivulet.adopt(url, bytes, offset), 0, `${url} from ${offset} on`);
   assert.deepEqual(of("problem"), []);
   assert.equal(rivulet.stats.wastedBytes, 0);
-  assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
-  assert.equal(origin.log.bytes("/film.bin"), PIECE_BYTES);
+  assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
+  assert.equal(origin.log.bytes("/video.bin"), PIECE_BYTES);
 });
 
 test("the bytes stay the caller's, who may change them afterwards, or while they are being adopted", async (t) => {
@@ -92,13 +92,13 @@ test("the bytes stay the caller's, who may change them afterwards, or while they
     const { rivulet, first } = visit({ options: { upload: false } });
     await rivulet.ready;
     const bytes = VIDEO.slice();
-    const adopting = rivulet.adopt("/film.bin", bytes);
+    const adopting = rivulet.adopt("/video.bin", bytes);
     await (amid ? first("piece") : adopting);
     bytes.fill(0);
     await adopting;
-    assert.deepEqual(await bytesIn(await rivulet.fetch("/film.bin")), VIDEO);
+    assert.deepEqual(await bytesIn(await rivulet.fetch("/video.bin")), VIDEO);
     assert.ok(rivulet.stats.storeBytes > 0);
-    assert.equal(origin.log.bytes("/film.bin"), VIDEO.length - rivulet.stats.storeBytes);
+    assert.equal(origin.log.bytes("/video.bin"), VIDEO.length - rivulet.stats.storeBytes);
     if (!amid) assert.equal(rivulet.stats.storeBytes, VIDEO.length);
   }
 });
@@ -106,11 +106,11 @@ test("the bytes stay the caller's, who may change them afterwards, or while they
 test("nothing is adopted before the manifest is there, nor after the page called destroy", async (t) => {
   const { visit } = await openSite(t);
   const { rivulet } = visit();
-  assert.equal(await rivulet.adopt("/film.bin", VIDEO), 0);
+  assert.equal(await rivulet.adopt("/video.bin", VIDEO), 0);
   assert.deepEqual(rivulet.unsaved(), []);
-  rivulet.used("/film.bin", 0, 1);
+  rivulet.used("/video.bin", 0, 1);
   await rivulet.ready;
-  const adopting = rivulet.adopt("/film.bin", VIDEO);
+  const adopting = rivulet.adopt("/video.bin", VIDEO);
   await rivulet.destroy();
   assert.ok((await adopting) < VIDEO.length);
   assert.equal(await rivulet.adopt("/data.json", FILES["data.json"]), 0);
@@ -122,10 +122,10 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
   const slow = storeWith({ put: () => disk.promise });
   const closing = visit({ environment: { store: async () => slow } }).rivulet;
   await closing.ready;
-  await bytesIn(await closing.fetch("/film.bin"));
+  await bytesIn(await closing.fetch("/video.bin"));
   const unsaved = closing.unsaved();
   assert.equal(unsaved.length, 9);
-  assert.ok(unsaved.every(({ url }) => new URL(url).pathname === "/film.bin"));
+  assert.ok(unsaved.every(({ url }) => new URL(url).pathname === "/video.bin"));
   assert.deepEqual(unsaved[2]?.bytes, VIDEO.subarray(2 * PIECE_BYTES, 3 * PIECE_BYTES));
   disk.resolve();
   for (let turn = 0; turn < 100 && closing.unsaved().length > 0; turn++)
@@ -142,8 +142,8 @@ test("what the store has not confirmed is unsaved, and another page adopts all o
     adopted,
     unsaved.map(({ bytes }) => bytes.length),
   );
-  await bytesIn(await rivulet.fetch("/film.bin"));
-  assert.deepEqual(origin.log.requests("/film.bin"), []);
+  await bytesIn(await rivulet.fetch("/video.bin"));
+  assert.deepEqual(origin.log.requests("/video.bin"), []);
 });
 
 test("adopting keeps to the store's pace: it waits while 8 MiB are unsaved", async (t) => {
@@ -171,8 +171,8 @@ test("what a page used without fetch counts as used in the store", async (t) => 
   const store = storeWith({ touch: (hashes) => touched.push([...hashes]) });
   const { rivulet } = visit({ environment: { store: async () => store } });
   await rivulet.ready;
-  await rivulet.adopt("/film.bin", VIDEO);
-  rivulet.used("/film.bin", PIECE_BYTES - 1, 2 * PIECE_BYTES + 1);
+  await rivulet.adopt("/video.bin", VIDEO);
+  rivulet.used("/video.bin", PIECE_BYTES - 1, 2 * PIECE_BYTES + 1);
   rivulet.used("/other.txt", 0, 9);
   assert.deepEqual([touched.length, touched[0]?.length], [1, 3]);
   assert.equal((await store.present(touched[0] ?? [])).size, 3);

@@ -30,7 +30,7 @@ function scripted(answers: readonly (() => Response)[]): { origin: FetchOrigin; 
   return { origin: new FetchOrigin({ ...parts, fetch }), ranges };
 }
 
-const url = "https://site.example/film.bin";
+const url = "https://site.example/video.bin";
 
 /** A 206 for bytes [start, end). Headers may be replaced, or left out with undefined. */
 function part(start: number, end: number, headers: Record<string, string> = {}): () => Response {

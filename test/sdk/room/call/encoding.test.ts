@@ -4,7 +4,7 @@ import { videoEncoding } from "#sdk/room/call/encoding.ts";
 
 const CAMERA = { width: 1280, height: 720 };
 
-describe("the encoding of a picture", () => {
+describe("video encoding", () => {
   it("shrinks it to what is shown, but not below 90 lines, and never enlarges it", () => {
     const scales = [1, 180, 2000].map((height) => videoEncoding(CAMERA, height, 1).scaleResolutionDownBy);
     assert.deepEqual(scales, [8, 4, 1]);

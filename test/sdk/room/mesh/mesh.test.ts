@@ -67,7 +67,7 @@ for (const seed of upTo(isFull ? 30 : 1)) {
     }
   });
 
-  test(`${CROWD} who come at once all hear the greeting of each who saw them join, seed ${seed}`, async () => {
+  test(`${CROWD} who join together all hear the greeting of each who saw them join, seed ${seed}`, async () => {
     const world = new SimRoom({ seed });
     const members = upTo(CROWD).map(() => world.join());
     for (const { room } of members)
@@ -100,7 +100,7 @@ test("a large message goes on where it was when its relay vanishes", async () =>
   assert.deepEqual(other.values, [bytes, bytes]);
 });
 
-test("a member that vanishes is seen to leave within 20 s, and one that says goodbye at once, also behind a relay", async () => {
+test("a member that vanishes is seen to leave within 20 s, and one that sends bye immediately, also behind a relay", async () => {
   const world = new SimRoom();
   world.cut([
     [0, 1],

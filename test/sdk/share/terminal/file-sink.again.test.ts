@@ -27,7 +27,7 @@ async function receivedBefore(context: TestContext): Promise<string> {
 
 const ALL_FILES = CROSSING.map(({ path }) => path).sort();
 
-/** Replaces the film by other bytes of the same length. */
+/** Replaces the video by other bytes of the same length. */
 function replaceFilm(folder: string, modifiedAt: number): Buffer {
   const other = Buffer.alloc(readFileSync(join(folder, FILM)).byteLength, "x");
   writeFileSync(join(folder, FILM), other);

@@ -9,7 +9,7 @@ import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifes
 import { testPeer } from "../../../support/share/test-peer.ts";
 
 const CONTENT = parseContentId("ab".repeat(32));
-const STREAM = new FileStream([{ path: "film.bin", sizeBytes: 6 * 65_536 }], 65_536);
+const STREAM = new FileStream([{ path: "video.bin", sizeBytes: 6 * 65_536 }], 65_536);
 
 test("a peer that asks while the stored manifest is being read gets its hashes before the files are opened", async () => {
   const signer = await createSigner();

@@ -11,7 +11,7 @@ const HASHES = 0x85;
 
 test("the stored manifest is not replaced by a shorter one when peers are faster than the disk", () =>
   inLab(async (lab) => {
-    const sender = await lab.send({ "film.bin": someBytes(1_000_000) });
+    const sender = await lab.send({ "video.bin": someBytes(1_000_000) });
     const sink = new MemorySink();
     const first = await lab.receive(sender.token, { sink });
     await first.done;
@@ -38,7 +38,7 @@ test("the stored manifest is not replaced by a shorter one when peers are faster
 test("a piece that was damaged on a receiver's disk is reported and not uploaded", () =>
   inLab(async (lab) => {
     const film = someBytes(1_000_000);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     const seeder = await lab.receive(sender.token);
     await seeder.done;
     await sender.stop();

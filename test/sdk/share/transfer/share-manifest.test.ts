@@ -9,7 +9,7 @@ import { ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 const CONTENT = parseContentId("ab".repeat(32));
 const OTHER_CONTENT = parseContentId("cd".repeat(32));
 const PIECES = 6;
-const STREAM = new FileStream([{ path: "film.bin", sizeBytes: PIECES * 65_536 }], 65_536);
+const STREAM = new FileStream([{ path: "video.bin", sizeBytes: PIECES * 65_536 }], 65_536);
 const FORGED = { code: "peer-untrusted" };
 
 const hashesOf = (pieces: number, fill = 1) => new Uint8Array(32 * pieces).fill(fill);
@@ -124,7 +124,7 @@ test("hashes that two peers send at the same time are accepted once", async () =
 test("more hashes than the list has pieces are refused, even if the sender signed them", async () => {
   const signer = await createSigner();
   const { keyPrint, listing } = await sent(signer);
-  const longer = new FileStream([{ path: "film.bin", sizeBytes: (PIECES + 1) * 65_536 }], 65_536);
+  const longer = new FileStream([{ path: "video.bin", sizeBytes: (PIECES + 1) * 65_536 }], 65_536);
   const [many] = (await signed(signer, [hashesOf(PIECES + 1)], { stream: longer })) as [SignedHashes];
   const manifest = new ShareManifest(CONTENT, keyPrint);
   await manifest.acceptListing(listing);

@@ -12,7 +12,7 @@ const HASHES = 0x85;
 test("hashed pieces are sent while the rest is being hashed", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const source = new MemorySource({ "film.bin": film });
+    const source = new MemorySource({ "video.bin": film });
     let release: () => void = () => undefined;
     let batches = 0;
     source.pause = () =>
@@ -33,7 +33,7 @@ test("hashed pieces are sent while the rest is being hashed", () =>
 test("a receiver that comes back only fetches what is missing on its disk", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     const sink = new MemorySink();
     let begun = 0;
     sink.pause = async () => {
@@ -58,7 +58,7 @@ test("a receiver that comes back only fetches what is missing on its disk", () =
 test("without the sender, receivers complete each other, and wait for what nobody has", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const source = new MemorySource({ "film.bin": film });
+    const source = new MemorySource({ "video.bin": film });
     const sender = await lab.send(source);
     const first = await lab.receive(sender.token);
     await first.done;
@@ -85,7 +85,7 @@ test("without the sender, receivers complete each other, and wait for what nobod
 test("wrong pieces from a receiver are not written, and it is disconnected", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     const liar = await lab.receive(sender.token);
     await liar.done;
     await sender.stop();
@@ -119,7 +119,7 @@ test("a file that changed after it was shared is not sent, and the sender learns
 test("a full disk ends the share with one error, and the next try continues from there", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     const sink = new MemorySink();
     sink.roomBytes = 20 * 65_536;
     const receiver = await lab.receive(sender.token, { sink });
@@ -162,7 +162,7 @@ test("a listing of 10,000 files arrives in parts", () =>
 test("connections are made while the disk is being opened", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     let open: () => void = () => undefined;
     const opens = new Promise<void>((resolve) => {
       open = resolve;
@@ -177,7 +177,7 @@ test("connections are made while the disk is being opened", () =>
 
 test("no connection is left when another tab has the share open", () =>
   inLab(async (lab) => {
-    const sender = await lab.send({ "film.bin": someBytes(SIZE) });
+    const sender = await lab.send({ "video.bin": someBytes(SIZE) });
     const error = new RivuletError("share-open-elsewhere", "Another tab has it.");
     await assert.rejects(lab.receive(sender.token, { opens: () => Promise.reject(error) }), error);
     await waitFor(() => sender.progress.peers.length === 0);
@@ -188,7 +188,7 @@ test("no connection is left when another tab has the share open", () =>
 test("a receiver that waits alone finds a complete peer that comes later", () =>
   inLab(async (lab) => {
     const film = someBytes(SIZE);
-    const sender = await lab.send({ "film.bin": film });
+    const sender = await lab.send({ "video.bin": film });
     const first = await lab.receive(sender.token);
     await first.done;
     await sender.stop();
@@ -234,7 +234,7 @@ test("a link is returned when receivers can find the sender, and after a while e
 
 test("stored pieces are verified, not fetched, when their hashes arrive late", () =>
   inLab(async (lab) => {
-    const sender = await lab.send({ "film.bin": someBytes(SIZE) });
+    const sender = await lab.send({ "video.bin": someBytes(SIZE) });
     const first = await lab.receive(sender.token);
     await first.done;
     await first.stop();

@@ -18,8 +18,8 @@ test("the first tab leads, and a second one asks it, byte for byte", async (t) =
   await follower.ready;
   assert.deepEqual([leader.role, follower.role], ["leader", "follower"]);
   assert.equal(onLead.length, 1);
-  const own = await leader.fetch("/film.bin");
-  const relayed = await follower.fetch("/film.bin");
+  const own = await leader.fetch("/video.bin");
+  const relayed = await follower.fetch("/video.bin");
   assert.equal(relayed.status, 200);
   assert.equal(relayed.url, VIDEO);
   assert.deepEqual(Object.fromEntries(relayed.headers), Object.fromEntries(own.headers));
@@ -32,7 +32,7 @@ test("a follower's Range request gets the leader's response, with its status and
   const { open, engines } = openBrowser(t);
   open();
   const follower = open();
-  const ranged = (range: string) => follower.fetch("/film.bin", { headers: { range } });
+  const ranged = (range: string) => follower.fetch("/video.bin", { headers: { range } });
   const part = await ranged("bytes=4000-9999");
   assert.deepEqual([part.status, part.statusText], [206, "Partial Content"]);
   assert.equal(part.headers.get("content-range"), "bytes 4000-9999/12345");
@@ -51,7 +51,7 @@ test("an empty response is delivered", async (t) => {
   const browser = openBrowser(t);
   browser.next.files = new Map([[VIDEO, new Uint8Array()]]);
   browser.open();
-  const answer = await browser.open().fetch("/film.bin");
+  const answer = await browser.open().fetch("/video.bin");
   assert.deepEqual([answer.status, (await bytesIn(answer)).byteLength], [200, 0]);
   assert.deepEqual(browser.plain, []);
 });
@@ -60,11 +60,11 @@ test("what a player knows reaches the leader's engine, and what is not listed is
   const { open, engines, plain } = openBrowser(t);
   open();
   const follower = open();
-  await bytesIn(await follower.fetch("/film.bin", { playback: { dueInMs: 500 } }));
+  await bytesIn(await follower.fetch("/video.bin", { playback: { dueInMs: 500 } }));
   assert.deepEqual(engines[0]?.inits[0]?.playback, { dueInMs: 500 });
   assert.equal(await (await follower.fetch("/other.txt")).text(), "the origin's own");
-  assert.equal(await (await follower.fetch("/film.bin", { method: "POST" })).text(), "the origin's own");
-  assert.deepEqual(plain, ["/other.txt", "/film.bin"]);
+  assert.equal(await (await follower.fetch("/video.bin", { method: "POST" })).text(), "the origin's own");
+  assert.deepEqual(plain, ["/other.txt", "/video.bin"]);
   assert.equal(engines[0]?.asked.length, 2);
 });
 
@@ -74,10 +74,10 @@ test("a follower knows what is listed, however its URL is written", async (t) =>
   const follower = open();
   await follower.ready;
   for (const tab of [leader, follower]) {
-    assert.equal(tab.sizeOf("/film.bin"), VIDEO_BYTES.length);
+    assert.equal(tab.sizeOf("/video.bin"), VIDEO_BYTES.length);
     assert.equal(tab.sizeOf("fil%6D.bin#t=10"), VIDEO_BYTES.length);
     assert.equal(tab.lists(VIDEO), true);
-    assert.equal(tab.lists("/film.bin?other"), false);
+    assert.equal(tab.lists("/video.bin?other"), false);
     assert.equal(tab.lists("https://"), false);
   }
 });
@@ -92,7 +92,7 @@ test("a follower has the leader retry a manifest that did not load, and uses it 
   engine.fail(new RivuletError("manifest-unreachable", "It answered 503."));
   await assert.rejects(follower.ready, { code: "manifest-unreachable" });
   const needs = engine.manifestNeeds;
-  assert.equal(await (await follower.fetch("/film.bin")).text(), "the origin's own");
+  assert.equal(await (await follower.fetch("/video.bin")).text(), "the origin's own");
   await waitFor(() => engine.manifestNeeds > needs);
   engine.rules = { folder: new URL(".", VIDEO).href, mirrors: [], ignoreQuery: ["v"], ignorePath: [] };
   engine.recover();
@@ -102,7 +102,7 @@ test("a follower has the leader retry a manifest that did not load, and uses it 
     ["?v=2", "?t=2"].map((query) => follower.lists(VIDEO + query)),
     [true, false],
   );
-  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await follower.fetch("/video.bin")), VIDEO_BYTES);
 });
 
 test("a follower's stats, state and bandwidth estimate are the leader's", async (t) => {
@@ -158,7 +158,7 @@ test("a follower that greets twice, as one does that took its leader to sleep, h
   assert.ok(engine);
   await waitFor(() => engine.listeners.get("piece") === 1);
   for (const greeting of greetings) room.postMessage(greeting);
-  assert.deepEqual(await bytesIn(await follower.fetch("/film.bin")), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await follower.fetch("/video.bin")), VIDEO_BYTES);
   assert.equal(engine.listeners.get("piece"), 1);
   engine.emitter.emit("piece", { path: "a", bytes: 1, source: { from: "store" } });
   await waitFor(() => received.length > 0);
@@ -200,7 +200,7 @@ test("a problem reaches followers as an error with its code", async (t) => {
   assert.deepEqual([problems[0].code, problems[0].message], ["manifest-unreachable", "Serve it."]);
   assert.equal(follower.state, "origin-only");
   assert.equal(follower.error?.code, "manifest-unreachable");
-  assert.equal(await (await follower.fetch("/film.bin")).text(), "the origin's own");
+  assert.equal(await (await follower.fetch("/video.bin")).text(), "the origin's own");
 });
 
 test("followers that wait for a first leader are served by it", async (t) => {
@@ -208,7 +208,7 @@ test("followers that wait for a first leader are served by it", async (t) => {
   browser.next.starts = false;
   browser.open();
   const follower = browser.open();
-  const fetching = follower.fetch("/film.bin");
+  const fetching = follower.fetch("/video.bin");
   await waitFor(() => browser.engines.length > 0);
   browser.engines[0]?.start();
   assert.deepEqual(await bytesIn(await fetching), VIDEO_BYTES);
@@ -220,7 +220,7 @@ test("media that is needed soon does not wait for a leader that is slow to start
   browser.next.starts = false;
   browser.open();
   const follower = browser.open();
-  const answer = await follower.fetch("/film.bin", { playback: { dueInMs: 0 } });
+  const answer = await follower.fetch("/video.bin", { playback: { dueInMs: 0 } });
   assert.equal(await answer.text(), "the origin's own");
 });
 
@@ -240,7 +240,7 @@ test("a follower's aborted fetch fails immediately with its reason, and the lead
     engine.inits.push(init);
     return answer.promise;
   };
-  const waiting = follower.fetch("/film.bin", { signal: early.signal });
+  const waiting = follower.fetch("/video.bin", { signal: early.signal });
   await waitFor(() => engine.inits.length > 0);
   early.abort(reason);
   await assert.rejects(waiting, reason);
@@ -251,9 +251,9 @@ test("a follower's aborted fetch fails immediately with its reason, and the lead
   Reflect.deleteProperty(engine, "fetchListed");
   engine.stopsAt = 5000;
   const late = new AbortController();
-  const begun = await follower.fetch("/film.bin", { signal: late.signal });
+  const begun = await follower.fetch("/video.bin", { signal: late.signal });
   late.abort(reason);
   await assert.rejects(begun.arrayBuffer(), reason);
   await waitFor(() => engine.inits[1]?.signal?.aborted === true);
-  await assert.rejects(follower.fetch("/film.bin", { signal: late.signal }), reason);
+  await assert.rejects(follower.fetch("/video.bin", { signal: late.signal }), reason);
 });

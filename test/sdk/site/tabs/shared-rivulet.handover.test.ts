@@ -24,7 +24,7 @@ test("when the leader closes, the tab that came next leads, and the others follo
   assert.equal(engine.state, "destroyed");
   assert.equal(browser.onLead[0]?.over, true);
   await waitFor(() => browser.engines.length === 2);
-  assert.deepEqual(await bytesIn(await (last?.fetch("/film.bin") ?? assert.fail())), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await (last?.fetch("/video.bin") ?? assert.fail())), VIDEO_BYTES);
   assert.deepEqual([next?.role, last?.role], ["leader", "follower"]);
   assert.equal(browser.engines[1]?.asked.length, 1);
   assert.deepEqual(browser.plain, []);
@@ -59,7 +59,7 @@ test("what one leader left is not the second next one's", async (t) => {
   await waitFor(() => browser.engines[1]?.adopted.length === 1);
   await followers[0]?.destroy();
   await waitFor(() => browser.engines.length === 3);
-  await followers[1]?.fetch("/film.bin");
+  await followers[1]?.fetch("/video.bin");
   assert.deepEqual(browser.engines[2]?.adopted, []);
 });
 
@@ -70,7 +70,7 @@ for (const [who, reads] of [
   test(`a body of ${who} resumes where the leader left it`, async (t) => {
     const browser = openBrowser(t);
     const { leader, followers } = await withFollowers(browser, 2, 5000);
-    const answer = await (followers[reads]?.fetch("/film.bin", { headers: { range: "bytes=100-" } }) ??
+    const answer = await (followers[reads]?.fetch("/video.bin", { headers: { range: "bytes=100-" } }) ??
       assert.fail());
     const reading = bytesIn(answer);
     await waitFor(() => browser.engines[0]?.asked.length === 1);
@@ -93,7 +93,7 @@ test("a fetch that the leader acknowledged and did not serve goes to the next le
     taken = true;
     return new Promise(() => undefined);
   };
-  const fetching = followers[1]?.fetch("/film.bin") ?? assert.fail();
+  const fetching = followers[1]?.fetch("/video.bin") ?? assert.fail();
   await waitFor(() => taken);
   await leader.destroy();
   assert.deepEqual(await bytesIn(await fetching), VIDEO_BYTES);
@@ -105,7 +105,7 @@ test("the rest of a body is as urgent as its beginning, and can be aborted as we
   const { leader, followers } = await withFollowers(browser, 1, 5000);
   const abort = new AbortController();
   const playback = { dueInMs: 30_000 };
-  const answer = await (followers[0]?.fetch("/film.bin", { signal: abort.signal, playback }) ??
+  const answer = await (followers[0]?.fetch("/video.bin", { signal: abort.signal, playback }) ??
     assert.fail());
   const reader = answer.body?.getReader() ?? assert.fail();
   await reader.read();
@@ -124,7 +124,7 @@ test("the rest of a body is as urgent as its beginning, and can be aborted as we
 test("a body of one deployment does not resume with another's bytes", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers } = await withFollowers(browser, 1, 5000);
-  const answer = await (followers[0]?.fetch("/film.bin") ?? assert.fail());
+  const answer = await (followers[0]?.fetch("/video.bin") ?? assert.fail());
   const reader = answer.body?.getReader() ?? assert.fail();
   const { value } = await reader.read();
   assert.deepEqual(value, VIDEO_BYTES.slice(0, 1000));
@@ -146,20 +146,20 @@ test("a body of one deployment does not resume with another's bytes", async (t) 
 test("a leader whose engine cannot run serves nothing, and a body in flight fails", async (t) => {
   const browser = openBrowser(t);
   const { leader, followers } = await withFollowers(browser, 2, 5000);
-  const answer = await (followers[1]?.fetch("/film.bin") ?? assert.fail());
+  const answer = await (followers[1]?.fetch("/video.bin") ?? assert.fail());
   browser.next.starts = false;
   await leader.destroy();
   await waitFor(() => browser.engines.length === 2);
   const { RivuletError } = await import("#sdk/base/errors.ts");
   browser.engines[1]?.fail(new RivuletError("manifest-unreachable", "Serve it."));
   await assert.rejects(bytesIn(answer));
-  assert.equal(await (await (followers[1]?.fetch("/film.bin") ?? assert.fail())).text(), "the origin's own");
+  assert.equal(await (await (followers[1]?.fetch("/video.bin") ?? assert.fail())).text(), "the origin's own");
 });
 
 test("an engine's script that does not come leaves the page to the origin, and the next tab leads", async (t) => {
   const browser = openBrowser(t);
   const broken = browser.open({ loadEngine: () => Promise.reject(new TypeError("404")) });
-  const fetching = broken.fetch("/film.bin");
+  const fetching = broken.fetch("/video.bin");
   const next = browser.open();
   await assert.rejects(broken.ready, { code: "unsupported-browser", message: /serve rivulet-engine\.js/ });
   assert.equal(await (await fetching).text(), "the origin's own");
@@ -169,7 +169,7 @@ test("an engine's script that does not come leaves the page to the origin, and t
   );
   await next.ready;
   assert.equal(next.role, "leader");
-  assert.deepEqual(await bytesIn(await next.fetch("/film.bin")), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await next.fetch("/video.bin")), VIDEO_BYTES);
 });
 
 test("a leader of an earlier deployment stands down for a tab that comes later, and follows it", async (t) => {
@@ -183,15 +183,15 @@ test("a leader of an earlier deployment stands down for a tab that comes later, 
 
   const { now } = Date;
   t.mock.method(Date, "now", () => now() + 60_000);
-  const begun = await leader.fetch("/film.bin");
+  const begun = await leader.fetch("/video.bin");
   browser.next.version = 2;
   const late = newcomer();
   await waitFor(() => browser.engines.length === 2);
   await Promise.all([late.ready, waitFor(() => leader.role === "follower" && leader.state === "running")]);
   // The tab that has waited longest leads.
   assert.equal(between.role, "leader");
-  const { etag } = Object.fromEntries((await late.fetch("/film.bin")).headers);
-  assert.equal(etag, Object.fromEntries((await leader.fetch("/film.bin")).headers).etag);
+  const { etag } = Object.fromEntries((await late.fetch("/video.bin")).headers);
+  assert.equal(etag, Object.fromEntries((await leader.fetch("/video.bin")).headers).etag);
   assert.notEqual(etag, begun.headers.get("etag"));
   // Answers to its own page may continue for a while.
   assert.equal(engine.state, "running");

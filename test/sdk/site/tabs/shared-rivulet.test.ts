@@ -9,7 +9,7 @@ import { waitFor } from "../../../support/wait-for.ts";
 
 test("a new instance can fetch immediately", async (t) => {
   const { open, plain } = openBrowser(t);
-  assert.deepEqual(await bytesIn(await open().fetch("/film.bin")), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await open().fetch("/video.bin")), VIDEO_BYTES);
   assert.deepEqual(plain, []);
 });
 
@@ -21,18 +21,18 @@ test("before the visitor agrees nothing is joined, and the page fetches as witho
   void tab.ready.then(() => {
     isReady = true;
   });
-  assert.equal(await (await tab.fetch("/film.bin")).text(), "the origin's own");
+  assert.equal(await (await tab.fetch("/video.bin")).text(), "the origin's own");
   await settled();
   assert.deepEqual(
     [locks.requests, engines.length, isReady, tab.state, tab.role],
     [0, 0, false, "starting", undefined],
   );
-  assert.deepEqual([plain, tab.lists("/film.bin"), consent.isGiven], [["/film.bin"], false, false]);
+  assert.deepEqual([plain, tab.lists("/video.bin"), consent.isGiven], [["/video.bin"], false, false]);
 
   consent.give();
   await tab.ready;
   assert.deepEqual([tab.role, consent.isGiven], ["leader", true]);
-  assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), VIDEO_BYTES);
+  assert.deepEqual(await bytesIn(await tab.fetch("/video.bin")), VIDEO_BYTES);
 });
 
 test("a tab that was destroyed before the visitor agreed does not join when they do", async (t) => {
@@ -50,11 +50,11 @@ test("a destroyed tab's fetch is the page's own, and nobody waits for it any mor
   const browser = openBrowser(t);
   browser.next.starts = false;
   const tab = browser.open();
-  const waiting = tab.fetch("/film.bin");
+  const waiting = tab.fetch("/video.bin");
   await waitFor(() => browser.engines.length > 0);
   await tab.destroy();
   assert.equal(await (await waiting).text(), "the origin's own");
-  assert.equal(await (await tab.fetch("/film.bin")).text(), "the origin's own");
+  assert.equal(await (await tab.fetch("/video.bin")).text(), "the origin's own");
   await assert.rejects(tab.ready, { code: "destroyed" });
   assert.deepEqual([tab.state, tab.role, browser.engines[0]?.state], ["destroyed", undefined, "destroyed"]);
   // A second call does nothing.
@@ -108,7 +108,7 @@ test("a bad URL and an aborted signal fail as the page's own fetch would", async
   const { open } = openBrowser(t);
   const tab = open();
   const reason = new Error("The visitor went on.");
-  await assert.rejects(tab.fetch("/film.bin", { signal: AbortSignal.abort(reason) }), reason);
+  await assert.rejects(tab.fetch("/video.bin", { signal: AbortSignal.abort(reason) }), reason);
   await assert.rejects(tab.fetch("https://"), TypeError);
 });
 
@@ -161,7 +161,7 @@ for (const [what, leaves, returns] of [
     assert.equal(other.role, "leader");
     page.dispatchEvent(new Event(returns));
     await waitFor(() => tab.state === "running");
-    assert.deepEqual(await bytesIn(await tab.fetch("/film.bin")), VIDEO_BYTES);
+    assert.deepEqual(await bytesIn(await tab.fetch("/video.bin")), VIDEO_BYTES);
     await within(page, () => tab.destroy());
     page.dispatchEvent(new Event(returns));
     assert.equal(tab.role, undefined);

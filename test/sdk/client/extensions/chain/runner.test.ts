@@ -60,7 +60,7 @@ test("one request brings the entries of several renditions; after too many, or a
   assert.deepEqual([links().length, manifests(), ends()], [2, 4, []]);
 });
 
-test("viewers without peers request a tail by the same URLs, which caches can answer", async (t) => {
+test("viewers without peers request a tail by the same URLs, which caches can serve", async (t) => {
   const requests: string[] = [];
   const cached: Environment["fetch"] = async (url, init) => {
     if (!String(url).includes("/links/")) return fetch(url, init);

@@ -37,7 +37,7 @@ test("a gateway that sends a byte a second is left, and is not asked first again
   assert.deepEqual(problems, ["The gateway first is too slow, so good is used instead."]);
 });
 
-test("an answer is not read beyond the largest block", async () => {
+test("a response is not read beyond the largest block", async () => {
   let sent = 0;
   const pull = (body: ReadableStreamDefaultController) =>
     ++sent > 50 ? body.close() : body.enqueue(new Uint8Array(MIB));
@@ -45,7 +45,7 @@ test("an answer is not read beyond the largest block", async () => {
   assert.ok(sent < 8, `${sent} MiB`);
 });
 
-test("the only gateway gets a second chance, and six requests at once", async () => {
+test("the only gateway gets a second chance, and six concurrent requests", async () => {
   let [requests, running, most] = [0, 0, 0];
   const { block, problems } = stage(async () => {
     most = Math.max(most, ++running);

@@ -164,7 +164,7 @@ test("an offer that is not answered ends its dial, and its holder is forgotten",
   assert.ok(!near.tracker.overlay.knows(far.peer));
 });
 
-test("beside a silent server files wait for the super peer, and no longer than for its answer", async (t) => {
+test("beside a silent server files wait for the super peer, and no longer than for its response", async (t) => {
   const signaling = new MemoryNetwork();
   signaling.trackerAnswers = false;
   const { log, named } = await stage(t).join({ signaling });
