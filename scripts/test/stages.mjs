@@ -95,6 +95,10 @@ function nodeTest(runs, processes = PROCESSES) {
     process.execPath,
     // Tests allocate many short-lived objects: simulations take an eighth less time with a larger young generation.
     "--max-semi-space-size=32",
+    // Node reports its experimental mock timers with `console.error`, whose calls some tests count.
+    ...(process.allowedNodeEnvironmentFlags.has("--disable-warning")
+      ? ["--disable-warning=ExperimentalWarning"]
+      : ["--no-warnings"]),
     "--test",
     `--test-concurrency=${processes}`,
     `--test-timeout=${LIMIT}`,

@@ -88,7 +88,7 @@ test("what is excluded, not included or too small is as if it were not listed", 
   for (const [options, sizes] of [
     [{}, [video, small]],
     [{ exclude: ["*.json"] }, [video, undefined]],
-    [{ include: ["/film.*"] }, [video, undefined]],
+    [{ include: ["/video.*"] }, [video, undefined]],
     [{ include: ["/**"], exclude: ["/video.bin"] }, [undefined, small]],
     [{ minBytes: small + 1 }, [video, undefined]],
     [{ minBytes: small }, [video, small]],

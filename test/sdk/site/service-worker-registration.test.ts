@@ -27,7 +27,7 @@ for (const which of ["installing", "waiting", "active"] as const)
     assert.equal(await workerClient.serves(READY), false);
     assert.deepEqual(container.registered, []);
     await waitFor(() => complaints.length > 0);
-    assert.equal(complaints.length, 1);
+    assert.deepEqual(complaints.slice(1), []);
     assert.match(
       complaints[0] ?? "",
       /\/sw\.js stays.*importScripts\("\/rivulet-sw\.js"\).*data-worker="\/sw\.js"/,

@@ -54,7 +54,7 @@ test("what is no key in PEM says what it is, and how to make one of it", () => {
     [privateKey.export(encrypted), /^is encrypted; .*openssl pkey -in FILE/],
     [readFileSync(own.certPath), /^contains BEGIN CERTIFICATE; expected BEGIN PRIVATE KEY$/],
     ["-----BEGIN OPENSSH PRIVATE KEY-----\nhunter2\n", /^is in OpenSSH format/],
-    ["hunter2", /^has no PEM in it/],
+    ["hunter2", /^contains no PEM/],
     ["\n", /^is empty$/],
   ];
   for (const [content, pattern] of cases)

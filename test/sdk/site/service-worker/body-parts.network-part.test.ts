@@ -77,7 +77,7 @@ test("a piece that is wrong goes no further where pieces were right before", asy
   wrong[PIECE_BYTES + 9] = (wrong[PIECE_BYTES + 9] ?? 0) ^ 1;
   const { body, adopted } = part({ strict: true }, wrong);
   assert.deepEqual(await body.read(), VIDEO_BYTES.slice(0, PIECE_BYTES));
-  await assert.rejects(body.read(), /film\.bin does not match the manifest/);
+  await assert.rejects(body.read(), /video\.bin does not match the manifest/);
   assert.deepEqual(adopted, [0]);
 });
 

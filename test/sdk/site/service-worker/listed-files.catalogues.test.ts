@@ -24,7 +24,7 @@ async function knowing() {
 
 test("what a page lists is found, however its URL is written, and nothing else", async () => {
   const catalogues = await knowing();
-  const found = catalogues.find(VIDEO.replace("film", "fil%6D"));
+  const found = catalogues.find(VIDEO.replace("video", "vide%6F"));
   assert.deepEqual(found, { ...(await listedOf(VIDEO_BYTES, "video/mp4")), publishedAt: 5 });
   assert.deepEqual(catalogues.find(`${VIDEO}#t=10`), found);
   assert.equal(catalogues.find(`${VIDEO}?other`), undefined);

@@ -38,7 +38,7 @@ test("what was not listed when it began remains the network's, however its URL i
   const { players } = await playersOf("page", "other");
   assert.equal(players.isHandled("page", FIRST, undefined), false);
   assert.equal(players.isHandled("page", JUMP, MP4), false);
-  assert.equal(players.isHandled("page", { ...FIRST, url: VIDEO.replace("film", "fil%6D") }, MP4), false);
+  assert.equal(players.isHandled("page", { ...FIRST, url: VIDEO.replace("video", "vide%6F") }, MP4), false);
   assert.equal(players.isHandled("other", FIRST, MP4), true, "another page's player is another");
 });
 
@@ -51,7 +51,7 @@ test("on a page loaded before the Service Worker, it serves only players whose f
     false,
     "it has begun: a player asks for its beginning again",
   );
-  const other = VIDEO.replace("film", "other");
+  const other = VIDEO.replace("video", "other");
   assert.equal(players.isHandled("page", { ...FIRST, url: other }, MP4), true);
   assert.equal(players.isHandled("page", { ...JUMP, url: other }, MP4), true);
 });
@@ -71,7 +71,7 @@ test("what the network was seen to begin is its own", async () => {
   const { players } = await playersOf("page");
   players.startedByNetwork("page", FIRST);
   assert.equal(players.isHandled("page", JUMP, MP4), false);
-  const other = VIDEO.replace("film", "other");
+  const other = VIDEO.replace("video", "other");
   players.startedByNetwork("page", { ...JUMP, url: other });
   assert.equal(
     players.isHandled("page", { ...JUMP, url: other }, MP4),

@@ -75,7 +75,7 @@ test("a follower knows what is listed, however its URL is written", async (t) =>
   await follower.ready;
   for (const tab of [leader, follower]) {
     assert.equal(tab.sizeOf("/video.bin"), VIDEO_BYTES.length);
-    assert.equal(tab.sizeOf("fil%6D.bin#t=10"), VIDEO_BYTES.length);
+    assert.equal(tab.sizeOf("vide%6F.bin#t=10"), VIDEO_BYTES.length);
     assert.equal(tab.lists(VIDEO), true);
     assert.equal(tab.lists("/video.bin?other"), false);
     assert.equal(tab.lists("https://"), false);

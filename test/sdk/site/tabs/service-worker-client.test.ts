@@ -212,7 +212,7 @@ test("the Service Worker's request is refused for a URL on which this page has f
   const originRequests = new OriginRequests();
   const { engine, client } = await leadingPage(t, originRequests);
   const answer = deferred();
-  const ways = [`${VIDEO}#t=10`, VIDEO.replace("film", "fil%6D")];
+  const ways = [`${VIDEO}#t=10`, VIDEO.replace("video", "vide%6F")];
   const passed = ways.map((url) => originRequests.track(url, () => answer.promise));
   assert.equal(await client.fetch({ url: VIDEO, range: null }, PATIENT_MS), undefined);
   assert.equal(engine.asked.length, 0);
