@@ -18,6 +18,7 @@ test("a plain error survives structured cloning with its class, code and message
   const error = cloned();
   assert.ok(error instanceof RivuletError);
   assert.deepEqual([error.code, error.message, "cause" in error], ["origin-failed", "It failed.", false]);
+  assert.equal(cloned({ cause: new Response() }).cause, undefined);
   assert.equal(cloned({ cause: 0 }).cause, 0);
   assert.equal(cloned({ cause: new TypeError("foreign", { cause: () => 1 }) }).cause, "TypeError: foreign");
 });

@@ -90,10 +90,10 @@ export interface PlainError {
   readonly cause?: unknown;
 }
 
-/** A cause that is an object becomes a string, because it may not be cloneable. */
+/** Objects may not be cloneable: a cause that is an `Error` becomes a string, and any other object is dropped. */
 export function toPlain({ code, message, cause }: PlainError): PlainError {
-  if (cause === undefined) return { code, message };
-  return { code, message, cause: cause instanceof Object ? String(cause) : cause };
+  if (cause instanceof Error) return { code, message, cause: String(cause) };
+  return cause === undefined || cause instanceof Object ? { code, message } : { code, message, cause };
 }
 
 export function fromPlain({ code, message, cause }: PlainError): RivuletError {

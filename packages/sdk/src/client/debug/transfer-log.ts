@@ -38,18 +38,20 @@ interface Summary {
 /** The debug log's lines about one manifest's files: why the origin was asked, and where each byte came from. */
 export class TransferLog {
   readonly #log: DebugLog;
-  readonly #manifest: Pick<ManifestIndex, "resource">;
+  readonly #manifest: Pick<ManifestIndex, "geometry">;
   readonly #summaries = new Map<string, Summary>();
 
-  constructor(log: DebugLog, manifest: Pick<ManifestIndex, "resource">) {
+  constructor(log: DebugLog, manifest: Pick<ManifestIndex, "geometry">) {
     this.#log = log;
     this.#manifest = manifest;
   }
 
   /** Without `range`, the request is for the whole file. */
   originRequest(resource: number, reason: TransferReason, range?: ByteRange): void {
-    if (!this.#log.has("origin")) return;
-    const { path, sizeBytes } = this.#manifest.resource(resource);
+    const { geometry } = this.#manifest;
+    // A live stream may have dropped the resource meanwhile.
+    if (!this.#log.has("origin") || !geometry.hasResource(resource)) return;
+    const { path, sizeBytes } = geometry.resource(resource);
     const isPart = range && range.end - range.start < sizeBytes;
     this.#log.write(
       "origin",
@@ -59,8 +61,9 @@ export class TransferLog {
 
   /** `isBypassed`: the bytes came from a request that the engine did not see, and they may be reported in parts. */
   delivered({ resource, bytes, source }: Delivered, isBypassed = false): void {
-    if (!this.#log.has("response") && !this.#log.has("origin")) return;
-    const { path, sizeBytes } = this.#manifest.resource(resource);
+    const { geometry } = this.#manifest;
+    if (!(this.#log.has("response") || this.#log.has("origin")) || !geometry.hasResource(resource)) return;
+    const { path, sizeBytes } = geometry.resource(resource);
     const summary = this.#summaries.get(path) ?? { bytes: { peer: 0, origin: 0, store: 0 } };
     this.#summaries.set(path, summary);
     if (isBypassed && !summary.isBypassed) this.originRequest(resource, "bypassed");

@@ -86,7 +86,7 @@ export class Responder {
   }
 
   #fallBack(index: number, reason: TransferReason): undefined {
-    if (this.#parts.manifest.geometry.hasResource(index)) this.#parts.log.originRequest(index, reason);
+    this.#parts.log.originRequest(index, reason);
   }
 
   /** The origin's file differs from the listed one. */
