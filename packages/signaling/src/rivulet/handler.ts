@@ -86,6 +86,8 @@ export class RivuletHandler implements ProtocolHandler {
         return this.#introduce(connection, peer, message);
       case "vouch":
         return this.#parts.guarded.vouch(peer, message.peer);
+      case "report":
+        return [];
       case "leave":
         this.#parts.directory.leave(peer, message.content);
         return [];

@@ -7,15 +7,13 @@ import { minute, second } from "../../base/time.ts";
 import type { Announcement } from "../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
 import {
-  type ErrorMessage,
-  type IceMessage,
   type IceServer,
-  type IntroducedMessage,
   MAX_PEERS_PER_REPLY,
   type ManifestServiceInfo,
-  type PeersMessage,
+  type PongMessage,
+  type ServerMessage,
   type UnreachableCause,
-  type VouchedMessage,
+  type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
 import {
   type OpenSocket,
@@ -216,10 +214,11 @@ export class TrackerClient implements Tracker {
     if (this.#state.state !== "closed") events.onDown();
   }
 
-  #receive(message: PeersMessage | IntroducedMessage | IceMessage | VouchedMessage | ErrorMessage): void {
+  #receive(message: Exclude<ServerMessage, WelcomeMessage | PongMessage>): void {
     const { events, onIceServers, url } = this.#options;
     if (message.type === "ice") return onIceServers(iceServersOf(message.ice, url));
     if (message.type === "introduce") return events.onIntroduction(message);
+    if (message.type === "policy") return;
     if (message.type === "vouched") return events.onVouched?.(message);
     if (message.type === "peers") {
       const { content, peers, intervalMs } = message;

@@ -6,14 +6,11 @@ import {
   decodeServerMessage,
   type ErrorMessage,
   encodeClientMessage,
-  type IceMessage,
-  type IntroducedMessage,
-  type PeersMessage,
+  type PongMessage,
   type ServerMessage,
   SIGNAL_CLOSE_CODES,
   SIGNAL_VERSION,
   type SignalErrorCode,
-  type VouchedMessage,
   type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
 
@@ -36,7 +33,7 @@ interface ConnectionEvents {
   /** The server knows this peer, and messages can be sent. */
   onWelcome(welcome: WelcomeMessage): void;
   /** The welcome's ICE servers come as a message of their own. */
-  onMessage(message: PeersMessage | IntroducedMessage | IceMessage | VouchedMessage | ErrorMessage): void;
+  onMessage(message: Exclude<ServerMessage, WelcomeMessage | PongMessage>): void;
   /** The server sent something that this version does not understand. */
   onMalformed(error: RivuletError): void;
   /**

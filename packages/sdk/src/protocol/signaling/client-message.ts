@@ -6,6 +6,7 @@ import { checkSignalSize, decodeIntroduceMessage, type IntroduceMessage } from "
 import { decodeLeaveMessage, type LeaveMessage } from "./leave.ts";
 import { MAX_SIGNAL_MESSAGE_BYTES } from "./limits.ts";
 import { decodePingMessage, type PingMessage } from "./ping.ts";
+import { decodeReportMessage, type ReportMessage } from "./report.ts";
 import { decodeVouchMessage, type VouchMessage } from "./vouch.ts";
 
 /** Everything that a peer sends to a signaling server. */
@@ -15,6 +16,7 @@ export type ClientMessage =
   | LeaveMessage
   | IntroduceMessage
   | PingMessage
+  | ReportMessage
   | VouchMessage;
 
 /** @throws RivuletError `message-too-large` for an `introduce` whose signal no server would accept. */
@@ -41,6 +43,8 @@ export function decodeClientMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
       return decodeIntroduceMessage(fields);
     case "ping":
       return decodePingMessage(fields);
+    case "report":
+      return decodeReportMessage(fields);
     case "vouch":
       return decodeVouchMessage(fields);
     default:

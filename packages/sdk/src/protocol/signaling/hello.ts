@@ -4,7 +4,7 @@ import { type Fields, malformed } from "./fields.ts";
 /*
  * peer -> server, the first message on a connection
  *
- *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits> }
+ *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false }
  *
  * peer     the first 16 bytes of SHA-256(the secret's 32 bytes)
  * secret   known only to this peer, and sent only to the server. It proves that the id is the sender's own, so a peer
@@ -16,6 +16,11 @@ export interface HelloMessage {
   readonly version: number;
   readonly peer: PeerId;
   readonly secret: string;
+  /**
+   * True: a page that delivers a site's content, and follows its policy. False: a room, a share or a seeder, to which no
+   * policy applies. Releases up to 0.2.0 leave it out.
+   */
+  readonly policy?: boolean;
 }
 
 const SECRET = /^[0-9a-f]{64}$/;
@@ -27,6 +32,7 @@ export function decodeHelloMessage(fields: Fields): HelloMessage {
     version: fields.integer("version", 0, MAX_VERSION),
     peer: parsePeerId(fields.raw("peer")),
     secret: parseSecret(fields.raw("secret")),
+    ...fields.maybe("policy", () => fields.flag("policy")),
   };
 }
 

@@ -36,6 +36,18 @@ export {
 } from "./limits.ts";
 export type { PeerListing, PeersMessage } from "./peers.ts";
 export { type PingMessage, type PongMessage, UNREACHABLE_CAUSES, type UnreachableCause } from "./ping.ts";
+export { OPEN_POLICY, POLICY_MODES, type PolicyMessage, type SitePolicy } from "./policy.ts";
+export {
+  FALLBACK_REASONS,
+  type FallbackReason,
+  MAX_TITLE_LENGTH,
+  type OriginBytesByReason,
+  type QualityChange,
+  REPORT_COUNTS,
+  type ReportMessage,
+  VISIT_GROUPS,
+  type VisitGroup,
+} from "./report.ts";
 export { decodeServerMessage, encodeServerMessage, type ServerMessage } from "./server-message.ts";
 export {
   decodeTitle,

@@ -6,6 +6,7 @@ import { decodeIntroducedMessage, type IntroducedMessage } from "./introduce.ts"
 import { MAX_SIGNAL_MESSAGE_BYTES } from "./limits.ts";
 import { decodePeersMessage, type PeersMessage } from "./peers.ts";
 import { decodePongMessage, type PongMessage } from "./ping.ts";
+import { decodePolicyMessage, type PolicyMessage } from "./policy.ts";
 import { decodeVouchedMessage, type VouchedMessage } from "./vouch.ts";
 import { decodeWelcomeMessage, type WelcomeMessage } from "./welcome.ts";
 
@@ -16,6 +17,7 @@ export type ServerMessage =
   | IntroducedMessage
   | IceMessage
   | PongMessage
+  | PolicyMessage
   | VouchedMessage
   | ErrorMessage;
 
@@ -41,6 +43,8 @@ export function decodeServerMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
       return decodeIceMessage(fields);
     case "pong":
       return decodePongMessage();
+    case "policy":
+      return decodePolicyMessage(fields);
     case "vouched":
       return decodeVouchedMessage(fields);
     case "error":

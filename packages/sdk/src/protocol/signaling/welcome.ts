@@ -1,11 +1,13 @@
 import { Fields } from "./fields.ts";
 import { decodeIceHandout, type IceHandout } from "./ice.ts";
 import { MAX_DURATION_MS, MAX_SERVICE_ENTRIES, MAX_SERVICE_TEXT_LENGTH } from "./limits.ts";
+import { decodeSitePolicy, type SitePolicy } from "./policy.ts";
 
 /*
  * server -> peer, the response to hello
  *
  *   { "type": "welcome", "version": 1, "heartbeatMs": 25000, "ice"?: { … }, "guard"?: { "expiresInMs": 3600000 },
+ *     "policy"?: { … }, "reportMs"?: 15000,
  *     "manifests"?: { "origins": ["https://cdn.example"], "ignoreQuery": ["auth"], "ignorePath": ["/s-[^/]+"] } }
  */
 export interface WelcomeMessage {
@@ -19,6 +21,10 @@ export interface WelcomeMessage {
   readonly guard?: GuardInfo;
   /** Present when the server runs the manifest service. */
   readonly manifests?: ManifestServiceInfo;
+  /** The policy of the page's site; a `PolicyMessage` may replace it later. Left out: `OPEN_POLICY`. */
+  readonly policy?: SitePolicy;
+  /** How often a page sends a `ReportMessage`, in milliseconds. Left out: the server takes none. */
+  readonly reportMs?: number;
 }
 
 export interface GuardInfo {
@@ -45,6 +51,8 @@ export function decodeWelcomeMessage(fields: Fields): WelcomeMessage {
       expiresInMs: new Fields(guard).integer("expiresInMs", 0, MAX_DURATION_MS),
     })),
     ...fields.maybe("manifests", decodeServiceInfo),
+    ...fields.maybe("policy", decodeSitePolicy),
+    ...fields.maybe("reportMs", () => fields.integer("reportMs", 1, MAX_DURATION_MS)),
   };
 }
 

@@ -1,0 +1,104 @@
+import type { OriginBytesByReason, SitePolicy, VisitGroup } from "@rivulet/sdk/protocol";
+
+/** What the status page shows: the reports of all processes, for one selection. Its format is public. */
+export interface AudienceStatus {
+  readonly selection: Selection;
+  /** The end of the period, ms since 1970. */
+  readonly now: number;
+  /** How many processes have contributed. */
+  readonly processes: number;
+  readonly totals: Totals;
+  /** Oldest first, at equal distances. Steps before the first report are left out. */
+  readonly series: readonly Step[];
+  /** All sites, whatever is selected; most bytes first. */
+  readonly sites: readonly (Row & { readonly policy: SitePolicy })[];
+  /** The titles of the selected site, or of all sites; most bytes first. */
+  readonly titles: readonly (Row & { readonly site: string })[];
+  /** Of the selected site, or of all sites. */
+  readonly verdict: Verdict;
+}
+
+export interface Selection {
+  readonly period: "hour" | "day";
+  readonly site?: string;
+  /** Only with `site`. */
+  readonly title?: string;
+}
+
+export interface Row {
+  /** Untrusted text. Empty: everything that has no row of its own. */
+  readonly name: string;
+  readonly totals: Totals;
+}
+
+export interface Totals {
+  /** Pages that are open now. */
+  readonly viewers: number;
+  /** Pages that began to report in the period. */
+  readonly visits: Readonly<Record<VisitGroup, number>>;
+  readonly originBytes: OriginBytesByReason;
+  readonly originDecodedBytes: number;
+  readonly peerBytes: number;
+  readonly storeBytes: number;
+  readonly uploadedBytes: number;
+  readonly wastedBytes: number;
+  readonly dials: number;
+  readonly dialsOpened: number;
+  readonly playedMs: number;
+  readonly stalledMs: number;
+  readonly stalls: number;
+  /** The mean over the time played, bits per second. */
+  readonly bitrate?: number;
+  readonly startMs?: Percentiles;
+  readonly lcpMs?: Percentiles;
+}
+
+export interface Percentiles {
+  readonly count: number;
+  readonly p50: number;
+  readonly p75: number;
+  readonly p95: number;
+}
+
+export interface Step {
+  /** Its start, ms since 1970. */
+  readonly at: number;
+  readonly viewers: number;
+  readonly originDecodedBytes: number;
+  readonly peerBytes: number;
+  readonly storeBytes: number;
+  readonly playedMs: number;
+  readonly stalledMs: number;
+}
+
+/** Visits with peers, compared with the control group. */
+export interface Verdict {
+  /** `worse`: a metric is worse with peers. `no-worse`: every metric that has data is `no-worse` or `better`. */
+  readonly outcome: "no-control-group" | "too-few" | "unclear" | "no-worse" | "worse";
+  /** For example "Saved 81 % (79 to 83 %); stalls and start no worse." */
+  readonly sentence: string;
+  readonly visits: Readonly<Record<"treatment" | "control", number>>;
+  /** How many visits each group needs before anything is said. */
+  readonly minVisits: number;
+  /** 1 − origin bytes per visit with peers ÷ those of the control group. */
+  readonly saved?: Interval;
+  /** Metrics that no visit has reported are left out. */
+  readonly metrics: readonly ComparedMetric[];
+}
+
+export interface Interval {
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+export interface ComparedMetric {
+  /** `stalls`: the share of time spent rebuffering. `start` and `lcp`: ms. `bitrate`: bits per second. */
+  readonly name: "stalls" | "start" | "bitrate" | "lcp";
+  readonly outcome: "too-few" | "unclear" | "no-worse" | "better" | "worse";
+  /** The typical value in each group; undefined without a visit. */
+  readonly treatment?: number;
+  readonly control?: number;
+  /** With peers, against control. For `stalls` the difference of the shares; otherwise relative: 0.1 is 10 % higher. */
+  readonly change?: Interval;
+}
