@@ -81,7 +81,7 @@ test("the connections of one address share its messages, and nobody else's", () 
   admission.enter("192.0.2.1", NOW);
   admission.enter("192.0.2.2", NOW);
   const message = (address: string) =>
-    admission.message({ address, group: "", permissions: EVERYTHING }, NOW);
+    admission.message({ address, group: "", site: "", permissions: EVERYTHING }, NOW);
   assert.deepEqual(
     [1, 2, 3].map(() => message("192.0.2.1")),
     [true, true, false],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pageOrigin } from "#signaling/config/page-origin.ts";
+import { pageOrigin, siteOf } from "#signaling/config/page-origin.ts";
 import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 import { refusedUpgrade, TestClient } from "../../support/signaling/test-client.ts";
 
@@ -57,4 +57,19 @@ test("an origin is read as a browser writes it, and what is more or less than on
   const wrongs = ["capacitor:localhost", "capacitor://", "app://a/b", "app://a?b", "app://a#b", "app://me@a"];
   for (const wrong of [...wrongs, "https://*.*.example", "file:///", "null", "*", "localhost"])
     assert.equal(pageOrigin(wrong), undefined, wrong);
+});
+
+test("a connection's site is its normalized origin; a program has none, and anything else is `null`", () => {
+  assert.equal(siteOf("HTTPS://WWW.Example:443"), "https://www.example");
+  assert.equal(siteOf("capacitor://localhost"), "capacitor://localhost");
+  assert.equal(siteOf(undefined), "");
+  for (const header of [
+    "null",
+    "",
+    "<b>",
+    "https://*.example",
+    "https://a.example/x",
+    `https://${"a".repeat(300)}`,
+  ])
+    assert.equal(siteOf(header), "null", header);
 });

@@ -7,7 +7,7 @@ import { Stage } from "../../support/signaling/stage.ts";
 
 const { peer } = identity(1);
 const { service } = new Stage();
-const caller = { address: "192.0.2.1", group: "", permissions: EVERYTHING };
+const caller = { address: "192.0.2.1", group: "", site: "", permissions: EVERYTHING };
 
 /** Sessions, and so many connections that are open in them. */
 function open(count: number) {

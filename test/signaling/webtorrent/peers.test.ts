@@ -15,7 +15,7 @@ class Known {
 
   open(address = "192.0.2.1"): ConnectionId {
     const connection = service.nextId();
-    this.identities.open(connection, { address, group: "", permissions: EVERYTHING });
+    this.identities.open(connection, { address, group: "", site: "", permissions: EVERYTHING });
     return connection;
   }
 

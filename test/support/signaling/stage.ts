@@ -25,6 +25,7 @@ export interface Newcomer {
   readonly protocol?: Protocol;
   readonly address?: string;
   readonly group?: string;
+  readonly site?: string;
   readonly permissions?: Partial<Permissions>;
   readonly expiresAt?: number;
 }
@@ -62,12 +63,12 @@ export class Stage {
 
   /** Connects, and returns what the server sends for it. */
   arrive(newcomer: Newcomer = {}): { readonly connection: ConnectionId; readonly outgoing: Outgoing[] } {
-    const { protocol = "rivulet", address = "192.0.2.1", group = "here", expiresAt } = newcomer;
+    const { protocol = "rivulet", address = "192.0.2.1", group = "here", site = "", expiresAt } = newcomer;
     const connection = this.service.nextId();
     this.#admission.enter(address, this.now);
     this.#addresses.set(connection, address);
     const permissions = { ...EVERYTHING, ...newcomer.permissions };
-    const arriving = { protocol, caller: { address, group, permissions }, expiresAt };
+    const arriving = { protocol, caller: { address, group, site, permissions }, expiresAt };
     return { connection, outgoing: this.service.open(connection, arriving, this.now) };
   }
 

@@ -7,6 +7,8 @@ export interface Caller {
   readonly address: string;
   /** Callers of one group are near each other: the region header's value, or the address's network. */
   readonly group: string;
+  /** The origin of its page; see `siteOf`. */
+  readonly site: string;
   readonly permissions: Permissions;
   /** The host name under which it reached this server, where it is needed for a STUN URL and known. */
   readonly host?: string | undefined;

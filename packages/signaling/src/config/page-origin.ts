@@ -17,6 +17,19 @@ function appOrigin(text: string): string | undefined {
   return origin !== "null" || host === "" || hasMore ? undefined : written;
 }
 
+/** A scheme, the longest DNS name and a port. */
+const MAX_ORIGIN_LENGTH = 300;
+
+/**
+ * The site of a request with this `Origin` header: a normalized origin, "" without the header (a program), or "null" for
+ * a sandboxed frame, a local file, and whatever is no origin.
+ */
+export function siteOf(header: string | undefined): string {
+  if (header === undefined) return "";
+  if (header.length > MAX_ORIGIN_LENGTH || header.includes("*")) return "null";
+  return pageOrigin(header) ?? "null";
+}
+
 /** A list of origins, as `pageOrigin` returns them. */
 export class PageOriginList {
   readonly #exact = new Set<string>();

@@ -6,6 +6,7 @@ import type { UnknownProxyDetector } from "../admission/client-address.ts";
 import type { TokenRefusal } from "../admission/permissions.ts";
 import type { TokenVerifier } from "../admission/tokens.ts";
 import type { SignalingOptions } from "../config/options.ts";
+import { siteOf } from "../config/page-origin.ts";
 import { pathOf, queryOf } from "../config/request-target.ts";
 import type { NewConnection, SignalingService } from "../connections.ts";
 import type { Counts, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
@@ -140,7 +141,7 @@ export class WebSockets {
     const { permissions } = verified;
     const { expiresAtMs } = permissions;
     const expiresAt = expiresAtMs === undefined ? undefined : now() + expiresAtMs - epochNow();
-    const caller = { address, group, permissions, host: this.#parts.hostOf?.(request) };
+    const caller = { address, group, site: siteOf(origin), permissions, host: this.#parts.hostOf?.(request) };
     return { outcome: "admitted", protocol, caller, expiresAt, address, onClose };
   }
 
