@@ -80,9 +80,9 @@ export interface Verdict {
   readonly visits: Readonly<Record<"treatment" | "control", number>>;
   /** How many visits each group needs before anything is said. */
   readonly minVisits: number;
-  /** 1 − origin bytes per visit with peers ÷ those of the control group. */
+  /** 1 − the origin's share of the bytes with peers ÷ its share in the control group. */
   readonly saved?: Interval;
-  /** Metrics that no visit has reported are left out. */
+  /** Metrics that are not reported by both groups are left out. */
   readonly metrics: readonly ComparedMetric[];
 }
 
