@@ -1,6 +1,7 @@
 import { Spans } from "../base/spans.ts";
 import type { PeerReport } from "../engine/engine.ts";
 import type { PieceSource } from "../engine/io.ts";
+import { FALLBACK_REASONS, type OriginBytesByReason } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { PrefetchStats } from "./next-page/ledger.ts";
 
@@ -30,7 +31,7 @@ export interface PeerStats {
   readonly uploadBytesPerSecond: number;
 }
 
-/** The prefetch stats and `unlistedBytes` are missing while a tab of an earlier release runs the engine. */
+/** The prefetch stats, `unlistedBytes` and `originReasons` are missing while a tab of an earlier release runs the engine. */
 export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   /** This page's own peer id; empty while starting, or when everything comes from the origin. */
   readonly peer: string;
@@ -40,6 +41,8 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   readonly originDecodedBytes: number;
   /** The part of `originBytes` that was video segments without a listing, or that a player loaded itself. */
   readonly unlistedBytes?: number;
+  /** `originBytes` by why peers did not deliver them. They add up to it, and each only grows. */
+  readonly originReasons?: OriginBytesByReason;
   /** `peerBytes` ÷ (`peerBytes` + `storeBytes` + `originDecodedBytes`), 0 to 1. */
   readonly offloadRatio: number;
   readonly uploadedBytes: number;
@@ -52,6 +55,8 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
 
 const NO_BYTES: BytesBySource = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
 
+const NO_REASONS = Object.fromEntries(FALLBACK_REASONS.map((reason) => [reason, 0])) as OriginBytesByReason;
+
 /** The stats of a page whose engine has not started. */
 export const NO_STATS: RivuletStats = {
   peer: "",
@@ -59,6 +64,7 @@ export const NO_STATS: RivuletStats = {
   ...NO_BYTES,
   originDecodedBytes: 0,
   unlistedBytes: 0,
+  originReasons: NO_REASONS,
   offloadRatio: 0,
   uploadedBytes: 0,
   wastedBytes: 0,
@@ -237,6 +243,11 @@ export class Statistics {
       originBytes,
       originDecodedBytes,
       unlistedBytes: this.#total.unlistedBytes,
+      originReasons: {
+        ...NO_REASONS,
+        "not-listed": this.#total.unlistedBytes,
+        "not-on-peers": originBytes - this.#total.unlistedBytes,
+      },
       peerBytes,
       storeBytes,
       offloadRatio: totalBytes === 0 ? 0 : peerBytes / totalBytes,

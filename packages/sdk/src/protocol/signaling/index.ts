@@ -37,6 +37,7 @@ export {
 export type { PeerListing, PeersMessage } from "./peers.ts";
 export { type PingMessage, type PongMessage, UNREACHABLE_CAUSES, type UnreachableCause } from "./ping.ts";
 export { OPEN_POLICY, POLICY_MODES, type PolicyMessage, type SitePolicy } from "./policy.ts";
+export { REASON_TEXTS, type ReasonText, rankReasons } from "./reason-texts.ts";
 export {
   FALLBACK_REASONS,
   type FallbackReason,

@@ -1,0 +1,82 @@
+import type { FallbackReason, OriginBytesByReason } from "./report.ts";
+
+/** What a site's owner is told about a reason. */
+export interface ReasonText {
+  /** A few words, for a table or a legend. */
+  readonly label: string;
+  /** One sentence that says why the bytes came from the origin. */
+  readonly why: string;
+  /** What to do about it. */
+  readonly advice: string;
+}
+
+export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
+  alone: {
+    label: "Alone",
+    why: "No other visitor was there to share with.",
+    advice: "To test, open the page in a second browser or profile: tabs count as one visitor.",
+  },
+  "no-signaling": {
+    label: "No signaling server",
+    why: "The signaling server was unreachable or refused the page.",
+    advice: "Check the signal URL, the server's --allow-origin, and your CSP's connect-src.",
+  },
+  "no-route": {
+    label: "No route to peers",
+    why: "Other visitors were there, but no connection to them opened.",
+    advice: "Offer STUN, and TURN for strict networks.",
+  },
+  "not-on-peers": {
+    label: "Nobody had it",
+    why: "No connected peer had these bytes.",
+    advice: "One visitor has to fetch each piece first, so this share falls as the audience grows.",
+  },
+  "too-early": {
+    label: "Needed too early",
+    why: "The bytes were requested before peers could be asked for them.",
+    advice: "Load files with data-rivulet or the Service Worker, and set patienceMs if they can wait.",
+  },
+  "too-slow": {
+    label: "Peers too slow",
+    why: "Peers would have delivered too late.",
+    advice: "Raise maxSlowdown for files; for video, buffer more or play further behind the live edge.",
+  },
+  "too-small": {
+    label: "Too small",
+    why: "The files or ranges were too small to be worth a request to a peer.",
+    advice: "Rivulet saves on large files and video; leave small ones to the HTTP cache.",
+  },
+  "not-listed": {
+    label: "Not listed",
+    why: "No manifest had valid hashes for these bytes.",
+    advice: "Generate the manifest again, or for video start the signaling server with --origins.",
+  },
+  "visitor-policy": {
+    label: "Visitor's policy",
+    why: "The visitor's consent, privacy signal or connection ruled out peers.",
+    advice: "rivulet.sharing.because names the restriction.",
+  },
+  "site-policy": {
+    label: "Site's policy",
+    why: "The site's policy kept the visit from using peers.",
+    advice: "Check mode, sharePercent and minViewers in the signaling server's policy.",
+  },
+  "control-group": {
+    label: "Control group",
+    why: "The visit ran without peers, for comparison.",
+    advice: "Lower controlPercent once the status page has a verdict.",
+  },
+  "dry-run": {
+    label: "Dry run",
+    why: "Other visitors were there, but a dry run connects to nobody.",
+    advice: "Peers could have saved at most these bytes. Set the policy's mode to on to use them.",
+  },
+};
+
+/** The reasons that have bytes, the largest first. Those of a later release are left out. */
+export function rankReasons(bytes: Partial<OriginBytesByReason> = {}): [FallbackReason, number][] {
+  return (Object.keys(REASON_TEXTS) as FallbackReason[])
+    .map((reason): [FallbackReason, number] => [reason, bytes[reason] ?? 0])
+    .filter(([, count]) => count > 0)
+    .sort(([, a], [, b]) => b - a);
+}
