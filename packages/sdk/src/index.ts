@@ -47,6 +47,7 @@ export type {
   SegmentTiming,
   SentRequest,
 } from "./client/playback.ts";
+export type { QualityStats } from "./client/quality/quality-stats.ts";
 export { Rivulet } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";
 export type { BytesBySource, PeerStats, ResourceStats, RivuletStats } from "./client/statistics.ts";

@@ -20,6 +20,7 @@ import type { OpenManifest } from "./open-manifest.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "./playback.ts";
+import { QualityLog } from "./quality/quality-log.ts";
 import type { Availability } from "./responses/adoption.ts";
 import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
@@ -45,6 +46,7 @@ export class Rivulet {
   readonly #debug: DebugLog;
   readonly #lifecycle: Lifecycle;
   readonly #logins = new Logins();
+  readonly #quality = new QualityLog();
   readonly #waiting = new WaitingSegments();
   readonly #wishes = new Map<object, Wishes>();
   #hints: UrlHints | undefined;
@@ -62,6 +64,7 @@ export class Rivulet {
       emitter: this.#emitter,
       debug: this.#debug,
       logins: this.#logins,
+      quality: this.#quality,
       problem: (error) => this.#problem(error),
       ipfs: () => this.#openIpfs(),
       onRunning: (session, checked) => this.#onRunning(session, checked),
@@ -174,8 +177,8 @@ export class Rivulet {
 
   /** Current stats: bytes by source, by peer and by resource. */
   get stats(): RivuletStats {
-    if (this.#session) return this.#session.stats;
-    return this.state === "starting" ? NO_STATS : { ...NO_STATS, tracker: "off" };
+    const tracker = this.state === "starting" ? "connecting" : "off";
+    return { ...(this.#session?.stats ?? { ...NO_STATS, tracker }), quality: this.#quality.stats };
   }
 
   /** The bandwidth estimate: throughput and time to first byte. Undefined before the first measurement. */

@@ -12,6 +12,7 @@ import type { PageNetwork } from "./extensions/overlay/index.ts";
 import type { Guard } from "./guard/guard.ts";
 import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import type { CheckedOptions } from "./options.ts";
+import type { QualityLog } from "./quality/quality-log.ts";
 import type { ServiceOffer } from "./streams/service-offer.ts";
 import type { Unreachable } from "./unreachable.ts";
 
@@ -30,6 +31,7 @@ export interface SessionParts {
   readonly peer: PeerId;
   /** Undefined without the option `authHeaders`. */
   readonly guard: Guard | undefined;
+  readonly quality: QualityLog;
   readonly offer: ServiceOffer;
   readonly signaling: PausableTracker;
   /** Undefined without super peers. */

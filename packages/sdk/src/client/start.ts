@@ -27,7 +27,7 @@ interface Attempt {
  * @throws RivuletError when the manifest cannot be used or the browser lacks what is needed.
  */
 export async function startSession(
-  parts: Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem"> & {
+  parts: Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "quality"> & {
     readonly logins: Logins;
   },
   ipfs: () => Promise<Ipfs>,

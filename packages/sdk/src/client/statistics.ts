@@ -4,6 +4,7 @@ import type { PieceSource } from "../engine/io.ts";
 import { FALLBACK_REASONS, type OriginBytesByReason } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { PrefetchStats } from "./next-page/ledger.ts";
+import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
 
 /** Bytes handed to the page, by where they came from. */
 export interface BytesBySource {
@@ -48,6 +49,8 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   readonly uploadedBytes: number;
   /** Bytes of pieces that were dropped because they failed verification. */
   readonly wastedBytes: number;
+  /** Playback and page quality. Missing while a tab of an earlier release runs the engine. */
+  readonly quality?: QualityStats;
   readonly peers: readonly PeerStats[];
   /** Resources of which the page got any bytes. */
   readonly resources: readonly ResourceStats[];
@@ -71,6 +74,7 @@ export const NO_STATS: RivuletStats = {
   prefetchedBytes: 0,
   prefetchUsedBytes: 0,
   prefetchUnusedBytes: 0,
+  quality: NO_QUALITY,
   peers: [],
   resources: [],
 };
