@@ -85,6 +85,9 @@ test("the privacy page lists every policy that can restrict sharing", () => {
     upload: true,
     uploadSlots: true,
     maxUploadBytes: true,
+    "site-policy": true,
+    "control-group": true,
+    "dry-run": true,
   };
   assert.deepEqual(named, Object.keys(all));
   assert.match(PRIVACY, /Do Not Track/);

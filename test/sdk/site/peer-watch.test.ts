@@ -7,7 +7,7 @@ import { waitFor } from "../../support/wait-for.ts";
 test("a viewer that had peers is not taken to be alone when they leave", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   engine.company = undefined;
-  const sent: (readonly [company: boolean | undefined, hadPeers: boolean])[] = [];
+  const sent: (readonly [company: boolean | undefined, hadPeers: boolean | undefined])[] = [];
   const stop = watchPeers(engine, (...said) => sent.push(said));
   t.after(stop);
   assert.deepEqual(sent, [], "nothing is known yet");

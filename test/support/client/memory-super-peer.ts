@@ -26,14 +26,15 @@ export class MemorySuperPeer {
       this.#accepting = events;
     };
     const listener: Listener = { ...swarm, swarm, nodeId: this.#nodeId, accept };
-    this.join({ endpoint: Promise.resolve(listener), addresses: [] });
+    this.join({ endpoint: async () => listener, addresses: [] });
   }
 
   /** `signaling`: the page has this server too. */
   join({ signaling, peer = newId(), ...parts }: Partial<Parts> & { signaling?: MemoryNetwork } = {}) {
     const log = new TrackerLog();
+    const dialler = this.#dialler();
     const defaults = {
-      endpoint: Promise.resolve(this.#dialler()),
+      endpoint: async () => dialler,
       addresses: [{ host: "127.0.0.1", port: 1, certificate: this.#nodeId.repeat(2) }],
       server: signaling && ((events: TrackerEvents) => signaling.tracker({ peer, events })),
       now: () => performance.now(),

@@ -17,6 +17,7 @@ import { type RecentParts, storedRecentParts } from "./manifest/recent-parts.ts"
 import { storedUnused, type UnusedStorage } from "./next-page/ledger.ts";
 import type { PrefetchSite } from "./next-page/prefetcher.ts";
 import type { CheckedOptions } from "./options.ts";
+import { type PolicyStorage, storedPolicy } from "./policy/stored-policy.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
@@ -40,6 +41,7 @@ export interface Environment {
   readonly unusedPrefetches?: UnusedStorage | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;
   readonly recentParts?: RecentParts | undefined;
+  readonly policyStorage?: PolicyStorage | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
@@ -72,6 +74,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     bandwidthHistory: browserBandwidthHistory,
     unusedPrefetches: storedUnused,
     recentParts: storedRecentParts,
+    policyStorage: storedPolicy,
     worker: (url) => (url ? startWorker(url) : undefined),
     conditions: (policy) => browserConditions(policy),
     iceServers: (own) => () => [...own, ...assignedIceServers()],

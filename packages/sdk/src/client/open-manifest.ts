@@ -26,7 +26,10 @@ import type { ManifestStatistics, Statistics } from "./statistics.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
-    Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "conditions"> {
+    Pick<
+      SessionParts,
+      "options" | "environment" | "emitter" | "debug" | "problem" | "conditions" | "policy"
+    > {
   readonly engine: RunningContent;
   readonly streams: OpenStreams;
   readonly statistics: Statistics;
@@ -114,7 +117,10 @@ export class OpenManifest {
       fetch: (url, init) => environment.fetch(url, init),
       // Only a player's own request has the viewer's login.
       mayShare: () =>
-        parts.options.upload && !parts.options.authHeaders && parts.conditions.sharingLimit === "none",
+        parts.options.upload &&
+        parts.policy.seeds &&
+        !parts.options.authHeaders &&
+        parts.conditions.sharingLimit === "none",
       onFetched: (resource, bytes) => statistics.delivered({ resource, bytes, source: { from: "origin" } }),
     });
     this.#responder = new Responder({

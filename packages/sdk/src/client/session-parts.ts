@@ -12,6 +12,7 @@ import type { PageNetwork } from "./extensions/overlay/index.ts";
 import type { Guard } from "./guard/guard.ts";
 import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import type { CheckedOptions } from "./options.ts";
+import type { PagePolicy } from "./policy/page-policy.ts";
 import type { QualityLog } from "./quality/quality-log.ts";
 import type { ServiceOffer } from "./streams/service-offer.ts";
 import type { Unreachable } from "./unreachable.ts";
@@ -26,6 +27,7 @@ export interface SessionParts {
   readonly problem: (error: RivuletError) => void;
   readonly extension: LoadExtension;
   readonly conditions: Conditions;
+  readonly policy: PagePolicy;
   readonly sources: ManifestSources;
   readonly createEngine: CreateEngine;
   readonly peer: PeerId;

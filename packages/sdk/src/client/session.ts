@@ -1,6 +1,5 @@
 import type { EngineEvent } from "../engine/io.ts";
 import { ENGINE_DEFAULTS } from "../engine/options.ts";
-import type { SharingLimit } from "../platform/conditions.ts";
 import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import { abortable, within } from "../platform/timers.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
@@ -27,9 +26,10 @@ import { OpenContents } from "./open-contents.ts";
 import { OpenManifest } from "./open-manifest.ts";
 import type { SearchOptions } from "./options.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
+import { enforceLimits } from "./policy/enforce-limits.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
-import { type Sharing, sharingOf } from "./sharing.ts";
+import { maySeed, type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, Statistics } from "./statistics.ts";
 import { Streams } from "./streams/streams.ts";
 import { SignalingTimeoutWatch } from "./unreachable.ts";
@@ -137,8 +137,9 @@ export class Session {
       contents,
       manifests: this.manifests,
       statistics: this.#statistics,
-      mayDownload: () => this.sharing.downloads,
-      mayUpload: () => this.sharing.uploads,
+      // A dry run, and a page below `minViewers`, must find their swarms to learn of others.
+      mayDownload: () => parts.conditions.sharingLimit !== "no-peers" && parts.policy.announces,
+      mayUpload: () => maySeed(parts, this.#statistics.uploadedBytes),
       peerCount: () => engine.peers().length,
       exchangedBytes: () => this.#statistics.exchangedBytes,
     });
@@ -169,6 +170,8 @@ export class Session {
     const { environment, debug } = this.#parts;
     const { url, signal } = request;
     let { playback } = request;
+    // Hashes are worth no wait where no peer may send.
+    if (playback && !this.#parts.policy.connects) playback = { ...playback, dueInMs: 0 };
     const loading = this.manifests.need(url);
     if (loading) {
       const since = environment.now();
@@ -213,7 +216,7 @@ export class Session {
   get stats(): RivuletStats {
     const { peer, signaling } = this.#parts;
     const report = this.#statistics.report({ peer, tracker: signaling.state, peers: this.#engine.peers() });
-    return { ...report, ...this.prefetcher.stats };
+    return { ...report, group: this.#parts.policy.group, ...this.prefetcher.stats };
   }
 
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
@@ -240,7 +243,7 @@ export class Session {
 
   /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
   #watch(): () => void {
-    const { conditions, emitter, problem, offer, signaling, trackerGraceMs, unreachable } = this.#parts;
+    const { emitter, problem, offer, signaling, trackerGraceMs, unreachable } = this.#parts;
     const { input, connections, unsaved } = this.#engine;
     const timeoutWatch = new SignalingTimeoutWatch(unreachable);
     signaling.listen(
@@ -260,23 +263,12 @@ export class Session {
       onEnd: () => connections.leave(),
       onHidden: () => void unsaved.flush(),
     });
-    this.#limitSharing(conditions.sharingLimit);
-    const unwatchConditions = conditions.onChange((sharingLimit) => this.#limitSharing(sharingLimit));
+    const unwatchLimits = enforceLimits(this.#parts, this.#engine);
     return () => {
       timeoutWatch.close();
-      unwatchConditions();
+      unwatchLimits();
       unwatchPage();
     };
-  }
-
-  /** Applies the limit that follows from the visitor's conditions, such as data-saver mode. */
-  #limitSharing(sharingLimit: SharingLimit): void {
-    const { options, signaling } = this.#parts;
-    this.#engine.input({ type: "upload-allowed", allowed: sharingLimit === "none" && options.upload });
-    const mayHavePeers = sharingLimit !== "no-peers";
-    // The tracker first, or the engine would request new peers from it when its own are gone.
-    signaling.allow(mayHavePeers);
-    this.#engine.connections.allow(mayHavePeers);
   }
 
   /** Turns the engine's events into the page's events and stats. */

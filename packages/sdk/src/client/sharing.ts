@@ -1,6 +1,6 @@
-import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
+import type { ConditionPolicy } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
-import type { CheckedOptions } from "./options.ts";
+import type { SessionParts } from "./session-parts.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {
@@ -8,20 +8,41 @@ export interface Sharing {
   readonly downloads: boolean;
   /** Whether it uploads to peers. */
   readonly uploads: boolean;
-  /** The options that switch something off. Empty while nothing runs; `state` and `error` then say why. */
+  /** The options and policies that switch something off. Empty while nothing runs; `state` and `error` then say why. */
   readonly because: readonly SharingPolicy[];
 }
 
-export type SharingPolicy = keyof ConditionPolicy | "consent" | "upload" | "uploadSlots" | "maxUploadBytes";
+export type SharingPolicy =
+  | keyof ConditionPolicy
+  | "consent"
+  | "upload"
+  | "uploadSlots"
+  | "maxUploadBytes"
+  | "site-policy"
+  | "control-group"
+  | "dry-run";
 
-export function sharingOf(
-  { conditions, options }: { readonly conditions: Conditions; readonly options: CheckedOptions },
-  uploadedBytes: number,
-): Sharing {
+type SharingParts = Pick<SessionParts, "conditions" | "options" | "policy">;
+
+export function sharingOf(parts: SharingParts, uploadedBytes: number): Sharing {
+  const { conditions, policy } = parts;
+  const because = ownLimits(parts, uploadedBytes);
+  const limit = policy.limit ?? (policy.site.uploads ? undefined : "site-policy");
+  if (limit) because.push(limit);
+  const downloads = conditions.sharingLimit !== "no-peers" && policy.connects;
+  return { downloads, uploads: because.length === 0, because };
+}
+
+/** Whether the page uploads, or will once its audience has reached `minViewers`. */
+export function maySeed(parts: SharingParts, uploadedBytes: number): boolean {
+  return parts.policy.seeds && ownLimits(parts, uploadedBytes).length === 0;
+}
+
+function ownLimits({ conditions, options }: SharingParts, uploadedBytes: number): SharingPolicy[] {
   const because: SharingPolicy[] = [...conditions.because];
   if (!options.upload) because.push("upload");
   if (options.uploadSlots === 0) because.push("uploadSlots");
   // Not even one more chunk may be sent.
   if (uploadedBytes + MAX_CHUNK_BYTES > options.maxUploadBytes) because.push("maxUploadBytes");
-  return { downloads: conditions.sharingLimit !== "no-peers", uploads: because.length === 0, because };
+  return because;
 }

@@ -10,6 +10,8 @@ import type { PageNetwork } from "./extensions/overlay/index.ts";
 import { Guard } from "./guard/guard.ts";
 import type { Logins } from "./guard/logins.ts";
 import { ManifestSources } from "./manifest/manifest-sources.ts";
+import { PagePolicy } from "./policy/page-policy.ts";
+import { PolicyTracker } from "./policy/policy-tracker.ts";
 import { watchReachability } from "./reachability/watch.ts";
 import { Session } from "./session.ts";
 import type { SessionParts } from "./session-parts.ts";
@@ -71,11 +73,17 @@ export async function startSession(
         events,
         onManifestService: (info) => offer.welcomed(info),
       });
-    const server = (events: TrackerEvents) => guard?.tracker(open, events) ?? open(events);
+    // No lot is stored for a visitor who has refused peers.
+    const remembers =
+      url && options.store === "indexeddb" && !conditions.because.includes("globalPrivacyControl");
+    const policy = new PagePolicy(environment.random, remembers ? environment.policyStorage : undefined);
+    const guarded = (events: TrackerEvents) => guard?.tracker(open, events) ?? open(events);
+    const server = (events: TrackerEvents) =>
+      new PolicyTracker({ policy, open: guarded, now: environment.now }, events);
     let loaded: PageNetwork | undefined;
     const loadNetwork = async () => {
       if (options.superPeers.length > 0)
-        loaded = new (await extension("network")).PageNetwork({ ...parts, conditions, peer });
+        loaded = new (await extension("network")).PageNetwork({ ...parts, conditions, policy, peer });
       return loaded;
     };
     // The signaling server works without the overlay, whose script may be late or missing.
@@ -83,7 +91,7 @@ export async function startSession(
     await (url ? within(superPeerTimeoutMs(options), network) : network);
     signaling = openTracker(
       watchReachability(
-        { ...parts, conditions },
+        { ...parts, conditions, policy },
         (events) => loaded?.tracker(events, server) ?? server(events),
       ),
       conditions.sharingLimit !== "no-peers",
@@ -107,6 +115,7 @@ export async function startSession(
       ...parts,
       extension,
       conditions,
+      policy,
       sources,
       createEngine,
       peer,

@@ -1,7 +1,7 @@
 import { Spans } from "../base/spans.ts";
 import type { PeerReport } from "../engine/engine.ts";
 import type { PieceSource } from "../engine/io.ts";
-import { FALLBACK_REASONS, type OriginBytesByReason } from "../protocol/signaling/report.ts";
+import { FALLBACK_REASONS, type OriginBytesByReason, type VisitGroup } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { PrefetchStats } from "./next-page/ledger.ts";
 import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
@@ -38,6 +38,8 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   readonly peer: string;
   /** The connection to the signaling server; `off` when everything comes from the origin. */
   readonly tracker: "off" | "connecting" | "up" | "down";
+  /** What the site's policy makes of this visit. Missing while the engine does not run, or is of an earlier release. */
+  readonly group?: VisitGroup;
   /** `originBytes` after decompression, which compares with `peerBytes` and `storeBytes`. */
   readonly originDecodedBytes: number;
   /** The part of `originBytes` that was video segments without a listing, or that a player loaded itself. */

@@ -23,7 +23,7 @@ import { onOriginEncoding } from "./handlers/origin-encoding.ts";
 import { onOriginMeasured } from "./handlers/origin-speed.ts";
 import { discoveryState } from "./handlers/planning.ts";
 import { onIntroduced, onOffered, onSignal } from "./handlers/signaling.ts";
-import { onCandidates, onTracker } from "./handlers/tracker.ts";
+import { allowPeers, onCandidates, onTracker } from "./handlers/tracker.ts";
 import { allowUploads, onChannelChanged, onRead } from "./handlers/uploads.ts";
 import type { Effect, Input } from "./io.ts";
 import { runDueWork } from "./schedule.ts";
@@ -95,6 +95,8 @@ export class Engine {
         return onPrefetch(state, input);
       case "upload-allowed":
         return allowUploads(state, input.allowed);
+      case "peers-allowed":
+        return allowPeers(state, input.allowed);
       // the tracker
       case "tracker":
         return onTracker(state, input.tracker);

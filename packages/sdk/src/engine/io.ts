@@ -49,6 +49,8 @@ export type Input =
   /** Files of the next page, to fetch with peers' spare capacity while nothing else is missing. Replaces the previous list. */
   | { readonly type: "background"; readonly content: ContentId; readonly runs: readonly PieceRun[] }
   | { readonly type: "upload-allowed"; readonly allowed: boolean }
+  /** While peers are not allowed, the engine still announces, but dials nobody and waits for nobody. */
+  | { readonly type: "peers-allowed"; readonly allowed: boolean }
 
   // the tracker
   | { readonly type: "tracker"; readonly tracker: TrackerState }

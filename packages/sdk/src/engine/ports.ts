@@ -1,6 +1,7 @@
 import type { RivuletError } from "../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../base/ids.ts";
 import type { UnreachableCause } from "../protocol/signaling/ping.ts";
+import type { SitePolicy } from "../protocol/signaling/policy.ts";
 import type { VouchedMessage } from "../protocol/signaling/vouch.ts";
 import type { GuardInfo } from "../protocol/signaling/welcome.ts";
 import type { Announcement, Candidate, SignalingMessage } from "./io.ts";
@@ -70,10 +71,13 @@ export interface TrackerEvents {
   onReached(): void;
   /** Comes before `onUp`. Undefined: the server cannot guard swarms. */
   onGuard?(guard: GuardInfo | undefined): void;
+  /** The site's policy: before each `onUp`, and when it changes. Without this listener no policy applies to the peer. */
+  onPolicy?(policy: SitePolicy): void;
   onVouched?(vouched: VouchedMessage): void;
   onUp(): void;
   onDown(): void;
-  onPeers(content: ContentId, candidates: readonly Candidate[], intervalMs: number): void;
+  /** `members`: the swarm's size with this peer, if the tracker knows it. */
+  onPeers(content: ContentId, candidates: readonly Candidate[], intervalMs: number, members?: number): void;
   onIntroduction(message: { readonly from: PeerId } & SignalingMessage): void;
   /** The peer of this dial is not, or no longer, connected to the tracker. */
   onUnknownPeer(peer: PeerId, dial: DialId): void;

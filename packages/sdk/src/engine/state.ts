@@ -86,6 +86,7 @@ export interface EngineState {
   readonly uplink: UplinkEstimate;
   readonly bucket: TokenBucket;
   uploadAllowed: boolean;
+  peersAllowed: boolean;
   /** How much may still be uploaded before `maxUploadBytes` is reached. */
   uploadLeftBytes: number;
   /** Peers that may have requests in their upload queues. */
@@ -211,6 +212,7 @@ export function initialState(parts: EngineParts): EngineState {
     uplink,
     bucket,
     uploadAllowed: true,
+    peersAllowed: true,
     uploadLeftBytes: options.maxUploadBytes,
     waiting: new Set(),
     reads: new Map(),

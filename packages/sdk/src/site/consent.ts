@@ -2,6 +2,7 @@ import { second } from "../base/time.ts";
 import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
 import { storedRecentParts } from "../client/manifest/recent-parts.ts";
 import { storedUnused } from "../client/next-page/ledger.ts";
+import { POLICY_ENTRIES, storedPolicy } from "../client/policy/stored-policy.ts";
 import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
@@ -49,6 +50,7 @@ export async function forget(current: SharedRivulet | undefined): Promise<void> 
       .map((registration) => registration.unregister()),
   );
   for (const party of PARTIES) storedUnreachable.set(party, false);
+  for (const entry of POLICY_ENTRIES) storedPolicy.write(entry, undefined);
   browserBandwidthHistory.write(undefined);
   storedRecentParts.write([]);
   storedUnused.write([]);

@@ -6,24 +6,33 @@ const POLL_EVERY_MS = second / 20;
 /** When viewers arrive together, the first has no peers initially, and is dialled while its files are still loading. */
 const ALONE_POLLS = (5 * second) / POLL_EVERY_MS;
 
+export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
+  return sharing.because.includes("control-group");
+}
+
 /**
  * Reports whether the engine has peers (`company`), as soon as that is known and whenever it changes. `hadPeers`: whether
- * it had any since the watch began. Returns a function that stops it.
+ * it had any since the watch began; undefined in the control group, whose visits say nothing about the next one. Returns
+ * a function that stops it.
  */
 export function watchPeers(
-  engine: Pick<Rivulet, "company" | "on" | "stats">,
-  onChange: (hasPeers: boolean | undefined, hadPeers: boolean) => void,
+  engine: Pick<Rivulet, "company" | "sharing" | "on" | "stats">,
+  onChange: (hasPeers: boolean | undefined, hadPeers: boolean | undefined) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
   let reported: boolean | undefined;
   let hadPeers = false;
+  let wasControl = false;
   let alonePolls = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
     const hasPeers = engine.company;
     hadPeers ||= hasPeers === true;
-    if (hasPeers !== reported) onChange(hasPeers, hadPeers);
+    const isControl = isControlVisit(engine);
+    if (hasPeers !== reported || isControl !== wasControl)
+      onChange(hasPeers, isControl ? undefined : hadPeers);
+    wasControl = isControl;
     reported = hasPeers;
     const mayChange = hasPeers !== false || alonePolls++ < ALONE_POLLS;
     if (mayChange && peers.size === 0) timer = setTimeout(check, POLL_EVERY_MS);

@@ -120,8 +120,9 @@ export class Site {
           void tab.started.then(() => {
             if (tab.state !== "running") return;
             const stop = watchPeers(tab.engine, (hasPeers, hadPeers) => {
-              this.#serviceWorker?.reportPeers(hasPeers);
-              if (hasPeers !== undefined && this.#mayStore) storedUnreachable.set("others", !hadPeers);
+              this.#serviceWorker?.reportPeers(hasPeers, hadPeers === undefined);
+              if (hasPeers !== undefined && this.#mayStore)
+                storedUnreachable.set("others", hadPeers === undefined ? this.#wasAlone : !hadPeers);
             });
             stops.push(stop);
           });

@@ -14,6 +14,7 @@ const SDP = "a=candidate:1 1 udp 1 a.local 5000 typ host";
 function stage(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const emitter = new Emitter<RivuletEvents>();
+  const policyChanges = new Emitter<{ change: undefined }>();
   const problems: RivuletError[] = [];
   const reported: string[] = [];
   const gone = new Set<string>();
@@ -24,6 +25,7 @@ function stage(t: TestContext) {
       options: { iceServers: [], iceTransportPolicy: "all" },
       environment: {},
       conditions: { relayOnly: false },
+      policy: { onChange: (listener) => policyChanges.on("change", listener) },
       emitter,
       problem: (error) => problems.push(error),
     },

@@ -20,7 +20,13 @@ import {
 test("says hello first, and is up only when welcomed", TIMEOUT, async (t) => {
   const { server, log, tracker } = await stage(t);
   tracker.announce(VIDEO, { want: 5, complete: false });
-  assert.deepEqual(await server.received(1), { type: "hello", version: 1, peer: PEER, secret: SECRET });
+  assert.deepEqual(await server.received(1), {
+    type: "hello",
+    version: 1,
+    peer: PEER,
+    secret: SECRET,
+    policy: false,
+  });
   assert.deepEqual(log.names, []);
   assert.equal(log.reached, 1);
   server.welcome();

@@ -71,14 +71,14 @@ export class GuardedTracker implements Tracker {
         this.#isUp = false;
         events.onDown();
       },
-      onPeers: (id, candidates, intervalMs) => {
+      onPeers: (id, ...response) => {
         const guarded = this.#find(id);
         if (!guarded) return;
         const isNew = !guarded.isJoined;
         guarded.isJoined = true;
         guarded.onRefusal = "renew-if-played";
         if (isNew && this.#admitsOf(guarded).length > 0) this.#admissions.reviewAll();
-        events.onPeers(guarded.title.content, candidates, intervalMs);
+        events.onPeers(guarded.title.content, ...response);
       },
       onIntroduction: (message) => {
         const guarded = this.#find(message.content);

@@ -6,6 +6,7 @@ import type { Conditions } from "../../platform/conditions.ts";
 import type { Environment } from "../environment.ts";
 import type { RivuletEvents } from "../events.ts";
 import type { CheckedOptions } from "../options.ts";
+import type { PagePolicy } from "../policy/page-policy.ts";
 import { diagnose, peersUnreachable } from "./diagnosis.ts";
 import { DialLog } from "./dial-log.ts";
 
@@ -15,6 +16,7 @@ interface ReachabilityParts {
   readonly options: Pick<CheckedOptions, "iceServers" | "iceTransportPolicy">;
   readonly environment: Pick<Environment, "iceServers">;
   readonly conditions: Pick<Conditions, "relayOnly">;
+  readonly policy: Pick<PagePolicy, "onChange">;
   readonly emitter: Emitter<RivuletEvents>;
   readonly problem: (error: RivuletError) => void;
 }
@@ -47,6 +49,8 @@ export function watchReachability(parts: ReachabilityParts, open: OpenTracker): 
     log = undefined;
   };
   emitter.on("peer-connected", stop);
+  // A dial that a new policy ends, on either side, has not failed.
+  parts.policy.onChange(() => log?.forget());
 
   return (events) => {
     let isUp = true;

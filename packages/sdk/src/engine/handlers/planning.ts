@@ -152,7 +152,7 @@ export function discoveryState(
   state: EngineState,
   { content, wants }: ContentTransfer,
 ): Pick<PlanContext, "pendingPeers" | "isDiscovering" | "discoveryTimeoutAt"> {
-  const isUnreachable = arePeersUnreachable(state, wants);
+  const isUnreachable = !state.peersAllowed || arePeersUnreachable(state, wants);
   const pendingPeers = isUnreachable ? [] : peersBeingDialled(state, content);
   for (const peer of state.peers.values())
     if (state.now < interestTimeoutAt(peer, content)) pendingPeers.push(peer.id);

@@ -54,6 +54,7 @@ export function endDialRounds(state: EngineState): void {
 }
 
 export function dialCandidates(state: EngineState): void {
+  if (!state.peersAllowed) return state.probe.pause();
   const { now, membership } = state;
   for (const [content, open] of state.contents) {
     const { transfer, dialRamp } = open;

@@ -14,6 +14,14 @@ export function onTracker(state: EngineState, tracker: TrackerState): void {
   state.replan = true;
 }
 
+export function allowPeers(state: EngineState, isAllowed: boolean): void {
+  if (isAllowed === state.peersAllowed) return;
+  state.peersAllowed = isAllowed;
+  // Peers that left for the same reason are coming back, and the tracker knows which.
+  if (isAllowed) state.membership.startOver();
+  state.replan = true;
+}
+
 export function onCandidates(state: EngineState, input: Extract<Input, { type: "candidates" }>): void {
   if (onFileCandidates(state, input)) return;
   const { content, candidates } = input;

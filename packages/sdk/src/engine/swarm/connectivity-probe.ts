@@ -66,6 +66,11 @@ export class ConnectivityProbe {
     this.#hasFailed = false;
   }
 
+  /** The dials were ended, which says nothing about the network. */
+  pause(): void {
+    if (!this.#hasFailed) this.reset();
+  }
+
   /** True once, when the probe fails. `inFlight`: a dial is in progress. */
   fails(now: number, inFlight: boolean): boolean {
     if (this.#hasFailed) return false;

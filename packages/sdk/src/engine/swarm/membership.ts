@@ -56,7 +56,7 @@ export class Membership {
   readonly #dials = new Map<PeerId, Dial>();
   /** Each connected peer, with the dial that connected it. */
   readonly #connected = new Map<PeerId, Dial | undefined>();
-  readonly #backoffs = new BanList();
+  #backoffs = new BanList();
   /** Each peer's backoff after its next failure, if shorter than `redialAfterMs`. */
   readonly #nextBackoffMs = new Map<PeerId, number>();
   /** The tracker can relay signaling. Assumed until it reports its state. */
@@ -218,6 +218,14 @@ export class Membership {
     for (const candidates of this.#candidates.values()) candidates.delete(peer);
     this.#nobodyUntil.clear();
     this.#connected.delete(peer);
+  }
+
+  /** Forgets all candidates and backoffs. Bans stay. */
+  startOver(): void {
+    this.#candidates.clear();
+    this.#backoffs = new BanList();
+    this.#nextBackoffMs.clear();
+    this.#nobodyUntil.clear();
   }
 
   ban(peer: PeerId, until: number): void {

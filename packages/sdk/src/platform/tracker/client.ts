@@ -15,6 +15,7 @@ import {
   type UnreachableCause,
   type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
+import { OPEN_POLICY } from "../../protocol/signaling/policy.ts";
 import {
   type OpenSocket,
   refusal,
@@ -165,11 +166,13 @@ export class TrackerClient implements Tracker {
     const { events } = this.#options;
     const connection = new TrackerConnection({
       ...this.#options,
+      followsPolicy: events.onPolicy !== undefined,
       events: {
         onReached: () => events.onReached(),
-        onWelcome: ({ manifests, guard }) => {
+        onWelcome: ({ manifests, guard, policy = OPEN_POLICY }) => {
           this.#options.onManifestService?.(manifests);
           events.onGuard?.(guard);
+          events.onPolicy?.(policy);
           // The callbacks may have closed this client.
           if (this.#state.state !== "closed") this.#up(connection);
         },
@@ -218,12 +221,12 @@ export class TrackerClient implements Tracker {
     const { events, onIceServers, url } = this.#options;
     if (message.type === "ice") return onIceServers(iceServersOf(message.ice, url));
     if (message.type === "introduce") return events.onIntroduction(message);
-    if (message.type === "policy") return;
+    if (message.type === "policy") return events.onPolicy?.(message.policy);
     if (message.type === "vouched") return events.onVouched?.(message);
     if (message.type === "peers") {
-      const { content, peers, intervalMs } = message;
+      const { content, peers, intervalMs, members } = message;
       // The response to an announce may arrive after a leave was sent.
-      if (this.#announced.has(content)) events.onPeers(content, peers, intervalMs);
+      if (this.#announced.has(content)) events.onPeers(content, peers, intervalMs, members);
       return;
     }
     const { content, to, dial } = message.about ?? {};

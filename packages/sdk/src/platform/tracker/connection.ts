@@ -59,6 +59,7 @@ export class TrackerConnection {
   #socket: TrackerWebSocket | undefined;
   readonly #events: ConnectionEvents;
   readonly #startTimer: StartTimer;
+  readonly #followsPolicy: boolean;
   #state: State;
   /** Something was received since the last ping. */
   #isAlive = true;
@@ -69,12 +70,15 @@ export class TrackerConnection {
       readonly WebSocket: OpenSocket;
       /** From now until the server's welcome. */
       readonly connectTimeoutMs: number;
+      /** See `HelloMessage.policy`. */
+      readonly followsPolicy: boolean;
       readonly startTimer: StartTimer;
       readonly events: ConnectionEvents;
     },
   ) {
     this.#events = options.events;
     this.#startTimer = options.startTimer;
+    this.#followsPolicy = options.followsPolicy;
     const stopTimer = this.#startTimer(() => this.#end(), options.connectTimeoutMs);
     this.#state = { state: "handshake", stopTimer };
     void this.#open(options, options.WebSocket);
@@ -113,7 +117,7 @@ export class TrackerConnection {
       this.#socket = socket;
       whenOpen(socket, () => {
         if (this.#state.state !== "handshake") return;
-        this.send({ type: "hello", version: SIGNAL_VERSION, peer, secret });
+        this.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, policy: this.#followsPolicy });
         this.#events.onReached();
       });
       socket.addEventListener("message", ({ data }) => this.#receive(data));

@@ -37,7 +37,7 @@ export interface Leader {
 
 type LeaderInfo = Pick<
   Extract<ToServiceWorker, { rivulet: "lead" }>,
-  "company" | "tellsAvailability" | "waitsForPeers"
+  "company" | "isControl" | "tellsAvailability" | "waitsForPeers"
 >;
 
 /** How often to check whether a page with pending requests is still open. */
@@ -116,10 +116,14 @@ export class Leaders {
         return availability ?? "none";
       },
     };
-    const setHasPeers = (value: boolean | undefined) => {
+    let hasRecorded = false;
+    const setHasPeers = (value: boolean | undefined, isControl = false) => {
       leader.hasPeers = value;
       leader.hadPeers ||= value === true;
-      if (value !== undefined) this.#onPeers(manifest, leader.hadPeers);
+      // A control visit records nothing, but takes back that it was alone before it knew its group.
+      if (isControl ? !hasRecorded : value === undefined) return;
+      hasRecorded = true;
+      this.#onPeers(manifest, leader.hadPeers || isControl);
     };
     port.onmessage = ({ data }: MessageEvent<PageMessage>) => {
       if (leader.isSilent && (data.type === "taken" || data.type === "available")) {
@@ -128,11 +132,11 @@ export class Leaders {
       }
       if (data.type === "available") return replies.get(data.id)?.(data.availability);
       if (data.type !== "company") return remote.receive(data);
-      setHasPeers(data.company);
+      setHasPeers(data.company, data.isControl);
       this.#announceChange();
     };
     this.#leaders.set(manifest, leader);
-    setHasPeers(company ?? undefined);
+    setHasPeers(company ?? undefined, info.isControl);
     const serving: ServiceWorkerMessage = { type: "serving", version: VERSION };
     port.postMessage(serving);
     this.#queuedBytes = 0;

@@ -67,6 +67,7 @@ export type ToServiceWorker =
       readonly keep: boolean;
       /** As in `company`; null while it is not known. Earlier releases do not send it. */
       readonly company?: boolean | null;
+      readonly isControl?: boolean;
       /** The page replies to `available?`. Earlier releases do not. */
       readonly tellsAvailability?: boolean;
       /** The site's owner lets files wait for peers (`patienceMs`). */
@@ -174,4 +175,5 @@ export type PageMessage =
   | RemoteFetchReply
   | { readonly type: "available"; readonly id: number; readonly availability: Availability }
   /** Whether the engine has peers, connected or being dialled; undefined while that is not known. */
-  | { readonly type: "company"; readonly company: boolean | undefined };
+  /** `isControl`: the visit is in the control group, so the next one may have peers although this one has none. */
+  | { readonly type: "company"; readonly company: boolean | undefined; readonly isControl?: boolean };

@@ -5,6 +5,7 @@ import type { ListedFiles } from "../../client/manifest/listed-files.ts";
 import { warnOfOtherVersion } from "../../platform/console.ts";
 import { writeCatalogue } from "../../platform/store/listed-files.ts";
 import { deferred, sleep, within } from "../../platform/timers.ts";
+import { isControlVisit } from "../peer-watch.ts";
 import type {
   PageMessage,
   ServiceWorkerMessage,
@@ -154,8 +155,8 @@ export class ServiceWorkerClient {
   }
 
   /** Whether the engine has peers; undefined while that is not known. */
-  reportPeers(hasPeers: boolean | undefined): void {
-    const message: PageMessage = { type: "company", company: hasPeers };
+  reportPeers(hasPeers: boolean | undefined, isControl = false): void {
+    const message: PageMessage = { type: "company", company: hasPeers, isControl };
     this.#engineConnection?.port.postMessage(message);
   }
 
@@ -242,7 +243,12 @@ export class ServiceWorkerClient {
     this.#engineConnection = { port, server, isUsed: catalogue.content !== "" };
     const manifest = this.#manifest;
     const company = engine.company ?? null;
-    const about = { company, tellsAvailability: true, waitsForPeers: this.#waitsForPeers };
+    const about = {
+      company,
+      tellsAvailability: true,
+      waitsForPeers: this.#waitsForPeers,
+      ...(isControlVisit(engine) && { isControl: true }),
+    };
     this.#post({ rivulet: "lead", manifest, catalogue, keep: this.#mayStore, ...about }, [port2]);
     this.#keepListed(tab, catalogue);
   }

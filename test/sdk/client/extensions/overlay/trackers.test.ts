@@ -33,7 +33,7 @@ function stage(t: TestContext) {
   const join = async (parts?: Parameters<MemorySuperPeer["join"]>[0], free = 1) => {
     const page = world.join(parts);
     page.tracker.announce(content, { want: 20, complete: false, free });
-    await page.tracker.overlay.settled;
+    await page.tracker.settled;
     return { ...page, named: (await page.log.until("peers")).peers };
   };
   return { world, join, frames, carried: () => frames.filter(([type]) => type === 0x28).length };
@@ -104,7 +104,7 @@ test("the server relays signaling while it is up, and the overlay when it is gon
   const far = await join({ signaling });
   await waitFor(async () => (await join()).named.includes(far.peer));
   const near = await join({ signaling });
-  await waitFor(() => near.tracker.overlay.knows(far.peer));
+  await waitFor(() => near.tracker.overlay?.knows(far.peer));
   near.tracker.introduce({ to: far.peer, content, dial, signal });
   await far.log.until("introduction");
   assert.equal(carried(), 0);
@@ -119,7 +119,7 @@ test("a page without the server meets one that has it, and the answer takes the 
   const { join } = stage(t);
   const near = await join();
   const far = await join({ signaling: new MemoryNetwork() });
-  await waitFor(() => far.tracker.overlay.knows(near.peer));
+  await waitFor(() => far.tracker.overlay?.knows(near.peer));
   far.tracker.introduce({ to: near.peer, content, dial, signal });
   await near.log.until("introduction");
   near.tracker.introduce({ to: far.peer, content, dial, signal: { type: "answer" } });
@@ -128,7 +128,10 @@ test("a page without the server meets one that has it, and the answer takes the 
 
 test("a browser that makes no certificate says so, and the server does alone", async (t) => {
   const { world } = stage(t);
-  const { log } = world.join({ signaling: new MemoryNetwork(), endpoint: Promise.reject(new Error("no")) });
+  const { log } = world.join({
+    signaling: new MemoryNetwork(),
+    endpoint: () => Promise.reject(new Error("no")),
+  });
   await log.until("up");
   assert.deepEqual(log.received, [{ on: "refused", code: "unsupported-browser" }, { on: "up" }]);
 });
@@ -161,7 +164,7 @@ test("an offer that is not answered ends its dial, and its holder is forgotten",
   await far.log.until("introduction");
   skippedMs = 5000;
   await near.log.until("unknown-peer");
-  assert.ok(!near.tracker.overlay.knows(far.peer));
+  assert.ok(!near.tracker.overlay?.knows(far.peer));
 });
 
 test("beside a silent server files wait for the super peer, and no longer than for its response", async (t) => {

@@ -1,15 +1,20 @@
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import type { ContentId, DialId, PeerId } from "../../../base/ids.ts";
-import { minute } from "../../../base/time.ts";
+import { minute, second } from "../../../base/time.ts";
 import type { Announcement, Candidate } from "../../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { deferred } from "../../../platform/timers.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
+import type { PagePolicy } from "../../policy/page-policy.ts";
 import { OverlayTracker, type OverlayTrackerParts } from "./overlay-tracker.ts";
 
 export type OpenTracker = (events: TrackerEvents) => Tracker;
 
-interface CombinedTrackerParts extends OverlayTrackerParts {
+interface CombinedTrackerParts extends Omit<OverlayTrackerParts, "endpoint"> {
+  /** Called each time that the overlay is joined. */
+  readonly endpoint: () => OverlayTrackerParts["endpoint"];
+  /** The site's policy, which the server sends. Undefined for a super peer. */
+  readonly policy?: Pick<PagePolicy, "admits" | "onChange"> | undefined;
   /** Undefined: there is no signaling server. */
   readonly server: OpenTracker | undefined;
   /** Nobody is reached without the TURN servers that the signaling server may still name. */
@@ -26,16 +31,22 @@ interface Announce {
   room: number;
   /** When the server wants the next one, by `now`. */
   dueAt?: number;
+  /** The overlay has been given it. */
+  isOnOverlay: boolean;
 }
 
 /** Anybody can invent holders. Beside a server they get no more than this many of the engine's six dials. */
 const BESIDE_SERVER = 2;
+/** Joining shows the visitor's address, so it waits for the server's policy. This long for a server that stays silent. */
+const POLICY_TIMEOUT_MS = 2 * second;
 const MAX_KEPT = 512;
 const FILE_INTERVAL_MS = 2 * minute;
 
 /** The signaling server and the overlay as one tracker, which is up while either is. The server is preferred. */
 export class CombinedTracker implements Tracker {
-  readonly overlay: OverlayTracker;
+  /** Undefined while the policy is awaited, or keeps the page from peers. */
+  overlay: OverlayTracker | undefined;
+  readonly #parts: CombinedTrackerParts;
   readonly #server: Tracker | undefined;
   readonly #events: TrackerEvents;
   readonly #states: Record<Channel, State>;
@@ -46,17 +57,30 @@ export class CombinedTracker implements Tracker {
   readonly #announces = new Map<ContentId, Announce>();
   readonly #serverHeard = deferred();
   readonly #now: () => number;
+  readonly #policyKnown = deferred();
+  readonly #unwatchPolicy: (() => void) | undefined;
+  /** Undefined once the policy is known, or no longer waited for. */
+  #policyTimer: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
 
   constructor(parts: CombinedTrackerParts, events: TrackerEvents) {
+    this.#parts = parts;
     this.#events = events;
     this.#now = parts.now;
     this.#states = { server: parts.server ? "connecting" : "down", overlay: "connecting" };
     this.#server = parts.server?.(this.#listen("server"));
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
-    const endpoint = Promise.all([parts.endpoint, this.#serverHeard.promise]).then(([opened]) => opened);
-    this.overlay = new OverlayTracker({ ...parts, endpoint }, this.#listen("overlay"));
+    this.#unwatchPolicy = parts.policy?.onChange(() => this.#followPolicy());
+    if (parts.server && parts.policy)
+      this.#policyTimer = setTimeout(() => this.#endPolicyWait(), POLICY_TIMEOUT_MS);
+    else this.#endPolicyWait();
     // Files wait for a super peer as if it had been reached: its dial gives no sign before it is done.
     queueMicrotask(() => events.onReached());
+  }
+
+  /** Settles when the overlay is joined, or that has failed or is not allowed. */
+  get settled(): Promise<void> {
+    return this.#policyKnown.promise.then(() => this.overlay?.settled);
   }
 
   /** Whether the overlay relayed this peer's last offer. */
@@ -71,20 +95,21 @@ export class CombinedTracker implements Tracker {
       if (this.#states.server !== "up") this.#events.onPeers(content, [], FILE_INTERVAL_MS);
       return;
     }
-    this.#announces.set(content, { announcement, room: BESIDE_SERVER });
-    this.overlay.announce(content, announcement);
+    const isOnOverlay = this.#isForOverlay(content);
+    this.#announces.set(content, { announcement, room: BESIDE_SERVER, isOnOverlay });
+    if (isOnOverlay) this.overlay?.announce(content, announcement);
   }
 
   leave(content: ContentId): void {
     this.#announces.delete(content);
     this.#server?.leave(content);
-    this.overlay.leave(content);
+    this.overlay?.leave(content);
   }
 
   introduce(message: Parameters<Tracker["introduce"]>[0]): void {
     const { to, dial } = message;
     const byServer =
-      this.#states.server === "up" && (this.#knownBy.get(to) === "server" || !this.overlay.knows(to));
+      this.#states.server === "up" && (this.#knownBy.get(to) === "server" || !this.overlay?.knows(to));
     const channel = this.#channels.get(dial) ?? (byServer ? "server" : "overlay");
     keep(this.#channels, dial, channel);
     (channel === "server" ? this.#server : this.overlay)?.introduce(message);
@@ -100,7 +125,49 @@ export class CombinedTracker implements Tracker {
 
   close(): void {
     this.#server?.close();
-    this.overlay.close();
+    this.overlay?.close();
+    this.#isClosed = true;
+    this.#unwatchPolicy?.();
+    this.#endPolicyWait();
+  }
+
+  #endPolicyWait(): void {
+    clearTimeout(this.#policyTimer);
+    this.#policyTimer = undefined;
+    this.#followPolicy();
+    this.#policyKnown.resolve();
+  }
+
+  /** Joins or leaves the overlay, and each of its swarms there. */
+  #followPolicy(): void {
+    if (this.#policyTimer !== undefined || this.#isClosed) return;
+    const parts = this.#parts;
+    if (parts.policy?.admits() === false) {
+      this.overlay?.close();
+      this.overlay = undefined;
+      this.#become("overlay", "down");
+    } else if (!this.overlay) {
+      const endpoint = Promise.all([parts.endpoint(), this.#serverHeard.promise]).then(([opened]) => opened);
+      this.overlay = new OverlayTracker({ ...parts, endpoint }, this.#listen("overlay"));
+      this.#become("overlay", "connecting");
+    }
+    for (const [content, announce] of this.#announces) {
+      if (announce.isOnOverlay === this.#isForOverlay(content)) continue;
+      announce.isOnOverlay = !announce.isOnOverlay;
+      if (announce.isOnOverlay) this.overlay?.announce(content, announce.announcement);
+      else this.overlay?.leave(content);
+    }
+  }
+
+  #isForOverlay(content: ContentId): boolean {
+    return this.overlay !== undefined && this.#parts.policy?.admits(content) !== false;
+  }
+
+  #become(channel: Channel, state: State): void {
+    const before = this.#state;
+    this.#states[channel] = state;
+    if (this.#state !== before) this.#events[this.#state === "up" ? "onUp" : "onDown"]();
+    if (channel === "server") this.#endPolicyWait();
   }
 
   get #state(): State {
@@ -122,24 +189,21 @@ export class CombinedTracker implements Tracker {
 
   #listen(channel: Channel): TrackerEvents {
     const events = this.#events;
-    const become = (state: State) => {
-      const before = this.#state;
-      this.#states[channel] = state;
-      if (this.#state !== before) events[this.#state === "up" ? "onUp" : "onDown"]();
-    };
     return {
       ...events,
-      onUp: () => become("up"),
+      onUp: () => this.#become(channel, "up"),
       onDown: () => {
         this.#serverHeard.resolve();
-        become("down");
+        this.#become(channel, "down");
         if (channel === "server" && this.#states.overlay === "up")
-          for (const [content, { announcement }] of this.#announces)
-            this.overlay.announce(content, announcement);
+          for (const [content, { announcement, isOnOverlay }] of this.#announces)
+            if (isOnOverlay) this.overlay?.announce(content, announcement);
       },
       onPeers: (content, candidates, intervalMs) => {
         if (channel === "overlay") return this.#onFound(content, candidates, intervalMs);
         this.#serverHeard.resolve();
+        // The swarm may have crossed `minViewers`.
+        this.#followPolicy();
         for (const { peer } of candidates) keep(this.#knownBy, peer, channel);
         const announce = this.#announces.get(content);
         if (announce) announce.dueAt = this.#now() + intervalMs;

@@ -17,6 +17,7 @@ import type { RunningEngine } from "../../../runtime/running-engine.ts";
 import { superPeerTimeoutMs } from "../../deadlines.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../../options.ts";
+import type { PagePolicy } from "../../policy/page-policy.ts";
 import type { Sharing } from "../../sharing.ts";
 import type { Unreachable } from "../../unreachable.ts";
 import { CombinedTracker, type OpenTracker } from "./combined-tracker.ts";
@@ -45,6 +46,8 @@ interface PageNetworkParts {
     readonly iceServers?: ((own: readonly RTCIceServer[]) => () => RTCIceServer[]) | undefined;
   };
   readonly conditions: { readonly relayOnly: boolean };
+  /** Undefined under an engine script of an earlier release. */
+  readonly policy?: PagePolicy | undefined;
   readonly peer: PeerId;
   readonly problem: (error: RivuletError) => void;
 }
@@ -78,13 +81,8 @@ export class PageNetwork {
   }
 
   tracker(events: TrackerEvents, server: OpenTracker): Tracker {
-    const { options, environment, peer } = this.#parts;
+    const { options, environment, policy, peer } = this.#parts;
     const { now, random } = environment;
-    // One certificate for the visit, so that the page keeps its node id after a pause.
-    this.#dialler ??= openDialler({
-      iceServers: () => this.#iceServers(),
-      iceTransportPolicy: this.#isRelayed ? "relay" : "all",
-    });
     let inTimeBy = now() + superPeerTimeoutMs(options);
     const onUp = () => {
       events.onUp();
@@ -95,7 +93,8 @@ export class PageNetwork {
     };
     this.#trackers = new CombinedTracker(
       {
-        endpoint: this.#dialler,
+        endpoint: () => this.#openDialler(),
+        policy,
         isRelayed: this.#isRelayed,
         addresses: this.#addresses,
         server: options.signal ? server : undefined,
@@ -112,11 +111,20 @@ export class PageNetwork {
   }
 
   async ask(words: string, most: number): Promise<SearchHit[]> {
+    if (this.#trackers) await within(SEARCH_MS, this.#trackers.settled);
     const overlay = this.#trackers?.overlay;
-    if (overlay) await within(SEARCH_MS, overlay.settled);
     return new Promise((resolve) =>
       overlay?.node ? overlay.node.search.query(words, most, resolve) : resolve([]),
     );
+  }
+
+  /** One certificate for the visit, so that the page keeps its node id after a pause. */
+  #openDialler(): Promise<Dialler> {
+    this.#dialler ??= openDialler({
+      iceServers: () => this.#iceServers(),
+      iceTransportPolicy: this.#isRelayed ? "relay" : "all",
+    });
+    return this.#dialler;
   }
 
   #findFiles(words: string, most: number): SearchHit[] {

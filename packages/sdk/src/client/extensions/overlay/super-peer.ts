@@ -22,7 +22,7 @@ export function openSuperPeer(parts: SuperPeerParts): {
 } {
   const { listener, platform, peer, isConnected, server, transport, files } = parts;
   const { now, random } = platform;
-  const endpoint = Promise.resolve(listener);
+  const endpoint = () => Promise.resolve(listener);
   const findFiles = fileFinder(() => files);
   let trackers: CombinedTracker | undefined;
   return {
