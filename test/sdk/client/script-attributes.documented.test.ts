@@ -75,7 +75,7 @@ test("the attributes that are no options are on the options page", () => {
 
 test("the privacy page lists every policy that can restrict sharing", () => {
   const [, list = ""] = PRIVACY.split("## Sharing restrictions");
-  const named = Array.from(list.matchAll(/^\| `(\w+)` /gm), ([, name]) => name);
+  const named = Array.from(list.matchAll(/^\| `([\w-]+)` /gm), ([, name]) => name);
   const all: Readonly<Record<SharingPolicy, true>> = {
     consent: true,
     globalPrivacyControl: true,
