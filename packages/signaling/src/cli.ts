@@ -47,7 +47,10 @@ function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: Sign
   };
   process.on("SIGTERM", stop);
   process.on("SIGINT", stop);
-  process.on("SIGHUP", () => server.reloadCertificate());
+  process.on("SIGHUP", () => {
+    server.reloadCertificate();
+    void server.reloadPolicy();
+  });
 }
 
 function readVersion(): string {

@@ -2,5 +2,6 @@ export type { Backplane, BackplaneEvents, ConnectBackplane } from "./cluster/bac
 export { MemoryHub } from "./cluster/memory.ts";
 export { DEFAULTS, type SignalingOptions } from "./config/assemble.ts";
 export type { SignalingStats } from "./monitoring/stats.ts";
+export type { SitePolicies } from "./policy/policy-table.ts";
 export type { Runtime as Surroundings } from "./ports.ts";
 export { type SignalingServer, startSignalingServer } from "./server.ts";

@@ -1,3 +1,4 @@
+import type { SitePolicy } from "@rivulet/sdk/protocol";
 import { Admission } from "./admission/admission.ts";
 import { UnknownProxyDetector } from "./admission/client-address.ts";
 import { type TokenVerifier, tokenVerifier } from "./admission/tokens.ts";
@@ -7,6 +8,7 @@ import type { ClusterSwarms } from "./cluster/own-swarms.ts";
 import { ClusterRunner } from "./cluster/runner.ts";
 import { rivuletNews, SharedSwarms, webTorrentSwarm } from "./cluster/shared-swarms.ts";
 import { type SignalingOptions, signalingOptions } from "./config/assemble.ts";
+import { siteOf } from "./config/page-origin.ts";
 import { SignalingService } from "./connections.ts";
 import { ClientSockets } from "./http/client-sockets.ts";
 import { SignalingListener } from "./http/listener.ts";
@@ -21,6 +23,8 @@ import type { Logger } from "./monitoring/logger.ts";
 import { Metrics } from "./monitoring/metrics.ts";
 import { type SignalingStats, summaryOf } from "./monitoring/stats.ts";
 import type { Outgoing } from "./outgoing.ts";
+import { Policies } from "./policy/policies.ts";
+import type { SitePolicies } from "./policy/policy-table.ts";
 import { type ClusterPort, NO_CLUSTER, nodeRuntime, type Runtime } from "./ports.ts";
 import { Directory } from "./rivulet/directory.ts";
 import { GuardedSwarms } from "./rivulet/guarded-swarms.ts";
@@ -28,6 +32,8 @@ import { RivuletHandler } from "./rivulet/handler.ts";
 import { checkIceOptions, IceServerIssuer } from "./rivulet/ice-servers.ts";
 import { Introductions } from "./rivulet/introductions.ts";
 import { rankedPeers } from "./rivulet/peer-selection.ts";
+import { PolicyEnforcer } from "./rivulet/policy-enforcer.ts";
+import { runPolicies } from "./rivulet/policy-runner.ts";
 import { Sessions } from "./rivulet/sessions.ts";
 import { StunListener } from "./stun/listener.ts";
 import { PublicHosts } from "./stun/public-host.ts";
@@ -48,6 +54,15 @@ export interface SignalingServer {
   drain(): Promise<void>;
   /** Reloads the TLS certificate. When it cannot be used, the old one stays, and the log says why. */
   reloadCertificate(): void;
+  /** Reads `policyFile` now. False when there is none, or it cannot be used: the old policy stays, and the log says why. */
+  reloadPolicy(): Promise<boolean>;
+  /**
+   * Replaces the policies of all sites in this process, until `policyFile` changes or is reloaded.
+   * @throws RivuletError `bad-option`, naming the field; nothing changes then.
+   */
+  setPolicies(policies: SitePolicies): void;
+  /** The policy in force for pages of this origin. */
+  policyOf(origin: string): SitePolicy;
   stats(): SignalingStats;
 }
 
@@ -64,21 +79,23 @@ export async function startSignalingServer(
   const options = signalingOptions(given);
   checkIceOptions(options);
   const runtime = { ...nodeRuntime(options.logLevel), ...replaced };
+  const policies = await Policies.open(options, runtime.logger);
   const tokens = await tokenVerifier(options, {
     epochNow: runtime.epochNow,
     onKeysUnreachable: (error) =>
       runtime.logger.warn({ error }, "The JWKS for verifying tokens is unavailable."),
   });
   const manifests = await manifestEndpoint(options, runtime.logger, tokens);
-  const { listener, stun, runner, stats } = createParts({
+  const { listener, stun, runner, stats, stopPolicies } = createParts({
     options,
     runtime,
     tokens,
+    policies,
     manifests,
     connect: connect ?? (await redisOf(options)),
   });
   runner?.start();
-  const stopOthers = () => Promise.all([runner?.stop(), manifests.close(), stun?.close()]);
+  const stopOthers = () => Promise.all([stopPolicies(), runner?.stop(), manifests.close(), stun?.close()]);
   // STUN first: the first client is told its port.
   const listen = async () => {
     await stun?.listen();
@@ -101,6 +118,9 @@ export async function startSignalingServer(
     close: () => stop("close"),
     drain: () => stop("drain"),
     reloadCertificate: () => listener.reloadCertificate(),
+    reloadPolicy: () => policies.reload(),
+    setPolicies: (given) => policies.set(given),
+    policyOf: (origin) => policies.policyOf(siteOf(origin)),
     stats,
   };
 }
@@ -146,13 +166,14 @@ interface ServerSetup {
   readonly options: SignalingOptions;
   readonly runtime: Runtime;
   readonly tokens: TokenVerifier;
+  readonly policies: Policies;
   readonly manifests: ManifestEndpoint;
   /** Undefined: this process is the only one. */
   readonly connect: ConnectBackplane | undefined;
 }
 
 /** Creates all parts of the server, and gives each what it needs. */
-function createParts({ options, runtime, tokens, manifests, connect }: ServerSetup) {
+function createParts({ options, runtime, tokens, policies, manifests, connect }: ServerSetup) {
   const { logger, now, processId } = runtime;
   const counts = new Counts();
   const clients = new ClientSockets(counts, logger);
@@ -169,7 +190,7 @@ function createParts({ options, runtime, tokens, manifests, connect }: ServerSet
       : new StunListener({ port: options.stunPort, options, runtime, counts, isClustered: !!cluster });
   const ownStun = options.stunUrls.length === 0 ? stun : undefined;
   const hosts = ownStun && new PublicHosts(options.trustProxy, logger);
-  const parts = { options, runtime, counts, cluster: cluster ?? NO_CLUSTER };
+  const parts = { options, runtime, counts, policies, cluster: cluster ?? NO_CLUSTER };
   const rivulet = createRivulet(parts, ownStun);
   const webTorrent = createWebTorrent(parts);
   const sharedSwarms = new SharedSwarms({
@@ -194,6 +215,7 @@ function createParts({ options, runtime, tokens, manifests, connect }: ServerSet
     members: { rivulet: rivulet.directory.members, webtorrent: webTorrent.swarms.members },
     draining: listener.phase === "draining",
     stunAddresses: stun?.addresses.length,
+    isPolicyFileValid: options.policyFile === undefined ? undefined : policies.problem === undefined,
     manifests: manifests.stats(),
     cluster: cluster && clusterStats(cluster),
   });
@@ -261,7 +283,12 @@ function createParts({ options, runtime, tokens, manifests, connect }: ServerSet
         else logger.info({}, "The other processes are within reach.");
       },
     });
-  return { listener, stun, runner, stats };
+  const stopPolicies = runPolicies({
+    policies,
+    enforcer: rivulet.enforcer,
+    deliver: (outgoing) => webSockets.deliver(outgoing),
+  });
+  return { listener, stun, runner, stats, stopPolicies };
 }
 
 /**
@@ -295,19 +322,21 @@ interface ProtocolParts {
   readonly options: SignalingOptions;
   readonly runtime: Runtime;
   readonly counts: Counts;
+  readonly policies: Policies;
   readonly cluster: ClusterPort;
 }
 
 /** Rivulet's own protocol, with everything that it stores. */
 export function createRivulet(
-  { options, runtime, counts, cluster }: ProtocolParts,
+  { options, runtime, counts, policies, cluster }: ProtocolParts,
   ownStun?: Pick<StunListener, "port">,
 ) {
   const { random, peerOfSecret } = runtime;
   const choose = rankedPeers({ random, randomShare: options.randomPeersPercent / 100 });
   const directory = new Directory(options, choose, rivuletNews(cluster));
   const sessions = new Sessions();
-  const introductions = new Introductions({ directory, sessions, cluster, counts });
+  const enforcer = new PolicyEnforcer({ options, policies, directory, now: runtime.now });
+  const introductions = new Introductions({ directory, sessions, enforcer, cluster, counts });
   const guardedSwarms = new GuardedSwarms({ directory, sessions, cluster, epochNow: runtime.epochNow });
   const ice = new IceServerIssuer({ options, runtime, counts, ownStun });
   const manifests = serviceInfoOf(options);
@@ -317,12 +346,20 @@ export function createRivulet(
     sessions,
     introductions,
     guarded: guardedSwarms,
+    enforcer,
     ice,
     counts,
     peerOfSecret,
     manifests,
   };
-  return { directory, sessions, introductions, guarded: guardedSwarms, handler: new RivuletHandler(parts) };
+  return {
+    directory,
+    sessions,
+    introductions,
+    enforcer,
+    guarded: guardedSwarms,
+    handler: new RivuletHandler(parts),
+  };
 }
 
 /** The WebTorrent tracker protocol, with everything that it stores. */

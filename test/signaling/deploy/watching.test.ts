@@ -16,6 +16,7 @@ function metricsIn(text: string): Set<string> {
 async function knownMetrics(): Promise<Set<string>> {
   const whole = figures({
     stunAddresses: 1,
+    isPolicyFileValid: true,
     manifests: {
       requests: 0,
       segmentRequests: 0,

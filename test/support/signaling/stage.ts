@@ -11,6 +11,7 @@ import { DEFAULTS, type SignalingOptions } from "#signaling/config/assemble.ts";
 import { SignalingService } from "#signaling/connections.ts";
 import { Counts, type Protocol } from "#signaling/monitoring/counts.ts";
 import { type ConnectionId, joined, type Outgoing } from "#signaling/outgoing.ts";
+import { Policies } from "#signaling/policy/policies.ts";
 import { NO_CLUSTER, nodeRuntime } from "#signaling/ports.ts";
 import { createRivulet, createWebTorrent } from "#signaling/server.ts";
 import { contentNo, dialNo, type Identity, identity } from "./identities.ts";
@@ -34,6 +35,7 @@ export interface Newcomer {
 export class Stage {
   readonly service: SignalingService;
   readonly counts = new Counts();
+  readonly policies: Policies;
   readonly rivulet: ReturnType<typeof createRivulet>;
   readonly webTorrent: ReturnType<typeof createWebTorrent>;
   readonly #admission: Admission;
@@ -42,8 +44,14 @@ export class Stage {
 
   constructor(given: Partial<SignalingOptions> = {}) {
     const options = { ...DEFAULTS, ...given };
-    const runtime = { ...nodeRuntime("silent"), random: seededRandom(1), epochNow: () => this.now };
-    const parts = { options, runtime, counts: this.counts, cluster: NO_CLUSTER };
+    const runtime = {
+      ...nodeRuntime("silent"),
+      random: seededRandom(1),
+      now: () => this.now,
+      epochNow: () => this.now,
+    };
+    this.policies = new Policies(options, runtime.logger);
+    const parts = { options, runtime, counts: this.counts, policies: this.policies, cluster: NO_CLUSTER };
     this.rivulet = createRivulet(parts);
     this.webTorrent = createWebTorrent(parts);
     this.#admission = new Admission(options);

@@ -129,7 +129,7 @@ function invalid(complaint: string): CheckResult {
 const MAX_SHOWN_CHARACTERS = 80;
 
 /** A value in a message: printable and on one line. */
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   const text = typeof value === "object" ? (JSON.stringify(value) ?? "") : String(value);
   const line = text.replace(/[^\x20-\x7e]+/g, "?");
   if (line === "") return "nothing";

@@ -146,6 +146,17 @@ const OPTION_TABLE = {
   /** Open WebSocket connections of one token holder. */
   maxConnectionsPerToken: { ...count, default: 10, help: "open connections per token holder" },
 
+  /** JSON file with the policy of each site: off, dry run, share of visitors and more. Reloaded when it changes. */
+  policyFile: {
+    heading: "Site policy",
+    kind: "path",
+    default: undefined,
+    read: nonEmpty,
+    takes: "the path of a JSON file",
+    placeholder: "FILE",
+    help: "JSON file that turns peers off or down for each site; reloaded when it changes",
+  },
+
   /** Open WebSocket connections in total. */
   maxConnections: { heading: "Limits", ...count, default: 10_000, help: "open connections" },
   /** Open WebSocket connections from one IPv4 address or one IPv6 /64. */

@@ -195,7 +195,7 @@ function isServiceLink(variable: string, text: string | undefined): boolean {
 export const HIDDEN_SECRET = "(secret)";
 
 /** Keys that editors and people use for comments, as JSON has none. */
-const COMMENT_KEY = /^(\/\/|#|\$schema$|[$_]comment)/i;
+export const COMMENT_KEY = /^(\/\/|#|\$schema$|[$_]comment)/i;
 
 /** Reads a whole file; throws what the file system throws. */
 export type ReadFile = (path: string) => Uint8Array;
@@ -223,7 +223,7 @@ export function readConfigFile(path: string, label: string, readFile: ReadFile):
   });
 }
 
-function parseJson(text: string, path: string): SavedJson {
+export function parseJson(text: string, path: string): SavedJson {
   try {
     return readSavedJson(text);
   } catch (error) {
@@ -275,7 +275,7 @@ function readSecret({ name, label, spelling }: Setting, path: string, readFile: 
   return text.replace(/[\r\n]\s*$/, "");
 }
 
-function readable<Value>(label: string, read: () => Value): Value {
+export function readable<Value>(label: string, read: () => Value): Value {
   try {
     return read();
   } catch (cause) {
@@ -316,7 +316,7 @@ function fromTexts(name: OptionName, texts: readonly string[]): unknown {
   }
 }
 
-const SWITCH_WORDS: ReadonlyMap<string, boolean> = new Map([
+export const SWITCH_WORDS: ReadonlyMap<string, boolean> = new Map([
   ...["true", "1", "yes", "on"].map((word) => [word, true] as const),
   ...["false", "0", "no", "off"].map((word) => [word, false] as const),
 ]);

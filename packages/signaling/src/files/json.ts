@@ -1,10 +1,12 @@
 import { getNodeValue, type Node, type ParseError, parseTree, printParseErrorCode } from "jsonc-parser";
 
 /** One member of an object, with the line in which it is written. */
-interface JsonMember {
+export interface JsonMember {
   readonly name: string;
   readonly value: unknown;
   readonly line: number;
+  /** Those of the value; none when it is no object. */
+  readonly members: readonly JsonMember[];
 }
 
 export interface SavedJson {
@@ -22,20 +24,28 @@ export function readSavedJson(text: string): SavedJson {
   const root = parseTree(text, faults, { allowTrailingComma: true });
   const [first] = faults;
   if (first || !root) throw new SyntaxError(first ? describe(text, first) : "at all");
-  return { value: getNodeValue(root), members: root.type === "object" ? membersOf(root, text) : [] };
+  return { value: getNodeValue(root), members: membersOf(root, lineCounter(text)) };
 }
 
-function membersOf({ children = [] }: Node, text: string): JsonMember[] {
-  return children.flatMap(({ offset, children: [name, value] = [] }) =>
-    name && value
-      ? [{ name: String(name.value), value: getNodeValue(value), line: lineAt(text, offset) }]
-      : [],
-  );
+function membersOf({ type, children = [] }: Node, lineOf: (offset: number) => number): JsonMember[] {
+  if (type !== "object") return [];
+  return children.flatMap(({ offset, children: [name, value] = [] }) => {
+    if (!name || !value) return [];
+    const line = lineOf(offset);
+    return [
+      { name: String(name.value), value: getNodeValue(value), line, members: membersOf(value, lineOf) },
+    ];
+  });
 }
 
-/** From 1. */
-function lineAt(text: string, offset: number): number {
-  return text.slice(0, offset).split("\n").length;
+/** Gives the lines, from 1, of rising offsets. The text is read once, however many members it has. */
+function lineCounter(text: string): (offset: number) => number {
+  let line = 1;
+  let at = 0;
+  return (offset) => {
+    for (; at < offset; at++) if (text[at] === "\n") line += 1;
+    return line;
+  };
 }
 
 const CAUSES: Readonly<Record<ReturnType<typeof printParseErrorCode>, string>> = {
@@ -79,5 +89,5 @@ function describe(text: string, { error, offset }: ParseError): string {
   const habit = isForeign ? HABITS.find(([begins]) => begins.test(text.slice(offset)))?.[1] : undefined;
   // The comma belongs after the value before this place, which may be some lines up.
   const at = code === "CommaExpected" ? text.slice(0, offset).trimEnd().length : offset;
-  return `in line ${lineAt(text, at)}: ${habit ?? CAUSES[code]}`;
+  return `in line ${lineCounter(text)(at)}: ${habit ?? CAUSES[code]}`;
 }

@@ -161,6 +161,8 @@ export interface ServerStats {
   readonly draining: boolean;
   /** Addresses on which this process serves STUN; undefined without the option `stunPort`. */
   readonly stunAddresses: number | undefined;
+  /** False while an earlier version of the policy file is in force; undefined without the option `policyFile`. */
+  readonly isPolicyFileValid?: boolean | undefined;
   /** Undefined where there is no manifest service. */
   readonly manifests: ManifestStats | undefined;
   /** Undefined where there is only one process. */

@@ -139,6 +139,9 @@ export const METRIC_TABLE: readonly Metric[] = [
     "cause",
     ({ counts }) => UNREACHABLE_CAUSES.map((cause) => [cause, counts.unreachable.get(cause)]),
   ),
+  single("gauge", "rivulet_policy_file_valid", "0 while the policy file cannot be used.", (f) =>
+    f.isPolicyFileValid === undefined ? undefined : Number(f.isPolicyFileValid),
+  ),
   single("gauge", "rivulet_stun_addresses", "Addresses on which STUN is served.", (f) => f.stunAddresses),
   countedBy("rivulet_stun_requests_total", "Datagrams to the STUN port.", "result", (f) =>
     f.stunAddresses === undefined

@@ -1,17 +1,11 @@
-import {
-  type AnnounceMessage,
-  type ContentId,
-  type PeerId,
-  type PeerListing,
-  parsePeerId,
-  RivuletError,
-  type SignalErrorCode,
-} from "@rivulet/sdk/protocol";
+import type { AnnounceMessage, ContentId, PeerId, PeerListing, SignalErrorCode } from "@rivulet/sdk/protocol";
 import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/options.ts";
+import { type Gate, isSameGate } from "../policy/gate.ts";
 import { type Entry, NO_CLUSTER, type ProcessId } from "../ports.ts";
+import { formatMember, hasNews, parseMember } from "./member-entry.ts";
 import { isNear, type PeerChoice } from "./peer-selection.ts";
-import { formatCoverage, type Member, parseCoverage, Swarm } from "./swarm.ts";
+import { type Member, parseCoverage, Swarm } from "./swarm.ts";
 
 export type DirectoryLimits = SwarmBudgetOptions &
   Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer" | "maxPeersPerReply">;
@@ -31,10 +25,17 @@ interface Announcer {
   readonly address: string;
   readonly group: string;
   readonly isSuperPeer: boolean;
+  readonly gate?: Gate | undefined;
+}
+
+/** What a member is told about its swarm. */
+interface Listing {
+  readonly peers: readonly PeerListing[];
+  readonly members: number;
 }
 
 type AnnounceResult =
-  | { readonly outcome: "listed"; readonly peers: readonly PeerListing[]; readonly members: number }
+  | ({ readonly outcome: "listed" } & Listing)
   | { readonly outcome: "refused"; readonly code: SignalErrorCode; readonly message: string };
 
 /** File swarms are refused beyond this share of each limit on swarms, so that they never crowd out a manifest. */
@@ -45,10 +46,12 @@ export class Directory {
   readonly #limits: DirectoryLimits;
   readonly #choose: PeerChoice;
   readonly #news: DirectoryNews;
-  readonly #swarms = new Map<string, Swarm>();
+  readonly #swarms = new Map<ContentId, Swarm>();
   readonly #budget: SwarmBudget;
   readonly #contentsOf = new Map<PeerId, readonly ContentId[]>();
   #members = 0;
+  /** Called when a swarm has grown or shrunk past a size at which the standing of members changes. */
+  onThreshold: (content: ContentId, change: "grown" | "shrunk") => void = () => {};
 
   constructor(limits: DirectoryLimits, choose: PeerChoice, news: DirectoryNews = NO_CLUSTER) {
     this.#limits = limits;
@@ -73,7 +76,7 @@ export class Directory {
 
   /** Joins a swarm or updates a member, and chooses peers for the response. */
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
-    const { peer, group, isSuperPeer } = announcer;
+    const { peer, group, isSuperPeer, gate } = announcer;
     const { content, want, complete, have, free, title } = message;
     const refusal = this.#refusal(announcer, message);
     if (refusal) return refusal;
@@ -90,22 +93,72 @@ export class Directory {
       complete,
       have: parseCoverage(have),
       free,
+      gate,
+      want: Math.min(want, this.#limits.maxPeersPerReply),
+      told: "open",
       position: 0,
       positionInGroup: 0,
     };
-    swarm.put(member);
+    this.#put(content, swarm, member);
     if (!wasHere) {
       this.#members += 1;
       this.#contentsOf.set(peer, [...(this.#contentsOf.get(peer) ?? []), content]);
     }
     if (!known || hasNews(known, member)) this.#news.put(content, peer, formatMember(member, now));
-    const chosen = this.#choose(swarm, { member, want: Math.min(want, this.#limits.maxPeersPerReply), now });
+    return { outcome: "listed", ...this.#list(swarm, member, now) };
+  }
+
+  /** A new listing for a member here whose standing has changed since its last one; otherwise undefined. */
+  update(
+    peer: PeerId,
+    content: ContentId,
+    { now, evenUnchanged }: { readonly now: number; readonly evenUnchanged: boolean },
+  ): Listing | undefined {
+    const swarm = this.#swarms.get(content);
+    const member = swarm?.get(peer);
+    if (!swarm || !member) return undefined;
+    return evenUnchanged || swarm.standingOf(member) !== member.told
+      ? this.#list(swarm, member, now)
+      : undefined;
+  }
+
+  #list(swarm: Swarm, member: Member, now: number): Listing {
+    member.told = swarm.standingOf(member);
+    const chosen = member.told === "open" ? this.#choose(swarm, { member, want: member.want ?? 0, now }) : [];
     const peers = chosen.map((other) => ({
       peer: other.peer,
       complete: other.complete,
       ...(isNear(other, member) && { near: true }),
     }));
-    return { outcome: "listed", peers, members: swarm.size };
+    return { peers, members: swarm.sizeFor(member) };
+  }
+
+  /** Changes the gate of a peer that is connected here, in all its swarms. */
+  setGate(peer: PeerId, gate: Gate | undefined, now: number): void {
+    for (const content of this.contentsOf(peer)) {
+      const swarm = this.#swarms.get(content);
+      const known = swarm?.get(peer);
+      if (!swarm || !known || isSameGate(known.gate, gate)) continue;
+      const member = { ...known, gate };
+      this.#put(content, swarm, member);
+      this.#news.put(content, peer, formatMember(member, now));
+    }
+  }
+
+  #put(content: ContentId, swarm: Swarm, member: Member): void {
+    const { gate } = member;
+    const known = swarm.get(member.peer);
+    swarm.put(member);
+    if (!swarm.hasGates) return;
+    const isEnough = gate && !known?.gate && swarm.viewersOf(gate) === gate.minViewers;
+    if (isEnough || (!known && swarm.size === 2)) this.onThreshold(content, "grown");
+  }
+
+  #remove(content: ContentId, swarm: Swarm, { peer, gate }: Member): void {
+    swarm.remove(peer);
+    if (!swarm.hasGates) return;
+    const isTooFew = gate && swarm.viewersOf(gate) === gate.minViewers - 1;
+    if (isTooFew || swarm.size === 1) this.onThreshold(content, "shrunk");
   }
 
   /** The limits are for new members: one that is in the swarm already may always announce again. */
@@ -137,7 +190,9 @@ export class Directory {
 
   leave(peer: PeerId, content: ContentId): void {
     const swarm = this.#swarms.get(content);
-    if (swarm?.get(peer)?.home !== undefined || !swarm?.remove(peer)) return;
+    const member = swarm?.get(peer);
+    if (!swarm || !member || member.home !== undefined) return;
+    this.#remove(content, swarm, member);
     this.#members -= 1;
     const contents = this.#contentsOf.get(peer)?.filter((other) => other !== content) ?? [];
     if (contents.length === 0) this.#contentsOf.delete(peer);
@@ -166,7 +221,8 @@ export class Directory {
 
   /** `content` may be any string. */
   swarm(content: string): Swarm | undefined {
-    return this.#swarms.get(content);
+    const byText: ReadonlyMap<string, Swarm> = this.#swarms;
+    return byText.get(content);
   }
 
   /** An offer was sent to this member, which has one free connection less until it announces again. */
@@ -191,77 +247,22 @@ export class Directory {
     if (!swarm || !member) return;
     const known = swarm.get(member.peer);
     if (known && known.home === undefined) return;
-    if (known || swarm.size < this.#limits.maxMembersPerRoom) swarm.put(member);
+    if (known || swarm.size < this.#limits.maxMembersPerRoom) this.#put(content, swarm, member);
   }
 
   goneElsewhere(home: ProcessId, content: ContentId, peer: PeerId): void {
     const swarm = this.#swarms.get(content);
-    if (swarm?.get(peer)?.home === home) swarm.remove(peer);
+    const member = swarm?.get(peer);
+    if (swarm && member?.home === home) this.#remove(content, swarm, member);
   }
 
   /** Removes all members that were connected to that process. */
   lostProcess(home: ProcessId): void {
-    for (const swarm of this.#swarms.values())
-      for (const member of swarm.members) if (member.home === home) swarm.remove(member.peer);
+    for (const [content, swarm] of this.#swarms)
+      for (const member of swarm.members) if (member.home === home) this.#remove(content, swarm, member);
   }
 }
 
 function refused(code: SignalErrorCode, message: string): AnnounceResult {
   return { outcome: "refused", code, message };
-}
-
-/** Whether anything has changed that other processes have to know. */
-function hasNews(before: Member, after: Member): boolean {
-  return (
-    before.home !== after.home ||
-    before.complete !== after.complete ||
-    before.free !== after.free ||
-    before.have?.high !== after.have?.high ||
-    before.have?.low !== after.have?.low
-  );
-}
-
-/** A member as other processes are sent it, with its age instead of a time, because machines' clocks differ. */
-function formatMember(member: Member, now: number): Entry {
-  return {
-    peer: member.peer,
-    group: member.group,
-    complete: member.complete,
-    ageMs: Math.round(now - member.since),
-    ...(member.isSuperPeer && { superPeer: true }),
-    ...(member.have && { have: formatCoverage(member.have) }),
-    ...(member.free !== undefined && { free: member.free }),
-  };
-}
-
-const MAX_GROUP_LENGTH = 64;
-
-/** Undefined for an entry that no process of this version sends. */
-function parseMember(entry: unknown, home: ProcessId, now: number): Member | undefined {
-  if (typeof entry !== "object" || entry === null) return undefined;
-  const { peer, group, complete, ageMs, superPeer, have, free }: Entry = { ...entry };
-  const id = peerIdOf(peer);
-  if (id === undefined || typeof group !== "string" || group.length > MAX_GROUP_LENGTH) return undefined;
-  if (typeof complete !== "boolean" || typeof ageMs !== "number" || !(ageMs >= 0)) return undefined;
-  return {
-    peer: id,
-    home,
-    group,
-    isSuperPeer: superPeer === true,
-    since: now - ageMs,
-    complete,
-    have: parseCoverage(typeof have === "string" ? have : undefined),
-    free: typeof free === "number" && free >= 0 ? free : undefined,
-    position: 0,
-    positionInGroup: 0,
-  };
-}
-
-function peerIdOf(value: unknown): PeerId | undefined {
-  try {
-    return parsePeerId(value);
-  } catch (error) {
-    if (error instanceof RivuletError) return undefined;
-    throw error;
-  }
 }

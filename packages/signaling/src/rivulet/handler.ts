@@ -21,6 +21,7 @@ import type { Directory } from "./directory.ts";
 import type { GuardedSwarms } from "./guarded-swarms.ts";
 import type { IceServerIssuer } from "./ice-servers.ts";
 import { type Introductions, introductionOf, scanIntroduction } from "./introductions.ts";
+import type { PolicyEnforcer } from "./policy-enforcer.ts";
 import type { Session, Sessions } from "./sessions.ts";
 
 interface RivuletParts {
@@ -29,6 +30,7 @@ interface RivuletParts {
   readonly sessions: Sessions;
   readonly introductions: Introductions;
   readonly guarded: GuardedSwarms;
+  readonly enforcer: PolicyEnforcer;
   readonly ice: IceServerIssuer;
   readonly counts: Counts;
   readonly peerOfSecret: Runtime["peerOfSecret"];
@@ -104,10 +106,8 @@ export class RivuletHandler implements ProtocolHandler {
     return send(connection, { type: "pong" });
   }
 
-  #greet(
-    { connection, caller, peer: known, now }: Sender,
-    { version, peer, secret }: HelloMessage,
-  ): Outgoing[] {
+  #greet({ connection, caller, peer: known, now }: Sender, hello: HelloMessage): Outgoing[] {
+    const { version, peer, secret } = hello;
     const { options, sessions, ice, peerOfSecret, manifests } = this.#parts;
     if (version !== SIGNAL_VERSION) {
       const message = `This server supports protocol version ${SIGNAL_VERSION}, not ${version}.`;
@@ -125,6 +125,9 @@ export class RivuletHandler implements ProtocolHandler {
     }
     const servers = ice.issue(connection, { peer, host: caller.host }, now);
     const guard = this.#parts.guarded.infoFor(caller.permissions);
+    const replaced = known === undefined ? sessions.greet(connection, peer) : undefined;
+    const farewell = replaced === undefined ? [] : this.#replace(replaced, peer);
+    const policy = this.#parts.enforcer.greet(connection, caller.site, hello);
     const welcome = send(connection, {
       type: "welcome",
       version: SIGNAL_VERSION,
@@ -132,13 +135,13 @@ export class RivuletHandler implements ProtocolHandler {
       ...(servers && { ice: servers }),
       ...(guard && { guard }),
       ...(manifests && { manifests }),
+      ...(policy && { policy }),
     });
-    const replaced = known === undefined ? sessions.greet(connection, peer) : undefined;
-    return replaced === undefined ? welcome : [...this.#replace(replaced, peer), ...welcome];
+    return [...farewell, ...welcome];
   }
 
   #announce({ connection, caller, now }: Sender, peer: PeerId, message: AnnounceMessage): Outgoing[] {
-    const { options, directory, ice, counts } = this.#parts;
+    const { options, directory, enforcer, ice, counts } = this.#parts;
     const { content } = message;
     const { address, group, permissions } = caller;
     // Every page tries file swarms, so their refusals must not set off an operator's alerts.
@@ -148,13 +151,15 @@ export class RivuletHandler implements ProtocolHandler {
     };
     const notAllowed = this.#parts.guarded.refusal(permissions, message);
     if (notAllowed) return turnDown("content-not-allowed", notAllowed);
-    const announcer = { peer, address, group, isSuperPeer: permissions.role === "super-peer" };
+    const isSuperPeer = permissions.role === "super-peer";
+    const announcer = { peer, address, group, isSuperPeer, gate: enforcer.gateOf(peer) };
     const result = directory.announce(announcer, message, now);
     if (result.outcome === "refused") return turnDown(result.code, result.message);
     counts.rivulet.announces += 1;
     const { peers, members } = result;
     const { announceIntervalMs: intervalMs } = options;
     const response = send(connection, { type: "peers", content, peers, members, intervalMs });
+    response.unshift(...enforcer.catchUpOnPolicy(peer));
     const servers = ice.renew(connection, { peer, host: caller.host }, now);
     return servers ? [...send(connection, { type: "ice", ice: servers }), ...response] : response;
   }
@@ -177,7 +182,7 @@ export class RivuletHandler implements ProtocolHandler {
 
   /** Closes a peer's old connection and forgets its announces. The new connection has its own. */
   #replace(connection: ConnectionId, peer: PeerId): Outgoing[] {
-    this.#parts.directory.forget(peer);
+    this.#forget(peer);
     this.#parts.ice.forget(connection);
     const message = "The same peer has connected again.";
     return [
@@ -197,7 +202,12 @@ export class RivuletHandler implements ProtocolHandler {
     this.#reported.delete(connection);
     this.#parts.ice.forget(connection);
     const peer = this.#parts.sessions.close(connection)?.peer;
-    if (peer !== undefined) this.#parts.directory.forget(peer);
+    if (peer !== undefined) this.#forget(peer);
+  }
+
+  #forget(peer: PeerId): void {
+    this.#parts.enforcer.forget(peer);
+    this.#parts.directory.forget(peer);
   }
 
   refuse(connection: ConnectionId, refusal: Refusal): Outgoing[] {

@@ -11,17 +11,21 @@ import { JsonScanner, type JsonVisitor, MALFORMED, NameTable } from "../json/sca
 import { type Counts, type IntroductionStep, stepOf } from "../monitoring/counts.ts";
 import {
   asWireText,
+  type ConnectionId,
   joined,
   type Outgoing,
   type Refusal,
   refuse,
+  type WireMessage,
   type WirePart,
   wireBytes,
   wireText,
 } from "../outgoing.ts";
 import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
 import type { Directory } from "./directory.ts";
+import type { PolicyEnforcer } from "./policy-enforcer.ts";
 import type { Sessions } from "./sessions.ts";
+import type { Member } from "./swarm.ts";
 
 /** An `introduce` message as it is relayed: one SDP offer, answer or ICE candidate of a signaling exchange. */
 interface Introduction {
@@ -37,6 +41,7 @@ interface Introduction {
 interface IntroductionsParts {
   readonly directory: Directory;
   readonly sessions: Sessions;
+  readonly enforcer: Pick<PolicyEnforcer, "catchUp">;
   readonly cluster: ClusterPort;
   readonly counts: Counts;
 }
@@ -51,13 +56,14 @@ export class Introductions {
     this.#parts = parts;
   }
 
-  /** Undefined when the two are not members of one swarm, or the receiver cannot be reached; see `refusal`. */
+  /** Undefined when the two are not members of one swarm, a policy keeps them apart, or the receiver is gone. */
   relay(from: PeerId, { to, content, dial, rest, step }: Introduction): Outgoing[] | undefined {
     const { directory, counts, cluster, sessions } = this.#parts;
     const swarm = directory.swarm(content);
     const sender = swarm?.get(from);
     const receiver = swarm?.get(to);
     if (!sender || sender.home !== undefined || !receiver || receiver === sender) return undefined;
+    if (!swarm?.isOpenTo(sender) || !swarm.isOpenTo(receiver)) return undefined;
     if (step === "offer") directory.dialled(receiver);
     const text = [BEFORE_FROM, asWireText(sender.peer), rest];
     const { home } = receiver;
@@ -65,12 +71,17 @@ export class Introductions {
       const connection = sessions.connectionOf(receiver.peer);
       if (connection === undefined) return undefined;
       counts.rivulet.introduced(step);
-      return [{ type: "send", to: connection, text }];
+      return this.#deliver(receiver, connection, text);
     }
     if (!cluster.carry(home, { kind: "introduce", from, to, content, dial, text: joined(text) }))
       return undefined;
     counts.rivulet.introduced(step);
     return [];
+  }
+
+  #deliver(receiver: Member, to: ConnectionId, text: WireMessage): Outgoing[] {
+    const message: Outgoing = { type: "send", to, text };
+    return receiver.told === "open" ? [message] : [...this.#parts.enforcer.catchUp(receiver.peer), message];
   }
 
   /** Why `relay` returned undefined. */
@@ -92,7 +103,9 @@ export class Introductions {
     const member = directory.member(to, content);
     const isHere = receiver !== undefined && member !== undefined && member.home === undefined;
     if (payload.kind === "introduce" && typeof payload.text === "string") {
-      if (isHere) return [{ type: "send", to: receiver, text: asWireText(payload.text) }];
+      // The other process may not know this member's gate yet, or be of a release without policies.
+      if (isHere && directory.swarm(content)?.isOpenTo(member))
+        return this.#deliver(member, receiver, asWireText(payload.text));
       cluster.carry(home, { kind: "unknown", from: to, to: from, content, dial });
     }
     if (payload.kind === "unknown" && isHere) return refuse(receiver, unknown({ content, to: from, dial }));

@@ -32,7 +32,7 @@ export function rankedPeers({
   readonly randomShare: number;
 }): PeerChoice {
   return (swarm, { member, want: wanted, now }) => {
-    const want = Math.min(wanted, mostOf(swarm.size - 1));
+    const want = Math.min(wanted, mostOf(swarm.drawableSize - 1));
     const byChance = firstOf(candidates(swarm, member, random), Math.ceil(want * randomShare));
     const taken = peersOf(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
@@ -58,9 +58,9 @@ function sampled(
   { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
 ): Member[] {
   const near: Member[] = [];
-  if (swarm.size > size) {
+  if (swarm.drawableSize > size) {
     for (const other of firstOf(swarm.drawnFrom(asker.group, random), size)) {
-      if (isCandidate(other, asker)) near.push(other);
+      if (isCandidate(swarm, other, asker)) near.push(other);
       if (near.length >= size / 2) break;
     }
   }
@@ -103,18 +103,19 @@ const MAX_DRAWN = 1024;
 
 /** Candidates in random order. */
 function* candidates(swarm: Swarm, asker: Member, random: Random): Generator<Member> {
-  const size = asker.complete ? swarm.incompleteSize : swarm.size;
+  const size = asker.complete ? swarm.incompleteSize : swarm.drawableSize;
   let left = MAX_DRAWN;
   for (const position of randomOrder(size, random)) {
     const other = swarm.at(position);
-    if (other && isCandidate(other, asker)) yield other;
+    if (other && isCandidate(swarm, other, asker)) yield other;
     if (--left === 0) return;
   }
 }
 
 /** A full peer cannot be dialled, and two complete peers have nothing to exchange. */
-function isCandidate(other: Member, asker: Member): boolean {
-  return other.peer !== asker.peer && other.free !== 0 && !(asker.complete && other.complete);
+function isCandidate(swarm: Swarm, other: Member, asker: Member): boolean {
+  if (other.peer === asker.peer || other.free === 0 || (asker.complete && other.complete)) return false;
+  return swarm.isOpenTo(other);
 }
 
 function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {

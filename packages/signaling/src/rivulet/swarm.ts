@@ -1,4 +1,5 @@
 import type { PeerId, Random, Title } from "@rivulet/sdk/protocol";
+import type { Gate } from "../policy/gate.ts";
 import type { ProcessId } from "../ports.ts";
 import { RandomSet, randomOrder } from "../random-set.ts";
 
@@ -19,11 +20,23 @@ export interface Member {
   readonly have: PieceCoverage | undefined;
   /** How many more connections it accepts, without those offered since; undefined when it did not say. */
   free: number | undefined;
+  /** What its site's policy restricts; undefined: nothing. */
+  readonly gate?: Gate | undefined;
+  /** How many peers it last asked for, if it is connected here. */
+  readonly want?: number;
+  /** Its standing when it was last sent `peers`, if it is connected here. */
+  told?: Standing;
   /** For the swarm's `RandomSet`. */
   position: number;
   /** For the `Group`. */
   positionInGroup: number;
 }
+
+/**
+ * Only `open` members meet. `few`: below `minViewers`. A barred member is `alone` or `barred`, because a dry run
+ * reports whether there would have been a peer.
+ */
+export type Standing = "open" | "few" | "alone" | "barred";
 
 class Group extends RandomSet<Member> {
   protected override positionOf(member: Member): number {
@@ -43,6 +56,8 @@ export class Swarm {
   readonly #incomplete = new RandomSet<Member>();
   readonly #complete = new RandomSet<Member>();
   readonly #groups = new Map<string, Group>();
+  /** The members with a gate, by site. */
+  #viewers: Map<string, number> | undefined;
   #localSize = 0;
 
   constructor(openedBy: string) {
@@ -67,7 +82,41 @@ export class Swarm {
     return this.#members.get(peer);
   }
 
-  /** Members that still lack something. */
+  /** Members that are not barred. Only these are drawn, so a small share of a large audience still finds each other. */
+  get drawableSize(): number {
+    return this.#incomplete.size + this.#complete.size;
+  }
+
+  get hasGates(): boolean {
+    return this.#viewers !== undefined && this.#viewers.size > 0;
+  }
+
+  /** The pages of a gate's site, in all processes. Seeders and other sites' pages are no audience to hide in. */
+  viewersOf({ site }: Gate): number {
+    return this.#viewers?.get(site) ?? 0;
+  }
+
+  standingOf({ gate }: Member): Standing {
+    if (!gate) return "open";
+    if (this.viewersOf(gate) < gate.minViewers) return "few";
+    if (!gate.isBarred) return "open";
+    return this.size > 1 ? "barred" : "alone";
+  }
+
+  /** Whether the member may be listed and introduced. */
+  isOpenTo(member: Member): boolean {
+    return this.standingOf(member) === "open";
+  }
+
+  /** The `members` that a member is sent: less than its `minViewers` exactly when that keeps it from peers. */
+  sizeFor(member: Member): number {
+    const { gate } = member;
+    if (!gate) return this.drawableSize;
+    if (this.standingOf(member) === "few") return this.viewersOf(gate);
+    return gate.isBarred ? this.size : Math.max(this.drawableSize, this.viewersOf(gate));
+  }
+
+  /** Drawable members that still lack something. */
   get incompleteSize(): number {
     return this.#incomplete.size;
   }
@@ -90,11 +139,13 @@ export class Swarm {
   put(member: Member): void {
     this.remove(member.peer);
     this.#members.set(member.peer, member);
+    if (member.home === undefined) this.#localSize += 1;
+    if (member.gate) this.#count(member.gate, 1);
+    if (member.gate?.isBarred) return;
     this.#setOf(member).add(member);
     const group = this.#groups.get(member.group) ?? new Group();
     this.#groups.set(member.group, group);
     group.add(member);
-    if (member.home === undefined) this.#localSize += 1;
   }
 
   remove(peer: PeerId): boolean {
@@ -106,7 +157,15 @@ export class Swarm {
     group?.delete(member);
     if (group?.size === 0) this.#groups.delete(member.group);
     if (member.home === undefined) this.#localSize -= 1;
+    if (member.gate) this.#count(member.gate, -1);
     return true;
+  }
+
+  #count(gate: Gate, change: 1 | -1): void {
+    const viewers = this.viewersOf(gate) + change;
+    this.#viewers ??= new Map();
+    if (viewers > 0) this.#viewers.set(gate.site, viewers);
+    else this.#viewers.delete(gate.site);
   }
 
   #setOf({ complete }: Member): RandomSet<Member> {

@@ -1,0 +1,63 @@
+import { type PeerId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
+import { isSameGate, parseGate } from "../policy/gate.ts";
+import type { Entry, ProcessId } from "../ports.ts";
+import { formatCoverage, type Member, parseCoverage } from "./swarm.ts";
+
+/** Whether anything has changed that other processes have to know. */
+export function hasNews(before: Member, after: Member): boolean {
+  return (
+    before.home !== after.home ||
+    before.complete !== after.complete ||
+    before.free !== after.free ||
+    before.have?.high !== after.have?.high ||
+    before.have?.low !== after.have?.low ||
+    !isSameGate(before.gate, after.gate)
+  );
+}
+
+/** A member as other processes are sent it, with its age instead of a time, because machines' clocks differ. */
+export function formatMember(member: Member, now: number): Entry {
+  return {
+    peer: member.peer,
+    group: member.group,
+    complete: member.complete,
+    ageMs: Math.round(now - member.since),
+    ...(member.isSuperPeer && { superPeer: true }),
+    ...(member.have && { have: formatCoverage(member.have) }),
+    ...(member.free !== undefined && { free: member.free }),
+    ...(member.gate && { gate: member.gate }),
+  };
+}
+
+const MAX_GROUP_LENGTH = 64;
+
+/** Undefined for an entry that no process of this version sends. */
+export function parseMember(entry: unknown, home: ProcessId, now: number): Member | undefined {
+  if (typeof entry !== "object" || entry === null) return undefined;
+  const { peer, group, complete, ageMs, superPeer, have, free, gate }: Entry = { ...entry };
+  const id = peerIdOf(peer);
+  if (id === undefined || typeof group !== "string" || group.length > MAX_GROUP_LENGTH) return undefined;
+  if (typeof complete !== "boolean" || typeof ageMs !== "number" || !(ageMs >= 0)) return undefined;
+  return {
+    peer: id,
+    home,
+    group,
+    isSuperPeer: superPeer === true,
+    since: now - ageMs,
+    complete,
+    have: parseCoverage(typeof have === "string" ? have : undefined),
+    free: typeof free === "number" && free >= 0 ? free : undefined,
+    gate: parseGate(gate),
+    position: 0,
+    positionInGroup: 0,
+  };
+}
+
+function peerIdOf(value: unknown): PeerId | undefined {
+  try {
+    return parsePeerId(value);
+  } catch (error) {
+    if (error instanceof RivuletError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,190 @@
+import {
+  type ContentId,
+  type HelloMessage,
+  OPEN_POLICY,
+  type PeerId,
+  type SitePolicy,
+  second,
+} from "@rivulet/sdk/protocol";
+import type { SignalingOptions } from "../config/options.ts";
+import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
+import { type Gate, gateOf, type Page } from "../policy/gate.ts";
+import type { Policies } from "../policy/policies.ts";
+import { isSamePolicy } from "../policy/policy-table.ts";
+import type { Directory } from "./directory.ts";
+
+/** The time between two calls of `step` while there is work. */
+export const POLICY_STEP_MS = 25;
+/** A new policy is applied to this many pages in a step: to 100,000 within 3 s. */
+const CHECKED_PER_STEP = 1000;
+/** Messages about a change are spread over this time at most, so that the origin's load rises gradually. */
+const SPREAD_MS = 20 * second;
+const LEAST_TOLD_PER_STEP = 10;
+/** Pages are told that a swarm has shrunk only if it still has after this time: a reload must not disconnect them all. */
+const SHRINK_GRACE_MS = 15 * second;
+
+interface EnforcerParts {
+  readonly options: Pick<SignalingOptions, "announceIntervalMs">;
+  readonly policies: Pick<Policies, "policyOf">;
+  readonly directory: Directory;
+  readonly now: () => number;
+}
+
+interface OpenPage extends Page {
+  readonly connection: ConnectionId;
+  /** The policy that the server enforces. */
+  policy: SitePolicy;
+  gate: Gate | undefined;
+  /** The policy that the page was last sent. */
+  told: SitePolicy;
+}
+
+/**
+ * Applies the sites' policies to the pages that are connected here, and tells a page when its policy, or its standing in
+ * a swarm, has changed. Work for many pages is done in steps.
+ */
+export class PolicyEnforcer {
+  readonly #parts: EnforcerParts;
+  readonly #pages = new Map<PeerId, OpenPage>();
+  /** The pages that the current pass has not reached. */
+  #unchecked: Iterator<OpenPage> | undefined;
+  #needsPass = false;
+  /** Pages that may have to be told something, the longest waiting first. */
+  readonly #due = new Set<OpenPage>();
+  readonly #grown = new Set<ContentId>();
+  /** When each swarm's grace ends, the earliest first. */
+  readonly #shrunk = new Map<ContentId, number>();
+  /** Called when `step` has work. */
+  onWork: () => void = () => {};
+
+  constructor(parts: EnforcerParts) {
+    this.#parts = parts;
+    parts.directory.onThreshold = (content, change) => {
+      if (change === "grown") this.#grown.add(content);
+      else if (!this.#shrunk.has(content)) this.#shrunk.set(content, parts.now() + SHRINK_GRACE_MS);
+      this.onWork();
+    };
+  }
+
+  /** Returns the policy for the welcome, if there is one to send. */
+  greet(connection: ConnectionId, site: string, hello: HelloMessage): SitePolicy | undefined {
+    const { policies, directory } = this.#parts;
+    const { peer, policy: follows } = hello;
+    this.forget(peer);
+    // Without an origin it is no page, but a released seeder or command line.
+    if (follows === false || (follows === undefined && site === "")) return undefined;
+    const policy = policies.policyOf(site);
+    const followsPolicy = follows === true;
+    const gate = gateOf({ peer, site, followsPolicy }, policy);
+    this.#pages.set(peer, { peer, site, followsPolicy, connection, policy, gate, told: policy });
+    // A repeated hello finds the peer in swarms.
+    directory.setGate(peer, gate, this.#parts.now());
+    return followsPolicy && policy !== OPEN_POLICY ? policy : undefined;
+  }
+
+  forget(peer: PeerId): void {
+    const page = this.#pages.get(peer);
+    if (page) this.#due.delete(page);
+    this.#pages.delete(peer);
+  }
+
+  gateOf(peer: PeerId): Gate | undefined {
+    return this.#pages.get(peer)?.gate;
+  }
+
+  policiesChanged(): void {
+    this.#needsPass = true;
+  }
+
+  get hasWork(): boolean {
+    const waiting = this.#due.size + this.#grown.size + this.#shrunk.size;
+    return this.#needsPass || this.#unchecked !== undefined || waiting > 0;
+  }
+
+  step(): Outgoing[] {
+    const now = this.#parts.now();
+    this.#continuePass(now);
+    // A site's viewers are counted by their gates, so the counts are too low until the pass ends.
+    if (this.#unchecked) return [];
+    this.#examineSwarms(now);
+    const outgoing: Outgoing[] = [];
+    let left = Math.max(LEAST_TOLD_PER_STEP, (this.#pages.size * POLICY_STEP_MS) / SPREAD_MS);
+    for (const page of this.#due) {
+      if (left-- <= 0) break;
+      outgoing.push(...this.#tell(page, now));
+    }
+    return outgoing;
+  }
+
+  /** What a page must know before it gets an SDP offer, which it would otherwise refuse. */
+  catchUp(peer: PeerId): Outgoing[] {
+    const page = this.#pages.get(peer);
+    return page ? this.#tell(page, this.#parts.now()) : [];
+  }
+
+  /** The same before the response to an announce, which is made under the new policy. */
+  catchUpOnPolicy(peer: PeerId): Outgoing[] {
+    const page = this.#due.size === 0 ? undefined : this.#pages.get(peer);
+    return page && page.told !== page.policy ? this.#tell(page, this.#parts.now()) : [];
+  }
+
+  /** A pass is never restarted, so frequent changes cannot keep it from the last pages. */
+  #continuePass(now: number): void {
+    const { policies, directory } = this.#parts;
+    if (this.#needsPass && !this.#unchecked) {
+      this.#needsPass = false;
+      this.#unchecked = this.#pages.values();
+    }
+    for (let left = CHECKED_PER_STEP; left > 0 && this.#unchecked; left--) {
+      const { done, value: page } = this.#unchecked.next();
+      if (done) {
+        this.#unchecked = undefined;
+        return;
+      }
+      const policy = policies.policyOf(page.site);
+      if (isSamePolicy(policy, page.policy)) continue;
+      page.policy = policy;
+      page.gate = gateOf(page, policy);
+      directory.setGate(page.peer, page.gate, now);
+      this.#due.add(page);
+    }
+  }
+
+  #examineSwarms(now: number): void {
+    for (const content of this.#grown) this.#examine(content);
+    this.#grown.clear();
+    for (const [content, graceEndsAt] of this.#shrunk) {
+      if (graceEndsAt > now) break;
+      this.#shrunk.delete(content);
+      this.#examine(content);
+    }
+  }
+
+  #examine(content: ContentId): void {
+    const swarm = this.#parts.directory.swarm(content);
+    for (const member of swarm?.members ?? []) {
+      const page = member.home === undefined && this.#pages.get(member.peer);
+      if (page && swarm?.standingOf(member) !== member.told) this.#due.add(page);
+    }
+  }
+
+  #tell(page: OpenPage, now: number): Outgoing[] {
+    const { directory, options } = this.#parts;
+    const { peer, connection, policy, followsPolicy } = page;
+    const isNew = followsPolicy && !isSamePolicy(policy, page.told);
+    const outgoing = isNew ? send(connection, { type: "policy", policy }) : [];
+    page.told = policy;
+    this.#due.delete(page);
+    // These policies make the page act on `members`, and its last figure may be minutes old.
+    const needsCount = isNew && (policy.minViewers > 1 || policy.mode === "dry-run");
+    const usesCounts = followsPolicy && policy.mode !== "off";
+    for (const content of directory.contentsOf(peer)) {
+      const listing = directory.update(peer, content, { now, evenUnchanged: needsCount });
+      if (!listing || (!usesCounts && listing.peers.length === 0)) continue;
+      outgoing.push(
+        ...send(connection, { type: "peers", content, ...listing, intervalMs: options.announceIntervalMs }),
+      );
+    }
+    return outgoing;
+  }
+}

@@ -1,0 +1,33 @@
+import type { Outgoing } from "../outgoing.ts";
+import type { Policies } from "../policy/policies.ts";
+import { POLICY_STEP_MS, type PolicyEnforcer } from "./policy-enforcer.ts";
+
+interface RunnerParts {
+  readonly policies: Policies;
+  readonly enforcer: PolicyEnforcer;
+  readonly deliver: (outgoing: readonly Outgoing[]) => void;
+}
+
+/** Passes changed policies to the enforcer, and runs its steps while it has work. Returns the function that stops it. */
+export function runPolicies({ policies, enforcer, deliver }: RunnerParts): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const schedule = () => {
+    timer ??= setTimeout(step, POLICY_STEP_MS).unref();
+  };
+  const step = () => {
+    deliver(enforcer.step());
+    clearTimeout(timer);
+    timer = undefined;
+    if (enforcer.hasWork) schedule();
+  };
+  enforcer.onWork = schedule;
+  policies.watch(() => {
+    enforcer.policiesChanged();
+    step();
+  });
+  return () => {
+    policies.close();
+    enforcer.onWork = () => {};
+    clearTimeout(timer);
+  };
+}
