@@ -105,6 +105,7 @@ export class SignalingService {
       this.#detectProtocol(id, connection, incoming);
     }
     counts[connection.protocol].messagesReceived += 1;
+    if (this.#handlerOf(connection).absorb?.(id, incoming, now)) return [];
     // The connection's own rate comes first: a client that exceeds it takes nothing from what its address shares.
     const verdict = connection.rate.judge(now);
     if (verdict === "close") {

@@ -1,3 +1,4 @@
+export type { AudienceStatus, Selection as AudienceSelection } from "./audience/status.ts";
 export type { Backplane, BackplaneEvents, ConnectBackplane } from "./cluster/backplane.ts";
 export { MemoryHub } from "./cluster/memory.ts";
 export { DEFAULTS, type SignalingOptions } from "./config/assemble.ts";

@@ -16,6 +16,8 @@ export interface ProtocolHandler {
   open(connection: ConnectionId, caller: Caller): void;
   /** Whether a connection on another protocol's path speaks this protocol, by its first message. */
   recognizes?(first: Incoming): boolean;
+  /** Takes a message that has limits of its own and needs no response; false for every other one. */
+  absorb?(connection: ConnectionId, incoming: Incoming, now: number): boolean;
   receive(connection: ConnectionId, incoming: Incoming, now: number): Outgoing[];
   /** Whether the client has identified itself. */
   isGreeted(connection: ConnectionId): boolean;

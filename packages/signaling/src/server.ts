@@ -2,6 +2,8 @@ import type { SitePolicy } from "@rivulet/sdk/protocol";
 import { Admission } from "./admission/admission.ts";
 import { UnknownProxyDetector } from "./admission/client-address.ts";
 import { type TokenVerifier, tokenVerifier } from "./admission/tokens.ts";
+import { Audience } from "./audience/audience.ts";
+import type { AudienceStatus, Selection } from "./audience/status.ts";
 import type { ConnectBackplane } from "./cluster/backplane.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import type { ClusterSwarms } from "./cluster/own-swarms.ts";
@@ -64,6 +66,8 @@ export interface SignalingServer {
   /** The policy in force for pages of this origin. */
   policyOf(origin: string): SitePolicy;
   stats(): SignalingStats;
+  /** What pages have reported to all processes. Without a selection: all sites in the last hour. */
+  status(selection?: Selection): Promise<AudienceStatus>;
 }
 
 /**
@@ -86,7 +90,7 @@ export async function startSignalingServer(
       runtime.logger.warn({ error }, "The JWKS for verifying tokens is unavailable."),
   });
   const manifests = await manifestEndpoint(options, runtime.logger, tokens);
-  const { listener, stun, runner, stats, stopPolicies } = createParts({
+  const { listener, stun, runner, stats, status, stopPolicies } = createParts({
     options,
     runtime,
     tokens,
@@ -122,6 +126,7 @@ export async function startSignalingServer(
     setPolicies: (given) => policies.set(given),
     policyOf: (origin) => policies.policyOf(siteOf(origin)),
     stats,
+    status,
   };
 }
 
@@ -221,6 +226,7 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
   });
   const startedAt = now();
   const stats = () => summaryOf(readStats(), now() - startedAt);
+  const status = async (selection: Selection = { period: "hour" }) => rivulet.audience.status(selection);
   const condition = (): Condition => ({
     phase: listener.phase,
     connections: admission.connections,
@@ -288,7 +294,7 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     enforcer: rivulet.enforcer,
     deliver: (outgoing) => webSockets.deliver(outgoing),
   });
-  return { listener, stun, runner, stats, stopPolicies };
+  return { listener, stun, runner, stats, status, stopPolicies };
 }
 
 /**
@@ -340,8 +346,10 @@ export function createRivulet(
   const guardedSwarms = new GuardedSwarms({ directory, sessions, cluster, epochNow: runtime.epochNow });
   const ice = new IceServerIssuer({ options, runtime, counts, ownStun });
   const manifests = serviceInfoOf(options);
+  const audience = new Audience({ options, runtime, policyOf: (site) => policies.policyOf(site) });
   const parts = {
     options,
+    audience,
     directory,
     sessions,
     introductions,
@@ -353,6 +361,7 @@ export function createRivulet(
     manifests,
   };
   return {
+    audience,
     directory,
     sessions,
     introductions,

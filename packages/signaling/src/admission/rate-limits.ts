@@ -261,7 +261,7 @@ export class SwarmBudget {
 /** How many addresses are remembered. */
 const MAX_ADDRESSES = 10_000;
 
-/** How many fetches from origins the requests of one address may cause. */
+/** A token bucket for each address: for the origin fetches that it causes, or for what it reports. */
 export class FetchAllowance {
   readonly #rate: Rate;
   readonly #buckets = new Map<string, TokenBucket>();
@@ -288,16 +288,19 @@ export class FetchAllowance {
     return true;
   }
 
+  /** Forgets addresses whose buckets are full again. */
+  sweep(now: number): void {
+    this.#sweptAt = now;
+    for (const [address, bucket] of this.#buckets) if (bucket.isFull(now)) this.#buckets.delete(address);
+  }
+
   /**
    * Forgets addresses whose buckets are full again, and the oldest one when there are still too many. The search for
    * full buckets runs at most once a second, so that a client with very many addresses costs little time.
    */
   #evict(now: number): void {
     if (this.#buckets.size < MAX_ADDRESSES) return;
-    if (now - this.#sweptAt >= second) {
-      this.#sweptAt = now;
-      for (const [address, bucket] of this.#buckets) if (bucket.isFull(now)) this.#buckets.delete(address);
-    }
+    if (now - this.#sweptAt >= second) this.sweep(now);
     const [oldest] = this.#buckets.keys();
     if (this.#buckets.size >= MAX_ADDRESSES && oldest !== undefined) this.#buckets.delete(oldest);
   }

@@ -571,6 +571,15 @@ const OPTION_TABLE = {
     placeholder: "TOKEN",
     help: "bearer token for /metrics",
   },
+  /** Milliseconds between two reports of a page. With 0 pages send none. */
+  reportMs: {
+    ...duration,
+    default: 15 * second,
+    min: 0,
+    // Longer, and a report might hold more than a connection may report in a burst.
+    max: 5 * minute,
+    help: "interval at which pages report offload and quality; 0: no reports",
+  },
   /** Least severe level that is logged. */
   logLevel: {
     kind: "text",

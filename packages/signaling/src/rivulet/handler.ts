@@ -13,6 +13,7 @@ import {
   type SignalErrorCode,
 } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
+import type { Audience } from "../audience/audience.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import type { Counts } from "../monitoring/counts.ts";
 import { type ConnectionId, type Outgoing, type Refusal, refuse, send } from "../outgoing.ts";
@@ -33,6 +34,7 @@ interface RivuletParts {
   readonly enforcer: PolicyEnforcer;
   readonly ice: IceServerIssuer;
   readonly counts: Counts;
+  readonly audience: Audience;
   readonly peerOfSecret: Runtime["peerOfSecret"];
   readonly manifests: ManifestServiceInfo | undefined;
 }
@@ -41,7 +43,11 @@ interface RivuletParts {
 interface Sender extends Session {
   readonly connection: ConnectionId;
   readonly now: number;
+  /** The size of its message. */
+  readonly bytes: number;
 }
+
+const REPORT_START = Buffer.from('{"type":"report"');
 
 /** Rivulet's own protocol: `hello`, `announce`, `introduce`. See docs/protocol/signaling.md. */
 export class RivuletHandler implements ProtocolHandler {
@@ -55,6 +61,22 @@ export class RivuletHandler implements ProtocolHandler {
 
   open(connection: ConnectionId, caller: Caller): void {
     this.#parts.sessions.open(connection, caller);
+  }
+
+  /** Reports take nothing from the limits that announces and introductions need, unless they break their own. */
+  absorb(connection: ConnectionId, incoming: Incoming, now: number): boolean {
+    const { audience, sessions, options } = this.#parts;
+    const { data } = incoming;
+    if (!REPORT_START.every((byte, at) => data[at] === byte)) return false;
+    const session = sessions.get(connection);
+    if (session?.peer === undefined || !audience.expects(connection, data.length, now)) return false;
+    const read = readMessage(incoming, options.maxMessageBytes);
+    if ("refusal" in read || read.message.type !== "report") {
+      audience.count("malformed");
+      return false;
+    }
+    audience.receive(connection, { caller: session.caller, report: read.message, bytes: data.length }, now);
+    return true;
   }
 
   receive(connection: ConnectionId, incoming: Incoming, now: number): Outgoing[] {
@@ -71,7 +93,7 @@ export class RivuletHandler implements ProtocolHandler {
     const read = readMessage(incoming, maxMessageBytes);
     return "refusal" in read
       ? this.#refuse(connection, read.refusal)
-      : this.#handle({ connection, now, ...session }, read.message);
+      : this.#handle({ connection, now, bytes: incoming.data.length, ...session }, read.message);
   }
 
   #handle(sender: Sender, message: ClientMessage): Outgoing[] {
@@ -88,8 +110,11 @@ export class RivuletHandler implements ProtocolHandler {
         return this.#introduce(connection, peer, message);
       case "vouch":
         return this.#parts.guarded.vouch(peer, message.peer);
-      case "report":
+      case "report": {
+        const { caller, bytes, now } = sender;
+        this.#parts.audience.receive(connection, { caller, report: message, bytes }, now);
         return [];
+      }
       case "leave":
         this.#parts.directory.leave(peer, message.content);
         return [];
@@ -128,6 +153,7 @@ export class RivuletHandler implements ProtocolHandler {
     const replaced = known === undefined ? sessions.greet(connection, peer) : undefined;
     const farewell = replaced === undefined ? [] : this.#replace(replaced, peer);
     const policy = this.#parts.enforcer.greet(connection, caller.site, hello);
+    const { reportMs } = this.#parts.audience;
     const welcome = send(connection, {
       type: "welcome",
       version: SIGNAL_VERSION,
@@ -136,6 +162,7 @@ export class RivuletHandler implements ProtocolHandler {
       ...(guard && { guard }),
       ...(manifests && { manifests }),
       ...(policy && { policy }),
+      ...(reportMs && { reportMs }),
     });
     return [...farewell, ...welcome];
   }
@@ -184,6 +211,7 @@ export class RivuletHandler implements ProtocolHandler {
   #replace(connection: ConnectionId, peer: PeerId): Outgoing[] {
     this.#forget(peer);
     this.#parts.ice.forget(connection);
+    this.#parts.audience.close(connection);
     const message = "The same peer has connected again.";
     return [
       ...refuse(connection, { code: "replaced", message }),
@@ -195,11 +223,14 @@ export class RivuletHandler implements ProtocolHandler {
     return this.#parts.sessions.get(connection)?.peer !== undefined;
   }
 
-  /** Nothing expires: a member stays until it sends `leave` or its connection closes. */
-  sweep(): void {}
+  /** No member expires: it stays until it sends `leave` or its connection closes. */
+  sweep(now: number): void {
+    this.#parts.audience.sweep(now);
+  }
 
   close(connection: ConnectionId): void {
     this.#reported.delete(connection);
+    this.#parts.audience.close(connection);
     this.#parts.ice.forget(connection);
     const peer = this.#parts.sessions.close(connection)?.peer;
     if (peer !== undefined) this.#forget(peer);
