@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "@rivulet/sdk/protocol";
-import { SUMS_LENGTH, sumsOf, verdictOf } from "#signaling/audience/verdict.ts";
+import type { Verdict } from "#signaling/audience/status.ts";
+import { SUMS_LENGTH, sumsOf, type VisitFigures, verdictOf } from "#signaling/audience/verdict.ts";
 
 /** Visits as the field reports them: log-normal times, a long tail of viewing, and stalls for one in twelve. */
-function audience(seed) {
+function audience(seed: number) {
   const random = seededRandom(seed);
   const normal = () => Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
-  const around = (median, sigma) => median * Math.exp(sigma * normal());
+  const around = (median: number, sigma: number) => median * Math.exp(sigma * normal());
   return ({ offload = 0, stallChance = 1 / 12, start = 1, bitrate = 1, lcp = 1 } = {}) => {
     const playedMs = around(240_000, 1.8);
     const bytes = playedMs * 300;
@@ -26,23 +27,29 @@ function audience(seed) {
 }
 
 const empty = () => new Array(SUMS_LENGTH).fill(0);
-function add(sums, count, visit) {
+function add(sums: number[], count: number, visit: () => VisitFigures) {
   for (let done = 0; done < count; done++)
-    for (const [index, value] of sumsOf(visit()).entries()) sums[index] += value;
+    for (const [index, value] of sumsOf(visit()).entries()) sums[index] = (sums[index] ?? 0) + value;
   return sums;
 }
-function stratum(visit, [treatment, control], withPeers = {}, both = {}) {
+function stratum(
+  visit: ReturnType<typeof audience>,
+  [treatment, control]: [number, number],
+  withPeers = {},
+  both = {},
+) {
   return {
     treatment: add(empty(), treatment, () => visit({ ...both, ...withPeers })),
     control: add(empty(), control, () => visit(both)),
   };
 }
-const outcomes = ({ metrics }) => Object.fromEntries(metrics.map(({ name, outcome }) => [name, outcome]));
+const outcomes = ({ metrics }: Verdict) =>
+  Object.fromEntries(metrics.map(({ name, outcome }) => [name, outcome]));
 
 test("harmless peers: the saving with its interval, and no worse", () => {
   const verdict = verdictOf([stratum(audience(1), [18_000, 2000], { offload: 0.81 })]);
   assert.equal(verdict.outcome, "no-worse");
-  assert.ok(verdict.saved.low < 0.81 && verdict.saved.high > 0.81);
+  assert.ok(verdict.saved && verdict.saved.low < 0.81 && verdict.saved.high > 0.81);
   assert.equal(verdict.sentence, "Saved 81 % (80 to 82 %); stalls, start, bit rate and LCP no worse.");
 });
 
@@ -51,7 +58,7 @@ for (const [name, harm, words] of [
   ["start", { start: 1.5 }, /start \d\d % slower \(\d+ to \d+\)/],
   ["bitrate", { bitrate: 0.7 }, /bit rate \d\d % lower \(\d+ to \d+\)/],
   ["lcp", { lcp: 1.4 }, /LCP \d\d % slower/],
-]) {
+] as const) {
   test(`peers that harm ${name} are found out, and nothing else is blamed`, () => {
     const verdict = verdictOf([stratum(audience(2), [1800, 400], { offload: 0.8, ...harm })]);
     assert.equal(verdict.outcome, "worse");
@@ -78,7 +85,7 @@ test("an improvement is called better, in each direction", () => {
 for (const step of [
   [10, 10],
   [38, 2],
-]) {
+] as const) {
   test(`equal groups of ${step.join(" : ")} rarely differ, although the verdict is read again and again`, () => {
     const runs = 100;
     let differed = 0;
@@ -122,8 +129,8 @@ test("one absurd visit does not decide", () => {
   add(groups.treatment, 1, () => absurd);
   const verdict = verdictOf([groups]);
   assert.notEqual(verdict.outcome, "worse");
-  assert.ok(verdict.metrics[0].change.value < 0.002, "stalled time");
-  assert.ok(verdict.saved.value > 0.79);
+  assert.ok(Number(verdict.metrics[0]?.change?.value) < 0.002, "stalled time");
+  assert.ok(Number(verdict.saved?.value) > 0.79);
 });
 
 test("too few visits, and no control group, are said so", () => {
@@ -136,7 +143,7 @@ test("too few visits, and no control group, are said so", () => {
 });
 
 test("visits that only download get a saving, and no claim about quality", () => {
-  const download = (peerBytes) => () => ({
+  const download = (peerBytes: number) => () => ({
     originDecodedBytes: 1000 - peerBytes,
     peerBytes,
     storeBytes: 1000,

@@ -14,6 +14,7 @@ import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { PagePolicy } from "./policy/page-policy.ts";
 import type { QualityLog } from "./quality/quality-log.ts";
+import type { Reporter } from "./report/reporter.ts";
 import type { ServiceOffer } from "./streams/service-offer.ts";
 import type { Unreachable } from "./unreachable.ts";
 
@@ -34,6 +35,7 @@ export interface SessionParts {
   /** Undefined without the option `authHeaders`. */
   readonly guard: Guard | undefined;
   readonly quality: QualityLog;
+  readonly reporter: Reporter;
   readonly offer: ServiceOffer;
   readonly signaling: PausableTracker;
   /** Undefined without super peers. */

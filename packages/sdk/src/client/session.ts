@@ -27,6 +27,7 @@ import { OpenManifest } from "./open-manifest.ts";
 import type { SearchOptions } from "./options.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { enforceLimits } from "./policy/enforce-limits.ts";
+import { reportedTitle } from "./report/title.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { maySeed, type Sharing, sharingOf } from "./sharing.ts";
@@ -163,6 +164,7 @@ export class Session {
     });
     void parts.network.then((network) => this.#closing ?? network?.attach(this, engine, signaling));
     this.#stopWatching = this.#watch();
+    parts.reporter.start(() => this.stats);
   }
 
   /** See `OpenManifest.fetch`. A manifest that may list the URL and is still loading gets as long as the first one did. */
@@ -170,6 +172,7 @@ export class Session {
     const { environment, debug } = this.#parts;
     const { url, signal } = request;
     let { playback } = request;
+    this.#played(isSegment(request) ? playback?.playlist : playback && url);
     // Hashes are worth no wait where no peer may send.
     if (playback && !this.#parts.policy.connects) playback = { ...playback, dueInMs: 0 };
     const loading = this.manifests.need(url);
@@ -187,6 +190,7 @@ export class Session {
 
   /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
+    this.#played(segment.playback?.playlist);
     if (segment.timing) this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     await this.streams.keep(segment);
   }
@@ -230,6 +234,7 @@ export class Session {
   }
 
   async #close(): Promise<void> {
+    this.#parts.reporter.close();
     this.#stopWatching();
     this.prefetcher.close();
     this.streams.close();
@@ -239,6 +244,11 @@ export class Session {
     this.#chain.close();
     this.#parts.signaling.tracker.close();
     await closing;
+  }
+
+  /** `video`: the URL of a playlist, or of a media element's file. */
+  #played(video: string | undefined): void {
+    if (video) this.#parts.reporter.played(video, () => reportedTitle(video, this.#parts));
   }
 
   /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
@@ -283,6 +293,7 @@ export class Session {
         return unreachable?.set("peers", true);
       case "peer-connected":
         unreachable?.set("peers", false);
+        this.#parts.reporter.dials.connected(event.peer);
         return emitter.emit("peer-connected", { peer: event.peer });
       case "peer-banned":
       case "peer-disconnected":

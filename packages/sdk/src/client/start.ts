@@ -13,6 +13,7 @@ import { ManifestSources } from "./manifest/manifest-sources.ts";
 import { PagePolicy } from "./policy/page-policy.ts";
 import { PolicyTracker } from "./policy/policy-tracker.ts";
 import { watchReachability } from "./reachability/watch.ts";
+import { Reporter } from "./report/reporter.ts";
 import { Session } from "./session.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { ServiceOffer } from "./streams/service-offer.ts";
@@ -70,13 +71,15 @@ export async function startSession(
         token,
         peer,
         secret,
-        events,
+        events: reporter.dials.watch(events),
         onManifestService: (info) => offer.welcomed(info),
+        onReportChannel: (channel) => reporter.welcomed(channel),
       });
     // No lot is stored for a visitor who has refused peers.
     const remembers =
       url && options.store === "indexeddb" && !conditions.because.includes("globalPrivacyControl");
     const policy = new PagePolicy(environment.random, remembers ? environment.policyStorage : undefined);
+    const reporter = new Reporter({ now: environment.now, policy, quality: parts.quality });
     const guarded = (events: TrackerEvents) => guard?.tracker(open, events) ?? open(events);
     const server = (events: TrackerEvents) =>
       new PolicyTracker({ policy, open: guarded, now: environment.now }, events);
@@ -116,6 +119,7 @@ export async function startSession(
       extension,
       conditions,
       policy,
+      reporter,
       sources,
       createEngine,
       peer,

@@ -11,6 +11,7 @@ import {
   MAX_PEERS_PER_REPLY,
   type ManifestServiceInfo,
   type PongMessage,
+  type ReportMessage,
   type ServerMessage,
   type UnreachableCause,
   type WelcomeMessage,
@@ -32,6 +33,8 @@ export interface TrackerClientOptions extends TrackerTarget {
   readonly onIceServers: (servers: readonly IceServer[]) => void;
   /** Called with each welcome, before `onUp`. Undefined: the server has no manifest service. */
   readonly onManifestService?: (manifests: ManifestServiceInfo | undefined) => void;
+  /** Called with each welcome of a server that takes reports, before `onUp`. */
+  readonly onReportChannel?: (channel: ReportChannel) => void;
   readonly random: Random;
   /** Default: the browser's own. */
   readonly WebSocket?: OpenSocket;
@@ -48,6 +51,13 @@ export interface TrackerClientOptions extends TrackerTarget {
   readonly connectTimeoutMs?: number;
   /** Signaling exchanges are dropped while more than this many bytes wait to be sent. */
   readonly maxQueuedBytes?: number;
+}
+
+/** One connection's way for reports. */
+export interface ReportChannel {
+  readonly everyMs: number;
+  readonly isOpen: boolean;
+  send(report: ReportMessage): void;
 }
 
 /** Where the browser reports that it has a network again. */
@@ -169,10 +179,11 @@ export class TrackerClient implements Tracker {
       followsPolicy: events.onPolicy !== undefined,
       events: {
         onReached: () => events.onReached(),
-        onWelcome: ({ manifests, guard, policy = OPEN_POLICY }) => {
+        onWelcome: ({ manifests, guard, policy = OPEN_POLICY, reportMs }) => {
           this.#options.onManifestService?.(manifests);
           events.onGuard?.(guard);
           events.onPolicy?.(policy);
+          if (reportMs) this.#options.onReportChannel?.(reportChannel(connection, reportMs));
           // The callbacks may have closed this client.
           if (this.#state.state !== "closed") this.#up(connection);
         },
@@ -242,4 +253,14 @@ export class TrackerClient implements Tracker {
       events.onPeers(content, [], REFUSED_FILE_INTERVAL_MS);
     } else if (!hasLeft) events.onRefused(refusal(message));
   }
+}
+
+function reportChannel(connection: TrackerConnection, everyMs: number): ReportChannel {
+  return {
+    everyMs,
+    get isOpen() {
+      return connection.isUp;
+    },
+    send: (report) => connection.send(report),
+  };
 }

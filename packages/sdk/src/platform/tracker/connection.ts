@@ -89,6 +89,11 @@ export class TrackerConnection {
     return this.#socket?.bufferedAmount ?? 0;
   }
 
+  /** From the server's welcome until the connection ends. */
+  get isUp(): boolean {
+    return this.#state.state === "up";
+  }
+
   /** @throws RivuletError `message-too-large` for an `introduce` message that no server would accept. */
   send(message: ClientMessage): void {
     this.#socket?.send(encodeClientMessage(message));
@@ -148,7 +153,7 @@ export class TrackerConnection {
     if (this.#state.state === "ended") return;
     this.#isAlive = true;
     const message = this.#decode(data);
-    const isUp = this.#state.state === "up";
+    const { isUp } = this;
     if (message?.type === "welcome") this.#welcome(message);
     else if (message?.type === "error") {
       // The token was valid when this connection opened. The next connection requests a fresh one.

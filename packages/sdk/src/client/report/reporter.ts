@@ -1,0 +1,118 @@
+import { second } from "../../base/time.ts";
+import { watchPageEnd } from "../../platform/page-lifecycle.ts";
+import type { ReportChannel } from "../../platform/tracker/client.ts";
+import {
+  FALLBACK_REASONS,
+  type FallbackReason,
+  type QualityChange,
+  REPORT_COUNTS,
+  type ReportMessage,
+  type VisitGroup,
+} from "../../protocol/signaling/report.ts";
+import type { RivuletStats } from "../statistics.ts";
+import { DialCounts } from "./dial-counts.ts";
+
+/** A server cannot make pages report more often than this. */
+const MIN_INTERVAL_MS = second / 4;
+/** Players side by side request segments in turn, and must not cause a report each time. */
+const MIN_TITLE_MS = 5 * second;
+
+type Totals = Partial<Record<(typeof REPORT_COUNTS)[number] | FallbackReason, number>>;
+
+interface ReporterParts {
+  readonly now: () => number;
+  readonly policy: { readonly group: VisitGroup; onChange(listener: () => void): () => void };
+  readonly quality: { take(): QualityChange };
+}
+
+/** Sends the signaling server what has changed in a visit. What it cannot send goes into its next report. */
+export class Reporter {
+  readonly dials: DialCounts;
+  readonly #parts: ReporterParts;
+  #stats: (() => RivuletStats) | undefined;
+  #channel: ReportChannel | undefined;
+  #sent: Totals = {};
+  #group: VisitGroup;
+  #title: { readonly playlist: string; readonly name: string; readonly since: number } | undefined;
+  #timer: ReturnType<typeof setInterval> | undefined;
+  #stopWatching: (() => void)[] = [];
+
+  constructor(parts: ReporterParts) {
+    this.#parts = parts;
+    this.#group = parts.policy.group;
+    this.dials = new DialCounts(parts.now);
+  }
+
+  /** The engine runs. */
+  start(stats: () => RivuletStats): void {
+    this.#stats = stats;
+    this.#stopWatching = [
+      watchPageEnd({ onEnd: () => this.#send({ isEnd: true }), onHidden: () => this.#send() }),
+      this.#parts.policy.onChange(() => this.#changeGroup()),
+    ];
+    this.#begin();
+  }
+
+  /** A server that takes reports has welcomed this page, and its policy is in force. */
+  welcomed(channel: ReportChannel): void {
+    this.#channel = channel;
+    this.#begin();
+  }
+
+  /** A player has requested media. From now on the page's figures count for that title. */
+  played(playlist: string, name: () => string): void {
+    const now = this.#parts.now();
+    if (this.#title && (this.#title.playlist === playlist || now < this.#title.since + MIN_TITLE_MS)) return;
+    this.#send();
+    this.#title = { playlist, name: name(), since: now };
+  }
+
+  /** Call it while the connection is still open. */
+  close(): void {
+    this.#send({ isEnd: true });
+    clearInterval(this.#timer);
+    for (const stop of this.#stopWatching) stop();
+    this.#stats = undefined;
+  }
+
+  #begin(): void {
+    if (!this.#stats || !this.#channel) return;
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => this.#send(), Math.max(this.#channel.everyMs, MIN_INTERVAL_MS));
+    this.#group = this.#parts.policy.group;
+    this.#send({ evenIfEmpty: true });
+  }
+
+  #changeGroup(): void {
+    const { group } = this.#parts.policy;
+    if (group === this.#group) return;
+    this.dials.cancelled();
+    this.#send();
+    this.#group = group;
+    this.#send({ evenIfEmpty: true });
+  }
+
+  /** `evenIfEmpty`: the server counts a viewer from its first report on. */
+  #send({ isEnd = false, evenIfEmpty = false } = {}): void {
+    if (!this.#stats || !this.#channel?.isOpen) return;
+    const stats = this.#stats();
+    const totals: Totals = { ...stats, ...stats.originReasons, ...this.dials.totals(isEnd) };
+    // Estimated sizes have fractions. Rounding the totals keeps the sum of all reports exact.
+    const changes = (names: readonly (keyof Totals)[]) =>
+      names.map((name) => [name, Math.round(totals[name] ?? 0) - Math.round(this.#sent[name] ?? 0)] as const);
+    const counts = changes(REPORT_COUNTS);
+    const reasons = changes(FALLBACK_REASONS).filter(([, bytes]) => bytes > 0);
+    const quality = this.#parts.quality.take();
+    const values = [...counts, ...reasons, ...Object.entries(quality)];
+    if (!evenIfEmpty && !values.some(([, value]) => value > 0)) return;
+    this.#sent = totals;
+    this.#channel.send({
+      type: "report",
+      group: this.#group,
+      ...(this.#title?.name && { title: this.#title.name }),
+      originBytes: Object.fromEntries(reasons),
+      ...(Object.fromEntries(counts) as Pick<ReportMessage, (typeof REPORT_COUNTS)[number]>),
+      quality,
+    });
+  }
+}

@@ -1,0 +1,195 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import type { DialId, PeerId } from "#sdk/base/ids.ts";
+import { checkOptions } from "#sdk/client/option-checks.ts";
+import { QualityLog } from "#sdk/client/quality/quality-log.ts";
+import { Reporter } from "#sdk/client/report/reporter.ts";
+import { reportedTitle } from "#sdk/client/report/title.ts";
+import { NO_STATS, type RivuletStats } from "#sdk/client/statistics.ts";
+import type { TrackerEvents } from "#sdk/engine/ports.ts";
+import {
+  decodeClientMessage,
+  encodeClientMessage,
+  type ReportMessage,
+  type VisitGroup,
+} from "#sdk/protocol/signaling/index.ts";
+
+const EVERY_MS = 15_000;
+
+function visit(t: TestContext) {
+  t.mock.timers.enable({ apis: ["setInterval", "Date"] });
+  const reports: ReportMessage[] = [];
+  const quality = new QualityLog();
+  let onChange = () => {};
+  const policy = {
+    group: "peers" as VisitGroup,
+    onChange(listener: () => void) {
+      onChange = listener;
+      return () => {};
+    },
+  };
+  const reporter = new Reporter({ now: Date.now, policy, quality });
+  let stats = NO_STATS;
+  const channel = {
+    everyMs: EVERY_MS,
+    isOpen: true,
+    // As the server reads it.
+    send: (report: ReportMessage) =>
+      reports.push(decodeClientMessage(encodeClientMessage(report)) as ReportMessage),
+  };
+  const events = reporter.dials.watch({
+    onIntroduction() {},
+    onUnknownPeer() {},
+  } as unknown as TrackerEvents);
+  reporter.start(() => stats);
+  return {
+    reporter,
+    reports,
+    quality,
+    channel,
+    events,
+    tick: (ms = EVERY_MS) => t.mock.timers.tick(ms),
+    count(totals: Partial<RivuletStats>) {
+      stats = { ...stats, ...totals };
+    },
+    regroup(group: VisitGroup) {
+      policy.group = group;
+      onChange();
+    },
+    signal: (from: string, type: string) =>
+      events.onIntroduction({ from, signal: { type } } as Parameters<TrackerEvents["onIntroduction"]>[0]),
+  };
+}
+
+const alone = (bytes: number) => ({
+  originDecodedBytes: bytes,
+  originReasons: { ...NO_STATS.originReasons, alone: bytes } as never,
+});
+
+test("reports hold the change since the last one, and an idle page sends none", (t) => {
+  const { reporter, reports, quality, channel, tick, count } = visit(t);
+  count(alone(100));
+  tick();
+  assert.equal(reports.length, 0, "no server has asked for reports");
+  reporter.welcomed(channel);
+  count({ ...alone(130), peerBytes: 500 });
+  quality.add({ playedMs: 9000, stalledMs: 400, stalls: 1, startMs: 700 });
+  tick();
+  tick();
+  tick();
+  assert.deepEqual(
+    reports.map(({ originBytes, peerBytes, quality }) => [originBytes, peerBytes, quality]),
+    [
+      [{ alone: 100 }, 0, { playedMs: 0, stalledMs: 0, stalls: 0 }],
+      [{ alone: 30 }, 500, { playedMs: 9000, stalledMs: 400, stalls: 1, startMs: 700 }],
+    ],
+  );
+});
+
+test("what happens while the server is away goes into the first report after it", (t) => {
+  const { reporter, reports, quality, channel, tick, count } = visit(t);
+  reporter.welcomed(channel);
+  channel.isOpen = false;
+  count({ peerBytes: 500 });
+  quality.add({ stalledMs: 400 });
+  tick();
+  reporter.welcomed({ ...channel, isOpen: true });
+  assert.deepEqual(
+    reports.map(({ peerBytes, quality }) => [peerBytes, quality.stalledMs]),
+    [
+      [0, 0],
+      [500, 400],
+    ],
+  );
+});
+
+test("estimated sizes are reported as integers that add up", (t) => {
+  const { reporter, reports, channel, tick, count } = visit(t);
+  reporter.welcomed(channel);
+  for (let step = 1; step <= 10; step++) {
+    count(alone(step * 10.4));
+    tick();
+  }
+  assert.equal(
+    reports.reduce((sum, { originBytes }) => sum + (originBytes.alone ?? 0), 0),
+    104,
+  );
+});
+
+test("bytes count for the group and the title that they were loaded in, up to the page's end", (t) => {
+  const { reporter, reports, channel, tick, count, regroup } = visit(t);
+  reporter.welcomed(channel);
+  reporter.played("a.m3u8", () => "a");
+  count({ peerBytes: 1 });
+  tick(6000);
+  reporter.played("b.m3u8", () => "b");
+  count({ peerBytes: 21 });
+  regroup("off");
+  count(alone(300));
+  reporter.close();
+  count(alone(400));
+  tick();
+  assert.deepEqual(
+    reports
+      .slice(1)
+      .map(({ group, title, peerBytes, originDecodedBytes }) => [
+        group,
+        title,
+        peerBytes + originDecodedBytes,
+      ]),
+    [
+      ["peers", "a", 1],
+      ["peers", "b", 20],
+      ["off", "b", 0],
+      ["off", "b", 300],
+    ],
+  );
+});
+
+test("a wall of players does not cause a report for each segment", (t) => {
+  const { reporter, reports, channel, tick, count } = visit(t);
+  reporter.welcomed(channel);
+  for (let segment = 1; segment <= 600; segment++) {
+    count({ peerBytes: segment });
+    reporter.played(`camera-${segment % 16}`, () => "camera");
+    tick(100);
+  }
+  assert.ok(reports.length <= 1 + 12 + 4, `${reports.length} reports in a minute`);
+});
+
+test("a dial counts once it is answered and has an outcome", (t) => {
+  const { reporter, reports, channel, events, tick, signal } = visit(t);
+  reporter.welcomed(channel);
+  for (const peer of ["opens", "fails", "leaves"]) signal(peer, "answer");
+  signal("refuses", "refuse");
+  signal("dials us", "offer");
+  for (const peer of ["opens", "dials us"]) reporter.dials.connected(peer as PeerId);
+  events.onUnknownPeer("leaves" as PeerId, "" as DialId);
+  tick();
+  signal("fails at the end", "answer");
+  tick(6000);
+  signal("has had no time", "answer");
+  reporter.close();
+  assert.deepEqual(
+    reports.slice(1).map(({ dials, dialsOpened }) => [dials, dialsOpened]),
+    [
+      [2, 1],
+      [1, 0],
+    ],
+  );
+});
+
+test("a title has no query, credentials or declared token, and fits into a report", () => {
+  const titleOf = (url: string, given = {}) =>
+    reportedTitle(url, {
+      offer: { for: () => ({ origins: [], ignoreQuery: [], ignorePath: ["/s-[^/]+"] }) },
+      options: checkOptions({ signal: "wss://signal.example", ...given }, "https://www.example/"),
+    });
+  assert.equal(
+    titleOf("https://ada:secret@cdn.example/s-123/alps.m3u8?user=ada#t=3"),
+    "cdn.example/alps.m3u8",
+  );
+  assert.equal(titleOf("https://cdn.example/play?id=7", { streamId: () => "Alps" }), "Alps");
+  assert.equal(titleOf("data:application/x-mpegurl,%23EXTM3U"), "");
+  assert.equal(titleOf(`https://cdn.example/${"a".repeat(500)}`).length, 200);
+});
