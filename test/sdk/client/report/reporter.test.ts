@@ -73,7 +73,7 @@ test("reports hold the change since the last one, and an idle page sends none", 
   assert.equal(reports.length, 0, "no server has asked for reports");
   reporter.welcomed(channel);
   count({ ...alone(130), peerBytes: 500 });
-  quality.add({ playedMs: 9000, stalledMs: 400, stalls: 1, startMs: 700 });
+  quality.add({ playedMs: 9000, stalledMs: 400, stalls: 1, startMs: 700, starts: 1 });
   tick();
   tick();
   tick();
