@@ -46,10 +46,18 @@ export class TurnClient {
     server: { readonly host: string; readonly port: number; readonly secret: string },
     user = "somebody",
   ): Promise<TurnClient> {
-    const socket = connect(server.port, server.host);
-    await once(socket, "connect");
     const username = `${Math.floor(Date.now() / 1000) + 3600}:${user}`;
     const password = createHmac("sha1", server.secret).update(username).digest("base64");
+    return TurnClient.connectAs(server, username, password);
+  }
+
+  static async connectAs(
+    server: { readonly host: string; readonly port: number },
+    username: string,
+    password: string,
+  ): Promise<TurnClient> {
+    const socket = connect(server.port, server.host);
+    await once(socket, "connect");
     return new TurnClient(socket, username, password);
   }
 

@@ -133,10 +133,9 @@ export class SignalingService {
     return Math.max(1, Math.min(SLOWEST_SWEEP_MS, greetingTimeoutMs / SWEEPS_PER_TIMEOUT));
   }
 
-  /** Closes connections whose client has not identified itself in time, or whose token has expired. */
+  /** Closes connections whose client has not identified itself in time, or whose token has expired; renews credentials. */
   sweep(now: number): Outgoing[] {
     const { protocols, options } = this.#parts;
-    for (const handler of Object.values(protocols)) handler.sweep(now);
     const late = {
       reason: "not-greeted",
       code: "not-greeted",
@@ -150,6 +149,7 @@ export class SignalingService {
     return [
       ...this.#ungreeted(now).flatMap((id) => this.#close(id, late, now)),
       ...this.#withExpiredToken(now).flatMap((id) => this.#close(id, expired, now)),
+      ...Object.values(protocols).flatMap((handler) => handler.sweep(now)),
     ];
   }
 

@@ -22,7 +22,7 @@ export interface ProtocolHandler {
   /** Whether the client has identified itself. */
   isGreeted(connection: ConnectionId): boolean;
   /** Called about once a second, for what expires. */
-  sweep(now: number): void;
+  sweep(now: number): Outgoing[];
   /** The connection is closed, by either side. */
   close(connection: ConnectionId): void;
   /** An error message in the protocol's own format. */

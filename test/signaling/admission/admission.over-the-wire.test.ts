@@ -110,7 +110,7 @@ test("behind a trusted proxy each of its clients is counted by its own address",
   assert.equal(status, 429);
 });
 
-test("TURN credentials come with the welcome, and fresh ones with an announce when half of their life is over", async (t) => {
+test("TURN credentials come with the welcome, and fresh ones unasked when half of their life is over", async (t) => {
   const options = { turnUrls: ["turn:turn.example:3478"], turnSecret: "north", turnTtlMs: 2 * minute };
   const { url, forward } = await guarded(t, { tokenSecret: undefined, ...options });
   const { peer, secret } = identity(1);
@@ -126,9 +126,7 @@ test("TURN credentials come with the welcome, and fresh ones with an announce wh
   assert.ok(Math.abs(Number(expiry) * 1000 - Date.now() - 2 * minute) < 30_000);
   await client.announce(FILM);
   forward(61_000);
-  client.send({ type: "announce", content: FILM, want: 1, complete: false });
   const renewed = await client.next("ice");
-  await client.next("peers");
   assert.equal(renewed.ice.expiresInMs, 2 * minute);
   assert.deepEqual(renewed.ice.servers[0]?.urls, options.turnUrls);
   await client.announce(FILM);

@@ -3,6 +3,7 @@ import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { decodeServerMessage, encodeServerMessage, RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { checkIceOptions, iceServersFor } from "#signaling/rivulet/ice-servers.ts";
+import { ann, bob, Stage, summarize } from "#test/support/signaling/stage.ts";
 
 const PEER = "0123456789abcdef0123456789abcdef";
 const hour = 3600 * 1000;
@@ -51,4 +52,22 @@ test("more URLs than clients take, and a TURN server without a secret, are refus
   assert.throws(() => checkIceOptions({ ...OPTIONS, turnUrls: urls }), refused);
   assert.throws(() => checkIceOptions({ ...OPTIONS, turnSecret: undefined }), refused);
   checkIceOptions(OPTIONS);
+});
+
+test("credentials are renewed at half of their lifetime without an announce, for as long as the connection lasts", () => {
+  const stage = new Stage({ ...OPTIONS, turnTtlMs: 60_000 });
+  const sweepAt = (now: number) => {
+    stage.now = now;
+    return summarize(stage.sweep());
+  };
+  const first = stage.connect();
+  stage.hello(first, ann);
+  stage.now = 10_000;
+  stage.hello(stage.connect(), bob);
+  assert.deepEqual(sweepAt(29_999), []);
+  assert.deepEqual(sweepAt(30_000), ["1 ice"]);
+  assert.deepEqual(sweepAt(40_000), ["2 ice"]);
+  assert.deepEqual(sweepAt(60_000), ["1 ice"]);
+  stage.disconnect(first);
+  assert.deepEqual(sweepAt(90_000), ["2 ice"]);
 });

@@ -168,7 +168,7 @@ export class RivuletHandler implements ProtocolHandler {
   }
 
   #announce({ connection, caller, now }: Sender, peer: PeerId, message: AnnounceMessage): Outgoing[] {
-    const { options, directory, enforcer, ice, counts } = this.#parts;
+    const { options, directory, enforcer, counts } = this.#parts;
     const { content } = message;
     const { address, group, permissions } = caller;
     // Every page tries file swarms, so their refusals must not set off an operator's alerts.
@@ -186,9 +186,7 @@ export class RivuletHandler implements ProtocolHandler {
     const { peers, members } = result;
     const { announceIntervalMs: intervalMs } = options;
     const response = send(connection, { type: "peers", content, peers, members, intervalMs });
-    response.unshift(...enforcer.catchUpOnPolicy(peer));
-    const servers = ice.renew(connection, { peer, host: caller.host }, now);
-    return servers ? [...send(connection, { type: "ice", ice: servers }), ...response] : response;
+    return [...enforcer.catchUpOnPolicy(peer), ...response];
   }
 
   /** `introduce` messages that `scanIntroduction` left to the decoder, and those that could not be relayed. */
@@ -224,8 +222,9 @@ export class RivuletHandler implements ProtocolHandler {
   }
 
   /** No member expires: it stays until it sends `leave` or its connection closes. */
-  sweep(now: number): void {
+  sweep(now: number): Outgoing[] {
     this.#parts.audience.sweep(now);
+    return this.#parts.ice.renew(now);
   }
 
   close(connection: ConnectionId): void {

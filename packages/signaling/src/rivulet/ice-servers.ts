@@ -9,7 +9,7 @@ import {
 } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
 import type { Counts } from "../monitoring/counts.ts";
-import type { ConnectionId } from "../outgoing.ts";
+import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
 import type { Runtime } from "../ports.ts";
 
 type IceOptions = Pick<SignalingOptions, "stunUrls" | "turnUrls" | "turnSecret" | "turnTtlMs">;
@@ -47,15 +47,16 @@ interface IceClient {
 /** Gives clients their ICE servers: with the welcome, and again before the TURN credentials expire. */
 export class IceServerIssuer {
   readonly #parts: IssuerParts;
-  /** When half of the lifetime of a connection's credentials is over, ms. */
-  readonly #renewAt = new Map<ConnectionId, number>();
+  /** When half of the lifetime of a connection's credentials is over, ms. All live equally long, so the first is due first. */
+  readonly #renewals = new Map<ConnectionId, { readonly client: IceClient; readonly at: number }>();
 
   constructor(parts: IssuerParts) {
     this.#parts = parts;
   }
 
   /** Undefined when the server has no ICE servers to offer. */
-  issue(connection: ConnectionId, { peer, host }: IceClient, now: number): IceHandout | undefined {
+  issue(connection: ConnectionId, client: IceClient, now: number): IceHandout | undefined {
+    const { peer, host } = client;
     const { options, runtime, counts, ownStun } = this.#parts;
     const { turnUrls, turnSecret, turnTtlMs } = options;
     const stunUrls = ownStun && host ? [`stun:${host}:${ownStun.port}`] : options.stunUrls;
@@ -65,20 +66,26 @@ export class IceServerIssuer {
     );
     if (ice?.expiresInMs !== undefined) {
       counts.iceCredentials += 1;
-      this.#renewAt.set(connection, now + ice.expiresInMs / 2);
+      this.#renewals.delete(connection);
+      this.#renewals.set(connection, { client, at: now + ice.expiresInMs / 2 });
     }
     // A proxy may have rewritten the host. With the port, a client can use the name that it dialled.
     return ownStun ? { servers: [], ...ice, stunPort: ownStun.port } : ice;
   }
 
-  /** New credentials when half of the old ones' lifetime is over. To be called with each announce. */
-  renew(connection: ConnectionId, client: IceClient, now: number): IceHandout | undefined {
-    const renewAt = this.#renewAt.get(connection);
-    return renewAt === undefined || now < renewAt ? undefined : this.issue(connection, client, now);
+  /** Sends new credentials to the clients that are due. It waits for no announce: those may be rarer, or never come. */
+  renew(now: number): Outgoing[] {
+    const outgoing: Outgoing[] = [];
+    for (const [connection, { client, at }] of this.#renewals) {
+      if (at > now) break;
+      const ice = this.issue(connection, client, now);
+      if (ice) outgoing.push(...send(connection, { type: "ice", ice }));
+    }
+    return outgoing;
   }
 
   forget(connection: ConnectionId): void {
-    this.#renewAt.delete(connection);
+    this.#renewals.delete(connection);
   }
 }
 

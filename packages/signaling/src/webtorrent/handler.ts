@@ -155,11 +155,12 @@ export class WebTorrentHandler implements ProtocolHandler {
    * Removes members that have not announced for a long time: a page may drop one of its clients without a message,
    * while the socket that all of them share stays open.
    */
-  sweep(now: number): void {
+  sweep(now: number): Outgoing[] {
     const { identities, swarms, options } = this.#parts;
-    if (now < this.#nextSweepAt) return;
+    if (now < this.#nextSweepAt) return [];
     this.#nextSweepAt = now + options.webTorrentIntervalMs / 2;
     for (const identity of identities.all) swarms.expire(identity, now - this.#expiryMs);
+    return [];
   }
 
   close(connection: ConnectionId): void {
