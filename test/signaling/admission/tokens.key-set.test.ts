@@ -8,6 +8,7 @@ import { type TestContext, test } from "node:test";
 import { type CryptoKey, exportJWK, exportSPKI, generateKeyPair, type JWK, SignJWT } from "jose";
 import { RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { tokenVerifier } from "#signaling/admission/tokens.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 
 interface Signer {
   readonly kid: string;
@@ -29,15 +30,22 @@ const sign = ({ kid, alg, privateKey }: Signer, claims: object = {}) =>
 
 /** A key server that counts how often it is asked. */
 async function keyServer(t: TestContext) {
-  const state = { status: 200, keys: [] as JWK[], body: undefined as string | undefined, asked: 0 };
+  const state = {
+    status: 200,
+    keys: [] as JWK[],
+    body: undefined as string | undefined,
+    asked: 0,
+    hangs: false,
+  };
   const server = createServer(({ url = "" }, response) => {
     state.asked += 1;
+    if (state.hangs) return;
     const location = new URL(url, "http://keys.invalid").searchParams.get("to");
     if (location !== null) return void response.writeHead(308, { location }).end();
     response.writeHead(state.status).end(state.body ?? JSON.stringify({ keys: state.keys }));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  t.after(() => server.close());
+  t.after(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
   return { state, url: `http://127.0.0.1:${port}/jwks.json` };
 }
@@ -154,7 +162,28 @@ test("during an outage the last key set is used for a day", async (t) => {
   assert.equal(await codeOf(await sign(known)), "token-unverifiable");
 });
 
-test("a redirect of the key set is followed within its origin, and not to another or for ever", async (t) => {
+test("a provider that hangs keeps no client waiting for its timeout, and a key that it withdrew meanwhile ends", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  const { state, url } = await keyServer(t);
+  const issuer = await signer("k");
+  state.keys = [issuer.jwk];
+  const [hanging, returning] = [await verifying(url, 0), await verifying(url, 0)];
+  for (const status of [200, 503]) {
+    state.status = status;
+    t.mock.timers.tick(3_600_000);
+    for (const { codeOf } of [hanging, returning]) assert.equal(await codeOf(await sign(issuer)), "granted");
+  }
+  Object.assign(state, { status: 200, keys: [] });
+  await waitFor(async () => (await returning.codeOf(await sign(issuer))) !== "granted");
+  state.status = 503;
+  t.mock.timers.tick(3_600_000);
+  assert.equal(await returning.codeOf(await sign(issuer)), "token-unverifiable");
+  state.hangs = true;
+  assert.equal(await hanging.codeOf(await sign(issuer)), "granted");
+  assert.equal(hanging.troubles.length, 1, "the attempt has not timed out yet");
+});
+
+test("a redirect of the key set is followed within its origin, and not to another over http, or for ever", async (t) => {
   const [own, other, issuer] = await Promise.all([keyServer(t), keyServer(t), signer("k")]);
   for (const { state } of [own, other]) state.keys = [issuer.jwk];
   const token = await sign(issuer);

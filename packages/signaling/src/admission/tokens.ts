@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { RivuletError, savedText, second } from "@rivulet/sdk/protocol";
 import {
   createLocalJWKSet,
@@ -181,6 +182,8 @@ const COOL_DOWN_MS = 10 * second;
 const MAX_AGE_MS = 600 * second;
 /** While the set cannot be fetched, the last one is used up to this age: an outage must not lock all clients out. */
 const MAX_STALE_MS = 24 * 3600 * second;
+/** During an outage clients wait no longer than this for the next attempt, which may hang until its timeout. */
+const OUTAGE_PATIENCE_MS = second / 2;
 
 function fetchedKeySet(
   url: URL,
@@ -210,12 +213,16 @@ function fetchedKeySet(
   });
   return {
     algorithms: KEY_SET_ALGORITHMS,
-    keyOf: (header, token) =>
-      remote(header, token).catch((error: unknown) => {
-        if (!failure || !last || epochNow() - last.at > MAX_STALE_MS) throw error;
-        // A key that the stale set lacks may exist, so that is no fault of the token.
-        return Promise.resolve(last.keyOf(header, token)).catch(() => Promise.reject(error));
-      }),
+    keyOf: async (header, token) => {
+      const key = remote(header, token);
+      const settled = key.catch(() => undefined);
+      await (failure
+        ? Promise.race([settled, sleep(OUTAGE_PATIENCE_MS, undefined, { ref: false })])
+        : settled);
+      if (!failure || !last || epochNow() - last.at > MAX_STALE_MS) return key;
+      // A key that the stale set lacks may exist, so that is no fault of the token.
+      return Promise.resolve(last.keyOf(header, token)).catch(() => key);
+    },
     mayLackKeys: () => failure !== undefined || remote.coolingDown,
   };
 }
@@ -224,7 +231,7 @@ function fetchedKeySet(
 const MAX_KEY_SET_BYTES = 256 * 1024;
 
 const fetchText: GetText = async (url, init) => {
-  const response = await fetchWithinOrigin(url, init);
+  const response = await fetchFollowing(url, init);
   if (response.status !== 200 || response.body === null) {
     await response.body?.cancel();
     throw new Error(`The response status is ${response.status}, not 200.`);
@@ -242,18 +249,19 @@ const fetchText: GetText = async (url, init) => {
 
 const MAX_REDIRECTS = 3;
 
-/** Follows redirects, such as for a missing slash, within the origin only: another host must not supply the keys. */
-async function fetchWithinOrigin(url: string, init: RequestInit, redirects = 0): Promise<Response> {
+/** Follows redirects, but to plain http only within the origin: whoever can change the keys on their way can let anybody in. */
+async function fetchFollowing(url: string, init: RequestInit, redirects = 0): Promise<Response> {
   const response = await fetch(url, { ...init, redirect: "manual" });
   const location = response.headers.get("location");
   if (location === null || ![301, 302, 303, 307, 308].includes(response.status)) return response;
   await response.body?.cancel();
   const next = new URL(location, url);
-  if (next.origin !== new URL(url).origin || redirects === MAX_REDIRECTS)
+  const isSafe = next.protocol === "https:" || next.origin === new URL(url).origin;
+  if (!isSafe || redirects === MAX_REDIRECTS)
     throw new Error(
-      `The key set redirects to ${next.origin}${next.pathname}. Give its final URL to --token-jwks.`,
+      `The key set redirects to ${next.origin}${next.pathname}. Give its final URL, with https, to --token-jwks.`,
     );
-  return fetchWithinOrigin(next.href, init, redirects + 1);
+  return fetchFollowing(next.href, init, redirects + 1);
 }
 
 /** Members that only private keys have (RFC 7518 §6), and what such keys may be used for. */
