@@ -25,3 +25,11 @@ test("a token file that is missing, empty or given beside a token is refused at 
   refused({ "token-file": join(folder, "two") }, /one token/);
   refused({ "token-file": join(folder, "good"), token: "a" }, /mutually exclusive/);
 });
+
+test("a TURN password is taken as given, and no complaint repeats it", () => {
+  assert.deepEqual(swarmOptions({ ice: ["turn:ann:p@s:s/%@turn.example:3478"] }).iceServers, [
+    { urls: "turn:turn.example:3478", username: "ann", credential: "p@s:s/%" },
+  ]);
+  for (const ice of ["trun:ann:hunter2@turn.example", "turn:hunter2@turn.example"])
+    assert.throws(() => swarmOptions({ ice: [ice] }), { code: "bad-option", message: /^((?!hunter2).)*$/ });
+});

@@ -9,7 +9,9 @@ import { buildManifest } from "#sdk/cli/manifest-builder.ts";
 import { startSignalingServer } from "#signaling/index.ts";
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { plant, startCli } from "../../support/cli/run-cli.ts";
+import { fullTest } from "../../support/full.ts";
 import { runningServer } from "../../support/signaling/running-server.ts";
+import { waitFor } from "../../support/wait-for.ts";
 
 test("a folder with more files than the process may open is seeded completely", async (context) => {
   const names = Array.from({ length: 400 }, (_, index) => `${index}.txt`);
@@ -59,3 +61,40 @@ test("a super peer joins a server that checks origins and tokens, and returns wi
   await seeder.said(/"up".*"down".*"up"/s);
   assert.doesNotMatch((await seeder.stop("SIGTERM")).stdout, /"problem"/);
 });
+
+fullTest(
+  "a super peer outlives its token, also when the file is replaced only after a refusal",
+  async (context) => {
+    const directory = plant(context, { "video.bin": "video" });
+    const [manifest, tokenFile] = [join(plant(context), "rivulet.json"), join(plant(context), "token")];
+    writeFileSync(manifest, (await buildManifest({ directory })).text);
+    const tokenSecret = "a".repeat(32);
+    let skewMs = 0;
+    const clocks = { now: () => performance.now() + skewMs, epochNow: () => Date.now() + skewMs };
+    const issueToken = async (hours: number) => {
+      const token = new SignJWT({ aud: "rivulet" }).setProtectedHeader({ alg: "HS256" });
+      writeFileSync(tokenFile, await token.setExpirationTime(`${hours}h`).sign(Buffer.from(tokenSecret)));
+    };
+    await issueToken(1);
+    const { url } = await runningServer(context, { tokenSecret }, clocks);
+    const args = ["--manifest", manifest, "--signal", url, "--token-file", tokenFile, "--json"];
+    const seeder = startCli(context, ["seed", directory, ...args]);
+    await seeder.said(/"up"/);
+    await issueToken(3);
+    skewMs = 2 * 3_600_000;
+    const { input } = await seeder.said(/"up".*"down".*"up"/s);
+    assert.doesNotMatch(input, /"problem"/);
+    skewMs = 4 * 3_600_000;
+    await seeder.said(/token-expired/);
+    await issueToken(5);
+    let isBack = false;
+    void seeder.said(/token-expired.*"up"/s).then(
+      () => {
+        isBack = true;
+      },
+      () => {},
+    );
+    // By itself it would try again after a minute at the earliest, when `waitFor` has given up.
+    await waitFor(() => isBack);
+  },
+);

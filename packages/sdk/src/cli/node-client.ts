@@ -1,6 +1,7 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, watchFile } from "node:fs";
 import { RivuletError } from "../base/errors.ts";
 import { savedText } from "../base/saved-text.ts";
+import { second } from "../base/time.ts";
 import { LEAST_UPLOAD_BYTES_PER_SECOND } from "../platform/option-rules.ts";
 import type { Token } from "../platform/tracker/connection.ts";
 
@@ -25,6 +26,8 @@ export const SWARM_USAGE = `  --signal URL      the signaling server, ws: or wss
 /** These options, without the signaling server, which each command finds in its own way. */
 export interface SwarmOptions {
   readonly token: Token;
+  /** The file that `token` reads. */
+  readonly tokenFile?: string;
   readonly iceServers: readonly RTCIceServer[];
   readonly iceTransportPolicy: "all" | "relay";
   readonly uploadBytesPerSecond: number;
@@ -39,7 +42,7 @@ export function swarmOptions(given: {
   readonly "upload-rate"?: string | undefined;
 }): SwarmOptions {
   return {
-    token: chooseToken(given.token, given["token-file"]),
+    ...chooseToken(given.token, given["token-file"]),
     iceServers: (given.ice ?? []).map(parseIceServer),
     iceTransportPolicy: given.relay ? "relay" : "all",
     uploadBytesPerSecond: parseRate(given["upload-rate"]),
@@ -47,18 +50,26 @@ export function swarmOptions(given: {
 }
 
 /** Flags take precedence over the environment. */
-function chooseToken(text: string | undefined, file: string | undefined): Token {
+function chooseToken(
+  text: string | undefined,
+  file: string | undefined,
+): Pick<SwarmOptions, "token" | "tokenFile"> {
   if (text !== undefined && file !== undefined)
     throw new RivuletError(
       "bad-option",
       "--token and --token-file are mutually exclusive. Use only one of them.",
     );
-  if (text !== undefined) return text;
+  if (text !== undefined) return { token: text };
   const path = file ?? process.env.RIVULET_TOKEN_FILE;
-  if (!path) return process.env.RIVULET_TOKEN ?? "";
+  if (!path) return { token: process.env.RIVULET_TOKEN ?? "" };
   // A wrong path ends the command at its start; later failures are retried.
   readToken(path);
-  return () => readToken(path);
+  return { token: () => readToken(path), tokenFile: path };
+}
+
+/** Calls back when the token file changes, until the process ends. Polling follows a renamed file and a swapped symlink. */
+export function watchToken({ tokenFile }: SwarmOptions, onChange: () => void): void {
+  if (tokenFile !== undefined) watchFile(tokenFile, { interval: second, persistent: false }, onChange);
 }
 
 function readToken(path: string): string {
@@ -74,11 +85,11 @@ function readToken(path: string): string {
 
 /** Reads `turn:user:password@host:port?transport=udp`, the form that command-line TURN clients use. */
 function parseIceServer(text: string): RTCIceServer {
-  const parts = /^(stuns?|turns?):(?:([^:@]+):([^@]+)@)?([^@\s]+)$/i.exec(text);
+  const parts = /^(stuns?|turns?):(?:([^:@]+):(.+)@)?([^@\s]+)$/i.exec(text);
   if (!parts)
     throw new RivuletError(
       "bad-option",
-      `--ice must be a URL such as stun:stun.example or turn:USER:PASSWORD@turn.example, not "${text}".`,
+      `--ice must be a URL such as stun:stun.example or turn:USER:PASSWORD@turn.example, not "${text.replace(/:.*@/s, ":(secret)@")}".`,
     );
   const [, scheme, username, credential, host] = parts;
   const urls = `${scheme}:${host}`;

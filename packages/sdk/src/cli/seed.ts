@@ -14,7 +14,7 @@ import { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import { loadManifest } from "../client/manifest/manifest-loader.ts";
 import { Geometry } from "../content/geometry.ts";
 import { normalizePath } from "../content/url-path.ts";
-import type { TrackerEvents } from "../engine/ports.ts";
+import type { Tracker, TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
 import { hasGzip } from "../platform/gzip.ts";
 import { type NodePlatform, openNodePlatform, sha256, syncSha256 } from "../platform/node/peer-platform.ts";
@@ -23,7 +23,14 @@ import { parseUrl, webHost } from "../platform/urls.ts";
 import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { SwarmSession } from "../runtime/swarm-session.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
-import { parseSignal, SWARM_ARGUMENTS, SWARM_USAGE, type SwarmOptions, swarmOptions } from "./node-client.ts";
+import {
+  parseSignal,
+  SWARM_ARGUMENTS,
+  SWARM_USAGE,
+  type SwarmOptions,
+  swarmOptions,
+  watchToken,
+} from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import {
   LISTEN_ARGUMENTS,
@@ -159,8 +166,13 @@ async function seed(
     const { have, ...found } = await verify(folder, geometry, progressStream);
     const self = await createIdentity(platform.hasher, platform.randomBytes);
     const { iceServers, iceTransportPolicy, uploadBytesPerSecond } = swarm;
-    const open = (events: TrackerEvents, token = swarm.token) =>
-      platform.tracker({ url: signal ?? "", token, ...self, events });
+    let tracker: Tracker | undefined;
+    const open = (events: TrackerEvents, token = swarm.token) => {
+      tracker = platform.tracker({ url: signal ?? "", token, ...self, events });
+      return tracker;
+    };
+    // After a refusal the next attempt would come only in a minute or two.
+    watchToken(swarm, () => tracker?.check?.());
     const isConnected = (peer: PeerId) => session.peers().some((connected) => connected.peer === peer);
     const server: OpenTracker = (given) => {
       const events = reporting(given, { signal, platform, report });
