@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createClient } from "redis";
 import { program } from "../../scripts/setup/programs.mjs";
 import { freePort } from "./free-port.ts";
 
@@ -11,6 +12,9 @@ export interface RedisServerOptions {
   readonly password?: string;
   /** The CPU core that it has to itself; by default it runs on any (Linux, with `taskset`). */
   readonly core?: number;
+  /** Lines of its configuration file. */
+  readonly config?: readonly string[];
+  readonly isSentinel?: boolean;
 }
 
 /** A real Redis on a free port of its own, which keeps nothing. */
@@ -41,13 +45,18 @@ export class RedisServer {
 
   /** Again, on the same port, after `stop` or `kill`. */
   async start(): Promise<void> {
-    const { password, core } = this.#options;
+    const { password, core, config = [], isSentinel } = this.#options;
+    const file = join(this.#folder, "redis.conf");
+    await writeFile(file, config.join("\n"));
     const path = program("redis-server");
     const [command = path, ...before] = core === undefined ? [path] : ["taskset", "-c", `${core}`, path];
     const args = [
       ...before,
+      file,
+      ...(isSentinel
+        ? ["--sentinel"]
+        : ["--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0"]),
       ...["--port", `${this.port}`, "--bind", "127.0.0.1", "--dir", this.#folder],
-      ...["--save", "", "--appendonly", "no"],
       ...(password === undefined ? [] : ["--requirepass", password]),
     ];
     const child = spawn(command, args, { stdio: ["ignore", "pipe", "ignore"] });
@@ -58,11 +67,24 @@ export class RedisServer {
       let output = "";
       child.stdout.setEncoding("utf8").on("data", (text: string) => {
         output += text;
-        if (output.includes("Ready to accept connections")) resolve();
+        if (/Ready to accept connections|Sentinel ID is/.test(output)) resolve();
       });
       child.once("error", reject);
       child.once("close", () => reject(new Error(`redis-server ended:\n${output}`)));
     });
+  }
+
+  /** Sends one command, and returns the reply as JSON. */
+  async send(...command: readonly (string | number)[]): Promise<string> {
+    const { password } = this.#options;
+    const socket = { host: "127.0.0.1", port: this.port, reconnectStrategy: false } as const;
+    const client = createClient({ socket, ...(password && { password }), maintNotifications: "disabled" });
+    await client.on("error", () => {}).connect();
+    try {
+      return JSON.stringify(await client.sendCommand(command.map(String)));
+    } finally {
+      if (client.isOpen) client.destroy();
+    }
   }
 
   readonly #killNow = () => void this.#child?.kill("SIGKILL");

@@ -161,10 +161,11 @@ async function manifestEndpoint(
 }
 
 /** Loading the Redis client takes half of the server's start. */
-async function redisOf({ redisUrl }: SignalingOptions): Promise<ConnectBackplane | undefined> {
-  if (redisUrl === undefined) return undefined;
+async function redisOf(options: SignalingOptions): Promise<ConnectBackplane | undefined> {
+  const { redisUrl: url, redisSentinelUrl: sentinelUrl, redisPrefix: prefix } = options;
+  if (url === undefined) return undefined;
   const { RedisBackplane } = await import("./cluster/redis.ts");
-  return (events) => new RedisBackplane({ url: redisUrl }, events);
+  return (events) => new RedisBackplane({ url, sentinelUrl, prefix }, events);
 }
 
 interface ServerSetup {

@@ -142,6 +142,12 @@ test("no complaint about the command line shows a secret", () => {
     ["--turn-secret", "my", "hunter2"],
     ["--token-secret", "hunter2"],
     ["--redis-url", "hunter2"],
+    ["--redis-url", "redis://:hunter2"],
+    ["--redis-sentinel-url", "redis://:hunter2@sentinel.example"],
+    ["--redis-url-file", "redis://:hunter2@redis.example"],
+    ["--redis-prefix", `redis://:hunter2${"x".repeat(100)}@redis.example`],
+    ["--token-jwks", "https://user:hunter2@login.example/keys"],
+    ["redis://:hunter2@redis.example"],
   ];
   for (const args of lines) {
     assert.throws(() => command(...args), complains(/^((?!hunter2).)*$/), args.join(" "));

@@ -74,6 +74,7 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
   needs("tlsKey", "tlsCert", "");
   needs("stunListen", "stunPort", "");
   needs("turnUrls", "turnSecret", ", to generate credentials");
+  needs("redisSentinelUrl", "redisUrl", ", with the primary's name as its host");
   needs("regionHeader", "trustProxy", ": the header is accepted only from a trusted proxy");
   needs("manifestCredentials", "manifestRequireToken", ": the hashes of private files would be public");
   if (!isSet(options.tokenJwks))

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { readRedisUrl } from "./redis-url.ts";
 
 interface RowBase {
   /** The line above this option and those that follow it in the help. */
@@ -131,9 +132,14 @@ const MAX_SHOWN_CHARACTERS = 80;
 /** A value in a message: printable and on one line. */
 export function shown(value: unknown): string {
   const text = typeof value === "object" ? (JSON.stringify(value) ?? "") : String(value);
-  const line = text.replace(/[^\x20-\x7e]+/g, "?");
+  const line = withoutLogin(text).replace(/[^\x20-\x7e]+/g, "?");
   if (line === "") return "nothing";
   return line.length > MAX_SHOWN_CHARACTERS ? `${line.slice(0, MAX_SHOWN_CHARACTERS)}…` : line;
+}
+
+/** For messages that quote what was given: a URL in the wrong place may have a password. */
+export function withoutLogin(text: string): string {
+  return text.replace(/:\/\/.*@/s, "://(secret)@");
 }
 
 export const nonEmpty: ReadText = (text) => (text === "" ? undefined : text);
@@ -166,13 +172,7 @@ export const originText: ReadText = (text) => {
   return origin === "null" || hasMore ? undefined : origin;
 };
 
-/** A URL with a host and one of these schemes, written as `redis:`. */
-export function urlOf(schemes: readonly string[]): ReadText {
-  return (text) =>
-    URL.canParse(text) && schemes.includes(new URL(text).protocol) && new URL(text).host !== ""
-      ? text
-      : undefined;
-}
+export const redisUrl: ReadText = (text) => (readRedisUrl(text) ? text : undefined);
 
 export const regularExpression: ReadText = (text) => {
   try {
@@ -195,7 +195,9 @@ export const turnUrl = matching(new RegExp(String.raw`^turns?:${HOST}(\?transpor
 export const keySetLocation: ReadText = (text) => {
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) return nonEmpty(text);
   if (!URL.canParse(text)) return undefined;
-  const { protocol, hostname } = new URL(text);
+  const { protocol, hostname, username, password } = new URL(text);
+  // `fetch` refuses such a URL, with an error that repeats the password.
+  if (username !== "" || password !== "") return undefined;
   const isLocal = ["localhost", "127.0.0.1", "[::1]"].includes(hostname);
   return protocol === "https:" || (protocol === "http:" && isLocal) ? text : undefined;
 };

@@ -16,11 +16,11 @@ import {
   type OptionValues,
   oneOf,
   type Row,
+  redisUrl,
   regularExpression,
   stunUrl,
   trustedProxy,
   turnUrl,
-  urlOf,
   webOrigin,
 } from "./option-kinds.ts";
 import { readOriginCredentials } from "./origin-credentials.ts";
@@ -130,7 +130,7 @@ const OPTION_TABLE = {
     kind: "text",
     default: undefined,
     read: keySetLocation,
-    takes: "a path or an https URL",
+    takes: "a path or an https URL without a password",
     placeholder: "FILE|URL",
     help: "JWKS that verifies access tokens, as a file or an https URL; makes tokens mandatory",
   },
@@ -537,10 +537,19 @@ const OPTION_TABLE = {
     heading: "Clustering",
     kind: "secret",
     default: undefined,
-    read: urlOf(["redis:", "rediss:"]),
-    takes: "a URL such as redis://redis.example:6379",
+    read: redisUrl,
+    takes: "a URL such as redis://redis.example:6379 or rediss://user:password@redis.example:6380",
     placeholder: "URL",
     help: "Redis server through which processes share their swarms",
+  },
+  /** The Sentinels that name the primary, with their own login. The host of `redisUrl` is then the primary's name. */
+  redisSentinelUrl: {
+    kind: "secret",
+    default: undefined,
+    read: redisUrl,
+    takes: "a URL such as redis://:password@a.example:26379,b.example:26379",
+    placeholder: "URL",
+    help: "Sentinels that monitor the primary which --redis-url names",
   },
   /** Prefix of the channels' names in Redis. */
   redisPrefix: {

@@ -2,6 +2,7 @@ import { parseArgs } from "node:util";
 import { savedText } from "@rivulet/sdk/protocol";
 import { readSavedJson, type SavedJson } from "../files/json.ts";
 import type { Setting } from "./assemble.ts";
+import { withoutLogin } from "./option-kinds.ts";
 import {
   AS_FILE_KEY,
   AS_FLAG,
@@ -160,7 +161,7 @@ function strayArgument(value: string, previous: Target | undefined) {
     ? `--port ${value}`
     : /\.jsonc?$/.test(value) && `${CONFIG_FLAG} ${value}`;
   const hint = meant ? `did you mean ${meant}?` : "options start with --.";
-  return badOption(`There is no argument ${value}; ${hint}`);
+  return badOption(`There is no argument ${withoutLogin(value)}; ${hint}`);
 }
 
 export const CONFIG_VARIABLE = `${VARIABLE_PREFIX}CONFIG`;
@@ -280,7 +281,7 @@ export function readable<Value>(label: string, read: () => Value): Value {
     return read();
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw badOption(`${label} cannot be read: ${why}.`, { cause });
+    throw badOption(`${label} cannot be read: ${withoutLogin(why)}.`, { cause });
   }
 }
 
