@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { plant } from "#test/support/cli/run-cli.ts";
 import { casesOf } from "#test/support/full.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 import { contentNo, identity } from "../support/signaling/identities.ts";
 import { TestClient } from "../support/signaling/test-client.ts";
 
@@ -105,6 +109,22 @@ test("a bad option is one line naming it, and exit code 2", async (t) => {
   assert.equal(await run.ended, 2);
   const expected = "rivulet-signal: There is no option --max-conections; did you mean --max-connections?\n";
   assert.deepEqual(run.output, { stdout: "", stderr: expected });
+});
+
+test("SIGHUP reloads the policy file, and a mistake in it at the start is one line and exit code 2", async (t) => {
+  const file = join(plant(t, { "policy.json": "{}" }), "policy.json");
+  const run = rivuletSignal(t, "--port", "0", "--policy-file", file);
+  await listening(run);
+  const loads = () => run.output.stderr.split("A policy is in force.").length - 1;
+  // Polling ignores an unchanged file.
+  run.child.kill("SIGHUP");
+  await waitFor(() => loads() === 2);
+
+  writeFileSync(file, `{ "*": { "minViewer": 5 } }`);
+  const mistaken = rivuletSignal(t, "--port", "0", "--policy-file", file);
+  assert.equal(await mistaken.ended, 2);
+  const line = `There is no policy field minViewer, in line 1 of ${file}; did you mean minViewers?`;
+  assert.equal(mistaken.output.stderr, `rivulet-signal: ${line}\n`);
 });
 
 test("a port that is taken is one line, and exit code 1", async (t) => {

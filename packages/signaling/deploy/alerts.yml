@@ -40,6 +40,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is disconnecting slow clients."
 
+      - alert: RivuletSignalPolicyInvalid
+        expr: rivulet_policy_file_valid == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its policy file, and keeps the previous policy: see its log."
+
       - alert: RivuletSignalLags
         expr: nodejs_eventloop_lag_p99_seconds{job="rivulet-signal"} > 0.25
         for: 5m

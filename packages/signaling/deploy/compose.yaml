@@ -20,14 +20,18 @@ x-signal: &signal
     RIVULET_SIGNAL_TURN_URLS: turn:turn.example:3478?transport=udp turn:turn.example:3478?transport=tcp
     RIVULET_SIGNAL_TURN_SECRET_FILE: /run/secrets/turn-secret
     RIVULET_SIGNAL_METRICS_TOKEN_FILE: /run/secrets/metrics-token
+    RIVULET_SIGNAL_POLICY_FILE: /etc/rivulet/policy.json
     RIVULET_SIGNAL_DRAIN_MS: "10000"
   secrets: [turn-secret, metrics-token]
   depends_on: [redis]
   # Docker's default of 10 s leaves draining no margin.
   stop_grace_period: 30s
   read_only: true
-  # With RIVULET_SIGNAL_ORIGINS, the manifest service keeps its hashes here.
-  volumes: ["hashes:/home/node"]
+  volumes:
+    # With RIVULET_SIGNAL_ORIGINS, the manifest service keeps its hashes here.
+    - hashes:/home/node
+    # The folder, because a mounted file does not follow an editor's rename.
+    - ./policy:/etc/rivulet:ro
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   ulimits:

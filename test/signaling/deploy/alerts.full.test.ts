@@ -146,3 +146,10 @@ test("a processor at its end is noticed", async () => {
   }
   assert.equal(complaints(minutes, ["RivuletSignalLags"]), "");
 });
+
+test("a policy file that cannot be used is noticed", async () => {
+  const minutes = async (isPolicyFileValid: boolean) =>
+    Array<string>(4).fill(await new Metrics(() => figures({ isPolicyFileValid })).text());
+  assert.equal(complaints(await minutes(true), []), "");
+  assert.equal(complaints(await minutes(false), ["RivuletSignalPolicyInvalid"]), "");
+});

@@ -8,8 +8,9 @@ import type { Logger } from "../monitoring/logger.ts";
 import { PolicyTable, type SitePolicies } from "./policy-table.ts";
 import { checkPolicies, readPolicyFile } from "./read-policies.ts";
 
-export const POLICY_POLL_MS = 2 * second;
+const POLL_MS = 2 * second;
 const MAX_FILE_BYTES = MIB;
+const MAX_LOGGED_SITES = 20;
 
 type PolicyOptions = Pick<SignalingOptions, "policyFile" | "allowOrigins">;
 
@@ -50,9 +51,9 @@ export class Policies {
   }
 
   /** Calls `onChange` after each change, and polls the file, until `close`. */
-  watch(onChange: () => void): void {
+  watch(onChange: () => void, pollMs = POLL_MS): void {
     this.#onChange = onChange;
-    if (this.#options.policyFile !== undefined) this.#pollLater();
+    if (this.#options.policyFile !== undefined) this.#pollAfter(pollMs);
   }
 
   close(): void {
@@ -71,11 +72,11 @@ export class Policies {
     return this.#read("always");
   }
 
-  #pollLater(): void {
+  #pollAfter(pollMs: number): void {
     this.#poll = setTimeout(async () => {
       await this.#read("if-changed");
-      if (this.#poll) this.#pollLater();
-    }, POLICY_POLL_MS).unref();
+      if (this.#poll) this.#pollAfter(pollMs);
+    }, pollMs).unref();
   }
 
   #read(when: "always" | "if-changed"): Promise<boolean> {
@@ -112,9 +113,11 @@ export class Policies {
 
   #use(policies: SitePolicies): void {
     this.#table = new PolicyTable(policies);
-    this.#logger.info({ policies }, "A policy is in force.");
+    const named = Object.keys(policies);
+    const summary = named.length > MAX_LOGGED_SITES ? { entries: named.length } : { policies };
+    this.#logger.info(summary, "A policy is in force.");
     const allowed = new PageOriginList(this.#options.allowOrigins);
-    const sites = Object.keys(policies).filter((site) => !site.includes("*") && !allowed.has(site));
+    const sites = named.filter((site) => !site.includes("*") && !allowed.has(site));
     if (!allowed.isEmpty && sites.length > 0)
       this.#logger.warn(
         { sites },
@@ -133,7 +136,8 @@ async function bytesOf(path: string): Promise<Buffer> {
     if (file.size > MAX_FILE_BYTES) throw new Error("it is larger than 1 MiB");
     return await readFile(path);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    // Without the system call and its path, so that one fault has one message.
+    const why = (cause instanceof Error ? cause.message : String(cause)).replace(/, \w+ '.*'$/s, "");
     throw badOption(`The policy file ${path} cannot be read: ${why}.`, { cause });
   }
 }

@@ -109,17 +109,11 @@ export class Directory {
   }
 
   /** A new listing for a member here whose standing has changed since its last one; otherwise undefined. */
-  update(
-    peer: PeerId,
-    content: ContentId,
-    { now, evenUnchanged }: { readonly now: number; readonly evenUnchanged: boolean },
-  ): Listing | undefined {
+  update(peer: PeerId, content: ContentId, now: number): Listing | undefined {
     const swarm = this.#swarms.get(content);
     const member = swarm?.get(peer);
-    if (!swarm || !member) return undefined;
-    return evenUnchanged || swarm.standingOf(member) !== member.told
-      ? this.#list(swarm, member, now)
-      : undefined;
+    if (!swarm || !member || swarm.standingOf(member) === member.told) return undefined;
+    return this.#list(swarm, member, now);
   }
 
   #list(swarm: Swarm, member: Member, now: number): Listing {

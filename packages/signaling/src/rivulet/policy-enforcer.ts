@@ -60,8 +60,9 @@ export class PolicyEnforcer {
   constructor(parts: EnforcerParts) {
     this.#parts = parts;
     parts.directory.onThreshold = (content, change) => {
+      this.#shrunk.delete(content);
       if (change === "grown") this.#grown.add(content);
-      else if (!this.#shrunk.has(content)) this.#shrunk.set(content, parts.now() + SHRINK_GRACE_MS);
+      else this.#shrunk.set(content, parts.now() + SHRINK_GRACE_MS);
       this.onWork();
     };
   }
@@ -175,11 +176,9 @@ export class PolicyEnforcer {
     const outgoing = isNew ? send(connection, { type: "policy", policy }) : [];
     page.told = policy;
     this.#due.delete(page);
-    // These policies make the page act on `members`, and its last figure may be minutes old.
-    const needsCount = isNew && (policy.minViewers > 1 || policy.mode === "dry-run");
     const usesCounts = followsPolicy && policy.mode !== "off";
     for (const content of directory.contentsOf(peer)) {
-      const listing = directory.update(peer, content, { now, evenUnchanged: needsCount });
+      const listing = directory.update(peer, content, now);
       if (!listing || (!usesCounts && listing.peers.length === 0)) continue;
       outgoing.push(
         ...send(connection, { type: "peers", content, ...listing, intervalMs: options.announceIntervalMs }),

@@ -21,6 +21,14 @@ const peer = parsePeerId(P);
 const content = parseContentId(C);
 const dial = parseDialId(D);
 const signal = { type: "offer", sdp: "v=0\r\n" };
+const policy = {
+  mode: "dry-run",
+  sharePercent: 12.5,
+  controlPercent: 5,
+  uploads: false,
+  minViewers: 3,
+} as const;
+const POLICY = `{"mode":"dry-run","sharePercent":12.5,"controlPercent":5,"uploads":false,"minViewers":3}`;
 
 /** Each message and its exact text: a change here breaks peers and servers that are already in use. */
 const CLIENT_VECTORS: readonly (readonly [ClientMessage, string])[] = [
@@ -42,6 +50,10 @@ const CLIENT_VECTORS: readonly (readonly [ClientMessage, string])[] = [
     `{"type":"introduce","to":"${P}","content":"${C}","dial":"${D}","signal":{"type":"offer","sdp":"v=0\\r\\n"}}`,
   ],
   [{ type: "ping" }, `{"type":"ping"}`],
+  [
+    { type: "hello", version: 1, peer, secret: S, policy: true },
+    `{"type":"hello","version":1,"peer":"${P}","secret":"${S}","policy":true}`,
+  ],
 ];
 
 const SERVER_VECTORS: readonly (readonly [ServerMessage, string])[] = [
@@ -78,6 +90,11 @@ const SERVER_VECTORS: readonly (readonly [ServerMessage, string])[] = [
     { type: "introduce", from: peer, content, dial, signal },
     `{"type":"introduce","from":"${P}","content":"${C}","dial":"${D}","signal":{"type":"offer","sdp":"v=0\\r\\n"}}`,
   ],
+  [{ type: "policy", policy }, `{"type":"policy","policy":${POLICY}}`],
+  [
+    { type: "welcome", version: 1, heartbeatMs: 1, policy, reportMs: 15_000 },
+    `{"type":"welcome","version":1,"heartbeatMs":1,"policy":${POLICY},"reportMs":15000}`,
+  ],
   [{ type: "pong" }, `{"type":"pong"}`],
   [
     { type: "error", code: "unknown-peer", message: "No.", about: { content, to: peer, dial } },
@@ -87,7 +104,7 @@ const SERVER_VECTORS: readonly (readonly [ServerMessage, string])[] = [
 ];
 
 /** Fields that a peer or a server may leave out. */
-const OPTIONAL: ReadonlySet<string> = new Set(["have", "free", "ice", "about"]);
+const OPTIONAL: ReadonlySet<string> = new Set(["have", "free", "ice", "about", "policy", "reportMs"]);
 
 const failsWith = (code: string) => (error: unknown) => error instanceof RivuletError && error.code === code;
 const changed = (text: string, change: object) => JSON.stringify({ ...JSON.parse(text), ...change });
@@ -131,7 +148,7 @@ test("every field of every server's message is checked, and required unless it i
   for (const [message, text] of SERVER_VECTORS) {
     for (const field of Object.keys(message)) {
       for (const wrong of [undefined, null, [], -1, 1.5]) {
-        if (wrong === undefined && OPTIONAL.has(field) && message.type !== "ice") continue;
+        if (wrong === undefined && OPTIONAL.has(field) && message.type !== field) continue;
         if (field === "peers" && Array.isArray(wrong)) continue;
         const malformed = failsWith("message-malformed");
         assert.throws(
@@ -142,6 +159,16 @@ test("every field of every server's message is checked, and required unless it i
       }
     }
   }
+});
+
+test("a report is written and read as its vector", () => {
+  const text =
+    `{"type":"report","group":"control","title":"cdn.example/a.m3u8","originBytes":{"alone":9,"control-group":1},` +
+    `"originDecodedBytes":10,"peerBytes":2,"storeBytes":3,"uploadedBytes":4,"wastedBytes":5,"dials":6,"dialsOpened":1,` +
+    `"quality":{"playedMs":15000,"stalledMs":7,"stalls":1,"bitrate":2500000,"startMs":420,"lcpMs":800}}`;
+  const message = decodeClientMessage(text);
+  assert.deepEqual(message, JSON.parse(text));
+  assert.equal(encodeClientMessage(message), text);
 });
 
 test("an announce has a coverage of sixteen hex digits, and a number of free connections up to 255", () => {

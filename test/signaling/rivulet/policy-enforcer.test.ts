@@ -1,0 +1,173 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { minute, second } from "@rivulet/sdk/protocol";
+import { casesOf } from "#test/support/full.ts";
+import { type Client, PolicyStage, SITE } from "../../support/signaling/policy-stage.ts";
+
+const OTHER = "https://other.example";
+const ids = (...clients: Client[]) => clients.map(({ peer }) => peer).sort();
+
+test("only a page that follows policies is sent one, in the welcome and when that of its site changes", () => {
+  const stage = new PolicyStage({ [SITE]: { mode: "dry-run" } });
+  const clients = [
+    stage.greeted("page"),
+    stage.greeted("released"),
+    stage.greeted("exempt"),
+    stage.greeted("page", OTHER),
+  ];
+  const news = () => clients.map((client) => stage.news(client));
+  assert.deepEqual(news(), [["welcome dry-run"], ["welcome"], ["welcome"], ["welcome"]]);
+  for (const expected of [["policy on"], []]) {
+    stage.policies.set({ [OTHER]: { mode: "on" } });
+    stage.pass(second);
+    assert.deepEqual(news(), [expected, [], [], []]);
+  }
+  assert.equal(stage.rivulet.enforcer.hasWork, false);
+});
+
+for (const policy of [{ mode: "off" }, { mode: "dry-run" }, { sharePercent: 0 }, { minViewers: 3 }] as const)
+  test(`under ${JSON.stringify(policy)} a site's pages meet nobody, while others in their swarm do`, () => {
+    const stage = new PolicyStage();
+    const early = stage.joined("released");
+    stage.policies.set({ [SITE]: policy });
+    stage.pass(second);
+    const restricted = [early, stage.joined("page")];
+    const free = [stage.joined("exempt"), stage.joined("page", OTHER), stage.joined("released", "")];
+    const all = [...restricted, ...free];
+    for (const client of all) {
+      const meets = free.includes(client) ? free.filter((other) => other !== client) : [];
+      assert.deepEqual(stage.listedTo(client), ids(...meets));
+      assert.deepEqual(
+        all.filter((other) => stage.relays(client, other)),
+        meets,
+      );
+    }
+  });
+
+test("`*` spares a released program, but not a released page in a sandboxed frame", () => {
+  const stage = new PolicyStage({ "*": { mode: "off" } });
+  const seeder = stage.joined("released", "");
+  stage.joined("released", "null");
+  stage.joined("page", "");
+  const { peers, members } = stage.announce(stage.joined("exempt"));
+  assert.deepEqual([peers.map(({ peer }) => peer), members], [ids(seeder), 2]);
+});
+
+test("without uploads a released page gets no peers, and a new one still gets seeders", () => {
+  const stage = new PolicyStage({ "*": { uploads: false } });
+  const seeder = stage.joined("exempt");
+  assert.deepEqual(stage.listedTo(stage.joined("released")), []);
+  assert.deepEqual(stage.listedTo(stage.joined("page")), ids(seeder));
+});
+
+test("the server draws the share of released pages, a larger one includes a smaller one, and new pages draw their own", () => {
+  const stage = new PolicyStage();
+  const seeder = stage.joined("exempt");
+  const page = stage.joined("page");
+  const released = Array.from({ length: 200 }, () => stage.joined("released"));
+  const [few = [], more = []] = [10, 50].map((sharePercent) => {
+    stage.policies.set({ "*": { sharePercent } });
+    stage.pass(second);
+    assert.ok(stage.relays(page, seeder));
+    return released.filter((client) => stage.relays(client, seeder));
+  });
+  assert.ok(
+    Math.abs(few.length - 20) <= 10 && Math.abs(more.length - 100) <= 20,
+    `${few.length}, ${more.length}`,
+  );
+  assert.ok(few.every((client) => more.includes(client)));
+});
+
+test("a dry run's lone page is told when another has come, and when it has gone", () => {
+  const stage = new PolicyStage({ "*": { mode: "dry-run" } });
+  const first = stage.joined("page");
+  const next = stage.joined("page");
+  stage.pass(second);
+  assert.deepEqual([stage.news(first), stage.news(next)], [["0 listed of 2"], []]);
+  const third = stage.joined("exempt");
+  assert.equal(stage.announce(first).members, 3);
+  for (const { connection } of [next, third]) stage.disconnect(connection);
+  stage.pass(minute);
+  assert.deepEqual(stage.news(first), ["0 listed of 1"]);
+});
+
+test("at `minViewers` the waiting pages are sent peers; seeders and other sites do not count", () => {
+  const stage = new PolicyStage({ "*": { minViewers: 3 } });
+  const [page, released] = [stage.joined("page"), stage.joined("released")];
+  const seeder = stage.joined("exempt");
+  const foreign = stage.joined("page", OTHER);
+  assert.equal(stage.announce(page).members, 2);
+  assert.deepEqual(stage.listedTo(stage.greeted("page")), ids(page, released, seeder));
+  stage.pass(second);
+  assert.deepEqual(
+    [page, released, seeder, foreign].map((client) => stage.news(client)),
+    [["3 listed of 5"], ["3 listed of 5"], [], []],
+  );
+});
+
+test("below `minViewers` introductions stop immediately, and pages are told unless the swarm recovers soon", () => {
+  const stage = new PolicyStage({ "*": { minViewers: 3 } });
+  const [page, released] = [stage.joined("page"), stage.joined("released")];
+  let third = stage.joined("page");
+  stage.pass(second);
+  for (const client of [page, released]) stage.take(client);
+  for (let reload = 0; reload < 3; reload++) {
+    stage.disconnect(third.connection);
+    assert.equal(stage.relays(page, released), false);
+    stage.pass(5 * second);
+    third = stage.joined("page");
+    stage.pass(second);
+  }
+  assert.deepEqual(stage.news(page), []);
+  stage.disconnect(third.connection);
+  stage.pass(20 * second);
+  assert.deepEqual([stage.news(page), stage.news(released)], [["0 listed of 2"], []]);
+});
+
+test("when a policy is lifted, released pages are sent peers without announcing", () => {
+  const stage = new PolicyStage({ "*": { mode: "off" } });
+  const clients = [stage.joined("released"), stage.joined("released")];
+  stage.policies.set({});
+  stage.pass(second);
+  for (const client of clients) assert.deepEqual(stage.news(client), ["1 listed of 2"]);
+});
+
+test("a page whose turn has not come is told before an offer or a response that needs the new policy", () => {
+  const stage = new PolicyStage({ "*": { mode: "dry-run" } });
+  const first = stage.joined("page");
+  for (let n = 0; n < 12; n++) stage.joined("page");
+  const [dialled, announcing] = [stage.joined("page"), stage.joined("page")];
+  stage.policies.set({});
+  stage.pass(1);
+  assert.deepEqual([stage.news(dialled), stage.news(announcing)], [[], []]);
+  assert.ok(stage.relays(first, dialled));
+  stage.announce(announcing);
+  for (const client of [dialled, announcing]) assert.equal(stage.news(client)[0], "policy on");
+  stage.pass(second);
+  assert.deepEqual([stage.news(dialled), stage.news(announcing)], [[], []]);
+});
+
+test("a page that reconnects gets the next policy on its new connection, and one that has left gets none", () => {
+  const stage = new PolicyStage();
+  const [old, gone] = [stage.joined("page"), stage.joined("page")];
+  const again = stage.greeted("page", SITE, old);
+  for (const { connection } of [old, gone]) stage.disconnect(connection);
+  stage.policies.set({ "*": { mode: "off" } });
+  stage.pass(second);
+  assert.deepEqual(
+    [old, gone, again].map((client) => stage.news(client)),
+    [["error"], [], ["welcome", "policy off"]],
+  );
+});
+
+for (const count of casesOf([2000, 100_000]))
+  test(`${count} pages are told gradually, all within half a minute, although the policy keeps changing`, () => {
+    const stage = new PolicyStage();
+    const pages = Array.from({ length: count }, () => stage.greeted("page"));
+    const steps = Array.from({ length: 30 }, (_, minViewers) => {
+      stage.policies.set({ "*": { mode: "off", minViewers } });
+      return stage.pass(second);
+    }).flat();
+    assert.ok(Math.max(...steps) <= count / 200);
+    assert.equal(pages.filter((page) => stage.news(page).includes("policy off")).length, count);
+  });
