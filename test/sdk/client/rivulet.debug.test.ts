@@ -30,9 +30,9 @@ test("it gives the reason for each origin request, without the URL's query", asy
     await bytesIn(await rivulet.fetch(url));
   await rivulet.fetch("/video.mp4", { method: "HEAD" });
   assert.deepEqual(lines, [
-    "[rivulet:origin] video.mp4 bytes 5-9: the range is smaller than its pieces, and no peer delivers them in time",
-    "[rivulet:origin] video.mp4: no peer is connected",
-    "[rivulet:origin] icon.png: the file is too small to be worth a peer request",
+    "[rivulet:origin] video.mp4 bytes 5-9: the range is smaller than its pieces, and no peer delivers them in time (alone)",
+    "[rivulet:origin] video.mp4: no peer is connected (alone)",
+    "[rivulet:origin] icon.png: the file is too small to be worth a peer request (too-small)",
     `[rivulet:origin] ${origin.url}/other.txt?…: the manifest does not list it`,
     `[rivulet:origin] ${origin.url}/video.mp4: it is not a plain GET, so peers cannot serve it`,
   ]);
@@ -58,10 +58,11 @@ test("bytes that the browser loaded are explained once, however many reports the
   const { visit, lines } = await openLogged(t);
   const { rivulet } = visit({ options: { debug: "origin,response" } });
   await rivulet.ready;
+  await waitFor(() => rivulet.company === false);
   rivulet.used("/video.mp4", 0, 1000, "origin");
   rivulet.used("/video.mp4", 1000, VIDEO.length, "origin");
   assert.deepEqual(lines, [
-    "[rivulet:origin] video.mp4: the browser loaded it, before Rivulet was running or while no peer had it",
+    "[rivulet:origin] video.mp4: the browser loaded it, before Rivulet was running or while no peer had it (alone)",
     "[rivulet:response] video.mp4: 512.1 KiB from the origin",
   ]);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManifestIndex } from "#sdk/client/manifest/manifest-index.ts";
+import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
 import { Statistics } from "#sdk/client/statistics.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import {
@@ -14,6 +15,7 @@ import {
 } from "../../support/client/sample.ts";
 
 const manifest = await manifestIndexOf({ "a.bin": bytesOf(100), "b.bin": bytesOf(50) });
+const large = await manifestIndexOf({ "a.bin": bytesOf(200_000) });
 const NOW = { peer: "me", tracker: "up", peers: [] } as const;
 const ORIGIN = { from: "origin" } as const;
 const STORE = { from: "store" } as const;
@@ -27,6 +29,7 @@ test("nothing counted is all zeroes, and no ratio of nothing", () => {
       originBytes: 0,
       originDecodedBytes: 0,
       unlistedBytes: 0,
+      originReasons: NO_REASONS,
       peerBytes: 0,
       storeBytes: 0,
       offloadRatio: 0,
@@ -133,8 +136,33 @@ test("compression at the origin does not raise the offload ratio", () => {
   const files = statistics.of(manifest);
   files.originCompressed(0, { plainBytes: 100, wireBytes: 10 });
   files.pieceArrived({ resource: 0, piece: 0, bytes: 100, source: ORIGIN });
-  files.delivered({ resource: 1, bytes: 50, wireBytes: 5, source: ORIGIN });
+  files.bypassed(1, { plainBytes: 50, wireBytes: 5 });
   files.delivered({ resource: 1, bytes: 50, source: peer("a") });
   const { originBytes, originDecodedBytes, offloadRatio } = statistics.report(NOW);
   assert.deepEqual([originBytes, originDecodedBytes, offloadRatio], [15, 150, 0.25]);
+});
+
+test("a request from before the peers counts as too early only for the pieces that they have", () => {
+  const statistics = new Statistics();
+  const files = statistics.of(large);
+  files.requested(0, "too-early");
+  files.pieceArrived({ resource: 0, piece: 0, bytes: 3, source: ORIGIN, isOnPeers: true });
+  files.pieceArrived({ resource: 0, piece: 1, bytes: 4, source: ORIGIN });
+  assert.deepEqual(statistics.report(NOW).originReasons, {
+    ...NO_REASONS,
+    "too-early": 3,
+    "not-on-peers": 4,
+  });
+});
+
+test("a compressed response's estimate is corrected only as far as nobody has read it", () => {
+  const statistics = new Statistics();
+  const files = statistics.of(large);
+  const counts = () => [statistics.report(NOW).originBytes, statistics.report(NOW).resources[0]?.originBytes];
+  files.originCompressed(0, { plainBytes: 100, wireBytes: 30 });
+  files.originCompressed(0, { plainBytes: 0, wireBytes: -10 });
+  assert.deepEqual(counts(), [20, 20]);
+  files.originCompressed(0, { plainBytes: 100, wireBytes: 5 });
+  files.originCompressed(0, { plainBytes: 0, wireBytes: -10 });
+  assert.deepEqual(counts(), [20, 20]);
 });

@@ -25,6 +25,7 @@ class MemoryConnection implements Connection {
   send(frame: Uint8Array): boolean {
     const other = this.#other;
     if (this.#closed || !other) return false;
+    if (this.#network.loses(frame)) return true;
     // A wire has no shared memory.
     const wired = this.#network.tamper(frame.slice());
     setImmediate(() => other.#emit(() => other.#events.onFrame(other, wired)));
@@ -75,6 +76,8 @@ export class MemoryNetwork {
   handsOut: (peer: PeerId) => boolean = () => true;
   /** What a wire does to a frame. */
   tamper: (frame: Uint8Array) => Uint8Array = (frame) => frame;
+  /** Which frames a wire loses. */
+  loses: (frame: Uint8Array) => boolean = () => false;
   readonly #connections: MemoryConnection[] = [];
   readonly #peers = new Map<PeerId, TrackerEvents>();
   readonly #members = new Map<ContentId, Map<PeerId, boolean>>();

@@ -39,12 +39,16 @@ export function pageEmitter(): Emitter<RivuletEvents> {
 
 const STATS_INTERVAL_MS = second / 2;
 
-/** Emits `stats` when they changed and there is a listener. Returns a function that stops it. */
-export function emitStats(emitter: Emitter<RivuletEvents>, current: () => RivuletStats): () => void {
+/** Emits `stats` when they changed and there is a listener; not while `current` has none. Returns a function that stops it. */
+export function emitStats(
+  emitter: Emitter<RivuletEvents>,
+  current: () => RivuletStats | undefined,
+): () => void {
   let emitted = "";
   const timer = setInterval(() => {
     if (!emitter.has("stats")) return;
     const stats = current();
+    if (!stats) return;
     const text = JSON.stringify(stats);
     if (text !== emitted) emitter.emit("stats", stats);
     emitted = text;

@@ -12,6 +12,7 @@ import { Lookup } from "./manifest/lookup.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest/manifest-loader.ts";
 import type { ManifestSource } from "./manifest/manifest-sources.ts";
+import type { ManifestStatistics } from "./manifest-statistics.ts";
 import type { Prefetcher } from "./next-page/prefetcher.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { type Predictor, SegmentPredictor } from "./prefetch.ts";
@@ -22,7 +23,7 @@ import { PieceCompletion } from "./responses/piece-completion.ts";
 import { Responder } from "./responses/responder.ts";
 import type { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
-import type { ManifestStatistics, Statistics } from "./statistics.ts";
+import type { Statistics } from "./statistics.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
@@ -82,7 +83,7 @@ export class OpenManifest {
       if (source.from !== "origin" && !manifest.live)
         parts.prefetcher.onDelivered(manifest.listedUrl(resource), bytes);
     };
-    const log = new TransferLog(parts.debug, manifest);
+    const log = new TransferLog(parts.debug, manifest, statistics);
     this.#log = log;
     this.#predictor = parts.predictor ?? new SegmentPredictor(manifest.geometry);
     this.origin = new OriginDownloads({
@@ -121,7 +122,10 @@ export class OpenManifest {
         parts.policy.seeds &&
         !parts.options.authHeaders &&
         parts.conditions.sharingLimit === "none",
-      onFetched: (resource, bytes) => statistics.delivered({ resource, bytes, source: { from: "origin" } }),
+      onFetched: (resource, bytes) => {
+        statistics.requested(resource, "not-on-peers");
+        statistics.delivered({ resource, bytes, source: { from: "origin" } });
+      },
     });
     this.#responder = new Responder({
       ...parts,
@@ -197,7 +201,7 @@ export class OpenManifest {
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
     const delivered = { resource, bytes: bytes.byteLength, source: { from: "origin" } } as const;
-    this.#statistics.delivered(delivered);
+    this.#statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
     this.#log.delivered(delivered, true);
     void this.adoption.adoptFrom(resource, { url, bytes, offset });
     return true;
@@ -252,6 +256,7 @@ export class OpenManifest {
         return statistics.wasted(this.manifest.geometry.locate(event.piece).length);
       case "stale-resource": {
         const { error, resource } = event;
+        this.#statistics.requested(resource, "not-listed");
         this.#responder.originChanged(resource, error);
         if (this.origin.isMismatchExpected(resource)) return;
         if (!this.#reportedProblems.has(error.message)) problem(error);

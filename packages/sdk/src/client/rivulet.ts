@@ -21,6 +21,7 @@ import { checkManifestUrl } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "./playback.ts";
 import { QualityLog } from "./quality/quality-log.ts";
+import type { Cause } from "./reasons/cause.ts";
 import type { Availability } from "./responses/adoption.ts";
 import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
@@ -273,15 +274,14 @@ export class Rivulet {
     const { href } = parseUrl(url, this.#environment.pageUrl) ?? {};
     if (href && this.authHeaders) this.#logins.noteEarlier(href, details.request, this.authHeaders);
     if (this.state === "starting" && !(await this.#waiting.hold(this.ready)))
-      return this.bypassed(bytes.byteLength);
+      return this.#countUnlisted(bytes.byteLength, "too-early");
     // Only `destroy` makes it fail.
     if (href) await this.#session?.keep({ ...details, url: href, bytes }).catch(() => undefined);
   }
 
   /** Counts the bytes of a segment that a player loaded itself, and that peers cannot serve. */
   bypassed(bytes: number): void {
-    if (this.state === "starting") void this.ready.then(() => this.bypassed(bytes), Boolean);
-    else if (bytes > 0) this.#session?.bypassed(bytes);
+    this.#countUnlisted(bytes, "not-listed");
   }
 
   /** A player has paused buffering: no more segments of its `playback.playlist` are prefetched until its next request. */
@@ -364,6 +364,11 @@ export class Rivulet {
     return href === undefined ? undefined : this.#session?.manifests.need(href);
   }
 
+  #countUnlisted(bytes: number, cause: Cause): void {
+    if (this.state === "starting") void this.ready.then(() => this.#countUnlisted(bytes, cause), Boolean);
+    else if (bytes > 0) this.#session?.bypassed(bytes, cause);
+  }
+
   #missed(url: string, mayBeMedia: boolean): void {
     if (this.#session?.manifests.listing(url, mayBeMedia)) return;
     for (const { manifest } of this.#manifests) this.#hints?.missed(manifest, url, mayBeMedia);
@@ -373,7 +378,7 @@ export class Rivulet {
     for (const [tab, wishes] of this.#wishes) session.prefetcher.want(tab, wishes);
     this.#hints = new UrlHints(manifest || this.#environment.pageUrl);
     if (this.#first) this.#debug.write("manifest", `loaded, files: ${this.#first.manifest.size}`);
-    this.#stopStats = emitStats(this.#emitter, () => this.stats);
+    this.#stopStats = emitStats(this.#emitter, () => (session.isJudging ? undefined : this.stats));
   }
 
   async #openIpfs(): Promise<Ipfs> {

@@ -1,6 +1,6 @@
 import type { EngineEvent } from "../engine/io.ts";
 import { ENGINE_DEFAULTS } from "../engine/options.ts";
-import { watchPageEnd } from "../platform/page-lifecycle.ts";
+import { isPageEnding, watchPageEnd } from "../platform/page-lifecycle.ts";
 import { abortable, within } from "../platform/timers.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
@@ -27,6 +27,9 @@ import { OpenManifest } from "./open-manifest.ts";
 import type { SearchOptions } from "./options.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { enforceLimits } from "./policy/enforce-limits.ts";
+import type { Cause } from "./reasons/cause.ts";
+import { OriginLedger } from "./reasons/ledger.ts";
+import { Situation } from "./reasons/situation.ts";
 import { reportedTitle } from "./report/title.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
@@ -50,7 +53,9 @@ export class Session {
   readonly streams: Streams;
   readonly prefetcher: Prefetcher;
   readonly #parts: SessionParts;
-  readonly #statistics = new Statistics();
+  readonly #situation: Situation;
+  readonly #ledger = new OriginLedger((cause) => this.#situation.judge(cause));
+  readonly #statistics = new Statistics(this.#ledger);
   readonly #estimator: BandwidthEstimator;
   readonly #engine: RunningEngine;
   readonly #contents: OpenContents;
@@ -64,6 +69,12 @@ export class Session {
     const { now, random } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
     const mayStore = options.store === "indexeddb";
+    this.#situation = new Situation({
+      now,
+      unreachable,
+      restriction: () =>
+        parts.conditions.sharingLimit === "no-peers" ? "visitor-policy" : parts.policy.reason,
+    });
 
     const engineOptions = {
       maxConnections,
@@ -152,7 +163,7 @@ export class Session {
           for (const { origin } of contents.all) origin.cancel(fetch);
         },
       },
-      tracker: signaling.tracker,
+      tracker: this.#situation.watchAnnounces(signaling.tracker),
       streams,
       onEvent: (event) => this.#onEvent(event),
     });
@@ -193,10 +204,11 @@ export class Session {
     this.#played(segment.playback?.playlist);
     if (segment.timing) this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     await this.streams.keep(segment);
+    await this.#ledger.counted();
   }
 
-  bypassed(bytes: number): void {
-    this.#statistics.unlisted(bytes);
+  bypassed(bytes: number, cause: Cause): void {
+    this.#statistics.unlisted(bytes, cause);
   }
 
   pausePrefetch(playlist: string | undefined): void {
@@ -217,7 +229,14 @@ export class Session {
     return sharingOf(this.#parts, this.#statistics.uploadedBytes);
   }
 
+  /** True for the moment in which reading `stats` would fix the reason of some bytes by a guess. */
+  get isJudging(): boolean {
+    return this.#ledger.wouldGuess;
+  }
+
   get stats(): RivuletStats {
+    // This may be the last beacon or report.
+    if (isPageEnding()) this.#ledger.flush();
     const { peer, signaling } = this.#parts;
     const report = this.#statistics.report({ peer, tracker: signaling.state, peers: this.#engine.peers() });
     return { ...report, group: this.#parts.policy.group, ...this.prefetcher.stats };
@@ -234,6 +253,7 @@ export class Session {
   }
 
   async #close(): Promise<void> {
+    this.#ledger.flush();
     this.#parts.reporter.close();
     this.#stopWatching();
     this.prefetcher.close();
@@ -257,17 +277,19 @@ export class Session {
     const { input, connections, unsaved } = this.#engine;
     const timeoutWatch = new SignalingTimeoutWatch(unreachable);
     signaling.listen(
-      trackerInputs({
-        input,
-        connections,
-        onState: (state) => {
-          timeoutWatch.onState(state);
-          if (state === "down") offer.expectNone();
-          emitter.emit("tracker", { state });
-        },
-        onRefused: problem,
-        timeoutMs: trackerGraceMs,
-      }),
+      this.#situation.watchResponses(
+        trackerInputs({
+          input,
+          connections,
+          onState: (state) => {
+            timeoutWatch.onState(state);
+            if (state === "down") offer.expectNone();
+            emitter.emit("tracker", { state });
+          },
+          onRefused: problem,
+          timeoutMs: trackerGraceMs,
+        }),
+      ),
     );
     const unwatchPage = watchPageEnd({
       onEnd: () => connections.leave(),
@@ -285,6 +307,7 @@ export class Session {
   #onEvent(event: EngineEvent): void {
     const { emitter, unreachable } = this.#parts;
     if ("content" in event) return this.#contents.get(event.content)?.onEvent(event);
+    this.#situation.onEvent(event);
     this.#chain.onEvent(event);
     switch (event.type) {
       case "uploaded":

@@ -240,6 +240,8 @@ export type EngineEvent =
       readonly resource: number;
       readonly bytes: number;
       readonly source: PieceSource;
+      /** It came from the origin although a connected peer has it by now. */
+      readonly isOnPeers?: true;
     }
   | {
       readonly type: "corrupt-piece";

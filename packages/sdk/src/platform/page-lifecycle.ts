@@ -22,3 +22,8 @@ export function watchPageEnd({
     page?.removeEventListener?.("visibilitychange", onVisibility);
   };
 }
+
+/** True while the page is hidden, and in listeners of `pagehide`, which may come first. */
+export function isPageEnding(): boolean {
+  return globalThis.document?.visibilityState === "hidden" || globalThis.event?.type === "pagehide";
+}

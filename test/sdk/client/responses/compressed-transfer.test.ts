@@ -14,7 +14,7 @@ import { waitFor } from "../../../support/wait-for.ts";
 const FILE = compressibleBytes(2 * MIB).fill(0, MIB);
 const GZIPPED = gzipSync(FILE);
 
-test("a compressed response without a length is estimated while it arrives, and counted exactly at its end", async (t) => {
+test("a compressed response without a length counts by a low estimate while it arrives, and exactly at its end", async (t) => {
   const server = createServer((_, response) =>
     response.writeHead(200, { "content-encoding": "gzip" }).end(GZIPPED),
   );
@@ -36,7 +36,7 @@ test("a compressed response without a length is estimated while it arrives, and 
   for await (const bytes of bodyOf(await fetch(marked(url)))) transfer.add(bytes);
   await waitFor(() => {
     transfer.add(new Uint8Array());
-    return Math.abs(counted / GZIPPED.byteLength - 1) < 0.2;
+    return counted > 0.4 * GZIPPED.byteLength;
   });
   await transfer.end(true);
   assert.equal(counted, GZIPPED.byteLength);

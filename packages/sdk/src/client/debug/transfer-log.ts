@@ -1,13 +1,13 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import type { OriginReason, PieceSource } from "../../engine/io.ts";
+import type { PieceSource } from "../../engine/io.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
+import type { Delivered, ManifestStatistics } from "../manifest-statistics.ts";
+import { CAUSES, type TransferReason } from "../reasons/cause.ts";
 import type { ByteRange } from "../responses/response.ts";
-import type { Delivered } from "../statistics.ts";
 import type { DebugLog } from "./debug-log.ts";
 
-/** The engine's reasons, and those of requests that bypass it. */
-const REASONS = {
+const REASONS: Readonly<Record<TransferReason, string>> = {
   small: "the file is too small to be worth a peer request",
   "no-peers": "no peer is connected",
   "not-on-peers": "no connected peer has it",
@@ -21,9 +21,7 @@ const REASONS = {
   "bad-hashes": "the manifest's hashes of this file are invalid",
   failed: "no first byte arrived, so the page's own request is sent",
   bypassed: "the browser loaded it, before Rivulet was running or while no peer had it",
-} as const satisfies Record<OriginReason, string> & Record<string, string>;
-
-export type TransferReason = keyof typeof REASONS;
+};
 
 const SOURCES = { peer: "peers", origin: "the origin", store: "the store" } as const;
 
@@ -40,23 +38,30 @@ interface Summary {
 export class TransferLog {
   readonly #log: DebugLog;
   readonly #manifest: Pick<ManifestIndex, "geometry">;
+  readonly #statistics: Pick<ManifestStatistics, "requested">;
   readonly #summaries = new Map<string, Summary>();
 
-  constructor(log: DebugLog, manifest: Pick<ManifestIndex, "geometry">) {
+  constructor(
+    log: DebugLog,
+    manifest: Pick<ManifestIndex, "geometry">,
+    statistics: Pick<ManifestStatistics, "requested">,
+  ) {
     this.#log = log;
+    this.#statistics = statistics;
     this.#manifest = manifest;
   }
 
-  /** Without `range`, the request is for the whole file. */
+  /** Gives the reason to the stats as well. Without `range`, the request is for the whole file. */
   originRequest(resource: number, reason: TransferReason, range?: ByteRange): void {
     const { geometry } = this.#manifest;
+    const counted = this.#statistics.requested(resource, CAUSES[reason]);
     // A live stream may have dropped the resource meanwhile.
     if (!this.#log.has("origin") || !geometry.hasResource(resource)) return;
     const { path, sizeBytes } = geometry.resource(resource);
     const isPart = range && range.end - range.start < sizeBytes;
     this.#log.write(
       "origin",
-      `${path}${isPart ? ` bytes ${range.start}-${range.end - 1}` : ""}: ${REASONS[reason]}`,
+      `${path}${isPart ? ` bytes ${range.start}-${range.end - 1}` : ""}: ${REASONS[reason]} (${counted})`,
     );
   }
 

@@ -2,13 +2,13 @@ import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { TransferLog } from "../debug/transfer-log.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
-import type { ManifestStatistics } from "../statistics.ts";
+import type { ManifestStatistics } from "../manifest-statistics.ts";
 import { PartialPieces } from "./partial-pieces.ts";
 import type { ByteRange } from "./response.ts";
 
 interface AdoptionParts {
   readonly manifest: ManifestIndex;
-  readonly engine: Pick<RunningContent, "has" | "offered" | "adopt" | "pieces" | "unsaved">;
+  readonly engine: Pick<RunningContent, "has" | "peers" | "offered" | "adopt" | "pieces" | "unsaved">;
   readonly statistics: ManifestStatistics;
   readonly log: TransferLog;
   /** The resource that the manifest lists under a URL. */
@@ -87,7 +87,7 @@ export class Adoption {
   }
 
   async availability(url: string, start: number, end: number): Promise<Availability> {
-    const { manifest, engine, find } = this.#parts;
+    const { manifest, engine, statistics, find } = this.#parts;
     const resource = find(url);
     if (resource === undefined) return "none";
     // A small resource is never requested from peers.
@@ -97,6 +97,8 @@ export class Adoption {
       : await engine.offered(manifest.geometry.piecesIn(resource, start, end));
     const pieces = this.#piecesIn(resource, start, end);
     const { length } = pieces.filter((piece) => offered.has(piece) || engine.has(piece));
+    // The Service Worker now loads the range itself.
+    if (length < pieces.length && engine.peers().length > 0) statistics.requested(resource, "not-on-peers");
     return length === 0 ? "none" : length < pieces.length ? "some" : "all";
   }
 
@@ -118,9 +120,10 @@ export class Adoption {
     const resource = find(url);
     if (resource === undefined) return;
     const delivered = { resource, bytes: end - start, source: { from } };
-    statistics.delivered({ ...delivered, wireBytes });
     log.delivered(delivered, from === "origin");
-    if (from === "store") engine.pieces.used(this.#piecesIn(resource, start, end));
+    if (from === "origin") return statistics.bypassed(resource, { plainBytes: end - start, wireBytes });
+    statistics.delivered(delivered);
+    engine.pieces.used(this.#piecesIn(resource, start, end));
   }
 
   #piecesIn(resource: number, start: number, end: number): number[] {

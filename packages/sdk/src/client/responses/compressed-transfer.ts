@@ -1,7 +1,7 @@
 import type { Compression } from "../../platform/origin/port.ts";
 import { watchTransferSize } from "../../platform/origin/transfer-size.ts";
 import { WireMeter } from "../bandwidth/wire-meter.ts";
-import type { ManifestStatistics } from "../statistics.ts";
+import type { ManifestStatistics } from "../manifest-statistics.ts";
 
 interface CompressedTransferParts {
   readonly url: string;
@@ -10,6 +10,9 @@ interface CompressedTransferParts {
   readonly compression: Compression;
   readonly statistics: Pick<ManifestStatistics, "originCompressed">;
 }
+
+/** A count that was read cannot be lowered, so only this share of a size from samples counts before the end. */
+const SAFE_SHARE = 1 / 2;
 
 /** Counts one compressed origin response in the stats: by an estimate, and at its end by the browser's own count. */
 export class CompressedTransfer {
@@ -27,7 +30,8 @@ export class CompressedTransfer {
   /** Adds decoded bytes, and returns their size on the wire. */
   add(bytes: Uint8Array): number {
     const wireBytes = this.#meter.add(bytes);
-    this.#count(this.#meter.wireBytes, bytes.byteLength);
+    const share = this.#parts.compression.bytes ? 1 : SAFE_SHARE;
+    this.#count(Math.max(this.#countedBytes, Math.round(share * this.#meter.wireBytes)), bytes.byteLength);
     return wireBytes;
   }
 

@@ -7,7 +7,7 @@ import type { OriginRequest } from "../../platform/origin/port.ts";
 import { contentEncoding, lacksRanges } from "../../platform/origin/responses.ts";
 import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
 import type { TransferLog } from "../debug/transfer-log.ts";
-import type { ManifestStatistics } from "../statistics.ts";
+import type { ManifestStatistics } from "../manifest-statistics.ts";
 import { CompressedTransfer } from "./compressed-transfer.ts";
 import { OriginCompression, type OriginCompressionParts } from "./origin-compression.ts";
 import type { OriginResponse } from "./origin-response.ts";

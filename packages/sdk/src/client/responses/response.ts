@@ -4,7 +4,7 @@ import type { Resource } from "../../content/manifest.ts";
 import type { Deadline, Input, PieceSource, WantId } from "../../engine/io.ts";
 import type { SaveQueue, VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
-import type { Delivered } from "../statistics.ts";
+import type { Delivered } from "../manifest-statistics.ts";
 
 /** The status, byte range and headers of the response to a request for a resource. */
 export interface ResponsePlan {

@@ -25,6 +25,10 @@ export class Payoff {
     this.#parts = parts;
   }
 
+  get isPaused(): boolean {
+    return this.#parts.now() < this.#pausedUntil;
+  }
+
   /** A segment is requested while the title has another viewer. False during a pause. */
   played(): boolean {
     const { exchangedBytes, peerCount, now } = this.#parts;
@@ -33,7 +37,7 @@ export class Payoff {
     if (bytes > this.#bytes || peers > this.#peers)
       [this.#fruitless, this.#pausedUntil] = [0, Number.NEGATIVE_INFINITY];
     [this.#bytes, this.#peers] = [bytes, peers];
-    if (now() < this.#pausedUntil) return false;
+    if (this.isPaused) return false;
     if (++this.#fruitless <= TRIAL_SEGMENTS) return true;
     this.#fruitless = 0;
     this.#pausedUntil = now() + this.#pauseMs;

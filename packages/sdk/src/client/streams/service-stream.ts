@@ -90,7 +90,7 @@ export class ServiceStream implements StreamHashes {
     // It was requested before Rivulet ran.
     if (!this.#playhead.hasPlayed(segment)) this.#play(url, range);
     const error = this.#lists.error(segment);
-    const why = error ? refused(error) : "alone";
+    const why = error ? refused(error) : this.#whyNotHashed;
     if (!this.#meeting.hasCompany) this.#names.suggestRules(url);
     if ((playback?.live || this.#live.isLive) && !this.#isForLists(segment))
       return this.#live.manifest ? this.#live.manifest.keep(loaded) : why;
@@ -106,6 +106,11 @@ export class ServiceStream implements StreamHashes {
   close(): void {
     this.#live.close();
     this.#segments.close();
+  }
+
+  get #whyNotHashed(): Unlisted {
+    if (!this.#meeting.hasCompany) return "alone";
+    return this.#payoff.isPaused ? "not-on-peers" : "too-early";
   }
 
   #play(url: string, range: ByteRange | undefined): PlayedSegment {

@@ -2,6 +2,7 @@ import type { RivuletError } from "../../base/errors.ts";
 import type { OpenContents } from "../open-contents.ts";
 import type { OpenManifest } from "../open-manifest.ts";
 import type { LoadedSegment } from "../playback.ts";
+import type { Cause } from "../reasons/cause.ts";
 import type { SessionParts } from "../session-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
@@ -15,8 +16,8 @@ export interface StreamParts
   readonly peerCount: () => number;
 }
 
-/** Why a segment is not listed. `alone`: nobody could have sent it, so it was not hashed. */
-export type Unlisted = "alone" | RivuletError;
+/** Why a segment is not listed: a fault, or why no peer could have sent it, so that it was not hashed. */
+export type Unlisted = RivuletError | Extract<Cause, "alone" | "too-early" | "not-on-peers">;
 
 /** Where the hashes of one stream's segments come from. */
 export interface StreamHashes {

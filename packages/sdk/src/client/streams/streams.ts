@@ -77,6 +77,8 @@ export class Streams {
       if (!offer.pending) response = await this.#hashesOf(stream)?.fetch(wait);
     }
     if (response) stream.count.add(true);
+    else if (stream.hashes instanceof ServiceStream)
+      debug.toOrigin(url, "it has no hashes yet; the manifest service is asked only while others watch");
     else if (!open) debug.toOrigin(url, "no manifest lists it");
     return response;
   }
@@ -100,9 +102,9 @@ export class Streams {
       if (hashes) why = await hashes.keep(segment);
     }
     if (!why) return;
-    statistics.unlisted(bytes.byteLength);
+    statistics.unlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
     const isPreload = stream.playlist === undefined && this.#streams.size > 1;
-    if (why === "alone" || isPreload) return;
+    if (typeof why === "string" || isPreload) return;
     stream.count.add(false);
     if (stream.count.isMostlyUnlisted) this.#report(why);
   }

@@ -221,7 +221,16 @@ function addPiece(
   newPieces.push(piece);
   if (data) state.effects.push({ type: "store", content, piece, data });
   const { resource, length } = transfer.geometry.locate(piece);
-  report(state, { type: "piece", content, piece, resource, bytes: length, source });
+  const isOnPeers = source.from === "origin" && transfer.availability.of(piece) > 0;
+  report(state, {
+    type: "piece",
+    content,
+    piece,
+    resource,
+    bytes: length,
+    source,
+    ...(isOnPeers && { isOnPeers }),
+  });
   if (transfer.complete) state.announcer.announceBy(content, state.now);
 }
 

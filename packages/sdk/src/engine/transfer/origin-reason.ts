@@ -2,7 +2,7 @@ import type { OriginReason } from "../io.ts";
 import type { DuePiece } from "./deadlines.ts";
 import type { OriginPlanInput } from "./origin-needs.ts";
 
-/** Why a range that starts with this piece is requested from the origin. Only the debug log reads it. */
+/** Why a range that starts with this piece is requested from the origin. Only the stats and the debug log read it. */
 export function originReason(
   input: OriginPlanInput,
   { piece, window }: Pick<DuePiece, "piece" | "window">,

@@ -43,7 +43,7 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   },
   "too-small": {
     label: "Too small",
-    why: "The files or ranges were too small to be worth a request to a peer.",
+    why: "The files were too small to be worth a request to a peer.",
     advice: "Rivulet saves on large files and video; leave small ones to the HTTP cache.",
   },
   "not-listed": {

@@ -1,4 +1,5 @@
-import type { BytesBySource, PeerStats, ResourceStats } from "../../client/statistics.ts";
+import type { BytesBySource, ResourceStats } from "../../client/manifest-statistics.ts";
+import type { PeerStats } from "../../client/statistics.ts";
 import { type PanelContext, type Part, shortPeer } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
 

@@ -1,0 +1,178 @@
+import { Spans } from "../base/spans.ts";
+import type { PieceSource } from "../engine/io.ts";
+import { ENGINE_DEFAULTS } from "../engine/options.ts";
+import type { FallbackReason } from "../protocol/signaling/report.ts";
+import type { ManifestIndex } from "./manifest/manifest-index.ts";
+import type { Cause } from "./reasons/cause.ts";
+import type { OriginLedger } from "./reasons/ledger.ts";
+
+/** Bytes handed to the page, by where they came from. */
+export interface BytesBySource {
+  /** A compressed response counts by its size on the wire. */
+  readonly originBytes: number;
+  readonly peerBytes: number;
+  /** From this browser: stored by an earlier visit, given to `adopt`, or delivered before. */
+  readonly storeBytes: number;
+}
+
+export interface ResourceStats extends BytesBySource {
+  readonly path: string;
+  readonly sizeBytes: number;
+  /** Bytes from each peer, by peer id. */
+  readonly peers: Readonly<Record<string, number>>;
+}
+
+export const NO_BYTES: BytesBySource = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
+
+/** Bytes of a resource that the page got. */
+export interface Delivered {
+  readonly resource: number;
+  readonly bytes: number;
+  readonly source: PieceSource;
+  /** For bytes from the engine: their piece, and where in the resource they start. */
+  readonly part?: { readonly piece: number; readonly start: number };
+}
+
+type Counts = { -readonly [Key in keyof BytesBySource]: number };
+/** `originBytes` is not among them: it is the ledger's sum. */
+type Totals = Record<"originDecodedBytes" | "peerBytes" | "storeBytes", number>;
+
+/** Bytes from the origin, decoded and as on the wire. */
+type OriginBytes = Readonly<Record<"plainBytes" | "wireBytes", number>>;
+
+interface ResourceState {
+  readonly counts: Counts;
+  readonly peers: Map<string, number>;
+  /** What the page has got of each piece since it arrived. */
+  readonly delivered: Map<number, Spans>;
+  /** Decoded bytes of compressed responses that are counted, and whose pieces have not arrived yet. */
+  countedBytes: number;
+}
+
+/** Counts the bytes of one manifest's files. */
+export class ManifestStatistics {
+  /** Forgets the manifest's resources. The totals still count them. */
+  readonly close: () => void;
+  onDelivered: ((delivered: Delivered) => void) | undefined;
+  readonly #manifest: ManifestIndex;
+  readonly #total: Totals;
+  readonly #ledger: OriginLedger;
+  /** The cause of each resource's last origin request. */
+  readonly #causes = new Map<number, Cause>();
+  readonly #resources = new Map<number, ResourceState>();
+
+  constructor(manifest: ManifestIndex, parts: { total: Totals; ledger: OriginLedger; close: () => void }) {
+    this.#manifest = manifest;
+    this.#total = parts.total;
+    this.#ledger = parts.ledger;
+    this.close = parts.close;
+  }
+
+  /** Forgets the resources that a live stream has dropped. */
+  prune(): void {
+    for (const map of [this.#resources, this.#causes])
+      for (const index of map.keys()) if (!this.#manifest.geometry.hasResource(index)) map.delete(index);
+  }
+
+  /** The resource's next bytes come from the origin. Returns the reason that they are likely to be counted under. */
+  requested(resource: number, cause: Cause | undefined): FallbackReason {
+    if (cause) this.#causes.set(resource, cause);
+    return this.#ledger.reasonOf(this.#causeOf(resource));
+  }
+
+  /** The origin has sent the whole piece, however little of it the page reads. */
+  pieceArrived(arrived: Delivered & { readonly piece: number; readonly isOnPeers?: true }): void {
+    const { resource, piece, bytes, source, isOnPeers } = arrived;
+    this.#resources.get(resource)?.delivered.delete(piece);
+    if (source.from !== "origin") return;
+    const state = this.#stateOf(resource);
+    const countedBytes = Math.min(bytes, state.countedBytes);
+    state.countedBytes -= countedBytes;
+    const cause = this.#causeOf(resource);
+    const newBytes = bytes - countedBytes;
+    // A long request goes on after peers have connected. Waiting would have gained only the pieces that they have.
+    this.#addOrigin(
+      state,
+      { plainBytes: newBytes, wireBytes: newBytes },
+      cause === "too-early" && !isOnPeers ? "not-on-peers" : cause,
+    );
+  }
+
+  delivered({ resource, bytes, source, part }: Delivered): void {
+    this.onDelivered?.({ resource, bytes, source });
+    const state = this.#stateOf(resource);
+    let newBytes = source.from === "store" ? 0 : bytes;
+    if (part && newBytes > 0) {
+      const spans = state.delivered.get(part.piece) ?? new Spans();
+      state.delivered.set(part.piece, spans);
+      newBytes = spans.add(part.start, part.start + bytes);
+    }
+    this.#add(state, "storeBytes", bytes - newBytes);
+    if (source.from === "origin" && !part)
+      this.#addOrigin(state, { plainBytes: bytes, wireBytes: bytes }, this.#causeOf(resource));
+    if (source.from !== "peer") return;
+    this.#add(state, "peerBytes", newBytes);
+    state.peers.set(source.peer, (state.peers.get(source.peer) ?? 0) + newBytes);
+  }
+
+  /** The browser or a player has loaded these bytes from the origin itself; see `OriginLedger.addReported`. */
+  bypassed(resource: number, bytes: OriginBytes): void {
+    this.#ledger.addReported(bytes.wireBytes, this.#causeOf(resource), () =>
+      this.#noteOrigin(this.#stateOf(resource), bytes),
+    );
+  }
+
+  /**
+   * A compressed origin response counts as it arrives, by its size on the wire, and not again with its pieces. Negative
+   * `wireBytes` correct an estimate.
+   */
+  originCompressed(resource: number, { plainBytes, wireBytes }: OriginBytes): void {
+    const state = this.#stateOf(resource);
+    state.countedBytes += plainBytes;
+    if (wireBytes >= 0) this.#addOrigin(state, { plainBytes, wireBytes }, this.#causeOf(resource));
+    else this.#noteOrigin(state, { plainBytes, wireBytes: -this.#ledger.takeBack(-wireBytes) });
+  }
+
+  #causeOf(resource: number): Cause {
+    const { geometry } = this.#manifest;
+    const isSmall =
+      geometry.hasResource(resource) &&
+      geometry.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
+    // Without a request of its own, the engine was not asked in time.
+    return isSmall ? "too-small" : (this.#causes.get(resource) ?? "too-early");
+  }
+
+  #addOrigin(state: ResourceState, bytes: OriginBytes, cause: Cause): void {
+    this.#ledger.add(bytes.wireBytes, cause);
+    this.#noteOrigin(state, bytes);
+  }
+
+  #noteOrigin({ counts }: ResourceState, { plainBytes, wireBytes }: OriginBytes): void {
+    this.#total.originDecodedBytes += plainBytes;
+    counts.originBytes += wireBytes;
+  }
+
+  #add({ counts }: ResourceState, key: "peerBytes" | "storeBytes", bytes: number): void {
+    this.#total[key] += bytes;
+    counts[key] += bytes;
+  }
+
+  #stateOf(resource: number): ResourceState {
+    let state = this.#resources.get(resource);
+    if (!state) {
+      state = { counts: { ...NO_BYTES }, peers: new Map(), delivered: new Map(), countedBytes: 0 };
+      this.#resources.set(resource, state);
+    }
+    return state;
+  }
+
+  report(): ResourceStats[] {
+    this.prune();
+    return Array.from(this.#resources, ([index, { counts, peers }]) => ({
+      path: this.#manifest.nameOf(index),
+      sizeBytes: this.#manifest.resource(index).sizeBytes,
+      ...counts,
+      peers: Object.fromEntries(peers),
+    }));
+  }
+}
