@@ -62,7 +62,9 @@ function banner(site: Site, { viewers, originMbit }: DemoOptions): void {
   terminal.line(`  ${terminal.style("teal", "≋")} ${terminal.style("bold", "Rivulet demo")}`);
   terminal.line();
   terminal.line(`  Open       ${terminal.style("bold", terminal.style("teal", site.url))}`);
+  terminal.line(`  Status     ${terminal.style("teal", site.statusUrl)}`);
   terminal.line(dim(`  Signaling  ${site.signalUrl}`));
+  terminal.line(dim(`  Policy     ${site.policyFile} (edit it, and open pages follow)`));
   if (site.network) terminal.line(dim(`  Super peer ${superPeerText(site.network.state)}`));
   terminal.line(
     dim(`  Origin     ${originMbit} Mbit/s to each viewer, ${ORIGIN_LATENCY_MS} ms latency (--origin-mbit)`),

@@ -4,6 +4,7 @@ import type { ChannelClock } from "./live/channel.ts";
 /** The values that the server fills into the pages. */
 export interface PageFacts {
   readonly signalUrl: string;
+  readonly statusUrl: string;
   /** Of the gallery, seconds. */
   readonly patience: number | undefined;
   readonly originMbit: number;
@@ -36,10 +37,11 @@ function shareSettings({ signalUrl }: PageFacts): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ signal: signalUrl }));
 }
 
-function valuesOf({ signalUrl, patience, originMbit, clock }: PageFacts): Record<string, string> {
+function valuesOf({ signalUrl, statusUrl, patience, originMbit, clock }: PageFacts): Record<string, string> {
   const why = clock.kind === "none" ? clock.why : "";
   return {
     signal: signalUrl,
+    status: statusUrl,
     ...(patience !== undefined && {
       "patience-ms": String(patience * 1000),
       "patience-note": `Requests wait up to ${patience}\u00a0s for peers.`,

@@ -1,7 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { startSignalingServer } from "@rivulet/signaling";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
 import { buildManifest } from "../../packages/sdk/src/cli/manifest-builder.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../../test/support/test-origin.ts";
@@ -11,6 +10,7 @@ import { openSwitch, type SignalingSwitch } from "./network/signaling-switch.ts"
 import { runSuperPeer } from "./network/super-peer.ts";
 import { DEFAULT_ORIGIN_MBIT, type DemoPage } from "./options.ts";
 import { renderPages } from "./pages.ts";
+import { startDemoSignaling } from "./signaling.ts";
 import { pacePerViewer } from "./viewer-bandwidth.ts";
 
 const DEFAULT_PORT = 8080;
@@ -41,6 +41,8 @@ export interface Site {
   /** What a person types; `localhost` rather than an address, so that "Open another viewer" can use names below it. */
   readonly url: string;
   readonly signalUrl: string;
+  readonly statusUrl: string;
+  readonly policyFile: string;
   /** URL paths of the folders that hold the files that each page's viewers share. */
   readonly folders: Readonly<Record<DemoPage, string>>;
   readonly channel: Channel | undefined;
@@ -71,10 +73,9 @@ export async function startSite({
     await Promise.all(closers.map((closer) => closer()));
   };
   try {
-    const signaling = await onPortOrFree(DEFAULT_SIGNAL_PORT, (at) =>
-      startSignalingServer({ port: at, logLevel: "warn" }),
-    );
+    const signaling = await onPortOrFree(DEFAULT_SIGNAL_PORT, startDemoSignaling);
     closers.push(() => signaling.close());
+    const { url: signalUrl, statusUrl, policyFile } = signaling;
     let showPages = async (): Promise<void> => {};
     const channel = wanted && (await openChannel({ ...wanted, onClock: () => void showPages(), tell }));
     if (channel) closers.push(() => channel.close());
@@ -89,7 +90,7 @@ export async function startSite({
     closers.push(() => origin.close());
     showPages = async () => {
       const clock = channel?.clock ?? OFF_AIR;
-      const pages = await renderPages(publicDir, { signalUrl: signaling.url, patience, originMbit, clock });
+      const pages = await renderPages(publicDir, { signalUrl, statusUrl, patience, originMbit, clock });
       for (const [path, bytes] of pages) origin.files.set(path, bytes);
     };
     await showPages();
@@ -103,7 +104,9 @@ export async function startSite({
     return {
       origin,
       url: origin.url.replace("127.0.0.1", "localhost"),
-      signalUrl: signaling.url,
+      signalUrl,
+      statusUrl,
+      policyFile,
       folders,
       channel,
       network,

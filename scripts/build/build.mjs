@@ -14,6 +14,7 @@ import {
   TYPE_ENTRIES,
   writeBundledLicences,
 } from "./packages.mjs";
+import { buildStatusPage } from "./status-page.mjs";
 import { buildTypes } from "./types.mjs";
 
 /** Builds the SDK's dist; returns what it built, or everything that went wrong. */
@@ -23,7 +24,7 @@ async function buildSdkPackage(outDir) {
     buildScripts(outDir),
     buildModules(outDir),
     buildSdkCli(outDir),
-    writeBundledLicences(outDir),
+    writeBundledLicences(outDir, "sdk"),
     buildTypes(TYPE_ENTRIES.sdk, join(outDir, "types")),
   ]);
 }
@@ -31,7 +32,12 @@ async function buildSdkPackage(outDir) {
 /** Builds the server's dist. */
 async function buildSignalingPackage(outDir) {
   await rm(outDir, { recursive: true, force: true });
-  return settle(outDir, [buildSignaling(outDir), buildTypes(TYPE_ENTRIES.signaling, join(outDir, "types"))]);
+  return settle(outDir, [
+    buildSignaling(outDir),
+    buildStatusPage(outDir),
+    writeBundledLicences(outDir, "signaling"),
+    buildTypes(TYPE_ENTRIES.signaling, join(outDir, "types")),
+  ]);
 }
 
 async function buildDemoPages(outDir) {

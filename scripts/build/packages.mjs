@@ -157,10 +157,13 @@ export async function buildSignaling(outDir) {
 }
 
 /** The packages that are bundled for browsers, and their licence files, which have to go with every copy. */
-const BUNDLED = { "@noble/hashes": "LICENSE", "idb-keyval": "LICENCE", "simple-peer": "LICENSE" };
+const BUNDLED = {
+  sdk: { "@noble/hashes": "LICENSE", "idb-keyval": "LICENCE", "simple-peer": "LICENSE" },
+  signaling: { preact: "LICENSE", uplot: "LICENSE" },
+};
 
-export async function writeBundledLicences(outDir) {
-  const texts = Object.entries(BUNDLED).map(
+export async function writeBundledLicences(outDir, packageName) {
+  const texts = Object.entries(BUNDLED[packageName]).map(
     ([name, file]) => `${name}\n\n${readFileSync(join(root, "node_modules", name, file), "utf8")}`,
   );
   await mkdir(outDir, { recursive: true });

@@ -52,6 +52,7 @@ test("a program's error output is text on the page, never markup", async () => {
   const clock = { kind: "none", why: '<script>alert("1")</script> & $&' } as const;
   const pages = await renderPages(`${directory}/`, {
     signalUrl: "ws://x",
+    statusUrl: "http://x/status",
     patience: 3,
     originMbit: 20,
     clock,
@@ -64,6 +65,7 @@ test("a program's error output is text on the page, never markup", async () => {
 test("every page has the navigation, and has nothing inline that its CSP forbids", async () => {
   const facts = {
     signalUrl: "ws://127.0.0.1:1",
+    statusUrl: "http://127.0.0.1:1/status#token=a",
     patience: 3,
     originMbit: 20,
     clock: { kind: "burnt-in" },
@@ -74,6 +76,7 @@ test("every page has the navigation, and has nothing inline that its CSP forbids
     const [header = ""] = /<header class="site-head">.*?<\/header>/s.exec(text) ?? [];
     for (const page of PAGES.map((name) => `/${name}`.replace("index.html", "")))
       assert.ok(header.includes(`href="${page}"`), `${path} has no link to ${page}`);
+    assert.ok(header.includes(`href="${facts.statusUrl}"`), `${path} has no link to the status page`);
     assert.doesNotMatch(text, /<script(?![^>]* src=)|<style|\sstyle=|\son[a-z]+=/, path);
     assert.doesNotMatch(text, /\{\{/, `${path} has a placeholder left`);
   }
@@ -81,7 +84,13 @@ test("every page has the navigation, and has nothing inline that its CSP forbids
 
 test("the pages name the origin's bandwidth, and the gallery sets a patience only when one is given", async () => {
   const render = async (path: string, patience?: number): Promise<string> => {
-    const facts = { signalUrl: "ws://x", patience, originMbit: 35, clock: { kind: "burnt-in" } } as const;
+    const facts = {
+      signalUrl: "ws://x",
+      statusUrl: "http://x/status",
+      patience,
+      originMbit: 35,
+      clock: { kind: "burnt-in" },
+    } as const;
     return new TextDecoder().decode((await renderPages(publicDir, facts)).get(path));
   };
   for (const path of ["/index.html", "/gallery.html", "/video.html", "/live.html"])
@@ -102,6 +111,7 @@ test("a viewer's requests share one bandwidth, and each viewer has its own", () 
 test("the share page is told where the signaling server is", async () => {
   const facts = {
     signalUrl: "ws://127.0.0.1:1/",
+    statusUrl: "http://127.0.0.1:1/status",
     patience: 3,
     originMbit: 20,
     clock: { kind: "burnt-in" },

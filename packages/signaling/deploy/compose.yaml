@@ -2,6 +2,7 @@
 #   1. enter your host names in Caddyfile, turnserver.conf and the variables below;
 #   2. mkdir secrets && openssl rand -hex 32 > secrets/turn-secret && openssl rand -hex 32 > secrets/metrics-token
 #   3. open UDP ports 3480 and 3481, on which the servers serve STUN; coturn has 3478.
+# The status page is then at https://signal.example/status. Its token is in secrets/metrics-token.
 name: rivulet
 
 x-signal: &signal

@@ -14,6 +14,7 @@ import { siteOf } from "./config/page-origin.ts";
 import { SignalingService } from "./connections.ts";
 import { ClientSockets } from "./http/client-sockets.ts";
 import { SignalingListener } from "./http/listener.ts";
+import { OperatorToken } from "./http/operator-token.ts";
 import { type ManifestEndpoint, NO_MANIFESTS, pathsOf, Routes } from "./http/routes.ts";
 import { WebSockets } from "./http/websocket-server.ts";
 import { defaultStoreFolder } from "./manifests/digest-store.ts";
@@ -37,6 +38,7 @@ import { rankedPeers } from "./rivulet/peer-selection.ts";
 import { PolicyEnforcer } from "./rivulet/policy-enforcer.ts";
 import { runPolicies } from "./rivulet/policy-runner.ts";
 import { Sessions } from "./rivulet/sessions.ts";
+import { StatusEndpoint } from "./status/endpoint.ts";
 import { StunListener } from "./stun/listener.ts";
 import { PublicHosts } from "./stun/public-host.ts";
 import { WebTorrentHandler } from "./webtorrent/handler.ts";
@@ -261,6 +263,8 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     stats,
     paths,
     metrics: new Metrics(readStats),
+    status: new StatusEndpoint({ status, policyError: () => policies.problem }),
+    operatorToken: new OperatorToken(options.metricsToken, now),
     manifests,
     addressOf: ({ socket, headers }) => admission.arrivalOf(socket.remoteAddress, headers).address,
   });

@@ -46,6 +46,7 @@ describe("npm start", () => {
     assert.equal(code, 0, output);
     assert.match(output, /FFMPEG_PATH is "\/dev\/null".*shows no clock/);
     assert.match(output, /Live +streaming/);
+    assert.match(output, /Status +http:\/\/127\.0\.0\.1:\d+\/status#token=/);
     assert.match(output, /Super peer 127\.0\.0\.1:\d+\//);
   });
 

@@ -571,14 +571,14 @@ const OPTION_TABLE = {
     max: hour,
     help: "time over which clients are disconnected at shutdown",
   },
-  /** Bearer token for `/metrics`. Without one, everybody may read them. */
+  /** Bearer token for `/metrics` and the status page. Without one, the metrics are public and the page is off. */
   metricsToken: {
     kind: "secret",
     default: undefined,
     read: nonEmpty,
     takes: "a token",
     placeholder: "TOKEN",
-    help: "bearer token for /metrics",
+    help: "bearer token for /metrics and the status page",
   },
   /** Milliseconds between two reports of a page. With 0 pages send none. */
   reportMs: {

@@ -1,22 +1,25 @@
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from "node:http";
 import type { SignalingOptions } from "../config/options.ts";
-import { pathOf, rawQueryOf } from "../config/request-target.ts";
+import { pathOf, queryOf, rawQueryOf } from "../config/request-target.ts";
 import type { ManifestStats, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
 import { type Condition, liveness, readiness } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
-import { METRICS_FORBIDDEN, type Metrics, mayReadMetrics } from "../monitoring/metrics.ts";
+import type { Metrics } from "../monitoring/metrics.ts";
 import { destroyOnError } from "./client-socket.ts";
+import type { OperatorToken } from "./operator-token.ts";
 
 const METRICS_PATH = "/metrics";
 
 interface RoutesParts {
-  readonly options: Pick<SignalingOptions, "basePath" | "metricsToken">;
+  readonly options: Pick<SignalingOptions, "basePath">;
   readonly condition: () => Condition;
   /** The stats for `/healthz`. */
   readonly stats: () => Readonly<Record<string, unknown>>;
   /** The protocol of each WebSocket path. */
   readonly paths: ReadonlyMap<string, Protocol>;
   readonly metrics: Metrics;
+  readonly status: StatusEndpoint;
+  readonly operatorToken: OperatorToken;
   readonly manifests: ManifestEndpoint;
   /** A client's rate-limit key; see `addressKey`. */
   readonly addressOf: (request: IncomingMessage) => string;
@@ -42,12 +45,13 @@ export class Routes {
     const isMisspelled = path === METRICS_PATH && !/^\/metrics(\?|$)/.test(url ?? "");
     if (!handler || isMisspelled) return NOT_FOUND;
     // Node leaves the body out of the response to HEAD.
-    return method === "GET" || method === "HEAD" ? handler(headers.authorization) : METHOD_NOT_ALLOWED;
+    return method === "GET" || method === "HEAD" ? handler(request) : METHOD_NOT_ALLOWED;
   }
 
   #handlerFor(
     path: string,
-  ): ((authorization: string | undefined) => HttpResponse | Promise<HttpResponse>) | undefined {
+  ): ((request: IncomingMessage) => HttpResponse | Promise<HttpResponse>) | undefined {
+    const { status, operatorToken } = this.#parts;
     if (this.#parts.paths.has(path)) return () => UPGRADE_REQUIRED;
     switch (path) {
       case "/healthz":
@@ -55,17 +59,32 @@ export class Routes {
       case "/readyz":
         return () => readiness(this.#parts.condition());
       case METRICS_PATH:
-        return (authorization) => this.#metrics(authorization);
+        return (request) => this.#refusal(request) ?? this.#metrics();
+      case "/status":
+        return () => status.page();
+      case "/status.json":
+        if (!operatorToken.isSet) return () => NO_TOKEN_SET;
+        return (request) => this.#refusal(request) ?? status.json(queryOf(request.url));
       default:
         return undefined;
     }
   }
 
-  async #metrics(authorization: string | undefined): Promise<HttpResponse> {
-    const { metrics, options } = this.#parts;
-    if (!mayReadMetrics(authorization, options.metricsToken)) return METRICS_FORBIDDEN;
+  #refusal(request: IncomingMessage): HttpResponse | undefined {
+    const { operatorToken, addressOf } = this.#parts;
+    return operatorToken.refusal(request.headers.authorization, addressOf(request));
+  }
+
+  async #metrics(): Promise<HttpResponse> {
+    const { metrics } = this.#parts;
     return { status: 200, body: await metrics.text(), headers: { "content-type": metrics.contentType } };
   }
+}
+
+/** The status page, which is public and has no data, and its data. */
+interface StatusEndpoint {
+  page(): Promise<HttpResponse>;
+  json(query: URLSearchParams): Promise<HttpResponse>;
 }
 
 /** An object is sent as JSON; a string or bytes need a `content-type` among the headers. */
@@ -82,6 +101,11 @@ export function pathsOf({ webTorrent }: Pick<SignalingOptions, "webTorrent">): R
 }
 
 const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } };
+/** Proxies pass the status page on, so it is never open as `/metrics` may be. */
+const NO_TOKEN_SET: HttpResponse = {
+  status: 403,
+  body: { code: "no-token-set", message: "The status page is off. Start the server with --metrics-token." },
+};
 const METHOD_NOT_ALLOWED: HttpResponse = {
   status: 405,
   body: { code: "method-not-allowed" },
