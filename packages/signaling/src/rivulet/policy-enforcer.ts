@@ -49,6 +49,8 @@ export class PolicyEnforcer {
   /** The pages that the current pass has not reached. */
   #unchecked: Iterator<OpenPage> | undefined;
   #needsPass = false;
+  /** The current pass began while pages were waiting for their messages, which it must not hold up. */
+  #isBehind = false;
   /** Pages that may have to be told something, the longest waiting first. */
   readonly #due = new Set<OpenPage>();
   readonly #grown = new Set<ContentId>();
@@ -106,7 +108,7 @@ export class PolicyEnforcer {
     const now = this.#parts.now();
     this.#continuePass(now);
     // A site's viewers are counted by their gates, so the counts are too low until the pass ends.
-    if (this.#unchecked) return [];
+    if (this.#unchecked && !this.#isBehind) return [];
     this.#examineSwarms(now);
     const outgoing: Outgoing[] = [];
     let left = Math.max(LEAST_TOLD_PER_STEP, (this.#pages.size * POLICY_STEP_MS) / SPREAD_MS);
@@ -134,6 +136,7 @@ export class PolicyEnforcer {
     const { policies, directory } = this.#parts;
     if (this.#needsPass && !this.#unchecked) {
       this.#needsPass = false;
+      this.#isBehind = this.#due.size > 0;
       this.#unchecked = this.#pages.values();
     }
     for (let left = CHECKED_PER_STEP; left > 0 && this.#unchecked; left--) {
