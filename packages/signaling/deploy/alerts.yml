@@ -72,3 +72,58 @@ groups:
         for: 15m
         annotations:
           summary: "Pages reach no peers for lack of STUN: set --stun-port, and open that UDP port."
+
+  # From pages' reports, which clients can forge: let these notify a person, and never change a policy automatically.
+  - name: rivulet-audience
+    rules:
+      - record: site_group:rivulet_watched_seconds:rate30m
+        expr: |
+          sum by (site, group) (rate(rivulet_audience_played_seconds_total[30m]))
+            + sum by (site, group) (rate(rivulet_audience_stalled_seconds_total[30m]))
+
+      # Only for groups with 20 viewers on average: with fewer, one bad connection decides.
+      - record: site_group:rivulet_rebuffering:ratio30m
+        expr: |
+          sum by (site, group) (rate(rivulet_audience_stalled_seconds_total[30m]))
+            / (site_group:rivulet_watched_seconds:rate30m >= 20)
+
+      - alert: RivuletPeersHarmPlayback
+        expr: |
+          site_group:rivulet_rebuffering:ratio30m{group="treatment"}
+            > on (site) 1.5 * site_group:rivulet_rebuffering:ratio30m{group="control"} + 0.01
+        for: 10m
+        annotations:
+          summary: "{{ $labels.site }} rebuffers more with peers than without: see the status page, and restrict its policy."
+
+      - alert: RivuletRebuffersMuch
+        expr: site_group:rivulet_rebuffering:ratio30m{group=~"peers|treatment"} > 0.05
+        for: 10m
+        annotations:
+          summary: "Viewers of {{ $labels.site }} spend over 5 % of their time rebuffering; a control group shows whether peers cause it."
+
+      - alert: RivuletDialsFail
+        expr: |
+          sum by (site) (rate(rivulet_audience_dials_opened_total[15m]))
+            / sum by (site) (rate(rivulet_audience_dials_total[15m])) < 0.25
+          and sum by (site) (increase(rivulet_audience_dials_total[15m])) > 200
+        for: 15m
+        annotations:
+          summary: "Most connections between visitors of {{ $labels.site }} fail: check STUN and TURN with rivulet check."
+
+      # Only the reason that a deployment causes. Low offload alone is normal for a small or scattered audience.
+      - alert: RivuletContentNotListed
+        expr: |
+          sum by (site) (rate(rivulet_audience_origin_bytes_total{reason="not-listed"}[15m]))
+            / sum by (site) (rate(rivulet_audience_delivered_bytes_total[15m])) > 0.5
+          and sum by (site) (rivulet_audience_viewers) >= 20
+        for: 15m
+        annotations:
+          summary: "Most bytes of {{ $labels.site }} are in no manifest: update it, or check the manifest service."
+
+      - alert: RivuletReportsRefused
+        expr: |
+          sum(rate(rivulet_reports_total{result!="accepted"}[15m])) > 0.1
+          and sum(rate(rivulet_reports_total{result!="accepted"}[15m])) / sum(rate(rivulet_reports_total[15m])) > 0.1
+        for: 15m
+        annotations:
+          summary: "A tenth of all reports is refused: somebody forges them, or many viewers share an address."

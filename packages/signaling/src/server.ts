@@ -3,7 +3,9 @@ import { Admission } from "./admission/admission.ts";
 import { UnknownProxyDetector } from "./admission/client-address.ts";
 import { type TokenVerifier, tokenVerifier } from "./admission/tokens.ts";
 import { Audience } from "./audience/audience.ts";
+import { audienceMetrics } from "./audience/metrics.ts";
 import type { AudienceStatus, Selection } from "./audience/status.ts";
+import { AudienceExchange } from "./cluster/audience-exchange.ts";
 import type { ConnectBackplane } from "./cluster/backplane.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import type { ClusterSwarms } from "./cluster/own-swarms.ts";
@@ -92,7 +94,7 @@ export async function startSignalingServer(
       runtime.logger.warn({ error }, "The JWKS for verifying tokens is unavailable."),
   });
   const manifests = await manifestEndpoint(options, runtime.logger, tokens);
-  const { listener, stun, runner, stats, status, stopPolicies } = createParts({
+  const { listener, stun, runner, exchange, stats, status, stopPolicies } = createParts({
     options,
     runtime,
     tokens,
@@ -114,7 +116,9 @@ export async function startSignalingServer(
   reportMissingStun(options, runtime.logger);
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;
   const stop = async (how: "close" | "drain") => {
+    exchange.retire();
     await listener[how]();
+    await exchange.handOver();
     await stopOthers();
   };
   return {
@@ -229,7 +233,14 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
   });
   const startedAt = now();
   const stats = () => summaryOf(readStats(), now() - startedAt);
-  const status = async (selection: Selection = { period: "hour" }) => rivulet.audience.status(selection);
+  const { audience } = rivulet;
+  const exchange = new AudienceExchange({
+    audience,
+    runtime,
+    prefix: options.redisPrefix,
+    others: () => (cluster?.stats().isUp ? cluster.stats().processes : 0),
+  });
+  const status = (selection: Selection = { period: "hour" }) => exchange.status(selection);
   const condition = (): Condition => ({
     phase: listener.phase,
     connections: admission.connections,
@@ -262,7 +273,9 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     condition,
     stats,
     paths,
-    metrics: new Metrics(readStats),
+    metrics: new Metrics(readStats, () =>
+      audienceMetrics(audience.counters(), options.metricsToken === undefined),
+    ),
     status: new StatusEndpoint({ status, policyError: () => policies.problem }),
     operatorToken: new OperatorToken(options.metricsToken, now),
     manifests,
@@ -282,7 +295,7 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     cluster &&
     new ClusterRunner({
       cluster,
-      connect,
+      connect: exchange.tap(connect),
       now,
       deliver: (outgoing) => clients.deliver(outgoing),
       onBackplane: (error) => {
@@ -299,7 +312,7 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     enforcer: rivulet.enforcer,
     deliver: (outgoing) => webSockets.deliver(outgoing),
   });
-  return { listener, stun, runner, stats, status, stopPolicies };
+  return { listener, stun, runner, exchange, stats, status, stopPolicies };
 }
 
 /**

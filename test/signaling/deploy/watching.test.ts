@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { readCommand } from "#signaling/config/command.ts";
 import { Metrics } from "#signaling/monitoring/metrics.ts";
+import { AudienceStage } from "../../support/signaling/audience-stage.ts";
 import { figures } from "../../support/signaling/figures.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
@@ -28,7 +29,10 @@ async function knownMetrics(): Promise<Set<string>> {
     },
     cluster: { processes: 1, up: true, messagesIn: 0, messagesOut: 0 },
   });
-  const text = await new Metrics(() => whole).text();
+  const text = await new Metrics(
+    () => whole,
+    () => new AudienceStage().metrics(),
+  ).text();
   return new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name ?? ""));
 }
 
@@ -38,7 +42,7 @@ for (const name of ["grafana-dashboard.json", "alerts.yml"]) {
     const asked = [...metricsIn(deploy(name))];
     assert.ok(asked.length >= 8);
     assert.deepEqual(
-      asked.filter((metric) => !known.has(metric)),
+      asked.filter((metric) => !known.has(metric.replace(/_bucket$/, ""))),
       [],
     );
   });
@@ -49,8 +53,9 @@ test("the dashboard is one that Grafana can read, with a panel's data in every p
   assert.equal(uid, "rivulet-signal");
   assert.equal(templating.list[0].type, "datasource");
   const ids = new Set<number>();
-  for (const { id, title, targets, gridPos } of panels) {
+  for (const { id, type, title, targets, gridPos } of panels) {
     ids.add(id);
+    if (type === "row") continue;
     assert.ok(targets.length > 0 && targets.every(({ expr }: { expr: string }) => expr !== ""), title);
     assert.ok(gridPos.x + gridPos.w <= 24, title);
   }

@@ -1,6 +1,10 @@
 import type { QualityChange, ReportMessage } from "@rivulet/sdk/protocol";
+import type { Identity } from "./identities.ts";
+import { TestClient } from "./test-client.ts";
 
-export type ReportFields = Partial<Omit<ReportMessage, "quality">> & { readonly quality?: Partial<QualityChange> };
+export type ReportFields = Partial<Omit<ReportMessage, "quality">> & {
+  readonly quality?: Partial<QualityChange>;
+};
 
 /** A report in which nothing happened but what is given. Its bytes from the origin are not compressed. */
 export function reportOf({ quality, originBytes = {}, ...given }: ReportFields = {}): ReportMessage {
@@ -18,4 +22,19 @@ export function reportOf({ quality, originBytes = {}, ...given }: ReportFields =
     ...given,
     quality: { playedMs: 0, stalledMs: 0, stalls: 0, ...quality },
   };
+}
+
+/** A real WebSocket of a page on this site, after its hello. */
+export async function pageOn(url: string, origin: string, { peer, secret }: Identity): Promise<TestClient> {
+  const client = await TestClient.connect(url, { origin });
+  client.send({ type: "hello", version: 1, peer, secret, policy: true });
+  await client.next("welcome");
+  return client;
+}
+
+/** Resolves when the server has handled the report. */
+export async function report(client: TestClient, fields: ReportFields): Promise<void> {
+  client.send(reportOf(fields));
+  client.send({ type: "ping" });
+  await client.next("pong");
 }

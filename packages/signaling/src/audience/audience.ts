@@ -1,16 +1,11 @@
-import {
-  type ReportMessage,
-  type SitePolicy,
-  second,
-  type VisitGroup,
-} from "@rivulet/sdk/protocol";
+import { type ReportMessage, type SitePolicy, second, type VisitGroup } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import type { ConnectionId } from "../outgoing.ts";
 import type { Runtime } from "../ports.ts";
-import { Counters, type ReportResult } from "./counters.ts";
+import { Counters, type CounterValues, type ReportResult, type Viewer } from "./counters.ts";
 import { Ledger, type LedgerRow, type Moment, type Weights } from "./ledger.ts";
-import { isPublic, keyOf, markOf, siteName, titleName } from "./names.ts";
+import { isPublic, keyOf, markOf, shownTitle, siteName, titleName } from "./names.ts";
 import { AddressLimits, ConnectionLimits, MAX_REPORT_BYTES } from "./report-limits.ts";
 import type { AudienceStatus, Selection } from "./status.ts";
 import { ComparedVisit } from "./strata.ts";
@@ -97,7 +92,7 @@ export class Audience {
   }
 
   count(result: ReportResult): void {
-    this.#counters.results[result] += 1;
+    this.#counters.count(result);
   }
 
   close(connection: ConnectionId): void {
@@ -121,8 +116,7 @@ export class Audience {
       row.isShared ||= viewers > 1;
       if (isPublic(row)) publicTitles.set(keyOf(row), weights.titles.get(keyOf(row)) ?? 0);
     }
-    this.#counters.elect(publicTitles, elapsedMs, now);
-    this.#counters.keepSites((site) => this.ledger.hasSite(site));
+    this.#counters.elect({ sites: weights.sites, titles: publicTitles }, elapsedMs, now);
   }
 
   /** This process's share of a status. */
@@ -142,16 +136,11 @@ export class Audience {
   }
 
   /** The counters, with the present viewers. */
-  counters(): Pick<Counters, "results" | "groups" | "titles"> {
-    const counters = this.#counters;
-    for (const counter of [...counters.groups, ...counters.titles]) counter.viewers = 0;
-    for (const reporter of this.#reporters.values()) {
-      if (!reporter.visit) continue;
-      const row = this.ledger.rowOf(reporter);
-      for (const counter of [counters.ofGroup(row.site, reporter.visit.group), counters.ofTitle(row)])
-        if (counter) counter.viewers += 1;
-    }
-    return counters;
+  counters(): CounterValues {
+    const viewers = [...this.#reporters.values()].flatMap((reporter) =>
+      reporter.visit ? [viewerOf(reporter, this.ledger.rowOf(reporter), reporter.visit.group)] : [],
+    );
+    return this.#counters.read(viewers);
   }
 
   #judge({ address, limits }: Reporter, { report, bytes }: ReceivedReport, now: number): ReportResult {
@@ -184,7 +173,7 @@ export class Audience {
     }
     const { visit, site } = reporter;
     row.history.add(tally, epoch);
-    this.#counters.add(row, group, tally, now);
+    this.#counters.add(viewerOf(reporter, row, group), tally, now);
     if (row.title !== "") this.#moveToTitle(visit, row);
     if (visit.compared === "due" && isCompared(group) && this.ledger.hasSite(site))
       visit.compared = new ComparedVisit(this.ledger.strata.at(site, visit.beganAt), group);
@@ -225,6 +214,10 @@ export class Audience {
 function reporterOf({ address, site }: Caller, reportMs: number): Reporter {
   const limits = new ConnectionLimits(reportMs);
   return { address, site: siteName(site), limits, title: "", visit: undefined, visits: 0, lcpSamples: 0 };
+}
+
+function viewerOf({ site }: Reporter, row: LedgerRow, group: VisitGroup): Viewer {
+  return { site, title: shownTitle(row), group };
 }
 
 function isCompared(group: VisitGroup): group is "treatment" | "control" {

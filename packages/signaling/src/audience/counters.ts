@@ -1,79 +1,86 @@
 import { minute, type VisitGroup } from "@rivulet/sdk/protocol";
-import type { LedgerRow } from "./ledger.ts";
-import { isPublic, keyOf, type Place } from "./names.ts";
+import type { Weights } from "./ledger.ts";
+import { keyOf, type Place } from "./names.ts";
 import { Roster } from "./roster.ts";
 import { addTo, emptyTally, type Tally } from "./tally.ts";
 
-export const MAX_LABELLED_TITLES = 50;
+/** Of sites, and of titles. */
+export const MAX_LABELS = 50;
 
 export const REPORT_RESULTS = ["accepted", "rate-limited", "too-large", "malformed", "implausible"] as const;
 export type ReportResult = (typeof REPORT_RESULTS)[number];
 
-export interface GroupCounter {
-  readonly site: string;
-  readonly group: VisitGroup;
+export interface Counter {
+  readonly labels: Readonly<Record<string, string>>;
   readonly tally: Tally;
   viewers: number;
 }
 
-export interface TitleCounter extends Place {
-  readonly tally: Tally;
-  viewers: number;
+export interface CounterValues {
+  readonly results: Readonly<Record<ReportResult, number>>;
+  /** By `site` and `group`. */
+  readonly groups: readonly Counter[];
+  /** By `site` and `title`. */
+  readonly titles: readonly Counter[];
+}
+
+/** A page. Its title is empty unless it is public. */
+export interface Viewer extends Place {
+  readonly group: VisitGroup;
 }
 
 /** This process's reports since its start, for Prometheus. A counter only grows, until it loses its label. */
 export class Counters {
-  readonly results = Object.fromEntries(REPORT_RESULTS.map((one) => [one, 0])) as Record<
+  readonly #results = Object.fromEntries(REPORT_RESULTS.map((one) => [one, 0])) as Record<
     ReportResult,
     number
   >;
-  readonly #groups = new Map<string, GroupCounter>();
-  readonly #titles = new Map<string, TitleCounter>();
-  readonly #labelled = new Roster({ size: MAX_LABELLED_TITLES, admitEveryMs: minute });
+  readonly #groups = new Map<string, Counter>();
+  readonly #titles = new Map<string, Counter>();
+  readonly #siteLabels = new Roster({ size: MAX_LABELS, admitEveryMs: 10 * minute });
+  readonly #titleLabels = new Roster({ size: MAX_LABELS, admitEveryMs: minute });
 
   constructor() {
-    this.ofGroup("", "peers");
+    this.#countersOf({ site: "", title: "", group: "peers" });
   }
 
-  get groups(): GroupCounter[] {
-    return [...this.#groups.values()];
+  count(result: ReportResult): void {
+    this.#results[result] += 1;
   }
 
-  get titles(): TitleCounter[] {
-    return [...this.#titles.values()];
+  add(viewer: Viewer, tally: Tally, now: number): void {
+    if (viewer.site !== "") this.#siteLabels.admit(viewer.site, now);
+    if (viewer.title !== "") this.#titleLabels.admit(keyOf(viewer), now);
+    for (const counter of this.#countersOf(viewer)) addTo(counter.tally, tally);
   }
 
-  add(row: LedgerRow, group: VisitGroup, tally: Tally, now: number): void {
-    addTo(this.ofGroup(row.site, group).tally, tally);
-    if (row.title !== "" && isPublic(row)) this.#labelled.admit(keyOf(row), now);
-    const counter = this.ofTitle(row);
-    if (counter) addTo(counter.tally, tally);
+  /** `weights` has public titles only. */
+  elect({ sites, titles }: Weights, elapsedMs: number, now: number): void {
+    this.#siteLabels.elect(sites, elapsedMs, now);
+    this.#titleLabels.elect(titles, elapsedMs, now);
+    for (const key of this.#titles.keys()) if (!this.#titleLabels.has(key)) this.#titles.delete(key);
+    for (const [key, { labels }] of this.#groups)
+      if (labels.site && !this.#siteLabels.has(labels.site)) this.#groups.delete(key);
   }
 
-  ofGroup(site: string, group: VisitGroup): GroupCounter {
-    const key = `${site} ${group}`;
-    const counter = this.#groups.get(key) ?? { site, group, tally: emptyTally(), viewers: 0 };
-    this.#groups.set(key, counter);
-    return counter;
+  read(viewers: readonly Viewer[]): CounterValues {
+    for (const counter of [...this.#groups.values(), ...this.#titles.values()]) counter.viewers = 0;
+    for (const viewer of viewers) for (const counter of this.#countersOf(viewer)) counter.viewers += 1;
+    return { results: this.#results, groups: [...this.#groups.values()], titles: [...this.#titles.values()] };
   }
 
-  /** Undefined for a title without a label. */
-  ofTitle({ site, title }: Place): TitleCounter | undefined {
-    const key = keyOf({ site, title });
-    if (!this.#labelled.has(key)) return undefined;
-    const counter = this.#titles.get(key) ?? { site, title, tally: emptyTally(), viewers: 0 };
-    this.#titles.set(key, counter);
-    return counter;
+  #countersOf(viewer: Viewer): Counter[] {
+    const { group, title } = viewer;
+    const site = this.#siteLabels.has(viewer.site) ? viewer.site : "";
+    const ofGroup = counterOf(this.#groups, `${site} ${group}`, { site, group });
+    const key = keyOf(viewer);
+    if (!this.#titleLabels.has(key)) return [ofGroup];
+    return [ofGroup, counterOf(this.#titles, key, { site: viewer.site, title })];
   }
+}
 
-  /** `weights`: of the public titles that have open pages. */
-  elect(weights: ReadonlyMap<string, number>, elapsedMs: number, now: number): void {
-    this.#labelled.elect(weights, elapsedMs, now);
-    for (const key of this.#titles.keys()) if (!this.#labelled.has(key)) this.#titles.delete(key);
-  }
-
-  keepSites(hasSite: (site: string) => boolean): void {
-    for (const counters of [this.#groups, this.#titles])
-      for (const [key, { site }] of counters) if (!hasSite(site)) counters.delete(key);
-  }
+function counterOf(counters: Map<string, Counter>, key: string, labels: Counter["labels"]): Counter {
+  const counter = counters.get(key) ?? { labels, tally: emptyTally(), viewers: 0 };
+  counters.set(key, counter);
+  return counter;
 }

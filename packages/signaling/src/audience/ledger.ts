@@ -1,11 +1,10 @@
-import { minute } from "@rivulet/sdk/protocol";
 import type { ConnectionId } from "../outgoing.ts";
 import { History, type Period, type Steps } from "./history.ts";
 import { keyOf, type Place, type Publicity } from "./names.ts";
 import { Roster } from "./roster.ts";
 import { Strata, type Stratum } from "./strata.ts";
 
-export const MAX_SITES = 50;
+export const MAX_SITES = 60;
 export const MAX_TITLES = 150;
 
 /** Every report is in exactly one row, so sites and totals are sums of rows. */
@@ -37,12 +36,16 @@ export interface Moment {
 /** The last day's reports, in a bounded number of rows. A row that loses its name is added to the unnamed one. */
 export class Ledger {
   readonly strata = new Strata();
-  readonly #sites = new Roster({ size: MAX_SITES, admitEveryMs: 10 * minute });
-  readonly #titles = new Roster({ size: MAX_TITLES, spare: MAX_TITLES / 5 });
+  readonly #sites = new Roster({ size: MAX_SITES, spare: 10 });
+  readonly #titles = new Roster({ size: MAX_TITLES, spare: 30 });
   readonly #rows = new Map<string, LedgerRow>();
 
   get rows(): Iterable<LedgerRow> {
     return this.#rows.values();
+  }
+
+  get isEmpty(): boolean {
+    return this.#rows.size === 0;
   }
 
   hasSite(site: string): boolean {

@@ -49,6 +49,10 @@ export function isPublic({ isShared, marks }: Publicity): boolean {
   return isShared || count >= MIN_MARKS;
 }
 
+export function shownTitle(row: Place & Publicity): string {
+  return isPublic(row) ? row.title : "";
+}
+
 /** Four bits of FNV-1a. It is the same in all processes, so that their marks can be merged. */
 export function markOf(address: string): number {
   let hash = 0x811c9dc5;

@@ -2,7 +2,7 @@ import { minute, type ReportMessage, second } from "@rivulet/sdk/protocol";
 import { FetchAllowance, TokenBucket } from "../admission/rate-limits.ts";
 import { HOUR_MS } from "./history.ts";
 
-/** Twice a report with every field and the longest ASCII title; more than one whose title is all escapes. */
+/** Enough for a report with every field, and a title in which every character is escaped. */
 export const MAX_REPORT_BYTES = 2048;
 const MAX_BITRATE = 1e9;
 /** A page also reports when its title or group changes, and when it is hidden. */

@@ -1,7 +1,7 @@
 import type { SitePolicy } from "@rivulet/sdk/protocol";
 import { firstStep, PERIODS, type Period, stepAt } from "./history.ts";
 import type { Ledger, LedgerRow } from "./ledger.ts";
-import { isPublic, keyOf, type Place, type Publicity } from "./names.ts";
+import { keyOf, type Place, type Publicity, shownTitle } from "./names.ts";
 import type { AudienceStatus, Row, Selection, Step } from "./status.ts";
 import { Strata, type Stratum } from "./strata.ts";
 import { AT, addTo, emptyTally, type Tally, totalsOf } from "./tally.ts";
@@ -27,8 +27,6 @@ function isSelected(selection: Selection, place: Place): boolean {
   const { site, title } = selection;
   return isOfSite(selection, place) && (site === undefined || title === undefined || title === place.title);
 }
-
-const shownTitle = (row: Place & Publicity) => (isPublic(row) ? row.title : "");
 
 interface PartSource {
   readonly ledger: Ledger;

@@ -18,10 +18,12 @@ import {
 /** The response of `/metrics`, in Prometheus' text format. */
 export class Metrics {
   readonly #read: () => ServerStats;
+  readonly #more: () => string;
   readonly contentType = Registry.PROMETHEUS_CONTENT_TYPE;
 
-  /** `read` is called once for each scrape. */
-  constructor(read: () => ServerStats) {
+  /** `read` is called once for each scrape, and so is `more`, whose text is appended. */
+  constructor(read: () => ServerStats, more = () => "") {
+    this.#more = more;
     this.#read = read;
     // Starts to measure the event loop and the garbage collection.
     processRegistry();
@@ -32,7 +34,7 @@ export class Metrics {
     // A registry for each scrape keeps concurrent requests, and two servers in one process, apart.
     const own = new Registry();
     for (const metric of METRIC_TABLE) register(own, metric, metric.read(stats));
-    const texts = await Promise.all([own.metrics(), processRegistry().metrics()]);
+    const texts = await Promise.all([own.metrics(), this.#more(), processRegistry().metrics()]);
     return texts.join("\n");
   }
 }
