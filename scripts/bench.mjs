@@ -31,7 +31,7 @@ function bench() {
     ensureInstalled();
     if (name !== "chart") {
       ensureBuilt();
-      if (name !== "manifest") ensureProgram("chromium");
+      if (name !== "manifest" && name !== "reports") ensureProgram("chromium");
     }
     if (name === "signaling") {
       ensureProgram("redis-server");

@@ -76,27 +76,27 @@ groups:
   # From pages' reports, which clients can forge: let these notify a person, and never change a policy automatically.
   - name: rivulet-audience
     rules:
-      - record: site_group:rivulet_watched_seconds:rate30m
+      - record: site_group:watched_seconds:rate30m
         expr: |
           sum by (site, group) (rate(rivulet_audience_played_seconds_total[30m]))
             + sum by (site, group) (rate(rivulet_audience_stalled_seconds_total[30m]))
 
       # Only for groups with 20 viewers on average: with fewer, one bad connection decides.
-      - record: site_group:rivulet_rebuffering:ratio30m
+      - record: site_group:rebuffering:ratio30m
         expr: |
           sum by (site, group) (rate(rivulet_audience_stalled_seconds_total[30m]))
-            / (site_group:rivulet_watched_seconds:rate30m >= 20)
+            / (site_group:watched_seconds:rate30m >= 20)
 
       - alert: RivuletPeersHarmPlayback
         expr: |
-          site_group:rivulet_rebuffering:ratio30m{group="treatment"}
-            > on (site) 1.5 * site_group:rivulet_rebuffering:ratio30m{group="control"} + 0.01
+          site_group:rebuffering:ratio30m{group="treatment"}
+            > on (site) 1.5 * site_group:rebuffering:ratio30m{group="control"} + 0.01
         for: 10m
         annotations:
           summary: "{{ $labels.site }} rebuffers more with peers than without: see the status page, and restrict its policy."
 
       - alert: RivuletRebuffersMuch
-        expr: site_group:rivulet_rebuffering:ratio30m{group=~"peers|treatment"} > 0.05
+        expr: site_group:rebuffering:ratio30m{group=~"peers|treatment"} > 0.05
         for: 10m
         annotations:
           summary: "Viewers of {{ $labels.site }} spend over 5 % of their time rebuffering; a control group shows whether peers cause it."

@@ -55,7 +55,7 @@ test("reports add up by site and title, and a selection has only its own", () =>
 test("percentiles are within a bucket of the true ones", () => {
   const stage = new AudienceStage();
   for (let n = 1; n <= 200; n++)
-    stage.page().report({ quality: { startMs: 10 * n, lcpMs: n > 100 ? 9e8 : 1 } });
+    stage.page().report({ quality: { startMs: 10 * n, lcpMs: n > 100 ? 9e5 : 1 } });
   const { startMs, lcpMs } = stage.status().totals;
   assert.deepEqual(startMs, { count: 200, p50: 1000, p75: 1500, p95: 1900 });
   assert.deepEqual([lcpMs?.p50, lcpMs?.p95], [50, 57_000]);

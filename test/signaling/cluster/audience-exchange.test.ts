@@ -68,6 +68,7 @@ test("processes on one Redis give one total, and a rolling restart of all of the
   const series = `rivulet_audience_delivered_bytes_total{site="${SITE}",group="control",source="peers"}`;
   assert.equal(samplesOf(await metricsOf(first)).get(series), 10);
 
+  await report(await pageOn(first.url, SITE, identity(3)), { title: "cdn/alps" });
   const fresh = await start();
   for (const server of [first, other, fresh]) await untilKnows(server, 3);
   await Promise.all([first.close(), other.close()]);

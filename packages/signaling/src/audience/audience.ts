@@ -125,14 +125,10 @@ export class Audience {
     return partOf(selection, { ledger: this.ledger, viewers: this.#viewersByRow(), now });
   }
 
-  /** `others`: the parts of the other processes. */
-  status(selection: Selection, others: readonly Part[] = []): AudienceStatus {
+  /** `parts`: of all processes. */
+  status(selection: Selection, parts: readonly Part[] = [this.part(selection)]): AudienceStatus {
     const { runtime, policyOf } = this.#parts;
-    return statusOf(selection, {
-      parts: [this.part(selection), ...others],
-      policyOf,
-      now: runtime.epochNow(),
-    });
+    return statusOf(selection, { parts, policyOf, now: runtime.epochNow() });
   }
 
   /** The counters, with the present viewers. */

@@ -2,6 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { second } from "@rivulet/sdk/protocol";
 import type { Audience } from "../audience/audience.ts";
 import type { AudienceStatus, Selection } from "../audience/status.ts";
+import type { Part } from "../audience/summary.ts";
 import type { ProcessId, Runtime } from "../ports.ts";
 import {
   type AudienceMessage,
@@ -26,11 +27,9 @@ interface ExchangeParts {
   readonly others: () => number;
 }
 
-type Responses = Map<ProcessId, AudienceResponse>;
-
-interface Gathering {
-  readonly responses: Responses;
-  readonly done: Promise<void>;
+/** The parts of all processes, this one included, from one moment: so nothing that moves between them counts twice. */
+interface Snapshot {
+  readonly parts: Promise<Part[]>;
   readonly until: number;
 }
 
@@ -43,7 +42,7 @@ export class AudienceExchange {
   readonly #channels: Channels;
   readonly #startedAt: number;
   readonly #awaited = new Map<number, (from: ProcessId, response: AudienceResponse) => void>();
-  readonly #gatherings = new Map<string, Gathering>();
+  readonly #snapshots = new Map<string, Snapshot>();
   #backplane: Backplane | undefined;
   #phase: "running" | "stopping" | "handed-over" = "running";
   #lastId = 0;
@@ -70,10 +69,10 @@ export class AudienceExchange {
   }
 
   async status(selection: Selection): Promise<AudienceStatus> {
-    const { responses, done } = await this.#gathering(selection);
-    await done;
-    const parts = [...responses.values()].flatMap((one) => (one.type === "part" ? [one.part] : []));
-    return this.#parts.audience.status(selection, parts);
+    const { audience, others } = this.#parts;
+    return others() === 0
+      ? audience.status(selection)
+      : audience.status(selection, await this.#gather(selection));
   }
 
   /** From now on this process takes no figures of others. */
@@ -83,10 +82,9 @@ export class AudienceExchange {
 
   /** To be called after the last report. The youngest process gets the figures: a rolling restart stops it last, or never. */
   async handOver(): Promise<void> {
-    const { audience, runtime } = this.#parts;
-    if (audience.ledger.isEmpty) return;
-    const { responses, done } = this.#request({ type: "stopping" });
-    await done;
+    const { audience, runtime, others } = this.#parts;
+    if (audience.ledger.isEmpty || others() === 0) return;
+    const responses = await this.#request({ type: "stopping" });
     const [heir] = [...responses]
       .flatMap(([id, one]) =>
         one.type === "heir" && one.startedAt !== undefined ? [{ id, at: one.startedAt }] : [],
@@ -99,42 +97,42 @@ export class AudienceExchange {
     this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all }, heir.id);
   }
 
-  async #gathering(selection: Selection): Promise<Gathering> {
-    const { runtime, others } = this.#parts;
+  async #gather(selection: Selection): Promise<Part[]> {
+    const { audience, runtime } = this.#parts;
     const key = JSON.stringify([selection.period, selection.site, selection.title]);
     for (;;) {
-      for (const [each, { until }] of this.#gatherings)
-        if (until <= runtime.now()) this.#gatherings.delete(each);
-      const cached = this.#gatherings.get(key);
-      if (cached) return cached;
-      if (this.#gatherings.size < MAX_SELECTIONS) break;
+      for (const [each, { until }] of this.#snapshots)
+        if (until <= runtime.now()) this.#snapshots.delete(each);
+      const cached = this.#snapshots.get(key);
+      if (cached) return cached.parts;
+      if (this.#snapshots.size < MAX_SELECTIONS) break;
       await delay(CACHE_MS / 4);
     }
-    const gathering = this.#request({ type: "status", selection });
-    if (others() > 0) this.#gatherings.set(key, gathering);
-    return gathering;
+    const own = audience.part(selection);
+    const parts = this.#request({ type: "status", selection }).then((responses) => [
+      own,
+      ...[...responses.values()].flatMap((one) => (one.type === "part" ? [one.part] : [])),
+    ]);
+    this.#snapshots.set(key, { parts, until: runtime.now() + CACHE_MS });
+    return parts;
   }
 
-  #request(request: AudienceRequest): Gathering {
-    const { others, runtime } = this.#parts;
-    const responses: Responses = new Map();
-    const until = runtime.now() + CACHE_MS;
-    if (others() === 0) return { responses, until, done: Promise.resolve() };
+  #request(request: AudienceRequest): Promise<ReadonlyMap<ProcessId, AudienceResponse>> {
+    const responses = new Map<ProcessId, AudienceResponse>();
     const id = ++this.#lastId;
-    const done = new Promise<void>((resolve) => {
+    return new Promise((resolve) => {
       const finish = () => {
         clearTimeout(deadline);
         this.#awaited.delete(id);
-        resolve();
+        resolve(responses);
       };
       const deadline = setTimeout(finish, RESPONSE_MS);
       this.#awaited.set(id, (from, response) => {
         responses.set(from, response);
-        if (responses.size >= others()) finish();
+        if (responses.size >= this.#parts.others()) finish();
       });
+      this.#send({ ...request, id });
     });
-    this.#send({ ...request, id });
-    return { responses, until, done };
   }
 
   #receive(text: string): void {
@@ -153,8 +151,6 @@ export class AudienceExchange {
       case "heir":
         return this.#awaited.get(message.id)?.(from, message);
       case "inherit":
-        // Its figures are this process's now, and would count twice.
-        for (const { responses } of this.#gatherings.values()) responses.delete(from);
         return audience.ledger.inherit(message.rows, message.strata, runtime.now());
       default:
         return message satisfies never;
