@@ -129,18 +129,10 @@ export class PolicyTracker implements Tracker {
   #onIntroduction(message: Parameters<TrackerEvents["onIntroduction"]>[0]): void {
     const { from, content, dial, signal } = message;
     const policy = this.#policy;
-    const announcement = this.#announced.get(content);
     if (!policy.announces) return;
-    if (isOffer(signal)) {
-      // A refusal has no address, and spares the other side a timeout that it would blame on its network.
-      if (!policy.seeds) return this.#server.introduce({ to: from, content, dial, signal: REFUSE });
-      if (announcement && !policy.admits(content)) {
-        // The server relays nothing in a swarm below `minViewers`, so this one has grown since its last announce.
-        policy.audience.counted(content, policy.site.minViewers);
-        policy.review();
-        this.announce(content, announcement);
-      }
-    }
-    if (policy.connects) this.#events.onIntroduction(message);
+    // A refusal has no address, and spares the other side a timeout that it would blame on its network.
+    if (isOffer(signal) && !(policy.seeds && policy.admits(content)))
+      this.#server.introduce({ to: from, content, dial, signal: REFUSE });
+    else if (policy.connects) this.#events.onIntroduction(message);
   }
 }
