@@ -58,3 +58,13 @@ test("who is alone at first notices a viewer that dials, but does not look for o
   assert.deepEqual(reportsAfter(2000), [false, true]);
   assert.deepEqual(reportsAfter(6000), [false]);
 });
+
+test("a control visit says nothing about the next one, also if it learns its group late", async (t) => {
+  const engine = new FakeEngine(new Map(), 1);
+  engine.company = false;
+  const hadPeers: (boolean | undefined)[] = [];
+  t.after(watchPeers(engine, (_, had) => hadPeers.push(had)));
+  engine.sharing = { downloads: false, uploads: false, because: ["control-group"] };
+  await waitFor(() => hadPeers.length === 2);
+  assert.deepEqual(hadPeers, [false, undefined]);
+});

@@ -7,7 +7,7 @@ import type { Browser, BrowserContext, Page } from "puppeteer-core";
 import { KIB } from "#sdk/base/bytes.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { buildManifest } from "#sdk/cli/manifest-builder.ts";
-import { startSignalingServer } from "#signaling/index.ts";
+import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
 import { shareChromium } from "../chromium.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../test-origin.ts";
 import { watchedPage } from "./watched-page.ts";
@@ -31,6 +31,8 @@ export interface StageOptions {
   readonly compress?: boolean;
   /** False: there is no signaling server at the URL that pages are given. */
   readonly signaling?: boolean;
+  /** The server's option of that name. */
+  readonly policyFile?: string;
 }
 
 /** A site, its signaling server, and visitors. */
@@ -40,6 +42,7 @@ export interface Stage {
   readonly hashes: ReadonlyMap<string, string>;
   readonly totalBytes: number;
   readonly signalUrl: string;
+  readonly server: SignalingServer | undefined;
   /**
    * A page in a browser context of its own: own cache, own storage. `prepare` may change the page before it loads.
    * The context is one of the test file's Chromium, or of the `browser` that is given.
@@ -82,7 +85,13 @@ export function blankPage(signalUrl: string, attributes = "", { hasDefaults = fa
 }
 
 export async function openStage(options: StageOptions): Promise<Stage> {
-  const { signaling: withSignaling = true, latencyMs = 0, ranges = true, compress = false } = options;
+  const {
+    signaling: withSignaling = true,
+    latencyMs = 0,
+    ranges = true,
+    compress = false,
+    policyFile,
+  } = options;
   const files = new Map<string, Uint8Array>();
   const hashes = new Map<string, string>();
   const directory = await mkdtemp(join(tmpdir(), "rivulet-e2e-"));
@@ -96,7 +105,9 @@ export async function openStage(options: StageOptions): Promise<Stage> {
     await writeFile(join(directory, name), bytes);
     totalBytes += bytes.byteLength;
   }
-  let server = withSignaling ? await startSignalingServer({ port: 0, logLevel: "warn" }) : undefined;
+  let server = withSignaling
+    ? await startSignalingServer({ port: 0, logLevel: "warn", ...(policyFile && { policyFile }) })
+    : undefined;
   const signalUrl = server?.url ?? "ws://127.0.0.1:9";
   const origin = await startTestOrigin({
     ...(options.cacheControl && { cacheControl: options.cacheControl }),
@@ -129,6 +140,7 @@ export async function openStage(options: StageOptions): Promise<Stage> {
     hashes,
     totalBytes,
     signalUrl,
+    server,
     originBytes,
     copies: () => originBytes() / totalBytes,
     stopSignaling,

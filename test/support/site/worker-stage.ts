@@ -83,7 +83,7 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         busyUntil?: Promise<unknown>;
         availability?: Availability;
       } = {},
-    ): LeadingPage & { reportPeers(company: boolean): void } {
+    ): LeadingPage & { reportPeers(company: boolean, isControl?: boolean): void } {
       const { port1, port2 } = new MessageChannel();
       ports.push(port1);
       const post = (message: PageMessage, transfer: readonly ArrayBuffer[] = []) =>
@@ -95,7 +95,7 @@ export function openWorker(t: TestContext, clients: readonly string[] = []) {
         availability,
         replies: 0,
         flush: async () => leaders.get(manifest)?.availability("", { start: 0, end: 0 }, 20_000),
-        reportPeers: (company: boolean) => post({ type: "company", company }),
+        reportPeers: (company: boolean, isControl = false) => post({ type: "company", company, isControl }),
       };
       const server = new RemoteFetchServer({ post }, fetch);
       port1.onmessage = async ({ data }: MessageEvent<ServiceWorkerMessage>) => {

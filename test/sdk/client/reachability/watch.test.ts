@@ -48,6 +48,7 @@ function stage(t: TestContext) {
   return {
     ...{ problems, reported, tracker, server, send, receive },
     dial: (n = 1) => [send("offer", n), receive("answer", n)],
+    changePolicy: () => policyChanges.emit("change", undefined),
     leave: (n = 1) => gone.add(identity(n).peer),
     connect: () => emitter.emit("peer-connected", { peer: identity(9).peer }),
     pass: (seconds: number) => {
@@ -110,3 +111,11 @@ for (const [what, happen] of Object.entries(HARMLESS))
     page.pass(60);
     assert.deepEqual([page.problems, page.reported], [[], []]);
   });
+
+test("a dial that a change of policy ends is no failure", (t) => {
+  const { dial, changePolicy, pass, problems } = stage(t);
+  dial();
+  changePolicy();
+  pass(60);
+  assert.deepEqual(problems, []);
+});

@@ -182,3 +182,13 @@ test("a leader whose peers have left is not taken to be alone; the next one is, 
   lead("b", undefined, { company: false });
   assert.deepEqual(hadPeers, [false, true, true, false]);
 });
+
+test("a control visit is not recorded as alone, and takes it back if it was", async (t) => {
+  const { lead, hadPeers } = openWorker(t);
+  const page = lead("a", undefined, { company: null });
+  page.reportPeers(false, true);
+  page.reportPeers(false);
+  page.reportPeers(false, true);
+  await page.flush();
+  assert.deepEqual(hadPeers, [false, true]);
+});

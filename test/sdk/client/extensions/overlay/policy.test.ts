@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { parseContentId } from "#sdk/base/ids.ts";
+import { seededRandom } from "#sdk/base/random.ts";
+import { PagePolicy } from "#sdk/client/policy/page-policy.ts";
+import { PolicyTracker } from "#sdk/client/policy/policy-tracker.ts";
+import type { TrackerEvents } from "#sdk/engine/ports.ts";
+import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
+import { MemorySuperPeer } from "#test/support/client/memory-super-peer.ts";
+import { waitFor } from "#test/support/wait-for.ts";
+
+const [LARGE, SMALL] = [parseContentId("a1".repeat(32)), parseContentId("b2".repeat(32))];
+
+/** A page with a super peer, and with a signaling server for which the test speaks. */
+function stage(t: TestContext) {
+  const world = new MemorySuperPeer();
+  t.after(() => world.close());
+  const policy = new PagePolicy(seededRandom(1));
+  const ignore = () => undefined;
+  let server!: TrackerEvents;
+  const open = (events: TrackerEvents) => {
+    server = events;
+    return { announce: ignore, leave: ignore, introduce: ignore, close: ignore };
+  };
+  const page = world.join({
+    policy,
+    server: (events) => new PolicyTracker({ policy, open, now: () => 0 }, events),
+  });
+  for (const swarm of [LARGE, SMALL]) page.tracker.announce(swarm, { want: 8, complete: false, free: 1 });
+  const set = (site: Partial<SitePolicy>) => server.onPolicy?.({ ...OPEN_POLICY, ...site });
+  return { ...page, world, server, set, isOnOverlay: () => page.tracker.overlay !== undefined };
+}
+
+test("a page joins the overlay only after a welcome that allows it, and leaves it with the policy", async (t) => {
+  const { tracker, server, set, isOnOverlay } = stage(t);
+  assert.equal(isOnOverlay(), false);
+  set({ mode: "dry-run" });
+  server.onUp();
+  assert.equal(isOnOverlay(), false);
+  for (const site of [{ mode: "off" }, { controlPercent: 100 }, { minViewers: 2 }] as const) {
+    set({});
+    await tracker.settled;
+    assert.equal(tracker.overlay?.node?.isConnected, true);
+    set(site);
+    assert.equal(isOnOverlay(), false);
+  }
+  server.onDown();
+  assert.equal(isOnOverlay(), false);
+});
+
+test("without a policy, a server that fails or stays silent does not keep a page from the overlay", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const [failed, silent, closed] = [stage(t), stage(t), stage(t)];
+  const joined = () => [failed, silent, closed].map(({ isOnOverlay }) => isOnOverlay());
+  failed.server.onDown();
+  closed.tracker.close();
+  t.mock.timers.tick(1999);
+  assert.deepEqual(joined(), [true, false, false]);
+  t.mock.timers.tick(1);
+  assert.deepEqual(joined(), [true, true, false]);
+});
+
+test("a swarm below minViewers is neither announced nor looked up on the overlay", async (t) => {
+  const { tracker, server, set } = stage(t);
+  set({ minViewers: 3 });
+  server.onUp();
+  server.onPeers(LARGE, [], 60_000, 3);
+  const overlay = tracker.overlay ?? assert.fail();
+  const [announce, leave] = [t.mock.method(overlay, "announce"), t.mock.method(overlay, "leave")];
+  const swarms = ({ mock }: typeof announce | typeof leave) =>
+    mock.calls.map(({ arguments: [swarm] }) => swarm);
+  server.onPeers(SMALL, [], 60_000, 2);
+  for (const swarm of [LARGE, SMALL]) tracker.announce(swarm, { want: 8, complete: false, free: 1 });
+  assert.deepEqual(swarms(announce), [LARGE]);
+  for (const members of [3, 2]) server.onPeers(SMALL, [], 60_000, members);
+  assert.deepEqual([swarms(announce), swarms(leave)], [[LARGE, SMALL], [SMALL]]);
+  await waitFor(() => overlay.node?.isConnected);
+});

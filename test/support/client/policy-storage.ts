@@ -1,0 +1,13 @@
+import type { PolicyEntry, PolicyStorage } from "#sdk/client/policy/stored-policy.ts";
+
+/** One visitor's storage. */
+export function memoryPolicyStorage(
+  given: Partial<Record<PolicyEntry, string>> = {},
+): PolicyStorage & { readonly entries: Map<string, string> } {
+  const entries = new Map(Object.entries(given));
+  return {
+    entries,
+    read: (entry) => entries.get(entry),
+    write: (entry, value) => void (value === undefined ? entries.delete(entry) : entries.set(entry, value)),
+  };
+}
