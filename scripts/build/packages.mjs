@@ -48,14 +48,15 @@ const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
 /** The extensions that `rivulet.js` loads for the engine, with their folders; see client/extensions/index.ts. */
 const EXTENSIONS = { chain: "chain", ipfs: "ipfs", network: "overlay" };
 
-/** A plugin that replaces client/extensions/index.ts with this file. */
-function extensionsFrom(file) {
+/** A plugin that resolves the imports that match `filter` to this file. */
+function replacing(filter, file) {
   return {
-    name: "extensions",
-    setup: (bundler) =>
-      bundler.onResolve({ filter: /\/extensions\/index\.ts$/ }, () => ({ path: join(root, SDK, file) })),
+    name: file,
+    setup: (bundler) => bundler.onResolve({ filter }, () => ({ path: join(root, SDK, file) })),
   };
 }
+
+const extensionsFrom = (file) => replacing(/\/extensions\/index\.ts$/, file);
 
 function lazyOptions() {
   const browser = browserOptions();
@@ -67,7 +68,12 @@ export async function buildScripts(outDir) {
   await mkdir(outDir, { recursive: true });
   const small = await Promise.all([
     ...Object.entries(PLAYER_SCRIPTS).map(([name, entry]) =>
-      writeSmall(outDir, { name: `${name}.js`, entry, format: "iife" }),
+      writeSmall(outDir, {
+        name: `${name}.js`,
+        entry,
+        format: "iife",
+        plugins: [replacing(/\/measuring\.ts$/, "players/script-measuring.ts")],
+      }),
     ),
     writeSmall(outDir, {
       name: "rivulet-engine.js",

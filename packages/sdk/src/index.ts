@@ -48,6 +48,7 @@ export type {
   SegmentTiming,
   SentRequest,
 } from "./client/playback.ts";
+export type { PlayerState } from "./client/quality/measured-media.ts";
 export type { QualityStats } from "./client/quality/quality-stats.ts";
 export { Rivulet } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";

@@ -4,6 +4,7 @@ import type { RivuletEvents } from "#sdk/client/events.ts";
 import type { ListedFiles } from "#sdk/client/manifest/listed-files.ts";
 import type { Wishes } from "#sdk/client/next-page/wishes.ts";
 import type { RivuletRequestInit } from "#sdk/client/playback.ts";
+import { addQuality, NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
 import { planResponse, respond, unsatisfiable } from "#sdk/client/responses/response.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { NO_STATS } from "#sdk/client/statistics.ts";
@@ -28,6 +29,7 @@ type Engine = Pick<
   | "adopt"
   | "unsaved"
   | "used"
+  | "measured"
   | "isCurrent"
   | "company"
   | "has"
@@ -171,6 +173,10 @@ export class FakeEngine implements Engine {
 
   used(url: string, start: number, end: number, from?: "store" | "origin"): void {
     this.usedParts.push([url, start, end, from]);
+  }
+
+  measured(period: QualityStats): void {
+    this.stats = { ...this.stats, quality: addQuality(this.stats.quality ?? NO_QUALITY, period) };
   }
 
   has(url: string): boolean {

@@ -18,6 +18,7 @@ import { storedUnused, type UnusedStorage } from "./next-page/ledger.ts";
 import type { PrefetchSite } from "./next-page/prefetcher.ts";
 import type { CheckedOptions } from "./options.ts";
 import { type PolicyStorage, storedPolicy } from "./policy/stored-policy.ts";
+import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
@@ -46,6 +47,8 @@ export interface Environment {
   readonly extension?: LoadExtension | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
+  /** Undefined: nothing is measured. `sizeOf`: see `MediaPage`. */
+  quality?(sizeOf: (url: string) => number | undefined): QualityReader | undefined;
   conditions(policy: ConditionPolicy): Conditions;
   /** The page's own ICE servers, and those that the signaling server named last. */
   iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
@@ -76,6 +79,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     recentParts: storedRecentParts,
     policyStorage: storedPolicy,
     worker: (url) => (url ? startWorker(url) : undefined),
+    quality: (sizeOf) => pageQuality()?.reader(sizeOf),
     conditions: (policy) => browserConditions(policy),
     iceServers: (own) => () => [...own, ...assignedIceServers()],
     hasher: webCryptoSha256,

@@ -1,11 +1,12 @@
 import { Emitter } from "../base/emitter.ts";
 import type { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import type { QualityStats } from "./quality/quality-stats.ts";
 import type { RivuletStats } from "./statistics.ts";
 
 /** The events of a `Rivulet`, by name. */
 export interface RivuletEvents {
-  /** Emitted when the stats changed, at most twice a second. */
+  /** Emitted when the stats changed, at most twice a second. Time played or stalled is no change by itself. */
   stats: RivuletStats;
   /** Emitted when a piece was verified, wherever it came from. */
   piece: {
@@ -39,6 +40,11 @@ export function pageEmitter(): Emitter<RivuletEvents> {
 
 const STATS_INTERVAL_MS = second / 2;
 
+/** The durations grow all the time, and would make a page that plays from its buffer emit `stats` for ever. */
+function eventsOf({ stalls, starts, pageViews }: QualityStats): readonly number[] {
+  return [stalls, starts, pageViews];
+}
+
 /** Emits `stats` when they changed and there is a listener; not while `current` has none. Returns a function that stops it. */
 export function emitStats(
   emitter: Emitter<RivuletEvents>,
@@ -49,7 +55,7 @@ export function emitStats(
     if (!emitter.has("stats")) return;
     const stats = current();
     if (!stats) return;
-    const text = JSON.stringify(stats);
+    const text = JSON.stringify({ ...stats, quality: stats.quality && eventsOf(stats.quality) });
     if (text !== emitted) emitter.emit("stats", stats);
     emitted = text;
   }, STATS_INTERVAL_MS);

@@ -20,7 +20,10 @@ import type { OpenManifest } from "./open-manifest.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "./playback.ts";
+import { checkMeasured, type PlayerState } from "./quality/measured-media.ts";
+import type { QualityReader } from "./quality/page-quality.ts";
 import { QualityLog } from "./quality/quality-log.ts";
+import type { QualityStats } from "./quality/quality-stats.ts";
 import type { Cause } from "./reasons/cause.ts";
 import type { Availability } from "./responses/adoption.ts";
 import type { Session } from "./session.ts";
@@ -47,7 +50,8 @@ export class Rivulet {
   readonly #debug: DebugLog;
   readonly #lifecycle: Lifecycle;
   readonly #logins = new Logins();
-  readonly #quality = new QualityLog();
+  readonly #qualityReader: QualityReader | undefined;
+  readonly #quality: QualityLog;
   readonly #waiting = new WaitingSegments();
   readonly #wishes = new Map<object, Wishes>();
   #hints: UrlHints | undefined;
@@ -60,6 +64,10 @@ export class Rivulet {
     this.#options = options;
     this.#debug = new DebugLog(options?.debug, environment.now);
     logPeers(this.#debug, this.#emitter);
+    this.#qualityReader = environment.quality?.(
+      (url) => this.#session && (this.#listed(url, (open, href) => open.sizeOf(href)) ?? 0),
+    );
+    this.#quality = new QualityLog(this.#qualityReader?.take);
     this.#lifecycle = new Lifecycle(options, {
       environment,
       emitter: this.#emitter,
@@ -289,6 +297,21 @@ export class Rivulet {
     this.#session?.pausePrefetch(playlist);
   }
 
+  /**
+   * Measures playback quality where Rivulet does not find the element by itself, such as in a shadow root, or adds what
+   * a player knows about it. An element is counted once, however often it is given.
+   * @throws RivuletError `bad-option`.
+   */
+  measure(media: HTMLMediaElement, player?: PlayerState): void {
+    checkMeasured(media, player);
+    this.#qualityReader?.measure(media, player);
+  }
+
+  /** Adds what another tab has measured to `stats.quality`. */
+  measured(period: QualityStats): void {
+    this.#quality.add(period);
+  }
+
   /** Verified bytes that are not stored yet: a page that closes hands them to another one, which adopts them. */
   unsaved(): readonly { readonly url: string; readonly offset: number; readonly bytes: Uint8Array }[] {
     return this.#manifests.flatMap(({ adoption }) => adoption.unsaved());
@@ -331,6 +354,7 @@ export class Rivulet {
   async destroy(): Promise<void> {
     this.#stopStats();
     await this.#lifecycle.destroy();
+    this.#qualityReader?.close();
     this.#emitter.clear();
   }
 

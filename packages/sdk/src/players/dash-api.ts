@@ -12,8 +12,16 @@ export interface DashPlayer {
   getSource?(): string | object;
   /** @throws until playback is set up. */
   isDynamic?(): boolean;
-  on?(type: "fragmentLoadingCompleted", listener: (event: DashFragmentLoaded) => void): void;
-  off?(type: "fragmentLoadingCompleted", listener: (event: DashFragmentLoaded) => void): void;
+  getAutoPlay?(): boolean;
+  on?(type: string, listener: (event: never) => void): void;
+  off?(type: string, listener: (event: never) => void): void;
+}
+
+/** The playhead has reached another representation. */
+export interface DashQualityRendered {
+  readonly mediaType: string;
+  /** `bandwidth`: bits per second. */
+  readonly newRepresentation?: { readonly bandwidth: number } | null;
 }
 
 /** A segment's load has ended, by any of dash.js's loaders. */

@@ -2,6 +2,7 @@ import { RivuletError } from "../base/errors.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
 import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from "./dash-api.ts";
 import { DashSegmentLoad } from "./dash-loader.ts";
+import { measureDash } from "./dash-quality.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
 
@@ -59,9 +60,11 @@ class DashExtension {
         source.bypassed?.(request.bytesLoaded || (response?.byteLength ?? 0));
     };
     this.#player.on?.("fragmentLoadingCompleted", countBypassed);
+    const stopMeasuring = measureDash(this.#player, source);
     return () => {
       if (this.#state !== attached) return;
       this.#state = { name: "detached" };
+      stopMeasuring();
       this.#player.off?.("fragmentLoadingCompleted", countBypassed);
       for (const [load, loadPlainly] of [...this.#loads]) {
         load.drop();

@@ -10,6 +10,7 @@ import type {
 import { requestOf } from "./hls-fetch-setup.ts";
 import { HlsSegmentLoad } from "./hls-loader.ts";
 import { onBufferingPaused } from "./hls-pauses.ts";
+import { measureHls } from "./hls-quality.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
@@ -43,6 +44,7 @@ export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
     players.set(player.config, player);
     if (player.config.fLoader === FragmentLoader && !isSupported("hls.js", version))
       delete player.config.fLoader;
+    measureHls(player, source);
     onBufferingPaused(player, () => source.pausePrefetch?.(streamOf(player).playlist));
   };
   return { fLoader: FragmentLoader, fpsController: attachingController(attach) };

@@ -6,6 +6,7 @@ import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playbac
 import type { Rivulet } from "../client/rivulet.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { abortable, deferred, sleep, within } from "../platform/timers.ts";
+import { measureInPage } from "./measuring.ts";
 import { isShareable } from "./segment-request.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
@@ -117,6 +118,8 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       else source?.bypassed?.(bytes);
     },
     pausePrefetch: (playlist) => source?.pausePrefetch?.(playlist),
+    measure: (media, player) =>
+      source?.measure ? source.measure(media, player) : measureInPage(media, player),
     get authHeaders() {
       return source || startedAt !== undefined ? source?.authHeaders : "unknown";
     },

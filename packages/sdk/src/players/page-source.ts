@@ -1,4 +1,5 @@
 import { warnOfOtherVersion } from "../platform/console.ts";
+import { measureInPage } from "./measuring.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
 declare const window: {
@@ -14,6 +15,7 @@ export const PAGE_SOURCE: SegmentSource = {
   },
   bypassed: (bytes) => window.Rivulet?.current?.bypassed?.(bytes),
   pausePrefetch: (playlist) => window.Rivulet?.current?.pausePrefetch?.(playlist),
+  measure: measureInPage,
   get authHeaders() {
     return window.Rivulet?.current?.authHeaders;
   },

@@ -1,5 +1,6 @@
 import { second } from "../base/time.ts";
 import type { Line, Playback, RivuletRequestInit } from "../client/playback.ts";
+import type { PlayerState } from "../client/quality/measured-media.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 
 /** The part of a Rivulet that players need. */
@@ -13,6 +14,8 @@ export interface SegmentSource {
   bypassed?(bytes: number): void;
   /** Stops prefetching for a player until its next request. */
   pausePrefetch?(playlist: string | undefined): void;
+  /** Measures the playback quality of the player's element. */
+  measure?(media: HTMLMediaElement, player?: PlayerState): void;
 }
 
 /** Which stream a segment belongs to. */

@@ -12,6 +12,18 @@ export interface ShakaPlayer {
   isLive?(): boolean;
   /** A recording that still grows. */
   isInProgress?(): boolean;
+  isBuffering?(): boolean;
+  getVariantTracks?(): readonly ShakaVariant[];
+  addEventListener?(type: "loading", listener: () => void): void;
+  removeEventListener?(type: "loading", listener: () => void): void;
+}
+
+export interface ShakaVariant {
+  /** It is being loaded. */
+  readonly active: boolean;
+  /** Bits per second. */
+  readonly bandwidth: number;
+  readonly videoCodec: string | null;
 }
 
 export interface ShakaNetworkingEngine {

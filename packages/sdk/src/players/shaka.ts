@@ -14,6 +14,7 @@ import type {
   ShakaResponseFilter,
 } from "./shaka-api.ts";
 import { ShakaSegmentLoad } from "./shaka-loader.ts";
+import { ShakaQuality } from "./shaka-quality.ts";
 
 export type { SegmentSource, ShakaLibrary, ShakaPlayer };
 
@@ -50,6 +51,7 @@ export function rivuletShaka(
   const loads = new Map<ShakaSegmentLoad, () => ShakaOperation>();
   /** Whether a request for a segment has reached `load`. */
   const hasReached = new WeakMap<ShakaRequest, boolean>();
+  const quality = new ShakaQuality(player, source);
   let isAttached = true;
   let isWarned = false;
 
@@ -92,6 +94,7 @@ export function rivuletShaka(
   const onRequest: ShakaRequestFilter = (type, request, context) => {
     // Preloaded streams keep a copy of this filter after it was unregistered.
     if (!isAttached || type !== SEGMENT) return;
+    quality.onSegment(context);
     hasReached.set(request, false);
     schemePlugin.handle(request, (...args) => load(context, args));
   };
@@ -112,6 +115,7 @@ export function rivuletShaka(
     engine.unregisterRequestFilter(onRequest);
     engine.unregisterResponseFilter(onResponse);
     schemePlugin.detach();
+    quality.close();
     for (const [load, loadPlainly] of [...loads]) load.handOver(loadPlainly);
   };
 }

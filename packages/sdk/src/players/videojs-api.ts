@@ -23,6 +23,13 @@ export interface VideojsTech {
   /** Missing while the browser plays the source itself. Each source gets a new one. */
   readonly vhs?: Vhs;
   el(): PlayingMedia;
+  textTracks(): ArrayLike<VideojsTextTrack>;
+}
+
+export interface VideojsTextTrack {
+  readonly label: string;
+  /** `bandwidth`: that of the segment's rendition, bits per second. */
+  readonly activeCues: ArrayLike<{ readonly value?: { readonly bandwidth?: number } }> | null;
 }
 
 export interface Vhs {

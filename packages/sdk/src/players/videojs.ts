@@ -38,6 +38,7 @@ export function rivuletVideojs(player: VideojsPlayer, given: LazySegmentSource):
     const vhs = tech?.vhs;
     if (!vhs || extended.has(vhs)) return;
     extended.add(vhs);
+    source.measure?.(tech.el() as HTMLMediaElement, { bitrate: () => playingBitrate(tech) });
     // Not a hook of the player, which would switch the page's global hooks off. Hooks are members of this function.
     vhs.xhr = new Proxy(vhs.xhr, {
       apply(send, _this, [options, callback]: Parameters<Vhs["xhr"]>) {
@@ -65,6 +66,12 @@ export function installRivuletVideojs(videojs: VideojsLibrary, given: LazySegmen
   const attach = (player: VideojsPlayer) => void (ATTACHED.has(player) || rivuletVideojs(player, source));
   videojs.hook("setup", attach);
   for (const player of videojs.getAllPlayers()) attach(player);
+}
+
+/** VHS has a cue for each buffered segment. Its `playlists.media()` is the rendition that it loads, not that which plays. */
+function playingBitrate(tech: VideojsTech): number | undefined {
+  const track = Array.from(tech.textTracks()).find(({ label }) => label === "segment-metadata");
+  return track?.activeCues?.[0]?.value?.bandwidth;
 }
 
 interface Segment {

@@ -2,6 +2,7 @@ import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { fixedWaitMs } from "../client/deadlines.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { pageQuality } from "../client/quality/page-quality.ts";
 import { readScriptTag, readSiteTag } from "../client/script-attributes.ts";
 import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
 import { Consent, forget } from "./consent.ts";
@@ -67,7 +68,10 @@ function start(tag: HTMLScriptElement): void {
     const siteOptions = readSiteTag(tag.dataset);
     if (siteOptions.consent !== "required") consent.give();
     const site = new Site(scripts, options, siteOptions);
-    const current = new SharedRivulet(options, site.environment(consent.given));
+    const environment = site.environment(consent.given);
+    // What happened before the visitor's consent is never reported.
+    if (!consent.isGiven) void consent.given.then(() => environment.quality?.take());
+    const current = new SharedRivulet(options, environment);
     rivuletGlobal.current = current;
     const served = consent.given.then(() => site.start(current));
     rivuletGlobal.controlled = consent.given.then(() => site.controlled(served));
@@ -86,6 +90,7 @@ function start(tag: HTMLScriptElement): void {
         mark: (urls) => site.mark(urls),
         serviceWorker: () => site.serviceWorker,
         storeBytes: site.storeBytes,
+        quality: pageQuality(),
       },
       document,
     );

@@ -3,6 +3,7 @@ import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
 import type { PrefetchSite } from "../client/next-page/prefetcher.ts";
 import type { GivenOptions } from "../client/options.ts";
+import { pageQuality } from "../client/quality/page-quality.ts";
 import type { SiteOptions } from "../client/script-attributes.ts";
 import { startWorker } from "../client/start-worker.ts";
 import { storedUnreachable } from "../client/unreachable.ts";
@@ -22,7 +23,7 @@ import { hasRivuletName } from "./service-worker-name.ts";
 import { startedMedia } from "./started-media.ts";
 import { ServiceWorkerClient } from "./tabs/service-worker-client.ts";
 import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
-import type { TabEnvironment } from "./tabs/tab-role.ts";
+import type { TabEnvironment, TabRole } from "./tabs/tab-role.ts";
 
 /** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */
 export class Site {
@@ -55,6 +56,11 @@ export class Site {
     const scripts = this.#scripts;
     let module: Modules["engine"];
     const wasControlled = this.#wasControlled;
+    let tabRole: TabRole | undefined;
+    const quality = pageQuality()?.reader((url) => {
+      const tab = tabRole?.tab;
+      return tab?.state === "running" ? (tab.sizeOf(url) ?? 0) : undefined;
+    });
     const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
     // Electing the leader tab takes a while. In the other tabs the script is in the browser's cache already.
     void Promise.all([consent, mayLoad]).then(() => {
@@ -67,6 +73,7 @@ export class Site {
       },
       locks: ifAllowed(() => navigator.locks),
       consent,
+      quality,
       extension: scripts.load.bind(scripts),
       watchLinks: this.#linkWatcher(),
       onNeeded: this.#needed.resolve,
@@ -96,6 +103,8 @@ export class Site {
         const environment = Object.assign(browserEnvironment(socket, socket && dialledAt), {
           extension: scripts.load.bind(scripts),
           worker,
+          // The page's reader outlives its engines.
+          quality: () => quality && { ...quality, close: () => undefined },
           prefetchSite: {
             readCached: async (url) =>
               (await module.honoursOnlyIfCached(url)) ? this.#serviceWorker?.read(url) : undefined,
@@ -104,8 +113,10 @@ export class Site {
         });
         return (options, parts) => new LeaderTab({ ...parts, engine: new Rivulet(options, environment) });
       },
-      onRole: (role) =>
-        reportPageLoads(this.#manifest, role, () => this.#serviceWorker?.isControlled ?? wasControlled),
+      onRole: (role) => {
+        tabRole = role;
+        reportPageLoads(this.#manifest, role, () => this.#serviceWorker?.isControlled ?? wasControlled);
+      },
       onLead: (tab, originRequests) => {
         const connect = () => {
           const stops = [

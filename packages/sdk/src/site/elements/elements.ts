@@ -38,6 +38,7 @@ export function serveElements(source: AssetSource, root: Document): () => void {
     root.addEventListener("click", onClick, { capture: true, signal: stopped.signal });
     for (const name of ["pointerover", "focusin"])
       root.addEventListener(name, onApproach, { signal: stopped.signal });
+    source.quality?.observe(root);
     search(root);
   };
   const serveFound = () => {
@@ -48,6 +49,10 @@ export function serveElements(source: AssetSource, root: Document): () => void {
       served.get(element)?.end();
       const serving = new ServedElement(element, files);
       for (const part of partsOf(element)) served.set(part, serving);
+      // The time for which Rivulet withholds a source is part of the video's start.
+      const video = element.closest("video");
+      if (video)
+        source.quality?.measure(video, { autoplay: () => (video.currentSrc ? undefined : video.autoplay) });
       void serving.serve();
     }
   };

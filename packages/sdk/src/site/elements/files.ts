@@ -2,6 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { elementTimeoutMs } from "../../client/deadlines.ts";
 import { lengthOf } from "../../client/http.ts";
+import type { PageQuality } from "../../client/quality/page-quality.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
@@ -9,6 +10,8 @@ import { isPlaylist } from "../media-urls.ts";
 
 /** What elements with `data-rivulet` need of Rivulet. */
 export interface AssetSource {
+  /** Measures the videos that are found. */
+  readonly quality?: Pick<PageQuality, "observe" | "measure"> | undefined;
   readonly ready: Promise<void>;
   /** True once a Service Worker handles the requests of this page's elements; false when none will. */
   readonly controlled: Promise<boolean>;

@@ -9,7 +9,15 @@ import { RemoteFetchServer } from "./remote-fetch.ts";
 interface FollowerConnectionParts {
   readonly engine: Pick<
     Rivulet,
-    "fetchListed" | "on" | "search" | "needManifest" | "prefetchFor" | "keep" | "bypassed" | "pausePrefetch"
+    | "fetchListed"
+    | "on"
+    | "search"
+    | "needManifest"
+    | "prefetchFor"
+    | "keep"
+    | "bypassed"
+    | "pausePrefetch"
+    | "measured"
   >;
   readonly manifests: AddedManifests;
   readonly onLoads: (loads: readonly Load[]) => void;
@@ -38,6 +46,7 @@ export class FollowerConnection {
       else if (data.type === "loaded") onLoads(data.loads);
       else if (data.type === "keep") void engine.keep(data.url, data.bytes, data.details);
       else if (data.type === "bypassed") engine.bypassed(data.bytes);
+      else if (data.type === "quality") engine.measured(data.period);
       else if (data.type === "pause-prefetch") engine.pausePrefetch(data.playlist);
       else if (data.type === "call")
         manifests

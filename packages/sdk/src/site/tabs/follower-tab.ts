@@ -6,7 +6,9 @@ import { UrlMap } from "../../client/manifest/url-map.ts";
 import type { Wishes } from "../../client/next-page/wishes.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
+import { isEmptyQuality, type QualityStats } from "../../client/quality/quality-stats.ts";
 import { respond } from "../../client/responses/response.ts";
+import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
 import { abortable, deferred } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
@@ -31,6 +33,8 @@ const TAKEN_WITHIN_MS = second;
 /** A leader that has left, or is of a release without the call, never replies. */
 const REPLY_WITHIN_MS = 10 * second;
 
+const QUALITY_EVERY_MS = second;
+
 interface FollowerParts {
   /** The channel of all tabs, which the caller closes. */
   readonly channel: BroadcastChannel;
@@ -44,6 +48,8 @@ interface FollowerParts {
     init: RivuletRequestInit,
     isRest: boolean,
   ) => Promise<Response | undefined>;
+  /** What this page has measured since the last call. */
+  readonly takeQuality: (() => QualityStats) | undefined;
   /** The leader left, or another tab leads. */
   readonly onLeaderChange: () => void;
   /** The leader does not reply any more. */
@@ -57,6 +63,7 @@ export class FollowerTab implements Tab {
   readonly #leader: RemoteFetchClient;
   readonly #eventNames = new Set<keyof RivuletEvents>();
   readonly #calls = new PendingCalls();
+  readonly #stopQuality: () => void;
   /** Each leader gets a new channel, so that one that wakes up after another took over cannot reach this tab any more. */
   #ownChannel!: BroadcastChannel;
   #id = "";
@@ -87,6 +94,13 @@ export class FollowerTab implements Tab {
       this.#connect();
     };
     this.#connect();
+    const sendQuality = () => this.#sendQuality();
+    const timer = parts.takeQuality && setInterval(sendQuality, QUALITY_EVERY_MS);
+    const unwatch = watchPageEnd({ onEnd: () => undefined, onHidden: sendQuality });
+    this.#stopQuality = () => {
+      clearInterval(timer);
+      unwatch();
+    };
   }
 
   get started(): Promise<void> {
@@ -185,6 +199,8 @@ export class FollowerTab implements Tab {
 
   async close(): Promise<void> {
     this.#leader.close();
+    this.#stopQuality();
+    this.#sendQuality();
     this.#post({ type: "gone" });
     this.#ownChannel.close();
   }
@@ -212,6 +228,12 @@ export class FollowerTab implements Tab {
     };
     const body = abortableBody(resumableBody({ first: remote, range, next }), signal ?? undefined);
     return respond(body, { status, headers }, { url });
+  }
+
+  /** Without a leader the page holds its figures. One of an earlier release reports nothing, so they are dropped. */
+  #sendQuality(): void {
+    const period = this.#status && this.#parts.takeQuality?.();
+    if (period && this.stats?.quality && !isEmptyQuality(period)) this.#post({ type: "quality", period });
   }
 
   #forgetStatus(): void {

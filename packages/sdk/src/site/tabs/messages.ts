@@ -5,6 +5,7 @@ import type { UrlRules } from "../../client/manifest/url-map.ts";
 import type { Wishes } from "../../client/next-page/wishes.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { Line, Playback, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
+import type { QualityStats } from "../../client/quality/quality-stats.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
@@ -96,6 +97,8 @@ export type FollowerMessage =
     }
   | { readonly type: "pause-prefetch"; readonly playlist: string | undefined }
   | { readonly type: "bypassed"; readonly bytes: number }
+  /** What the follower has measured since its last one. Only to a leader whose stats have `quality`. */
+  | { readonly type: "quality"; readonly period: QualityStats }
   | { readonly type: "gone" };
 
 /** From the leader to a follower, on the follower's channel. */

@@ -8,6 +8,7 @@ import type { RivuletState } from "../../client/lifecycle.ts";
 import { type PrefetchUrls, type Wish, withNamed } from "../../client/next-page/wishes.ts";
 import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
+import { checkMeasured, type PlayerState } from "../../client/quality/measured-media.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import { NO_STATS, type RivuletStats } from "../../client/statistics.ts";
 import { handOver, isForHandOver, ownRequest } from "../../client/streams/hand-over.ts";
@@ -119,6 +120,12 @@ export class SharedRivulet {
   }
 
   /** As that of `Rivulet`. */
+  measure(media: HTMLMediaElement, player?: PlayerState): void {
+    checkMeasured(media, player);
+    this.#environment.quality?.measure(media, player);
+  }
+
+  /** As that of `Rivulet`. */
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
     await Promise.resolve();
     this.#environment.onNeeded?.();
@@ -225,6 +232,7 @@ export class SharedRivulet {
     this.#destroyed.abort();
     this.#settleReady.reject(new RivuletError("destroyed", "Rivulet was destroyed."));
     await this.#role.leave();
+    this.#environment.quality?.close();
     this.#emitter.clear();
   }
 

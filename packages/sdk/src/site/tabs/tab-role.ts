@@ -4,6 +4,7 @@ import { setupWaitMs, startTimeoutMs } from "../../client/deadlines.ts";
 import type { LoadExtension } from "../../client/extensions/index.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
+import type { QualityReader } from "../../client/quality/page-quality.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
 import { keyOf, parseUrl } from "../../platform/urls.ts";
 import { ifAllowed } from "../csp.ts";
@@ -24,6 +25,8 @@ export interface TabEnvironment {
   loadEngine(): Promise<(options: GivenOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
   /** Loads a script that few pages need. */
   readonly extension?: LoadExtension;
+  /** What this page measures. Its engine takes that while it leads. */
+  readonly quality?: QualityReader | undefined;
   /** The page fetches something, so `loadEngine` must not put loading off any longer. */
   onNeeded?(): void;
   /** Reports what the page links to and its script tag names. Without it, only what `prefetch` names is prefetched. */
@@ -93,6 +96,7 @@ export class TabRole {
         emit,
         fetchFromNext: (url, init, isRest) =>
           isRest ? this.#fetchFrom(this.running(), url, init) : this.fetchListed(url, init),
+        takeQuality: environment.quality?.take,
         onLeaderChange: () => {
           this.#restartWait();
           this.#parts.onLeaderChange();

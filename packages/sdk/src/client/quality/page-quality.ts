@@ -1,0 +1,144 @@
+import { second } from "../../base/time.ts";
+import { watchLargestPaint } from "./largest-paint.ts";
+import { MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
+import { addQuality, NO_QUALITY, type QualityStats } from "./quality-stats.ts";
+
+/** One Rivulet's share of what its page measures. */
+export interface QualityReader {
+  /** All since the last call, up to this moment. */
+  take(): QualityStats;
+  /** Measures an element, for this reader alone. */
+  measure(media: HTMLMediaElement, player?: PlayerState): void;
+  close(): void;
+}
+
+interface Account {
+  readonly sizeOf: MediaPage["sizeOf"];
+  untaken: QualityStats;
+}
+
+/** All scripts of a page, of any release, share the object under this key: its public methods must stay as they are. */
+const KEY = Symbol.for("rivulet.quality");
+
+/** Starts measuring at the first call. Undefined outside a page. */
+export function pageQuality(): PageQuality | undefined {
+  if (!globalThis.HTMLVideoElement) return undefined;
+  const page = document as { [KEY]?: PageQuality };
+  page[KEY] ??= new PageQuality();
+  return page[KEY];
+}
+
+/**
+ * Measures a page's videos and its Largest Contentful Paint, whatever engine runs and whether or not it has peers. Each
+ * figure goes to one reader: that which was given the element, or else the oldest.
+ */
+export class PageQuality {
+  readonly #measured = new WeakMap<HTMLMediaElement, MeasuredMedia>();
+  readonly #owners = new WeakMap<HTMLMediaElement, Account>();
+  readonly #running = new Set<MeasuredMedia>();
+  readonly #accounts = new Set<Account>();
+  /** For a reader that is still loading. Undefined once the last one has closed: that playback is without Rivulet. */
+  #held: QualityStats | undefined = NO_QUALITY;
+  readonly #endPaint = watchLargestPaint((lcpMs) => this.#count({ pageViews: 1, lcpMs }));
+  #isLeft = false;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor() {
+    this.observe(document);
+    for (const type of ["pagehide", "pageshow", "visibilitychange"])
+      addEventListener(type, () => this.#onVisibility(type), true);
+  }
+
+  /** Measures every `<video>` in a tree. Media events do not leave a shadow root. */
+  observe(root: Document | ShadowRoot): void {
+    for (const type of ["loadstart", "play"]) root.addEventListener(type, this.#onMediaEvent, true);
+    for (const video of root.querySelectorAll("video")) this.#mediaOf(video).update();
+  }
+
+  /** For an element that is measured already, it replaces the given members of `player`, and reads them again. */
+  measure(media: HTMLMediaElement, player?: PlayerState): void {
+    this.#held ??= NO_QUALITY;
+    const measured = this.#mediaOf(media);
+    measured.player = { ...measured.player, ...player };
+    measured.update();
+  }
+
+  reader(sizeOf: Account["sizeOf"]): QualityReader {
+    const account = { sizeOf, untaken: this.#held ?? NO_QUALITY };
+    this.#held = NO_QUALITY;
+    this.#accounts.add(account);
+    return {
+      take: () => {
+        this.#update();
+        const { untaken } = account;
+        account.untaken = NO_QUALITY;
+        return untaken;
+      },
+      measure: (media, player) => {
+        if (!this.#accounts.has(account)) return;
+        this.#owners.set(media, account);
+        this.measure(media, player);
+      },
+      close: () => {
+        if (!this.#accounts.delete(account)) return;
+        // React's strict mode replaces its first instance immediately.
+        this.#count(account.untaken);
+        account.untaken = NO_QUALITY;
+        if (this.#accounts.size === 0) this.#held = undefined;
+      },
+    };
+  }
+
+  readonly #onMediaEvent = ({ target }: Event): void => {
+    if (target instanceof HTMLVideoElement) this.#mediaOf(target).update();
+  };
+
+  #mediaOf(media: HTMLMediaElement): MeasuredMedia {
+    const measured: MeasuredMedia =
+      this.#measured.get(media) ??
+      new MeasuredMedia(media, {
+        isHidden: () => this.#isHidden,
+        sizeOf: (url) => this.#accountOf(media)?.sizeOf(url),
+        count: (period) => this.#count(period, media),
+        onUpdate: (isRunning) => this.#onUpdate(measured, isRunning),
+      });
+    this.#measured.set(media, measured);
+    return measured;
+  }
+
+  #accountOf(media?: HTMLMediaElement): Account | undefined {
+    const owner = media && this.#owners.get(media);
+    return owner && this.#accounts.has(owner) ? owner : [...this.#accounts][0];
+  }
+
+  #count(period: Partial<QualityStats>, media?: HTMLMediaElement): void {
+    const account = this.#accountOf(media);
+    if (account) account.untaken = addQuality(account.untaken, period);
+    else this.#held &&= addQuality(this.#held, period);
+  }
+
+  get #isHidden(): boolean {
+    return this.#isLeft || document.hidden;
+  }
+
+  #onVisibility(type: string): void {
+    if (type !== "visibilitychange") this.#isLeft = type === "pagehide";
+    this.#update();
+    // A start that was due while the page was hidden begins now.
+    if (!this.#isHidden) this.observe(document);
+  }
+
+  #onUpdate(measured: MeasuredMedia, isRunning: boolean): void {
+    this.#running[isRunning ? "add" : "delete"](measured);
+    if (!isRunning) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#update();
+    }, second);
+  }
+
+  #update(): void {
+    if (this.#isHidden) this.#endPaint();
+    for (const measured of this.#running) measured.update();
+  }
+}
