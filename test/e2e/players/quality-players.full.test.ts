@@ -4,7 +4,6 @@ import type { Browser } from "puppeteer-core";
 import { qualityChange } from "#sdk/client/quality/quality-stats.ts";
 import { program } from "../../../scripts/setup/programs.mjs";
 import { launchFirefox } from "../../support/firefox.ts";
-import { waitFor } from "../../support/wait-for.ts";
 import { LONG_SECONDS } from "./support/long-video.ts";
 import {
   assertBetween,
@@ -57,7 +56,7 @@ const PLAYERS = {
     const player = new shaka.Player();
     await player.attach(video);
     rivuletShaka(player, rivulet);
-    player.configure({ abr: { enabled: false, defaultBandwidthEstimate: 1 }, streaming: { rebufferingGoal: 1 } });
+    player.configure({ abr: { enabled: false, useNetworkInformation: false, defaultBandwidthEstimate: 1 }, streaming: { rebufferingGoal: 1 } });
     player.addEventListener("buffering", ({ buffering }) => note(buffering ? own.playing && "stalled" : "playing"));
     player.addEventListener("variantchanged", () => note("switched"));
     window.start = () => player.load("${CDN}/index.mpd");
@@ -80,7 +79,7 @@ const PLAYERS = {
   "Video.js with script tags": [
     `<script src="/npm/video.js/dist/video.min.js"></script>${TAG}<script src="/rivulet-videojs.js"></script>`,
     `document.body.append(video);
-    const player = videojs(video, { muted: true, autoplay: true, html5: { vhs: { bandwidth: 1 } } });
+    const player = videojs(video, { muted: true, autoplay: true, html5: { vhs: { bandwidth: 1, useNetworkInformationApi: false } } });
     const only = (isHigh) => {
       for (const one of player.tech(true).vhs.representations()) one.enabled(one.bandwidth > 1e6 === isHigh);
     };
@@ -152,12 +151,13 @@ async function check(t: TestContext, [scripts, code]: readonly [string, string],
   );
   t.diagnostic(`played ${late.playedMs} ms until the stall at ${position} s`);
 
-  const bitrateNow = async () => {
-    const [before, after] = await readTwice(page, 600);
-    return qualityChange(after, before).bitrate;
-  };
+  let previous = resumed;
   const playsAt = (bitrate: number) =>
-    waitFor(bitrateNow, { until: (mean) => mean === bitrate, seconds: 40 });
+    readUntil(page, (reading) => {
+      const change = qualityChange(reading, previous);
+      previous = reading;
+      return change.bitrate === bitrate;
+    });
   await playsAt(600_000);
   await page.evaluate("void higher()");
   await until(page, "own.switched");
