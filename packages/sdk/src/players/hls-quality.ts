@@ -3,6 +3,7 @@ import type { Events } from "hls.js";
 import type { SegmentSource } from "./segment-source.ts";
 
 export function measureHls(player: Hls, source: SegmentSource): void {
+  if (!source.measure) return;
   const measure = () => {
     const { media } = player;
     if (!media) return;
