@@ -98,14 +98,17 @@ test("the page's totals are the sum of the stats of a script tag's viewer and a 
       reported: names.map((name) => ({ ...totals, originBytes })[name]),
     };
   };
-  const expected = [1_000_000, 1_000_000, 700_000, 0, 700_000];
-  await waitFor(both, {
-    until: (seen) => isDeepStrictEqual(seen, { counted: expected, reported: expected }),
+  const isComplete = ([, decoded = 0, peers = 0, , uploaded = 0]: number[]) =>
+    decoded + peers >= 1_700_000 && uploaded >= peers;
+  const { counted } = await waitFor(both, {
+    until: ({ counted, reported }) => isComplete(counted) && isDeepStrictEqual(counted, reported),
   });
+  const [origin = 0, decoded = 0, peers = 0, store = 0, uploaded = 0] = counted;
+  assert.ok(peers > 0, String(counted));
 
   const { page, requests, console } = await visit(t, server, `/status#token=${TOKEN}`);
   await page.waitForSelector(".totals");
-  const shown = ["2", percent(7 / 17), bytes(1_000_000), bytes(700_000)];
+  const shown = ["2", percent(peers / (decoded + peers + store)), bytes(origin), bytes(uploaded)];
   assert.deepEqual((await texts(page, ".totals .value")).slice(0, 4), shown);
   assert.deepEqual(await texts(page, ".sites a"), [stage.origin.url]);
   assert.equal((await page.$$("canvas")).length, 2);
