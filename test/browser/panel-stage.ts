@@ -1,6 +1,8 @@
 import { Emitter } from "#sdk/base/emitter.ts";
 import type { RivuletError } from "#sdk/base/errors.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
+import { NO_QUALITY } from "#sdk/client/quality/quality-stats.ts";
+import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
 import { type RivuletStats, Statistics } from "#sdk/client/statistics.ts";
 import { openPanel, type PanelOptions, type PanelSource } from "#sdk/site/panel/index.ts";
 
@@ -25,6 +27,13 @@ export const STATS: RivuletStats = {
   ...NO_STATS,
   originBytes: 2_000_000,
   originDecodedBytes: 2_000_000,
+  originReasons: { ...NO_REASONS, "too-early": 500_000, "too-slow": 1_500_000 },
+  quality: {
+    ...NO_QUALITY,
+    ...{ playedMs: 64_000, stalledMs: 1250, stalls: 2, starts: 1, startMs: 420 },
+    ...{ bitrate: 2_500_000, bitrateKnownMs: 64_000 },
+  },
+  group: "treatment",
   peerBytes: 7_000_000,
   storeBytes: 1_000_000,
   offloadRatio: 0.7,

@@ -1,4 +1,7 @@
 import { RivuletError } from "#sdk/base/errors.ts";
+import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
+import { NO_STATS, type RivuletStats } from "#sdk/client/statistics.ts";
+import { REASON_TEXTS } from "#sdk/protocol/index.ts";
 import { equal } from "../contracts/piece-store.ts";
 import { quiet } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
@@ -39,15 +42,51 @@ describe("The debug panel", () => {
         texts("section:first-of-type dl div").join("; "),
         "Peers7.00 MB 70%; Origin2.00 MB 20%; Cache1.00 MB 10%",
       );
-      equal(texts("table")[0]?.includes("a11c1.50 MB/s0 B/s6.00 MB0 B"), true);
-      equal(texts("table")[1]?.includes("/films/alps/1080p/segment-00041.m4s7.00 MB0 B0 B"), true);
-      equal(texts("section:nth-of-type(2) dd").join(), "running,leader,connected,1.23 MB,0 B,0 B,0 B,0");
+      equal(texts("table")[1]?.includes("a11c1.50 MB/s0 B/s6.00 MB0 B"), true);
+      equal(texts("table")[2]?.includes("/films/alps/1080p/segment-00041.m4s7.00 MB0 B0 B"), true);
+      equal(texts("section:nth-of-type(4) dd").join(), "running,leader,connected,1.23 MB,0 B,0 B,0 B,0");
       // Peers in their colours, then the origin, then the store.
       const bar = [...root().querySelectorAll<HTMLElement>("section:first-of-type .bar i")];
       equal(
         bar.map(({ style }) => `${style.background} ${style.width}`).join(),
         "var(--peer-0) 60%,var(--peer-1) 10%,var(--origin) 20%,var(--store) 10%",
       );
+    }),
+  );
+
+  it(
+    "says the largest reason for the origin's bytes with what to do, and shows the others and the quality",
+    onStage(({ texts }) => {
+      const { why, advice } = REASON_TEXTS["too-slow"];
+      equal(texts(".why:not(.low)").join(), `${why} ${advice}`);
+      equal(
+        texts("section:nth-of-type(2) tbody tr").join("; "),
+        "Peers too slow1.50 MB75%; Needed too early500 kB25%",
+      );
+      equal(
+        texts("section:nth-of-type(3) :is(header span, dl > :not([hidden]))").join("; "),
+        "treatment group; First frame0.42 s; Played64 s; Bit rate2.5 Mbit/s; Stalls2; Stalled1.25 s",
+      );
+    }),
+  );
+
+  it(
+    "warns whenever nothing is saved, and leaves out what an earlier release's engine does not tell",
+    onStage(({ source, panel, texts }) => {
+      const show = (stats: RivuletStats, state = "running") => {
+        Object.assign(source, { stats, state });
+        panel.close();
+        panel.toggle();
+        return texts("section:not([hidden]) .why.low b").join();
+      };
+      const alone = { ...NO_STATS, originBytes: 9, originReasons: { ...NO_REASONS, alone: 9 } };
+      equal(show(alone), REASON_TEXTS.alone.why);
+      equal(show(NO_STATS), "No listed file and no video segment has been downloaded yet.");
+      equal(show({ ...NO_STATS, storeBytes: 9 }), "Everything came from this browser's cache.");
+      equal(show(NO_STATS, "origin-only").startsWith("Rivulet is not running"), true);
+      const { originReasons: _, quality: __, group: ___, ...earlier } = STATS;
+      show(earlier);
+      equal(texts("section:not([hidden]) h3").join(), "Health,Peers,Resources,Events");
     }),
   );
 
@@ -62,15 +101,15 @@ describe("The debug panel", () => {
           return stats;
         },
       });
-      const row = root().querySelectorAll("tbody tr")[1];
+      const row = root().querySelectorAll("[aria-label=Peers] tbody tr")[1];
       for (let i = 0; i < 50; i++) emit("stats", stats);
       await quiet();
       equal(reads, 0);
       await waitFor(() => texts("strong").join() === "99%");
       equal(reads, 1);
-      equal(texts("tbody:first-of-type th")[0], "b0bb");
+      equal(texts("[aria-label=Peers] tbody th")[0], "b0bb");
       // A row that stays is the same element, so that a selection in it is kept.
-      equal(root().querySelector("tbody tr"), row ?? null);
+      equal(root().querySelector("[aria-label=Peers] tbody tr"), row ?? null);
     }),
   );
 
@@ -80,10 +119,10 @@ describe("The debug panel", () => {
       const resources = Array.from({ length: 25 }, (_, i) => resource(`/${i}.bin`, 1000 * (i + 1)));
       source.stats = { ...STATS, resources };
       emit("stats", source.stats);
-      await waitFor(() => texts("table:last-of-type tbody tr").length > 20);
-      const paths = texts("section:nth-of-type(4) tbody th");
+      await waitFor(() => texts("[aria-label=Resources] tbody tr").length > 1);
+      const paths = texts("section:nth-of-type(6) tbody th");
       equal(`${paths.length} ${paths[0]} ${paths[19]}`, "20 /24.bin /5.bin");
-      equal(texts("section:nth-of-type(4) header span").join(), "20 / 25");
+      equal(texts("section:nth-of-type(6) header span").join(), "20 / 25");
     }),
   );
 
@@ -139,7 +178,7 @@ describe("The debug panel", () => {
       async ({ emit, texts, root }) => {
         emit("problem", STALE);
         emit("problem", STALE);
-        await waitFor(() => texts("section:nth-of-type(2) dd").at(-1) === "2");
+        await waitFor(() => texts("section:nth-of-type(4) dd").at(-1) === "2");
         equal(texts("ul li").length, 2);
         equal(texts("ul li")[1], "stale-manifest Rebuild the manifest with each deployment.");
         // Nothing else is a live region, as screen readers would announce every figure that changes.
@@ -214,18 +253,19 @@ describe("The debug panel", () => {
     const before = page.lang;
     page.lang = "de_AT";
     await onStage(({ texts, root }) => {
-      equal(texts("h3").join(), "Zustand,Peers,Ressourcen,Ereignisse");
+      equal(texts("h3").join(), "Warum vom Origin,Qualität,Zustand,Peers,Ressourcen,Ereignisse");
       equal(texts("section:first-of-type dd")[0], "7,00 MB");
+      equal(texts(".why b").join(), "Peers hätten zu spät geliefert.");
       equal(root().querySelector("aside")?.lang, "de");
     })();
-    await onStage(({ texts }) => equal(texts("h3")[0], "Health"), { language: "en-GB" })();
+    await onStage(({ texts }) => equal(texts("h3")[2], "Health"), { language: "en-GB" })();
     page.lang = before;
     const words = { health: "Santé", units: "o ko Mo Go To", "role:leader": "meneur" };
     await onStage(
       ({ texts, root }) => {
-        equal(texts("h3").join(), "Santé,Peers,Resources,Events");
+        equal(texts("h3").join(), "Why from the origin,Quality,Santé,Peers,Resources,Events");
         equal(texts("section:first-of-type dd")[0], "7,00 Mo");
-        equal(texts("section:nth-of-type(2) dd")[1], "meneur");
+        equal(texts("section:nth-of-type(4) dd")[1], "meneur");
         equal(root().querySelector("aside")?.lang, "fr");
       },
       { language: "fr", words },
@@ -321,7 +361,7 @@ describe("The debug panel", () => {
     onStage(({ root }) => {
       equal(
         [...root().querySelectorAll("h1, h2, h3, h4")].map(({ localName }) => localName).join(),
-        "h2,h3,h3,h3,h3",
+        "h2,h3,h3,h3,h3,h3,h3",
       );
       equal(root().querySelectorAll("th:not([scope])").length, 0);
       equal(

@@ -13,8 +13,8 @@ async function compressed(entry: string): Promise<number> {
 }
 
 for (const [what, entry, most] of [
-  ["the panel is at most 6,500 bytes", "panel/index.ts", 6_500],
-  ["the beacon is at most 900 bytes", "beacon.ts", 900],
+  ["the panel is at most 9,800 bytes", "panel/index.ts", 9_800],
+  ["the beacon is at most 1,350 bytes", "beacon.ts", 1_350],
 ] as const)
   test(`${what}, compressed`, async (t) => {
     const bytes = await compressed(entry);

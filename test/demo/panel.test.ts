@@ -7,6 +7,8 @@ import type { LiveStats } from "#demo/src/panel/live.ts";
 import { chooseNotice, type Notice, type Situation } from "#demo/src/panel/notice.ts";
 import { Palette } from "#demo/src/panel/palette.ts";
 import { describeShares, sharesOf } from "#demo/src/panel/split-bar.ts";
+import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
+import type { FallbackReason } from "#sdk/protocol/index.ts";
 
 test("bytes are told with three digits, and never as 1000 of a unit", () => {
   assert.deepEqual([0, 999, 1000, 12_345, 999_499, 999_600, 2_130_551].map(formatBytes), [
@@ -97,6 +99,13 @@ test("the notice tells the worst news first, and being alone only when nothing i
   assert.equal(kind({ stats: stats("up", 0) }), "alone");
   assert.equal(kind({ stats: { ...stats("up", 0), storeBytes: 1 } }), "stored");
   assert.equal(kind({ stats: stats("up", 2) }), "none");
+  const because = (reason: FallbackReason, peers: number) => ({
+    stats: { ...stats("up", peers), originReasons: { ...NO_REASONS, "too-small": 1, [reason]: 2 } },
+    ...{ webRtc: true, problem: undefined, originOnly: undefined },
+  });
+  assert.deepEqual(chooseNotice(because("too-slow", 2)), { kind: "reason", reason: "too-slow" });
+  assert.deepEqual(chooseNotice(because("no-route", 0)), { kind: "reason", reason: "no-route" });
+  assert.equal(kind(because("alone", 0)), "alone");
   assert.equal(kind({ stats: stats("down", 2) }), "tracker-down");
   assert.equal(kind({ stats: stats("down", 0), webRtc: false }), "no-webrtc");
   assert.equal(kind({ stats: stats("off", 0), originOnly: "The manifest is not JSON." }), "origin-only");

@@ -1,3 +1,5 @@
+import type { OriginBytesByReason } from "@rivulet/sdk/protocol";
+
 /** What the panel reads of a Rivulet, as narrow as it needs: any object of this shape can be shown. */
 export interface LiveRivulet {
   readonly stats: LiveStats;
@@ -40,6 +42,7 @@ export interface LiveStats {
   readonly originBytes: number;
   readonly peerBytes: number;
   readonly storeBytes: number;
+  readonly originReasons?: OriginBytesByReason;
   readonly offloadRatio: number;
   readonly uploadedBytes: number;
   readonly wastedBytes: number;

@@ -1,3 +1,4 @@
+import { type FallbackReason, REASON_TEXTS, rankReasons } from "@rivulet/sdk/protocol";
 import { html, setText } from "./element.ts";
 import type { LiveStats } from "./live.ts";
 
@@ -10,6 +11,7 @@ export type Notice =
   | { readonly kind: "tracker-down"; readonly peers: number }
   | { readonly kind: "alone" }
   | { readonly kind: "stored" }
+  | { readonly kind: "reason"; readonly reason: FallbackReason }
   | { readonly kind: "none" };
 
 export interface Situation {
@@ -28,8 +30,11 @@ export function chooseNotice({ stats, webRtc, problem, originOnly }: Situation):
   if (originOnly !== undefined) return { kind: "origin-only", message: originOnly };
   if (!stats || stats.peer === "") return { kind: "starting" };
   if (stats.tracker === "down") return { kind: "tracker-down", peers: stats.peers.length };
-  if (stats.peers.length === 0) return { kind: stats.storeBytes > stats.originBytes ? "stored" : "alone" };
-  return { kind: "none" };
+  const [reason = "alone", bytes = 0] = rankReasons(stats.originReasons)[0] ?? [];
+  const hasPeers = stats.peers.length > 0;
+  if (!hasPeers && stats.storeBytes > stats.originBytes) return { kind: "stored" };
+  if (!hasPeers && reason === "alone") return { kind: "alone" };
+  return bytes > 0 ? { kind: "reason", reason } : { kind: "none" };
 }
 
 interface Words {
@@ -68,6 +73,12 @@ function wordsFor(notice: Notice): Words | undefined {
         title: "Loaded from cache",
         text: "This browser cached the files on an earlier visit.",
       };
+    case "reason": {
+      const { label, why, advice } = REASON_TEXTS[notice.reason];
+      // The advice for a lone visitor is out of date once a peer is connected.
+      const text = notice.reason === "alone" ? why : `${why} ${advice}`;
+      return { title: `Why from the origin: ${label.toLowerCase()}`, text };
+    }
     case "none":
       return undefined;
   }

@@ -119,6 +119,10 @@ describe("the script tag", () => {
     );
     const delivered = beacons.map(({ peerBytes, originBytes, role }) => [peerBytes + originBytes, role]);
     assert.deepEqual(delivered, [[200_000, "leader"]]);
+    assert.equal(
+      Object.values(beacons[0]?.originReasons ?? {}).reduce((sum, bytes) => sum + bytes, 0),
+      beacons[0]?.originBytes,
+    );
   });
 
   const broken: readonly (readonly [string, () => string, RegExp])[] = [

@@ -6,6 +6,8 @@ import { Emitter } from "#sdk/base/emitter.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { minute } from "#sdk/base/time.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
+import { NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
+import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
 import { Statistics } from "#sdk/client/statistics.ts";
 import { type BeaconBody, type BeaconSource, startBeacon } from "#sdk/site/beacon.ts";
 
@@ -135,6 +137,38 @@ test("each beacon says what changed since the last one, and none is sent when no
   ]);
 });
 
+test("reasons and quality are those since the last beacon, also across a reset", () => {
+  const { source, sent, tick } = stage();
+  const report = (alone: number, slow: number, quality: Partial<QualityStats>) => {
+    source.stats = {
+      ...NO_STATS,
+      group: "treatment",
+      originBytes: alone + slow,
+      originReasons: { ...NO_REASONS, alone, "too-slow": slow },
+      quality: { ...NO_QUALITY, ...quality },
+    };
+    tick();
+  };
+  report(100, 0, { starts: 1, startMs: 400.4 });
+  report(100, 50, { starts: 1, startMs: 400.4 });
+  report(100, 50, { starts: 2, startMs: 600.2, playedMs: 9000 });
+  report(20, 300, { playedMs: 1000 });
+  assert.deepEqual(
+    sent.map(({ group, originBytes, originReasons, quality }) => [
+      group,
+      originBytes,
+      originReasons,
+      quality,
+    ]),
+    [
+      ["treatment", 100, { alone: 100 }, { ...NO_QUALITY, starts: 1, startMs: 400 }],
+      ["treatment", 50, { "too-slow": 50 }, undefined],
+      ["treatment", 0, undefined, { ...NO_QUALITY, starts: 1, startMs: 800, playedMs: 9000 }],
+      ["treatment", 320, { alone: 20, "too-slow": 300 }, { ...NO_QUALITY, playedMs: 1000 }],
+    ],
+  );
+});
+
 test("stats that were reset are counted from zero", () => {
   const { source, sent, tick } = stage();
   source.stats = { ...NO_STATS, peerBytes: 900 };
@@ -232,7 +266,15 @@ test("one beacon says why no peer was reached", () => {
 
 test("the fields that docs/monitoring.md lists are those that are sent", () => {
   const { source, sent, emit, tick } = stage();
-  source.stats = { ...NO_STATS, prefetchedBytes: 3, prefetchUsedBytes: 2, prefetchUnusedBytes: 1 };
+  source.stats = {
+    ...NO_STATS,
+    prefetchedBytes: 3,
+    prefetchUsedBytes: 2,
+    prefetchUnusedBytes: 1,
+    group: "peers",
+    originReasons: { ...NO_REASONS, alone: 1 },
+    quality: { ...NO_QUALITY, playedMs: 1 },
+  };
   emit("problem", UNREACHABLE);
   tick();
   const page = readFileSync(fileURLToPath(new URL("../../../docs/monitoring.md", import.meta.url)), "utf8");

@@ -2,7 +2,14 @@ import type { RivuletError } from "../base/errors.ts";
 import { minute } from "../base/time.ts";
 import type { RivuletEvents } from "../client/events.ts";
 import type { PrefetchStats } from "../client/next-page/ledger.ts";
+import {
+  addQuality,
+  isEmptyQuality,
+  NO_QUALITY,
+  type QualityStats,
+} from "../client/quality/quality-stats.ts";
 import type { RivuletStats } from "../client/statistics.ts";
+import type { FallbackReason, OriginBytesByReason, VisitGroup } from "../protocol/signaling/report.ts";
 
 /** What the beacon reads: a `Rivulet`, or anything of its shape. */
 export interface BeaconSource {
@@ -44,7 +51,12 @@ export interface BeaconBody
   readonly state: string;
   /** A leader tab reports the stats of all tabs; followers send nothing. */
   readonly role: "leader" | "alone";
+  readonly group?: VisitGroup | undefined;
   readonly durationMs: number;
+  /** `originBytes` by reason. Reasons without bytes are left out. */
+  originReasons?: Partial<OriginBytesByReason>;
+  /** Left out while nothing was measured. */
+  quality?: QualityStats;
   /** `peerBytes` ÷ (`originDecodedBytes` + `peerBytes` + `storeBytes`), 0 to 1. */
   offloadRatio: number;
   readonly peersSeen: number;
@@ -85,12 +97,17 @@ export function startBeacon(
     const given: Omit<RivuletStats, "originDecodedBytes"> = source.stats;
     // An engine of an earlier release counts decoded bytes only.
     const stats = { originDecodedBytes: given.originBytes, ...given };
+    const reasons = Object.entries(stats.originReasons ?? {}) as [FallbackReason, number][];
+    const sentFor = (reason: FallbackReason) => sentStats.originReasons?.[reason] ?? 0;
+    // All start again together, or the reasons would not add up to `originBytes`.
+    if (reasons.some(([reason, bytes]) => bytes < sentFor(reason))) sentStats = {};
     const nowMs = performance.now();
     const body = {
       v: 1,
       page: page.location.pathname,
       state,
       role,
+      group: stats.group,
       durationMs: Math.round(nowMs - sentAtMs),
       peersSeen,
       problems,
@@ -106,7 +123,14 @@ export function startBeacon(
     };
     for (const name of COUNTED) count(name);
     for (const name of PREFETCH_COUNTED) if (stats[name]) count(name);
-    if (!changes) return;
+    const quality = qualitySince(stats.quality, sentStats.quality);
+    if (!changes && !quality) return;
+    if (quality) body.quality = quality;
+    const grown = reasons.filter(([reason, bytes]) => bytes > sentFor(reason));
+    if (grown.length > 0)
+      body.originReasons = Object.fromEntries(
+        grown.map(([reason, bytes]) => [reason, bytes - sentFor(reason)]),
+      );
     if (stats.prefetchUnusedBytes) body.prefetchUnusedBytes = stats.prefetchUnusedBytes;
     body.offloadRatio = body.peerBytes / (body.originDecodedBytes + body.peerBytes + body.storeBytes || 1);
     [sentStats, sentAtMs, peersSeen, problems, unreachable] = [stats, nowMs, 0, {}, undefined];
@@ -142,6 +166,16 @@ export function startBeacon(
       sendChanges();
     },
   };
+}
+
+/** In integers; undefined if nothing has changed. */
+function qualitySince(now = NO_QUALITY, sent = NO_QUALITY): QualityStats | undefined {
+  const change = addQuality(now, sent, -1);
+  // A count that decreased was reset.
+  const quality = Math.min(change.playedMs, change.starts, change.pageViews) < 0 ? now : change;
+  if (isEmptyQuality(quality)) return undefined;
+  const rounded = Object.entries(quality).map(([name, value]) => [name, Math.round(value)]);
+  return { ...quality, ...Object.fromEntries(rounded) };
 }
 
 /** Plain text needs no CORS preflight, for which a page that is closing has no time. */

@@ -59,7 +59,7 @@ export const REASON_TEXTS: Readonly<Record<FallbackReason, ReasonText>> = {
   "site-policy": {
     label: "Site's policy",
     why: "The site's policy kept the visit from using peers.",
-    advice: "Check mode, sharePercent and minViewers in the signaling server's policy.",
+    advice: "Check mode, sharePercent, uploads and minViewers in the signaling server's policy.",
   },
   "control-group": {
     label: "Control group",

@@ -1,4 +1,5 @@
 import type { RivuletError } from "../../base/errors.ts";
+import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
 import type { Words } from "./words.ts";
@@ -34,10 +35,12 @@ export type Listen = <Name extends keyof RivuletEvents>(
 export interface PanelContext {
   readonly words: Words;
   /** The word for a stable name, such as that of a state; the name itself when there is none. */
-  label(kind: "state" | "role" | "tracker", name: string): string;
+  label(kind: "state" | "role" | "tracker" | "group", name: string): string;
   /** "21.8 MB": decimal units, three digits. */
   bytes(bytes: number): string;
   rate(bytesPerSecond: number): string;
+  seconds(ms: number): string;
+  bitrate(bitsPerSecond: number): string;
   /** Rounded, but 0 % and 100 % only when that is exact. */
   percent(ratio: number): string;
   count(value: number): string;
@@ -52,6 +55,7 @@ export function createContext(language: string, words: Words): PanelContext {
   const formatter = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat(language, options);
   const whole = formatter({ maximumFractionDigits: 0 });
   const threeDigits = formatter({ minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
+  const decimals = formatter({ maximumFractionDigits: 2 });
   const percents = formatter({ style: "percent" });
   const times = new Intl.DateTimeFormat(language, { timeStyle: "medium", hourCycle: "h23" });
   const units = words.units.split(" ");
@@ -73,6 +77,8 @@ export function createContext(language: string, words: Words): PanelContext {
     label: (kind, name) => (words as Readonly<Record<string, string>>)[`${kind}:${name}`] ?? name,
     bytes,
     rate: (bytesPerSecond) => `${bytes(bytesPerSecond)}/s`,
+    seconds: (ms) => `${(ms < 10 * second ? decimals : whole).format(ms / second)}\u00a0s`,
+    bitrate: (bitsPerSecond) => `${decimals.format(bitsPerSecond / 1e6)}\u00a0Mbit/s`,
     percent: (ratio) => percents.format(ratio % 1 ? Math.min(0.99, Math.max(0.01, ratio)) : ratio),
     count: whole.format,
     time: times.format,

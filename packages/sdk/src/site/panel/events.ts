@@ -1,7 +1,7 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { type Listen, type PanelContext, type Part, shortPeer } from "./context.ts";
-import { html, section, setText } from "./frame.ts";
+import { addFigure, html, section, setText } from "./frame.ts";
 import { fill } from "./words.ts";
 
 /** More notices would push everything else out of sight. All problems are counted. */
@@ -15,11 +15,7 @@ export function healthPart({
   count,
 }: PanelContext): Part & { addProblem(error: RivuletError): void } {
   const list = html("dl");
-  const addRow = (name: string) => {
-    const value = html("dd");
-    list.append(html("div", {}, html("dt", {}, name), value));
-    return value;
-  };
+  const addRow = (name: string) => addFigure(list, name);
   const setLamp = (element: HTMLElement, kind: "state" | "tracker", name: string) => {
     element.className = `lamp ${name}`;
     setText(element, label(kind, name));

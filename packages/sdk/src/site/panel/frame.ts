@@ -71,6 +71,13 @@ export function setText(element: Element, text: string, value: unknown = 1): voi
   element.classList.toggle("zero", !value);
 }
 
+/** Adds a named figure to a `dl`, and returns the element of its value. */
+export function addFigure(list: HTMLElement, name: string): HTMLElement {
+  const value = html("dd");
+  list.append(html("div", {}, html("dt", {}, name), value));
+  return value;
+}
+
 /** A part of the panel with a heading, at whose end stands `aside`. */
 export function section(title: string, aside: Node, ...content: readonly Node[]): HTMLElement {
   return html("section", {}, html("header", {}, html("h3", {}, title), aside), ...content);
@@ -90,7 +97,7 @@ const STYLES = `
 }
 aside {
   --paper: #fff; --line: #d9e0dd; --ink: #13201e; --muted: #566663; --accent: #0a7868;
-  --origin: #de8a2d; --store: #93a1b0; --bad: #d9513c; --notice: #fcecea;
+  --origin: #de8a2d; --store: #93a1b0; --bad: #d9513c; --notice: #fcecea; --calm: #eff3f2; --low: #fdf1e0;
   --peer-0: #12a38c; --peer-1: #3b82d0; --peer-2: #8a6bd8; --peer-3: #5aa63c; --peer-4: #c2619f; --peer-5: #2fa4c7;
   --peer: linear-gradient(90deg, var(--peer-0) 40%, var(--peer-1) 40% 72%, var(--peer-2) 72%);
   color-scheme: light dark;
@@ -109,7 +116,7 @@ aside {
 @media (prefers-color-scheme: dark) {
   aside {
     --paper: #141d1c; --line: #2b3935; --ink: #e7efec; --muted: #9fb2ad; --accent: #3fcdb4;
-    --origin: #eb9d45; --store: #75869a; --bad: #f0705c; --notice: #2d1816;
+    --origin: #eb9d45; --store: #75869a; --bad: #f0705c; --notice: #2d1816; --calm: #1d2827; --low: #33260f;
     --peer-0: #2fc6ac; --peer-1: #5b9fe8; --peer-2: #a68cf0; --peer-3: #7cc55c; --peer-4: #dd83bd; --peer-5: #56c2e2;
   }
 }
@@ -141,6 +148,10 @@ dt i, th > i, .lamp::before, li::before { content: ""; display: inline-block; wi
 .pieces::before { background: var(--line); }
 dl { display: grid; grid-template-columns: repeat(3, 1fr); gap: 8px 12px; }
 ul li { margin-top: 8px; padding: 6px 9px 6px 23px; border-radius: 7px; background: var(--notice); }
+.why { padding: 7px 10px; border-left: 3px solid var(--store); border-radius: 4px; background: var(--calm); }
+.why.low { border-color: var(--origin); background: var(--low); }
+.why + table { margin-top: 8px; }
+b { font-weight: 600; }
 dl dd { display: inline; }
 li { padding-left: 14px; text-indent: -14px; overflow-wrap: anywhere; }
 ul li::before { background: var(--bad); }

@@ -2,6 +2,8 @@ import { second } from "../../base/time.ts";
 import { createContext, type Listen, type PanelSource, shortPeer } from "./context.ts";
 import { eventLog, healthPart } from "./events.ts";
 import { createHost, html, putOnPage, setText } from "./frame.ts";
+import { qualityPart } from "./quality.ts";
+import { reasonsPart } from "./reasons.ts";
 import { deliveredPart, peersPart, resourcesPart } from "./stats.ts";
 import { chooseWords, type Words } from "./words.ts";
 
@@ -32,7 +34,14 @@ export function openPanel(
   const context = createContext(language, words);
   const health = healthPart(context);
   const log = eventLog(context);
-  const parts = [deliveredPart(context), health, peersPart(context), resourcesPart(context)];
+  const parts = [
+    deliveredPart(context),
+    reasonsPart(context),
+    qualityPart(context),
+    health,
+    peersPart(context),
+    resourcesPart(context),
+  ];
   const ownPeer = html("code");
   const closeButton = html("button", { "aria-label": words.close }, "×");
   const panel = html(

@@ -2,6 +2,7 @@ import type { BytesBySource, ResourceStats } from "../../client/manifest-statist
 import type { PeerStats } from "../../client/statistics.ts";
 import { type PanelContext, type Part, shortPeer } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
+import { keyedChildren, statsTable } from "./table.ts";
 
 /** The offload ratio, and the bytes from which it is computed. */
 export function deliveredPart(context: PanelContext): Part {
@@ -137,77 +138,5 @@ function splitBar(context: PanelContext) {
       const total = Math.max(sizeBytes, deliveredBytes(delivered));
       showShares([...byColour].flatMap(([colour, bytes]) => (bytes > 0 ? [[colour, bytes / total]] : [])));
     },
-  };
-}
-
-interface TableRow<Item> {
-  /** The first column. */
-  readonly name: readonly (Node | string)[];
-  /** The whole name, where `name` shows only a part of it. */
-  readonly title: string;
-  /** A number and its text for each further column. */
-  cells(item: Item): readonly (readonly [value: number, text: string])[];
-}
-
-/** A table with a name and several numbers in each row. Hidden while it is empty. */
-function statsTable<Item>(table: {
-  readonly label: string;
-  readonly columns: readonly string[];
-  readonly keyOf: (item: Item) => string;
-  readonly row: (item: Item) => TableRow<Item>;
-}) {
-  const head = table.columns.map((column) => html("th", { scope: "col" }, column));
-  const body = html("tbody");
-  const element = html(
-    "table",
-    { "aria-label": table.label },
-    html("thead", {}, html("tr", {}, ...head)),
-    body,
-  );
-  const showRows = keyedChildren<Item>(body, table.keyOf, (item) => {
-    const { name, title, cells } = table.row(item);
-    const row = html("tr", {}, html("th", { scope: "row", title }, ...name));
-    return {
-      element: row,
-      update: (now) =>
-        cells(now).forEach(([value, text], i) => {
-          setText(row.cells[i + 1] ?? row.insertCell(), text, value);
-        }),
-    };
-  });
-  return {
-    element,
-    update(items: readonly Item[]): void {
-      element.hidden = !items.length;
-      showRows(items);
-    },
-  };
-}
-
-/**
- * Returns a function that gives `parent` one child for each item, in their order. Children of items that stay are moved and
- * updated rather than created again, so that a selection in them is kept.
- */
-function keyedChildren<Item>(
-  parent: HTMLElement,
-  keyOf: (item: Item) => string,
-  create: (item: Item) => { readonly element: HTMLElement; update(item: Item): void },
-): (items: readonly Item[]) => void {
-  const children = new Map<string, ReturnType<typeof create>>();
-  return (items) => {
-    const keys = new Set(items.map(keyOf));
-    for (const [key, child] of children) {
-      if (keys.has(key)) continue;
-      child.element.remove();
-      children.delete(key);
-    }
-    items.forEach((item, i) => {
-      const key = keyOf(item);
-      const child = children.get(key) ?? create(item);
-      children.set(key, child);
-      child.update(item);
-      const current = parent.children[i] ?? null;
-      if (current !== child.element) parent.insertBefore(child.element, current);
-    });
   };
 }

@@ -1,3 +1,5 @@
+import { REASON_WORDS } from "./reason-words.ts";
+
 /**
  * Every string that the panel shows, in English and German. An entry with one string is the same in both. `fill` replaces names
  * in braces, which a translation may move or leave out.
@@ -10,6 +12,16 @@ const TABLE = {
   origin: ["Origin"],
   /** Bytes from the local piece cache. */
   store: ["Cache"],
+  reasons: ["Why from the origin", "Warum vom Origin"],
+  reason: ["Reason", "Grund"],
+  share: ["Share", "Anteil"],
+  quality: ["Quality", "Qualität"],
+  start: ["First frame", "Erstes Bild"],
+  played: ["Played", "Abgespielt"],
+  bitrate: ["Bit rate", "Bitrate"],
+  stalls: ["Stalls", "Aussetzer"],
+  stalled: ["Stalled", "Wartezeit"],
+  lcp: ["LCP"],
   health: ["Health", "Zustand"],
   state: ["State", "Status"],
   tab: ["Tab"],
@@ -43,6 +55,29 @@ const TABLE = {
   "tracker:connecting": ["connecting", "verbindet"],
   "tracker:up": ["connected", "verbunden"],
   "tracker:down": ["disconnected", "getrennt"],
+  "group:treatment": ["treatment group", "Testgruppe"],
+  "group:control": ["control group", "Kontrollgruppe"],
+  "group:dry-run": ["dry run", "Probelauf"],
+  "group:off": ["peers off", "Peers aus"],
+  ...REASON_WORDS,
+  "why:origin-only": [
+    "Rivulet is not running, so everything comes from the origin, uncounted.",
+    "Rivulet läuft nicht; alles kommt ungezählt vom Origin.",
+  ],
+  "advice:origin-only": ["The problem below says what to do.", "Das Problem unten sagt, was zu tun ist."],
+  "why:cached": ["Everything came from this browser's cache.", "Alles kam aus dem Cache dieses Browsers."],
+  "advice:cached": [
+    "To test peers, clear the site's data and reload.",
+    "Zum Testen der Peers die Daten der Site löschen und neu laden.",
+  ],
+  "why:nothing": [
+    "No listed file and no video segment has been downloaded yet.",
+    "Bisher wurde keine gelistete Datei und kein Videosegment geladen.",
+  ],
+  "advice:nothing": [
+    "Unlisted files and hits of the HTTP cache are not counted; rivulet.lists(url) checks a URL.",
+    "Nicht gelistete Dateien und Treffer im HTTP-Cache zählen nicht; rivulet.lists(url) prüft eine URL.",
+  ],
   "event:peer-connected": ["{peer} connected", "{peer} verbunden"],
   "event:peer-disconnected": ["{peer} disconnected: {reason}", "{peer} getrennt: {reason}"],
   "event:peer-banned": ["{peer} banned: {reason}", "{peer} gesperrt: {reason}"],
