@@ -54,3 +54,4 @@ export { Rivulet } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";
 export type { PeerStats, RivuletStats } from "./client/statistics.ts";
 export type { SearchHit } from "./protocol/network-frame.ts";
+export type { FallbackReason, OriginBytesByReason } from "./protocol/signaling/report.ts";
