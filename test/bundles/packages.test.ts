@@ -122,6 +122,17 @@ test("the modules share one error class, and the server starts", async () => {
   assert.equal(stdout, "true bad-option\ntrue\nclosed\n");
 });
 
+test("the installed server has its status page", async () => {
+  const program = `
+    import { startSignalingServer } from "@rivulet/signaling";
+    const server = await startSignalingServer({ port: 0 });
+    const response = await fetch("http://127.0.0.1:" + server.port + "/status");
+    console.log(response.status, await response.text());
+    await server.close();`;
+  const { stdout } = await run(process.execPath, ["--input-type=module", "--eval", program], { cwd: home });
+  assert.match(stdout, /^200 <!doctype html>.*<script type="module">/s);
+});
+
 test("importing rooms and calls on a server prints nothing, starts nothing and leaves no global", async () => {
   const program = `
     import assert from "node:assert/strict";

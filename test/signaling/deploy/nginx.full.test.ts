@@ -67,10 +67,6 @@ test("health checks are public, metrics are not", async () => {
   );
 });
 
-test("the status page is passed on", async () => {
-  assert.equal(await ask("/status"), 200);
-});
-
 test("no log shows a token, not even of a server that does not respond", async () => {
   assert.equal(await ask(`/healthz?token=${TOKEN}`), 200);
   await server.close();

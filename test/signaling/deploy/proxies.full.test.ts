@@ -17,6 +17,7 @@ import { waitFor } from "../../support/wait-for.ts";
 
 /** Only Linux has all of 127.0.0.0/8. */
 const BALANCER = "127.0.0.9";
+const OPERATOR = "127.0.0.8";
 /** As the examples say that the server is to be started. */
 const EXAMPLES = [
   { name: "nginx", start: startNginx, trustProxy: ["loopback"] },
@@ -51,9 +52,19 @@ async function namedServer(t: TestContext, name: string) {
   return { name, stop, port: (server.address() as AddressInfo).port };
 }
 
-function ask(proxy: ProxyProcess, path: string, localAddress: string, stated: string): Promise<string> {
+function ask(
+  proxy: ProxyProcess,
+  path: string,
+  localAddress: string,
+  stated: string,
+  authorization = "",
+): Promise<string> {
   const get = proxy.url.startsWith("https") ? getSecure : getPlain;
-  const options = { localAddress, headers: { "x-forwarded-for": stated }, rejectUnauthorized: false };
+  const options = {
+    localAddress,
+    headers: { "x-forwarded-for": stated, ...(authorization && { authorization }) },
+    rejectUnauthorized: false,
+  };
   return new Promise((resolve, reject) => {
     get(proxy.url + path, options, (response) => {
       let text = "";
@@ -63,6 +74,13 @@ function ask(proxy: ProxyProcess, path: string, localAddress: string, stated: st
       response.once("end", () => resolve(text));
     }).once("error", reject);
   });
+}
+
+/** An example with the commented lines about the status page in force. */
+function withStatusLimit(example: string): string {
+  return example.replace(/(?<=# The status page.*\n)([ \t]*#.*\n)+/, (lines) =>
+    lines.replaceAll("#", "").replace("192.0.2.0/24", OPERATOR),
+  );
 }
 
 /** Whether a visitor is let in. */
@@ -91,6 +109,19 @@ for (const { name, start, trustProxy } of EXAMPLES) {
         assert.equal(await ask(proxy, path, BALANCER, "198.51.100.1, 203.0.113.7"), "203.0.113.7");
         assert.equal(await ask(proxy, path, BALANCER, "2001:db8::7"), "2001:db8::7");
         assert.equal(await ask(proxy, path, "127.0.0.2", "203.0.113.7"), "127.0.0.2");
+      }
+    });
+
+    test("the status page gets its token, and the commented lines limit it to one network", async (t) => {
+      const { port } = await runningServer(t, { metricsToken: "right", trustProxy });
+      const [open, limited] = [await start([port]), await start([port], undefined, withStatusLimit)];
+      t.after(() => Promise.all([open.stop(), limited.stop()]));
+      const shows = async (proxy: ProxyProcess, path: string, visitor: string) =>
+        /"totals":|<title>Status/.test(await ask(proxy, path, visitor, OPERATOR, "Bearer right"));
+      for (const path of ["/status", "/status.json", "//status.json"]) {
+        assert.equal(await shows(open, path, "127.0.0.2"), true, path);
+        assert.equal(await shows(limited, path, OPERATOR), true, path);
+        assert.equal(await shows(limited, path, "127.0.0.2"), false, path);
       }
     });
 

@@ -10,11 +10,15 @@ const EXAMPLE = new URL("../../../packages/signaling/deploy/Caddyfile", import.m
  * Runs Caddy with the example configuration, in which only names of this machine are changed; without TLS. With a
  * `balancer`, the proxy trusts that address to name its clients.
  */
-export function startCaddy(upstreamPorts: readonly number[], balancer?: string): Promise<ProxyProcess> {
+export function startCaddy(
+  upstreamPorts: readonly number[],
+  balancer?: string,
+  edit = (example: string) => example,
+): Promise<ProxyProcess> {
   const configure = async (folder: string, port: number) => {
     const path = join(folder, "Caddyfile");
     const servers = upstreamPorts.map((upstream) => `127.0.0.1:${upstream}`).join(" ");
-    const example = replaced(await readFile(EXAMPLE, "utf8"), [
+    const example = replaced(edit(await readFile(EXAMPLE, "utf8")), [
       ["signal-1:8787 signal-2:8787", servers],
       ["signal.example {", `http://127.0.0.1:${port} {`],
       ...(balancer === undefined

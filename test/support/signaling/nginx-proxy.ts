@@ -12,11 +12,15 @@ const EXAMPLE = new URL("../../../packages/signaling/deploy/nginx.conf", import.
  * Runs nginx with the example configuration, in which only names of this machine are changed. With a `balancer`, the
  * proxy trusts that address to name its clients.
  */
-export function startNginx(upstreamPorts: readonly number[], balancer?: string): Promise<ProxyProcess> {
+export function startNginx(
+  upstreamPorts: readonly number[],
+  balancer?: string,
+  edit = (example: string) => example,
+): Promise<ProxyProcess> {
   const configure = async (folder: string, port: number) => {
     const { certPath, keyPath } = makeCertificate(folder);
     const servers = upstreamPorts.map((upstream) => `server 127.0.0.1:${upstream};`).join(" ");
-    const example = replaced(await readFile(EXAMPLE, "utf8"), [
+    const example = replaced(edit(await readFile(EXAMPLE, "utf8")), [
       ["listen 443 ssl;", `listen 127.0.0.1:${port} ssl;`],
       ["listen [::]:443 ssl;", ""],
       ["server 127.0.0.1:8787;", servers],
