@@ -48,9 +48,10 @@ const withLot = (lot: number) => async (page: Page) =>
   void (await page.evaluateOnNewDocument(`localStorage.setItem("rivulet: rollout lot", "${lot}")`));
 
 async function openSite(t: TestContext, first: Partial<SitePolicy> = {}) {
+  // Before the file is deleted, which the server would log.
+  t.after(() => stage.close());
   const policyFile = join(plant(t, { "policy.json": JSON.stringify({ "*": first }) }), "policy.json");
   const stage = await openStage({ sizes: { "a.bin": SIZE, "b.bin": SIZE, "c.bin": SIZE }, policyFile });
-  t.after(() => stage.close());
   const save = (policy: Partial<SitePolicy>) =>
     writeFile(policyFile, JSON.stringify({ [stage.origin.url]: policy }));
   const publish = (path: string, attributes = "", build = "sdk") => {
