@@ -106,6 +106,19 @@ test("no-signaling: the server never responds", async (t) => {
   await assertReasons(rivulet, { "no-signaling": 1000 });
 });
 
+test("the last beacon of a page includes the bytes that were waiting for their reason", async (t) => {
+  const { visit, network } = await openSite(t);
+  network.trackerAnswers = false;
+  const { rivulet } = visit({ environment: stoppedClock() });
+  await rivulet.ready;
+  rivulet.used("/video.bin", 0, 1000, "origin");
+  assert.equal(rivulet.stats.originBytes, 0);
+  Object.assign(globalThis, { event: new Event("pagehide") });
+  const { originBytes } = rivulet.stats;
+  Reflect.deleteProperty(globalThis, "event");
+  assert.equal(originBytes, 1000);
+});
+
 test("no-route: dials do not open, also for the bytes that arrived while they might have", async (t) => {
   const site = await openSite(t);
   await seeder(site);
