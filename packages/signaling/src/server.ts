@@ -3,7 +3,7 @@ import { Admission } from "./admission/admission.ts";
 import { UnknownProxyDetector } from "./admission/client-address.ts";
 import { type TokenVerifier, tokenVerifier } from "./admission/tokens.ts";
 import { Audience } from "./audience/audience.ts";
-import { audienceMetrics } from "./audience/metrics.ts";
+import { audienceMetrics, publicAudienceMetrics } from "./audience/metrics.ts";
 import type { AudienceStatus, Selection } from "./audience/status.ts";
 import { AudienceExchange } from "./cluster/audience-exchange.ts";
 import type { ConnectBackplane } from "./cluster/backplane.ts";
@@ -273,8 +273,11 @@ function createParts({ options, runtime, tokens, policies, manifests, connect }:
     condition,
     stats,
     paths,
-    metrics: new Metrics(readStats, () =>
-      audienceMetrics(audience.counters(), options.metricsToken === undefined),
+    metrics: new Metrics(
+      readStats,
+      options.metricsToken === undefined
+        ? publicAudienceMetrics(() => audience.counters(), now)
+        : () => audienceMetrics(audience.counters(), false),
     ),
     status: new StatusEndpoint({ status, policyError: () => policies.problem }),
     operatorToken: new OperatorToken(options.metricsToken, now),

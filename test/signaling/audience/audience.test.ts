@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { minute, second } from "@rivulet/sdk/protocol";
+import { publicAudienceMetrics } from "#signaling/audience/metrics.ts";
 import { sumsOf } from "#signaling/audience/verdict.ts";
 import { AudienceStage, SITE } from "../../support/signaling/audience-stage.ts";
 import { ann, messageOf } from "../../support/signaling/stage.ts";
@@ -168,4 +169,20 @@ test("the metrics count by site, group, reason and title, in base units", () => 
     'rivulet_reports_total{result="accepted"}': 3,
   };
   for (const [series, value] of Object.entries(expected)) assert.equal(stage.sample(series), value, series);
+});
+
+test("public metrics with many series are computed at most every 2 s, and small ones each time", () => {
+  const stage = new AudienceStage();
+  const scrape = publicAudienceMetrics(
+    () => stage.rivulet.audience.counters(),
+    () => stage.now,
+  );
+  const accepted = () => /"accepted"} (\d+)/.exec(scrape())?.[1];
+  assert.equal(accepted(), "0");
+  for (let n = 0; n < 40; n++) stage.page({ site: `https://site-${n}.example` }).report();
+  assert.equal(accepted(), "40");
+  stage.page().report();
+  assert.equal(accepted(), "40");
+  stage.pass(2 * second);
+  assert.equal(accepted(), "41");
 });

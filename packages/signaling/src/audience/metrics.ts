@@ -1,4 +1,4 @@
-import { FALLBACK_REASONS, VISIT_GROUPS } from "@rivulet/sdk/protocol";
+import { FALLBACK_REASONS, second, VISIT_GROUPS } from "@rivulet/sdk/protocol";
 import { type Counter, type CounterValues, REPORT_RESULTS } from "./counters.ts";
 import { AT, BUCKETS_MS, bucketsOf, type HistogramName, type Tally } from "./tally.ts";
 
@@ -109,6 +109,23 @@ export function audienceMetrics({ results, groups, titles }: CounterValues, isPu
     ),
   ]);
   return `${lines.join("\n")}\n`;
+}
+
+/** With this many series and viewers together, the text takes milliseconds. */
+const COSTLY = 2000;
+const REUSE_MS = 2 * second;
+
+/** For metrics without a token. Anybody can request them in a loop, so a costly text is reused. */
+export function publicAudienceMetrics(read: () => CounterValues, now: () => number): () => string {
+  let last = { text: "", until: Number.NEGATIVE_INFINITY };
+  return () => {
+    if (now() < last.until) return last.text;
+    const counters = read();
+    const text = audienceMetrics(counters, true);
+    const cost = counters.groups.reduce((sum, counter) => sum + counter.viewers, text.split("\n").length);
+    last = { text, until: cost < COSTLY ? Number.NEGATIVE_INFINITY : now() + REUSE_MS };
+    return text;
+  };
 }
 
 /** Names have no control characters. */
