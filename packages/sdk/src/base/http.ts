@@ -19,6 +19,17 @@ export function isPrecompressed(path: string): boolean {
   return /\.(gz|br|zst|svgz|unityweb)(\?|$)/i.test(path);
 }
 
+/**
+ * `Vary` headers that do not change the file: what is compressed for the transfer is the same afterwards, CDNs send `Origin`
+ * for the sake of CORS, and a browser's `User-Agent` stays as it is.
+ */
+const HARMLESS_VARY = /^(accept-encoding|origin|access-control-request-\w+|user-agent|)$/i;
+
+/** True for a `Vary` header by which visitors may get different bytes. */
+export function variesByVisitor(vary: string | null): boolean {
+  return (vary ?? "").split(",").some((name) => !HARMLESS_VARY.test(name.trim()));
+}
+
 /** By file extension. From the IANA registry, and from the specifications of MPEG-DASH and HLS. */
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
   aac: "audio/aac",

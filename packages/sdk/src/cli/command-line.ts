@@ -10,6 +10,7 @@ import { printLines } from "./output.ts";
 /** Loaded on demand, since the libraries of the others would double the start of `rivulet manifest`. */
 const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ["prepare", async () => (await import("./prepare/prepare.ts")).prepareCommand],
+  ["check", async () => (await import("./check/check.ts")).checkCommand],
   ["manifest", async () => (await import("./manifest.ts")).manifestCommand],
   ["send", async () => (await import("./send.ts")).sendCommand],
   ["get", async () => (await import("./get.ts")).getCommand],

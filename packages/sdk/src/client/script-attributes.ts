@@ -3,8 +3,10 @@ import { nearestName } from "../base/names.ts";
 import { warnInConsole } from "../platform/console.ts";
 import type { GivenOptions } from "./options.ts";
 
+type Warn = (error: RivuletError) => void;
+
 /** How each attribute becomes an option, by its name in `dataset`. Wrong values are found when the options are checked. */
-const OPTION_READERS = new Map<string, (text: string) => unknown>([
+const OPTION_READERS = new Map<string, (text: string, warn: Warn) => unknown>([
   ["signal", String],
   ["manifest", String],
   ["manifestKey", String],
@@ -64,11 +66,11 @@ const LATER_NAMES = [
  * @throws RivuletError `bad-option` for a mistyped attribute. Attributes of other scripts are ignored, unless their names
  * are so close to ours that ours are probably meant.
  */
-export function readScriptTag(dataset: DOMStringMap): GivenOptions {
+export function readScriptTag(dataset: DOMStringMap, warn: Warn = warnInConsole): GivenOptions {
   const options: Record<string, unknown> = {};
   for (const [name, text = ""] of Object.entries(dataset)) {
     const read = OPTION_READERS.get(name);
-    if (read) options[name === "ice" ? "iceServers" : name] = read(text);
+    if (read) options[name === "ice" ? "iceServers" : name] = read(text, warn);
     else if (!SITE_NAMES.includes(name)) {
       const nearest = nearestName(name, LONG_NAMES);
       if (!nearest) continue;
@@ -77,7 +79,7 @@ export function readScriptTag(dataset: DOMStringMap): GivenOptions {
         `There is no attribute ${attributeName(name)}. Did you mean ${attributeName(nearest)}?`,
       );
       // Tags that were written for 0.1.0 may have other scripts' attributes close to these.
-      if (LATER_NAMES.includes(nearest)) warnInConsole(error);
+      if (LATER_NAMES.includes(nearest)) warn(error);
       else throw error;
     }
   }
@@ -105,13 +107,13 @@ function number(text: string): unknown {
 }
 
 /** Leaves TURN servers out, since the attribute has no place for their credentials. */
-function iceServers(text: string): RTCIceServer[] {
+function iceServers(text: string, warn: Warn): RTCIceServer[] {
   const urls = list(text);
   const usable = urls.filter((url) => !/^turns?:/i.test(url));
   if (usable.length < urls.length) {
     const message =
       "data-ice takes STUN servers only. TURN servers need credentials: configure them on the signaling server (--turn-urls).";
-    warnInConsole(new RivuletError("bad-option", message));
+    warn(new RivuletError("bad-option", message));
   }
   return usable.length > 0 ? [{ urls: usable }] : [];
 }

@@ -11,7 +11,7 @@ export interface OwnServiceWorker {
 
 /** What Workbox, vite-plugin-pwa, SvelteKit, Angular and Flutter call theirs, and register in ways that no pattern finds. */
 const USUAL_NAME = /^(sw|(flutter_)?service[-_]?worker|ngsw-worker)\.js$/i;
-const REGISTRATION = /serviceWorker\s*\??\.\s*register\(\s*(["'`])([^"'`]+)\1/g;
+export const REGISTRATION = /serviceWorker\s*\??\.\s*register\(\s*(["'`])([^"'`]+)\1/g;
 const MAX_SCRIPT_BYTES = 16 * MIB;
 
 /** Finds the Service Worker that these pages or their scripts register, or else one with a usual name. */

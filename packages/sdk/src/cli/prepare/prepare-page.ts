@@ -87,7 +87,7 @@ function whyNoTag(page: HtmlPage, path: string): string | undefined {
     : "Files without a doctype, <html> or <title> count as fragments. There is no tag in";
 }
 
-function isRivuletTag(script: Element): boolean {
+export function isRivuletTag(script: Element): boolean {
   const source = /(^|\/)(rivulet([.-]min)?\.js|@rivulet\/sdk(@[^/]*)?)([?#]|$)/;
   const has = (name: string) => attributeOf(script, name) !== undefined;
   return (

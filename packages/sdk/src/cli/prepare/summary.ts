@@ -36,6 +36,7 @@ export function summaryOf({
       : []),
     `  Scripts   rivulet.js and ${scripts - 1} more`,
     `  Manifest  rivulet.json: ${counted(manifest.files, "file")}, ${formatBytes(manifest.totalBytes)}${parts}`,
+    "After deploying, test it: rivulet check URL",
   ];
 }
 
@@ -75,6 +76,6 @@ function workerNotes({ ownWorker, root }: PreparedSite): string[] {
   ];
 }
 
-function counted(count: number, noun: string): string {
+export function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }

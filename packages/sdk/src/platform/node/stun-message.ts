@@ -17,7 +17,7 @@ export interface StunMessage {
 
 export type Attribute = readonly [type: number, value: Uint8Array];
 
-export const METHODS = { allocate: 0x003, refresh: 0x004, bind: 0x009, data: 0x017 } as const;
+export const METHODS = { binding: 0x001, allocate: 0x003, refresh: 0x004, bind: 0x009, data: 0x017 } as const;
 export const KINDS = { request: 0x000, indication: 0x010, success: 0x100, error: 0x110 } as const;
 
 export const ATTRIBUTES = {
@@ -32,6 +32,7 @@ export const ATTRIBUTES = {
   nonce: 0x0015,
   relayed: 0x0016,
   transport: 0x0019,
+  mapped: 0x0020,
 } as const;
 
 const HEADER_BYTES = 20;

@@ -1,5 +1,6 @@
 import { equalBytes } from "../../base/bytes.ts";
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { variesByVisitor } from "../../base/http.ts";
 import { second } from "../../base/time.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { HEADS } from "../../platform/store/indexeddb-records.ts";
@@ -113,12 +114,6 @@ export type Match = "listed" | "same-length" | "other" | "unknown";
 const LENGTH_PROVES =
   /^(image\/(?!svg|bmp)|video\/|audio\/(?!(x-)?wav)|font\/woff|application\/(zip|gzip|pdf|wasm|vnd\.openxml))/;
 
-/**
- * `Vary` headers that do not change the file: what is compressed for the transfer is the same afterwards, CDNs send `Origin`
- * for the sake of CORS, and a browser's `User-Agent` stays as it is.
- */
-const HARMLESS_VARY = /^(accept-encoding|origin|access-control-request-\w+|user-agent|)$/i;
-
 /** False where a response of the right length would prove nothing. */
 export function canBeMatched({ mediaType, publishedAt, isOptedIn }: ListedFile): boolean {
   return isOptedIn || publishedAt !== undefined || LENGTH_PROVES.test(mediaType ?? "");
@@ -131,7 +126,7 @@ export function compareResponse(
   etag: string | undefined,
 ): Match {
   if (redirected || /^opaque/.test(type) || (status !== 200 && status !== 206)) return "other";
-  if ((headers.get("vary") ?? "").split(",").some((name) => !HARMLESS_VARY.test(name.trim()))) return "other";
+  if (variesByVisitor(headers.get("vary"))) return "other";
   if (isPrivate(headers) && !isOptedIn) return "other";
   const isPart = status === 206;
   // Browsers request parts without compression. An origin that compresses them all the same stores the file compressed.

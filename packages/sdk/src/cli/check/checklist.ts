@@ -1,0 +1,157 @@
+import { RivuletError } from "../../base/errors.ts";
+
+/** In the order of the output. Programs rely on these names. */
+export const CHECK_IDS = [
+  "page",
+  "https",
+  "tag",
+  "scripts",
+  "service-worker",
+  "manifest",
+  "staleness",
+  "caching",
+  "ranges",
+  "compression",
+  "playlist",
+  "segment-hashes",
+  "cors",
+  "csp",
+  "websocket",
+  "origin",
+  "token",
+  "policy",
+  "stun",
+  "turn",
+  "transfer",
+  "relay",
+] as const;
+
+export type CheckId = (typeof CHECK_IDS)[number];
+
+/** `failed`: a part of Rivulet does not work for visitors. `warning`: it saves less than it could, or may break. */
+export type Status = "ok" | "warning" | "failed" | "skipped";
+
+export interface Finding {
+  readonly status: Status;
+  /** Sentences, which may quote the site. */
+  readonly message: string;
+  readonly fix?: string | undefined;
+  /** Failures with the same cause are one mistake, and only the first is reported. */
+  readonly cause?: string | undefined;
+  /** The failed check because of which this one was skipped. */
+  readonly blockedBy?: CheckId | undefined;
+}
+
+export interface Result extends Omit<Finding, "cause"> {
+  readonly id: CheckId;
+}
+
+/** A finding, and what later checks build on. */
+export type Found<Value> = Finding & { readonly value: Value };
+
+export const ok = (message: string): Finding => ({ status: "ok", message });
+export const skipped = (message: string): Finding => ({ status: "skipped", message });
+export const warning = (message: string, fix?: string): Finding => ({ status: "warning", message, fix });
+
+export function failed(message: string, fix?: string, cause?: string): Finding {
+  return { status: "failed", message, fix, cause };
+}
+
+/** Ends a check with a finding. The checks that need its value are skipped. */
+export class Stop extends Error {
+  readonly finding: Finding;
+
+  constructor(finding: Finding) {
+    super(finding.message);
+    this.finding = finding;
+  }
+}
+
+export function stop(finding: Finding): never {
+  throw new Stop(finding);
+}
+
+/** All failures as one finding, or else all warnings, or else `otherwise`. */
+export function worstOf(findings: readonly (Finding | undefined | false)[], otherwise: Finding): Finding {
+  for (const status of ["failed", "warning"] as const) {
+    const found = findings.filter((one): one is Finding => Boolean(one && one.status === status));
+    const join = (texts: readonly (string | undefined)[]) => [...new Set(texts.filter(Boolean))].join(" ");
+    if (found.length === 0) continue;
+    return {
+      status,
+      message: join(found.map(({ message }) => message)),
+      fix: join(found.map(({ fix }) => fix)) || undefined,
+      cause: found.length === 1 ? found[0]?.cause : undefined,
+    };
+  }
+  return otherwise;
+}
+
+export interface Check<Value> {
+  /** Skips the calling check if this one has no value. */
+  need(): Promise<Value>;
+  /** Undefined if it has none. */
+  optional(): Promise<Value | undefined>;
+}
+
+type Outcome<Value> = { readonly finding: Finding } & (
+  | { readonly hasValue: true; readonly value: Value }
+  | { readonly hasValue: false }
+);
+
+/** Runs checks concurrently, each as soon as it has what it needs, and reports them in order. */
+export class Checklist {
+  readonly #skip: readonly CheckId[];
+  readonly #outcomes = new Map<CheckId, Promise<Outcome<unknown>>>();
+
+  constructor(skip: readonly CheckId[]) {
+    this.#skip = skip;
+  }
+
+  add<Value>(id: CheckId, run: () => Promise<Found<Value>>): Check<Value>;
+  add(id: CheckId, run: () => Promise<Finding>): Check<undefined>;
+  add(id: CheckId, run: () => Promise<Finding & { readonly value?: unknown }>): Check<unknown> {
+    const outcome = (async (): Promise<Outcome<unknown>> => {
+      try {
+        if (this.#skip.includes(id)) stop(skipped(`Turned off by --skip ${id}.`));
+        const { value, ...finding } = await run();
+        return { finding, hasValue: true, value };
+      } catch (error) {
+        if (error instanceof Stop) return { finding: error.finding, hasValue: false };
+        if (error instanceof RivuletError) return { finding: failed(error.message), hasValue: false };
+        throw error;
+      }
+    })();
+    // A bug surfaces in `results`, when it is this check's turn.
+    outcome.catch(() => {});
+    this.#outcomes.set(id, outcome);
+    return {
+      need: async () => {
+        const found = await outcome;
+        if (found.hasValue) return found.value;
+        const { finding } = found;
+        if (finding.status === "failed") return stop(blockedBy(id));
+        return stop(finding.status === "skipped" ? finding : skipped(`It needs the result of ${id}.`));
+      },
+      optional: () => outcome.then((found) => (found.hasValue ? found.value : undefined)),
+    };
+  }
+
+  async *results(): AsyncGenerator<Result> {
+    /** The failure that is reported for a cause, and for a check whose own failure is not. */
+    const reported = new Map<string, CheckId>();
+    for (const id of CHECK_IDS) {
+      const outcome = await this.#outcomes.get(id);
+      if (!outcome) continue;
+      const { cause, ...finding } = outcome.finding;
+      const earlier = reported.get(cause ?? finding.blockedBy ?? "");
+      if (earlier) reported.set(id, earlier);
+      else if (cause !== undefined && finding.status === "failed") reported.set(cause, id);
+      yield { id, ...(earlier ? blockedBy(earlier) : finding) };
+    }
+  }
+}
+
+function blockedBy(id: CheckId): Finding {
+  return { status: "skipped", message: `Because ${id} failed.`, blockedBy: id };
+}

@@ -1,0 +1,132 @@
+import { equalBytes, KIB, MIB } from "../../base/bytes.ts";
+import { isPrecompressed } from "../../base/http.ts";
+import { servedResources } from "../../client/manifest/manifest-index.ts";
+import { HASH_BYTES } from "../../content/limits.ts";
+import type { FileHashes } from "../../content/manifest.ts";
+import { syncSha256 } from "../../platform/node/peer-platform.ts";
+import { contentEncoding, parseContentRange } from "../../platform/origin/responses.ts";
+import { type HttpResponse, isHtml } from "./http-client.ts";
+import { urlsOfPage } from "./manifest.ts";
+import { findListed, type SiteManifest } from "./manifest-reader.ts";
+import type { Setup } from "./tag.ts";
+import type { Visitor } from "./visitor.ts";
+
+export interface ListedFile extends FileHashes {
+  readonly url: URL;
+}
+
+/** A listed file, and what the origin sends for it. */
+export interface Sample {
+  readonly file: ListedFile;
+  /** The start of the response to a plain request. */
+  readonly response: HttpResponse;
+  /** The response for its last piece, if it has more than one. */
+  readonly range:
+    | { readonly start: number; readonly end: number; readonly response: HttpResponse }
+    | undefined;
+  /** `decoded`: it is stored compressed, and browsers decode it to other bytes. */
+  readonly verdict: "same" | "changed" | "missing" | "denied" | "decoded";
+}
+
+const MAX_FILES = 12;
+const MAX_LIVE_FILES = 3;
+/** How much of a file's start is read, in whole pieces. */
+const HEAD_BYTES = 256 * KIB;
+/** A file with larger pieces, which is one above 2 GiB, is compared by its size only. */
+const MAX_PIECE_BYTES = MIB;
+
+/** Static hosts read these, and do not serve them. */
+const HOST_FILES =
+  /\/(_headers|_redirects|_routes\.json|_worker\.js|CNAME|netlify\.toml|(vercel|firebase|staticwebapp\.config)\.json)$/;
+
+export function isPage({ url, mediaType }: ListedFile): boolean {
+  return /html/.test(mediaType ?? "") || /\.html?$/i.test(url.pathname);
+}
+
+/** Files that the page names, the largest ones, the page itself, and others from all over the manifest. */
+export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] {
+  const serves = servedResources(setup.options);
+  const listed = new Map<string, ListedFile>();
+  for (const list of manifest.lists)
+    for (const [, at] of list.served()) {
+      const url = list.listedUrl(at);
+      listed.set(url, { ...list.resource(at), url: new URL(url) });
+    }
+  const isCopy = (url: string) => isPrecompressed(url) && listed.has(url.replace(/\.\w+$/, ""));
+  const usable = [...listed]
+    .filter(([url, { sizeBytes }]) => sizeBytes > 0 && serves(url, sizeBytes))
+    .filter(([url]) => !HOST_FILES.test(url) && !isCopy(url))
+    .map(([, file]) => file);
+  if (manifest.index.live) return usable.slice(-MAX_LIVE_FILES);
+
+  const files = usable.filter((file) => !isPage(file));
+  const own = setup.url.origin + setup.url.pathname.replace(/\/$/, "/index.html");
+  const named = findListed(setup, manifest, urlsOfPage(setup).all)
+    .map((found) => found && listed.get(found.list.listedUrl(found.resource)))
+    .filter((file) => file && files.includes(file));
+  const spread = Array.from(
+    { length: MAX_FILES },
+    (_, at) => files[Math.floor((at * files.length) / MAX_FILES)],
+  );
+  const chosen = new Set([
+    ...[...files].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, 3),
+    ...named.slice(0, 4),
+    usable.find(({ url }) => url.href === own),
+    // Every other one first, so that those which fit still span the manifest.
+    ...[0, 1].flatMap((rest) => spread.filter((_, at) => at % 2 === rest)),
+  ]);
+  return [...chosen].filter((file) => file !== undefined).slice(0, MAX_FILES);
+}
+
+/** Downloads the first pieces of a file and its last one, and compares them with the manifest. */
+export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sample> {
+  const { url, sizeBytes, pieceBytes } = file;
+  const what = "the files";
+  const hashedBytes = pieceBytes > MAX_PIECE_BYTES ? 0 : pieceBytes;
+  const maxBytes = Math.min(sizeBytes, Math.max(HEAD_BYTES, hashedBytes));
+  const response = await visitor.fetch(url, { what, maxBytes });
+  const { status, headers, body, isWhole } = response;
+  const sample = { file, response, range: undefined };
+  if (status === 401 || status === 403) return { ...sample, verdict: "denied" };
+  if (status !== 200) return { ...sample, verdict: "missing" };
+
+  const isEncoded = contentEncoding(headers) !== undefined;
+  const length = isWhole ? body.length : Number((!isEncoded && headers.get("content-length")) || Number.NaN);
+  const isSameSize = Number.isNaN(length) ? maxBytes < sizeBytes : length === sizeBytes;
+  if (!isSameSize || !hasPieces(file, body)) {
+    if (isHtml(response) && !isPage(file)) return { ...sample, verdict: "missing" };
+    const isStored = isPrecompressed(url.pathname) || headers.get("content-length") === String(sizeBytes);
+    return { ...sample, verdict: isEncoded && isStored ? "decoded" : "changed" };
+  }
+  if (sizeBytes <= pieceBytes) return { ...sample, verdict: "same" };
+
+  const start = pieceBytes * Math.floor((sizeBytes - 1) / pieceBytes);
+  const end = Math.min(sizeBytes, start + (hashedBytes || KIB));
+  const request = () =>
+    visitor.fetch(url, { what, maxBytes: end - start, headers: { range: `bytes=${start}-${end - 1}` } });
+  let part = await request();
+  // Some CDNs ignore Range until they have cached the file.
+  if (part.status === 200) part = await request();
+  const range = { start, end, response: part };
+  const sent =
+    part.status === 206 && !contentEncoding(part.headers) ? parseContentRange(part.headers) : undefined;
+  const isChanged =
+    sent?.start === start &&
+    ((sent.totalBytes ?? sizeBytes) !== sizeBytes || !hasPieces(file, part.body, start));
+  return { file, response, range, verdict: isChanged ? "changed" : "same" };
+}
+
+/** Whether each complete piece in these bytes has its hash. `start` is the first byte of a piece. */
+export function hasPieces(
+  { sizeBytes, pieceBytes, hashes }: FileHashes,
+  bytes: Uint8Array,
+  start = 0,
+): boolean {
+  for (let at = start; at < sizeBytes; at += pieceBytes) {
+    const end = Math.min(at + pieceBytes, sizeBytes) - start;
+    if (end > bytes.length) break;
+    const hash = hashes.subarray((at / pieceBytes) * HASH_BYTES).subarray(0, HASH_BYTES);
+    if (!equalBytes(syncSha256(bytes.subarray(at - start, end)), hash)) return false;
+  }
+  return true;
+}

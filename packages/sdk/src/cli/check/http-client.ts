@@ -1,0 +1,199 @@
+import { lookup } from "node:dns";
+import { once } from "node:events";
+import { type ClientRequestArgs, get, type IncomingMessage } from "node:http";
+import { get as getSecurely } from "node:https";
+import type { LookupFunction } from "node:net";
+import { pipeline, type Readable, type Transform } from "node:stream";
+import { createBrotliDecompress, createUnzip } from "node:zlib";
+import { KIB } from "../../base/bytes.ts";
+import { VERSION } from "../../base/version.ts";
+import { type Connect, proxyFor } from "../../platform/node/proxy.ts";
+import { failureReason } from "../../platform/node/signaling-sockets.ts";
+import { parseUrl } from "../../platform/urls.ts";
+import { scopeOf } from "./addresses.ts";
+import { type Finding, failed, Stop, stop } from "./checklist.ts";
+
+export interface HttpRequest {
+  /** Of the decoded body. The rest is not downloaded. */
+  readonly maxBytes: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Called before the request and before each redirect. It returns further headers for that URL, or throws. */
+  readonly before?: (url: URL) => Readonly<Record<string, string>>;
+  /** Called with each response, redirects included. */
+  readonly after?: (url: URL, response: Pick<HttpResponse, "status" | "headers">) => void;
+}
+
+export interface HttpResponse {
+  /** After redirects. */
+  readonly url: URL;
+  readonly isRedirected: boolean;
+  readonly status: number;
+  readonly headers: Headers;
+  /** Decoded, except in a 206 response. */
+  readonly body: Buffer;
+  /** False when the body is longer than `maxBytes`. */
+  readonly isWhole: boolean;
+  /** The server's IP address; undefined through a proxy. */
+  readonly address: string | undefined;
+}
+
+const MAX_REDIRECTS = 10;
+const REDIRECTS = [301, 302, 303, 307, 308];
+/** Some sites have a CSP that is longer than Node's default. */
+const MAX_HEADER_BYTES = 256 * KIB;
+/** All requests together may take this many timeouts. */
+const TIMEOUTS_IN_ALL = 6;
+
+const DECODERS: ReadonlyMap<string, () => Transform> = new Map([
+  ["gzip", createUnzip],
+  ["x-gzip", createUnzip],
+  ["deflate", createUnzip],
+  ["br", createBrotliDecompress],
+]);
+
+/** Browsers resolve every name below `localhost` by themselves. */
+const lookupAsBrowser: LookupFunction = (host, options, done) =>
+  lookup(host.endsWith(".localhost") ? "localhost" : host, options, done);
+
+/** GET requests that are bounded in time and bytes. Unlike `fetch`, they use the proxies of the environment. */
+export class HttpClient {
+  readonly timeoutMs: number;
+  readonly #connect: Connect;
+  readonly #endsAt: number;
+
+  constructor(connect: Connect, timeoutMs: number) {
+    this.#connect = connect;
+    this.timeoutMs = timeoutMs;
+    this.#endsAt = performance.now() + TIMEOUTS_IN_ALL * timeoutMs;
+  }
+
+  /** How to connect to a server, for a WebSocket too. */
+  optionsFor(url: URL): Pick<ClientRequestArgs, "agent" | "lookup" | "maxHeaderSize"> {
+    const agent = (proxyOf(url) && this.#connect(url)) ?? false;
+    return { agent, lookup: lookupAsBrowser, maxHeaderSize: MAX_HEADER_BYTES };
+  }
+
+  /** @throws Stop when there is no complete response. */
+  async get(first: URL, request: HttpRequest): Promise<HttpResponse> {
+    const leftMs = Math.max(0, Math.floor(this.#endsAt - performance.now()));
+    const signal = AbortSignal.timeout(Math.min(this.timeoutMs, leftMs));
+    for (let url = first, redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      const response = await this.#send(url, request, signal);
+      const head = { status: response.statusCode ?? 0, headers: headersOf(response) };
+      const address = proxyOf(url) ? undefined : response.socket.remoteAddress;
+      const location = REDIRECTS.includes(head.status) ? head.headers.get("location") : null;
+      try {
+        request.after?.(url, head);
+        if (location === null)
+          return { url, isRedirected: redirects > 0, address, ...head, ...(await read(response, request)) };
+      } catch (error) {
+        throw error instanceof Stop ? error : new Stop(unreadable(url, error, signal.aborted));
+      } finally {
+        response.destroy();
+      }
+      url = parseUrl(location, url.href) ?? stop(failed(`${url} redirects to an invalid URL.`, FIX_REDIRECT));
+    }
+    return stop(failed(`${first} redirects more than ${MAX_REDIRECTS} times.`, FIX_REDIRECT));
+  }
+
+  async #send(url: URL, request: HttpRequest, signal: AbortSignal): Promise<IncomingMessage> {
+    if (!/^https?:$/.test(url.protocol)) stop(failed(`${url} is not an HTTP URL.`, "Correct the URL."));
+    const headers = {
+      "user-agent": USER_AGENT,
+      accept: "*/*",
+      // As in browsers, a range is requested without compression.
+      "accept-encoding": request.headers?.range ? "identity" : "gzip, deflate, br",
+      ...request.headers,
+      ...request.before?.(url),
+    };
+    try {
+      const options = { ...this.optionsFor(url), headers, signal };
+      const sent = (url.protocol === "https:" ? getSecurely : get)(url, options);
+      // Errors after the response has begun reach its body too.
+      sent.on("error", () => {});
+      return (await once(sent, "response", { signal }))[0] as IncomingMessage;
+    } catch (error) {
+      return stop(unreachable(url, error));
+    }
+  }
+}
+
+export const USER_AGENT = `Mozilla/5.0 (compatible; rivulet-check/${VERSION})`;
+
+const FIX_REDIRECT = "Correct the server's redirect rules.";
+
+/** Browsers use no proxy for their own machine. */
+function proxyOf(url: URL): URL | undefined {
+  return scopeOf(url.hostname) === "loopback" ? undefined : proxyFor(url);
+}
+
+/** A connection that failed. */
+export function unreachable(url: URL, error: unknown): Finding {
+  const reason = failureReason(error, proxyOf(url));
+  const fix = /certificate/.test(reason)
+    ? `Install a valid certificate for ${url.hostname}, with its full chain. For a private CA, set NODE_EXTRA_CA_CERTS.`
+    : /TLS/.test(reason)
+      ? "Enable TLS on that port, or correct the URL."
+      : "Check the URL and its DNS record, that the server is running, and that the firewall allows its port.";
+  return failed(`${url} cannot be reached: ${reason}.`, fix, `connect ${url.host}`);
+}
+
+function unreadable(url: URL, error: unknown, isLate: boolean): Finding {
+  if (isLate)
+    return failed(
+      `${url} did not finish in time.`,
+      "Check the server, or raise --timeout.",
+      `slow ${url.host}`,
+    );
+  return /^(Z_|ERR__ERROR|ERR_BROTLI)/.test((error as NodeJS.ErrnoException).code ?? "")
+    ? failed(
+        `${url} is not compressed as its Content-Encoding says.`,
+        "Send that header only with compressed files.",
+        `encoding ${url.host}`,
+      )
+    : failed(`The response for ${url} was interrupted.`, "Check the server's log.", `connect ${url.host}`);
+}
+
+function headersOf({ headersDistinct }: IncomingMessage): Headers {
+  const headers = new Headers();
+  for (const [name, values = []] of Object.entries(headersDistinct))
+    for (const value of values) headers.append(name, value);
+  return headers;
+}
+
+async function read(
+  response: IncomingMessage,
+  { maxBytes }: HttpRequest,
+): Promise<Pick<HttpResponse, "body" | "isWhole">> {
+  const encoding = response.statusCode === 206 ? undefined : response.headers["content-encoding"];
+  const decoder = DECODERS.get(encoding?.trim().toLowerCase() ?? "")?.();
+  const source: Readable = decoder ? pipeline(response, decoder, () => {}) : response;
+  const parts: Buffer[] = [];
+  let length = 0;
+  for await (const part of source as AsyncIterable<Buffer>) {
+    parts.push(part);
+    length += part.length;
+    if (length > maxBytes) break;
+  }
+  return { body: Buffer.concat(parts, Math.min(length, maxBytes)), isWhole: length <= maxBytes };
+}
+
+/** Without parameters, in lower case. */
+export function mediaTypeIn({ headers }: Pick<HttpResponse, "headers">): string {
+  return (headers.get("content-type") ?? "").replace(/;.*/s, "").trim().toLowerCase();
+}
+
+/** True for an HTML document, which single-page apps send in place of every missing file. */
+export function isHtml({ body }: Pick<HttpResponse, "body">): boolean {
+  return /^\s*<(!doctype html|html|head|!--)/i.test(body.toString("utf8", 0, 256));
+}
+
+/** The `code` and `message` of the signaling server's JSON errors. */
+export function serverError(body: Buffer): { readonly code?: string; readonly message?: string } {
+  try {
+    const { code, message } = JSON.parse(body.toString());
+    return typeof code === "string" ? { code, ...(typeof message === "string" && { message }) } : {};
+  } catch {
+    return {};
+  }
+}

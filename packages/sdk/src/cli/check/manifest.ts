@@ -1,0 +1,92 @@
+import { formatBytes } from "../../base/bytes.ts";
+import { someOf } from "../../base/names.ts";
+import { servedResources } from "../../client/manifest/manifest-index.ts";
+import { isIpfs, parseUrl } from "../../platform/urls.ts";
+import { attributeOf } from "../prepare/html-page.ts";
+import { counted } from "../prepare/summary.ts";
+import { type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { isHtml } from "./http-client.ts";
+import { fetchHashes, findListed, readManifest, type SiteManifest } from "./manifest-reader.ts";
+import { missingFolder } from "./scripts.ts";
+import { markedElements, type Setup } from "./tag.ts";
+import type { Login } from "./visitor.ts";
+
+const MAX_PAGE_URLS = 200;
+
+/** The files that the page's HTML names, those with `data-rivulet` first. */
+export function urlsOfPage(setup: Setup): { readonly marked: string[]; readonly all: string[] } {
+  const absolute = (texts: readonly (string | undefined)[]) => {
+    const urls = texts.map((text) => (text ? (parseUrl(text, setup.base)?.href ?? "") : ""));
+    return [...new Set(urls.filter((url) => /^https?:/.test(url)))].slice(0, MAX_PAGE_URLS);
+  };
+  const marked = absolute(
+    markedElements(setup).map((one) => attributeOf(one, one.tagName === "a" ? "href" : "data-rivulet")),
+  );
+  const others = setup.html
+    .all("img", "video", "audio", "source", "script", "link")
+    .filter((one) => !/canonical|alternate/i.test(attributeOf(one, "rel") ?? ""))
+    .map((one) => attributeOf(one, "src") ?? attributeOf(one, "href"));
+  return { marked, all: absolute([...marked, ...others]) };
+}
+
+export async function checkManifest(setup: Setup, login: Login | undefined): Promise<Found<SiteManifest>> {
+  const { options } = setup;
+  if (!options.manifest) stop(skipped("No manifest. Pass --manifest or --playlist if the page uses one."));
+  if (isIpfs(options.manifest)) stop(skipped("IPFS content is not checked."));
+  const url = new URL(options.manifest);
+  const response = await fetchHashes(setup, url, { what: "the manifest", login });
+  if (options.authHeaders && [401, 403].includes(response.status))
+    stop(skipped("The manifest needs a viewer's login."));
+  if (response.status !== 200 || isHtml(response))
+    stop(
+      failed(
+        `${url} returned ${response.status === 200 ? "an HTML page" : `HTTP ${response.status}`}.`,
+        "Deploy the file that `rivulet prepare` or `rivulet manifest` wrote, or correct the manifest's URL.",
+        missingFolder(url),
+      ),
+    );
+  const { marked, all } = urlsOfPage(setup);
+  const manifest = await readManifest(setup, response, all);
+  const { index, lists } = manifest;
+  if (isIpfs(index.base)) stop(skipped("IPFS content is not checked."));
+
+  const serves = servedResources(options);
+  const files = lists.flatMap((list) =>
+    list.served().map(([key, at]) => [key, list.resource(at).sizeBytes] as const),
+  );
+  const served = files.filter(([key, sizeBytes]) => serves(key, sizeBytes));
+  const isKnown = (one: string) =>
+    lists.some(({ content }) => content === (index.partFor(one)?.id ?? index.content));
+  const found = findListed(setup, manifest, all);
+  const unlisted = all.filter((one, at) => !found[at] && isKnown(one));
+  const moved = unlisted.map((one) => new URL(index.base).origin + new URL(one).pathname);
+  const elsewhere = findListed(setup, manifest, moved).findIndex(Boolean);
+  const missing = unlisted.filter((one) => marked.includes(one));
+  const leftOut = Number(response.headers.get("rivulet-left-out"));
+  const findings = [
+    served.length === 0 &&
+      !index.live &&
+      (files.length === 0
+        ? failed("The manifest lists no files.", "Generate it from your build's output folder.")
+        : warning("The page's options exclude all listed files.", "Check include, exclude and min-bytes.")),
+    elsewhere >= 0 &&
+    new URL(unlisted[elsewhere] ?? "").origin !== new URL(index.base).origin &&
+    !found.some(Boolean)
+      ? warning(
+          `The page loads ${unlisted[elsewhere]}, but the manifest lists it as ${moved[elsewhere]}`,
+          "Correct `rivulet manifest --base`, or name the second host in data-mirrors.",
+        )
+      : missing.length > 0 &&
+        warning(
+          `Marked with data-rivulet, but not listed: ${someOf(missing)}`,
+          "Regenerate the manifest. For URLs with a query, set data-ignore-query.",
+        ),
+    leftOut > 0 &&
+      warning(`The manifest service left out ${leftOut} of the files.`, "Its log says which, and why."),
+  ];
+  const bytes = formatBytes(served.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0));
+  const kind = `${index.live ? ", live" : ""}${options.manifestKey ? ", signed" : ""}`;
+  const parts = index.parts.length > 0 ? ` in ${lists.length - 1} of ${index.parts.length} parts` : "";
+  const fine = ok(`${url} lists ${counted(served.length, "file")} (${bytes})${parts}${kind}.`);
+  return { ...worstOf(findings, fine), value: manifest };
+}

@@ -1,0 +1,174 @@
+import { createHash } from "node:crypto";
+import { MIB } from "../../base/bytes.ts";
+import { isIpfs, parseUrl } from "../../platform/urls.ts";
+import { attributeOf, type Element } from "../prepare/html-page.ts";
+import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { SRI_ALGORITHMS, sriHash } from "./csp-policy.ts";
+import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
+import type { Setup } from "./tag.ts";
+import type { VisitorRequest } from "./visitor.ts";
+
+export interface Scripts {
+  /** Undefined for a release that does not say. */
+  readonly version: string | undefined;
+  readonly engineUrl: URL;
+  readonly responses: readonly HttpResponse[];
+}
+
+const MAX_SCRIPT_BYTES = 16 * MIB;
+/** The essences of the MIME Sniffing Standard that servers use. */
+const JAVASCRIPT = /^(text|application)\/(x-)?(java|ecma)script$/;
+/** unpkg and jsDelivr serve `rivulet.js` at the package's name. */
+const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
+const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
+
+export const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
+
+/** @param isLive whether the manifest is that of a live stream */
+export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Promise<Found<Scripts>> {
+  const { tag, options, html } = setup;
+  if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The page bundles Rivulet."));
+  const main = await loadTag(setup, tag);
+  const text = main.body.toString();
+  if (!text.includes("RivuletError"))
+    stop(failed(`${main.url} is not rivulet.js.`, "Correct the tag's src."));
+  const version = versionOf(main);
+  const hasSri = Boolean(attributeOf(tag, "integrity"));
+
+  /** Each script's query is the start of its hash. */
+  const hashOf = (name: string) => new RegExp(`rivulet-${name}\\.js\\?([0-9a-f]+)`).exec(text)?.[1];
+  const queryOf = (name: string) => (hashOf(name) ? `?${hashOf(name)}` : "");
+  const named = attributeOf(tag, "data-engine");
+  const own = urlIn(setup, attributeOf(tag, "src") ?? "").href;
+  const engineUrl = named
+    ? urlIn(setup, /[?#]/.test(named) ? named : named + queryOf("engine"))
+    : new URL(
+        `rivulet-engine.js${queryOf("engine")}`,
+        own.replace(SHORT_ADDRESS, `/@rivulet/sdk@${version}/dist/`),
+      );
+
+  const loadModule = async (name: string) => {
+    const url = name === "engine" ? engineUrl : new URL(`rivulet-${name}.js${queryOf(name)}`, engineUrl);
+    const response = await loadScript(setup, url, { what: `rivulet-${name}.js` });
+    const isSame = createHash("sha256")
+      .update(response.body)
+      .digest("hex")
+      .startsWith(hashOf(name) ?? "");
+    return { response, finding: !isSame && (otherRelease(response, version) ?? modified(url, hasSri)) };
+  };
+  const players = html.all("script").filter((one) => PLAYER_SCRIPT.test(attributeOf(one, "src") ?? ""));
+  const loading = [
+    loadModule("engine"),
+    options.superPeers.length > 0 && loadModule("network"),
+    isIpfs(options.manifest) && loadModule("ipfs"),
+    isLive.then(async (is) => is && hashOf("chain") !== undefined && loadModule("chain")),
+    ...players.slice(0, 2).map(async (player) => {
+      const response = await loadTag(setup, player);
+      return { response, finding: otherRelease(response, version) };
+    }),
+  ];
+  // In their order, so that the failure does not depend on which response comes first.
+  const others = (await Promise.allSettled(loading)).flatMap((one) => {
+    if (one.status === "rejected") throw one.reason;
+    return one.value || [];
+  });
+  const responses = [main, ...others.map(({ response }) => response)];
+  const names = responses.map(({ url }) => url.pathname.replace(/.*\//, "")).join(", ");
+  const fine = ok(`${names}${version ? ` of release ${version}` : ""}${hasSri ? ", with integrity" : ""}.`);
+  const finding = worstOf(
+    others.map((one) => one.finding),
+    fine,
+  );
+  if (finding.status === "failed") stop(finding);
+  return { ...finding, value: { version, engineUrl, responses } };
+}
+
+export function urlIn({ base }: Setup, text: string): URL {
+  const url = parseUrl(text, base);
+  if (url && /^https?:$/.test(url.protocol)) return url;
+  return stop(failed(`"${text}" is not an HTTP URL.`, "Correct the tag."));
+}
+
+/** Loads the script of a `<script src>` by that element's rules. */
+async function loadTag(setup: Setup, tag: Element): Promise<HttpResponse> {
+  const url = urlIn(setup, attributeOf(tag, "src") ?? "");
+  const isModule = attributeOf(tag, "type")?.trim().toLowerCase() === "module";
+  const mode = isModule || attributeOf(tag, "crossorigin") !== undefined ? "cors" : "no-cors";
+  const response = await loadScript(setup, url, {
+    what: "the script",
+    mode,
+    isClassic: !isModule,
+    isTag: true,
+  });
+  const isOpaque = mode === "no-cors" && response.url.origin !== setup.url.origin;
+  const hashes = attributeOf(tag, "integrity")?.match(/sha\d+-[\w+/=-]+/g) ?? [];
+  const strongest = SRI_ALGORITHMS.filter((name) => hashes.some((hash) => hash.startsWith(name))).at(-1);
+  const isEmbargoed =
+    /^require-corp/.test(setup.headers.get("cross-origin-embedder-policy") ?? "") &&
+    !response.headers.has("cross-origin-resource-policy");
+  if (isOpaque && (strongest || isEmbargoed)) {
+    const why = strongest ? "integrity" : "the page's Cross-Origin-Embedder-Policy";
+    stop(failed(`With ${why}, browsers block ${url} unless it uses CORS.`, "Add crossorigin to its tag."));
+  }
+  const actual = strongest && sriHash(strongest, response.body);
+  const plain = (hash: string) => hash.replace(/[+-]/g, "-").replace(/\//g, "_").replace(/=/g, "");
+  if (actual && !hashes.some((hash) => plain(hash) === plain(actual)))
+    stop(
+      failed(
+        `${url} does not match its tag's integrity, so browsers block it.`,
+        `Deploy the script unmodified. If it is the right one, set integrity="${actual}".`,
+      ),
+    );
+  return response;
+}
+
+/** @throws Stop unless a browser would run the response. */
+export async function loadScript(
+  { visitor }: Setup,
+  url: URL,
+  request: VisitorRequest & { readonly isClassic?: boolean; readonly isTag?: boolean },
+): Promise<HttpResponse> {
+  const response = await visitor.load(url, { ...request, maxBytes: MAX_SCRIPT_BYTES });
+  if (response.status !== 200 || isHtml(response)) {
+    const got = response.status === 200 ? "an HTML page" : `HTTP ${response.status}`;
+    const fix = request.isTag
+      ? "Deploy the scripts there, or correct the tag's URLs: `rivulet prepare --base PATH`."
+      : `Deploy ${request.what} there, from node_modules/@rivulet/sdk/dist.`;
+    stop(failed(`${url} returned ${got}.`, fix, request.isTag ? missingFolder(url) : undefined));
+  }
+  const type = mediaTypeIn(response);
+  const isSniffed =
+    request.isClassic &&
+    !/nosniff/i.test(response.headers.get("x-content-type-options") ?? "") &&
+    !/^(audio\/|image\/|video\/|text\/csv)/.test(type);
+  if (!JAVASCRIPT.test(type) && !isSniffed)
+    stop(
+      failed(
+        `${url} has ${type ? `the Content-Type ${type}` : "no Content-Type"}, so browsers do not run it.`,
+        "Serve .js files as text/javascript.",
+      ),
+    );
+  return response;
+}
+
+/** The cause when the tag's script is missing, and with it what should be next to it. */
+export function missingFolder(url: URL): string {
+  return `missing ${new URL(".", url)}`;
+}
+
+function versionOf({ body }: HttpResponse): string | undefined {
+  return /["'`](\d{1,4}\.\d{1,4}\.\d{1,4}(?:-[\w.]{1,40})?)["'`]/.exec(body.toString())?.[1];
+}
+
+export function otherRelease(script: HttpResponse, version: string | undefined): Finding | undefined {
+  if (!version || ['"', "'", "`"].some((quote) => script.body.includes(quote + version + quote)))
+    return undefined;
+  const own = versionOf(script) ?? "another release";
+  return failed(`${script.url} is of ${own}, but rivulet.js is of ${version}.`, COPY_SCRIPTS);
+}
+
+function modified(url: URL, hasSri: boolean): Finding {
+  const message = `${url} is not the file that rivulet.js was built with`;
+  const fix = `${COPY_SCRIPTS} Turn off minification for them.`;
+  return hasSri ? failed(`${message}, so integrity blocks it.`, fix) : warning(`${message}.`, fix);
+}

@@ -1,0 +1,23 @@
+/** What `connect-src` allows a page of `http://localhost:PORT`. */
+export const CONNECT_CASES: readonly (readonly [sources: string, url: string, isAllowed: boolean])[] = [
+  ["*", "ws://localhost:PORT/", true],
+  ["'self'", "ws://localhost:PORT/", true],
+  ["'self'", "wss://localhost:PORT/", true],
+  ["'self'", "ws://127.0.0.1:PORT/", false],
+  ["'none'", "http://localhost:PORT/", false],
+  ["", "http://localhost:PORT/", false],
+  ["ws:", "wss://localhost:PORT/", true],
+  ["wss:", "ws://localhost:PORT/", false],
+  ["https:", "wss://localhost:PORT/", false],
+  ["wss://localhost:PORT", "https://localhost:PORT/", false],
+  ["http://localhost:PORT", "ws://localhost:PORT/", false],
+  ["localhost:PORT", "ws://localhost:PORT/", false],
+  ["localhost:PORT", "http://localhost:PORT/", true],
+  ["WS://LOCALHOST:PORT", "ws://localhost:PORT/", true],
+  ["ws://localhost", "ws://localhost:PORT/", false],
+  ["ws://localhost:*", "ws://localhost:PORT/", true],
+  ["ws://*.localhost:PORT", "ws://a.localhost:PORT/", true],
+  ["ws://*.localhost:PORT", "ws://localhost:PORT/", false],
+  ["http://localhost:PORT/a/", "http://localhost:PORT/a/b?c", true],
+  ["http://localhost:PORT/a", "http://localhost:PORT/a/b", false],
+];
