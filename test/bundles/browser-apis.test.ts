@@ -55,6 +55,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^RTCIceCandidate\.address in platform\/webrtc\/simple-peer/, "without it a refused candidate is ignored"],
   [/^\?\.(deliveryType|responseStatus) in site\/seeding\/loads/, "undefined counts as unknown"],
   [/^Window\.requestIdleCallback in site\/link-watcher/, "called with ?."],
+  [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
 ];

@@ -56,7 +56,7 @@ const PLAYERS = {
     const player = new shaka.Player();
     await player.attach(video);
     rivuletShaka(player, rivulet);
-    player.configure({ abr: { enabled: false, useNetworkInformation: false, defaultBandwidthEstimate: 1 }, streaming: { rebufferingGoal: 1 } });
+    player.configure({ abr: { enabled: false, useNetworkInformation: false, defaultBandwidthEstimate: 1, restrictions: { maxBandwidth: 1e6 } }, streaming: { rebufferingGoal: 1 } });
     player.addEventListener("buffering", ({ buffering }) => note(buffering ? own.playing && "stalled" : "playing"));
     player.addEventListener("variantchanged", () => note("switched"));
     window.start = () => player.load("${CDN}/index.mpd");
@@ -99,12 +99,15 @@ type Own = Record<"start" | "playing" | "stalled" | "resumed", number>;
 async function check(t: TestContext, [scripts, code]: readonly [string, string], browser?: Browser) {
   const stage = await openQualityStage(t);
   const lastSegment = `video-${LONG_SECONDS / 2}.m4s`;
-  const [start, resume] = [hold(stage, "video-1.m4s"), hold(stage, "video-3.m4s")];
+  // Without video alone, Chromium plays the audio for three more seconds.
+  const [start, resume] = [hold(stage, "video-1.m4s"), hold(stage, "audio-3.m4s")];
   hold(stage, lastSegment);
   const { page } = await stage.visit(
     `<div></div><script>
       const own = {};
       const note = (name) => {
+        // dash.js seeks to the first frame, which is no stall.
+        if (name === "stalled" && video.currentTime < 1) return;
         if (name) own[name === "playing" && own.stalled ? "resumed" : name] ??= performance.now();
       };
       const video = Object.assign(document.createElement("video"), { muted: true, autoplay: true });

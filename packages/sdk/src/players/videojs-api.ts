@@ -28,8 +28,14 @@ export interface VideojsTech {
 
 export interface VideojsTextTrack {
   readonly label: string;
+  readonly cues: ArrayLike<VideojsCue> | null;
+}
+
+export interface VideojsCue {
+  readonly startTime: number;
+  readonly endTime: number;
   /** `bandwidth`: that of the segment's rendition, bits per second. */
-  readonly activeCues: ArrayLike<{ readonly value?: { readonly bandwidth?: number } }> | null;
+  readonly value?: { readonly bandwidth?: number };
 }
 
 export interface Vhs {

@@ -71,7 +71,11 @@ export function installRivuletVideojs(videojs: VideojsLibrary, given: LazySegmen
 /** VHS has a cue for each buffered segment. Its `playlists.media()` is the rendition that it loads, not that which plays. */
 function playingBitrate(tech: VideojsTech): number | undefined {
   const track = Array.from(tech.textTracks()).find(({ label }) => label === "segment-metadata");
-  return track?.activeCues?.[0]?.value?.bandwidth;
+  const { currentTime } = tech.el();
+  // Reading `activeCues` would swallow the track's next `cuechange` event.
+  return Array.from(track?.cues ?? []).find(
+    ({ startTime, endTime }) => startTime <= currentTime && currentTime <= endTime,
+  )?.value?.bandwidth;
 }
 
 interface Segment {
