@@ -13,9 +13,12 @@ export interface DashPlayer {
   /** @throws until playback is set up. */
   isDynamic?(): boolean;
   getAutoPlay?(): boolean;
-  on?(type: string, listener: (event: never) => void): void;
-  off?(type: string, listener: (event: never) => void): void;
+  on?(type: string, listener: DashListener): void;
+  off?(type: string, listener: DashListener): void;
 }
+
+// biome-ignore lint/suspicious/noExplicitAny: no other event type fits all overloads in dash.js's own declarations.
+type DashListener = (event: any) => void;
 
 /** The playhead has reached another representation. */
 export interface DashQualityRendered {

@@ -18,7 +18,7 @@ function open(t: TestContext, { paints, hidden = [], activationStart = 0, docume
     addEventListener: (type: string, listener: () => void) => listeners.set(type, listener),
     requestAnimationFrame: (callback: () => void) => callback(),
     PerformanceObserver: class {
-      static supportedEntryTypes = ["largest-contentful-paint"];
+      static supportedEntryTypes: string[] = ["largest-contentful-paint"];
       observe = () => undefined;
       disconnect = () => undefined;
       takeRecords = () => paints.map((startTime) => ({ startTime }));
