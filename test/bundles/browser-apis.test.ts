@@ -56,6 +56,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^\?\.(deliveryType|responseStatus) in site\/seeding\/loads/, "undefined counts as unknown"],
   [/^Window\.requestIdleCallback in site\/link-watcher/, "called with ?."],
   [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
+  [/^\?\.(activationStart|prerendering) in client\/quality\//, "undefined: the page is not prerendered"],
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
 ];
