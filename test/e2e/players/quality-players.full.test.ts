@@ -24,14 +24,14 @@ const MODULE = `import { Rivulet } from "/index.js";
   const rivulet = (window.rivulet = new Rivulet({ signal: "wss://signal.example" }));`;
 
 const hls = (config: string) => `
-  const hls = new Hls({ ...${config}, startLevel: 0 });
+  const hls = new Hls({ ...${config}, startLevel: 0, maxMaxBufferLength: 6 });
   hls.on(Hls.Events.MANIFEST_PARSED, () => (hls.loadLevel = 0));
   hls.on(Hls.Events.ERROR, (_, { details }) => details === "bufferStalledError" && note("stalled"));
   hls.on(Hls.Events.LEVEL_SWITCHED, (_, { level }) => level === 1 && note("switched"));
   video.addEventListener("playing", () => note("playing"));
   hls.attachMedia(video);
   window.start = () => hls.loadSource("${CDN}/master.m3u8");
-  window.higher = () => (hls.currentLevel = 1);`;
+  window.higher = () => (hls.loadLevel = 1);`;
 
 /** Each page notes its player's own events, and defines `start` and `higher`. `video` is in a closed shadow root. */
 const PLAYERS = {
