@@ -26,7 +26,11 @@ test("npm run release names both tarballs with the right checksums, and the scri
 
 for (const [name, code, others] of [
   ["sdk", /^dist\/(.*\.js|.*\.d\.ts|rivulet[\w-]*\.js\.map)$/, ["dist/THIRD-PARTY-LICENSES.txt"]],
-  ["signaling", /^(dist\/.*\.(js|d\.ts)|deploy\/(policy\/)?\w[\w.-]*)$/, []],
+  [
+    "signaling",
+    /^(dist\/.*\.(js|d\.ts)|deploy\/(policy\/)?\w[\w.-]*)$/,
+    ["dist/THIRD-PARTY-LICENSES.txt", "dist/status.html"],
+  ],
 ] as const)
   test(`the tarball of ${name} has its code, licence, README and changelog, and nothing else`, async (t) => {
     const folder = plant(t);

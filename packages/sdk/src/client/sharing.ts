@@ -1,6 +1,7 @@
-import type { ConditionPolicy } from "../platform/conditions.ts";
+import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
-import type { SessionParts } from "./session-parts.ts";
+import type { CheckedOptions } from "./options.ts";
+import type { PagePolicy } from "./policy/page-policy.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {
@@ -22,7 +23,11 @@ export type SharingPolicy =
   | "control-group"
   | "dry-run";
 
-type SharingParts = Pick<SessionParts, "conditions" | "options" | "policy">;
+interface SharingParts {
+  readonly conditions: Conditions;
+  readonly options: CheckedOptions;
+  readonly policy: PagePolicy;
+}
 
 export function sharingOf(parts: SharingParts, uploadedBytes: number): Sharing {
   const { conditions, policy } = parts;

@@ -2,7 +2,7 @@ import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
-import type { Words } from "./words.ts";
+import type { AllWords } from "./words.ts";
 
 /** What the panel reads: a `Rivulet`, or anything of its shape. */
 export interface PanelSource {
@@ -33,7 +33,7 @@ export type Listen = <Name extends keyof RivuletEvents>(
 
 /** What all parts share: the words, number formats, and the colours of peers. */
 export interface PanelContext {
-  readonly words: Words;
+  readonly words: AllWords;
   /** The word for a stable name, such as that of a state; the name itself when there is none. */
   label(kind: "state" | "role" | "tracker" | "group", name: string): string;
   /** "21.8 MB": decimal units, three digits. */
@@ -51,7 +51,7 @@ export interface PanelContext {
 
 const PEER_COLOURS = 6;
 
-export function createContext(language: string, words: Words): PanelContext {
+export function createContext(language: string, words: AllWords): PanelContext {
   const formatter = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat(language, options);
   const whole = formatter({ maximumFractionDigits: 0 });
   const threeDigits = formatter({ minimumSignificantDigits: 3, maximumSignificantDigits: 3 });

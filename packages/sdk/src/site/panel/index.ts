@@ -15,7 +15,7 @@ export interface PanelOptions {
   /** A language tag such as `de`. Default: the page's language or the browser's, if the panel has it; otherwise English. */
   readonly language?: string;
   /** Replaces some of the built-in words. */
-  readonly words?: Partial<Words>;
+  readonly words?: Words;
   /** False leaves the focus where it is when the panel opens, for a panel that opens by itself. Default: true. */
   readonly focus?: boolean;
 }

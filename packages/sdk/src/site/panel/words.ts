@@ -91,16 +91,18 @@ const TABLE = {
 const LANGUAGES = ["en", "de"];
 
 /** All words of the panel, in one language. */
-export type Words = Readonly<Record<keyof typeof TABLE, string>>;
+export type AllWords = Readonly<Record<keyof typeof TABLE, string>>;
+/** A translation. Every string is optional, so that it still compiles when the panel gains one. */
+export type Words = Partial<AllWords>;
 
 /**
  * The language of the options; otherwise the first of `preferred` that is built in; otherwise English. In a language that is
  * not built in, words that the options lack are English.
  */
 export function chooseWords(
-  options: { readonly language?: string | undefined; readonly words?: Partial<Words> | undefined },
+  options: { readonly language?: string | undefined; readonly words?: Words | undefined },
   preferred: readonly string[],
-): { readonly language: string; readonly words: Words } {
+): { readonly language: string; readonly words: AllWords } {
   const language =
     options.language ?? preferred.map(primaryTag).find((tag) => LANGUAGES.includes(tag)) ?? "en";
   const column = Math.max(0, LANGUAGES.indexOf(primaryTag(language)));
