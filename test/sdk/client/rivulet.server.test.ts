@@ -16,3 +16,11 @@ test("on a server it requests and prints nothing, and its fetch forwards to the 
   assert.equal(origin.log.requests("/rivulet.json").length, 0);
   assert.equal(printed.mock.callCount(), 0);
 });
+
+test("it is quiet on a server that defines DOM classes too, as Angular's does", async (t) => {
+  Object.assign(globalThis, { HTMLVideoElement: class {} });
+  t.after(() => Reflect.deleteProperty(globalThis, "HTMLVideoElement"));
+  await assert.rejects(new Rivulet({ signal: "wss://signal.example" }).ready, {
+    code: "unsupported-browser",
+  });
+});

@@ -32,3 +32,20 @@ test("Shaka's bit rate is that of the variant at the playhead, not of the one th
   load(4, 900);
   assert.deepEqual([3, 7, 9].map(at), [100, 900, 900]);
 });
+
+test("an idle Shaka Player is not waiting for a start, although its element has autoplay", () => {
+  const media = { autoplay: true };
+  const player = Object.assign(new EventTarget(), { getMediaElement: () => media });
+  let state: PlayerState | undefined;
+  const quality = new ShakaQuality(player as unknown as ShakaPlayer, {
+    fetch,
+    line: undefined,
+    measure: (_media, given) => {
+      state = given;
+    },
+  });
+  const after = (type: string) => player.dispatchEvent(new Event(type)) && state?.autoplay?.();
+  assert.deepEqual(["loading", "unloading", "loading"].map(after), [true, false, true]);
+  quality.close();
+  assert.equal(state?.autoplay?.(), false);
+});

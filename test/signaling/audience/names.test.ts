@@ -26,7 +26,15 @@ test("a title loses credentials, query, path parameters and invisible characters
 test("only an origin is a site", () => {
   for (const site of ["https://a.example:8443", "capacitor://localhost", "http://[::1]:3000"])
     assert.equal(siteName(site), site);
-  for (const site of ["null", "__proto__", 'https://a"b', "https://a b", "https://a/b"])
+  for (const site of [
+    "null",
+    "__proto__",
+    'https://a"b',
+    "https://a b",
+    "https://a/b",
+    "moz-extension://0b1c-2d3e",
+    "safari-web-extension://0B1C",
+  ])
     assert.equal(siteName(site), "");
 });
 

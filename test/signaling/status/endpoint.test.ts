@@ -76,6 +76,13 @@ test("an address has ten guesses at both paths together, then one in ten seconds
   assert.equal((await get("/status.json", "wrong")).status, 429);
 });
 
+test("others' guesses cannot lock out an operator whose token is long", async (t) => {
+  const metricsToken = "0123456789abcdef".repeat(2);
+  const { get } = await serve(t, { metricsToken });
+  for (let guess = 0; guess < 12; guess++) assert.equal((await get("/metrics", "wrong")).status, 401);
+  for (const path of ["/metrics", "/status.json"]) assert.equal((await get(path, metricsToken)).status, 200);
+});
+
 test("requests with the right token or with none are no guesses", async (t) => {
   const { get } = await serve(t);
   for (let request = 0; request < 12; request++) {

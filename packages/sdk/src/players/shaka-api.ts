@@ -14,8 +14,8 @@ export interface ShakaPlayer {
   isInProgress?(): boolean;
   isBuffering?(): boolean;
   getVariantTracks?(): readonly ShakaVariant[];
-  addEventListener?(type: "loading", listener: () => void): void;
-  removeEventListener?(type: "loading", listener: () => void): void;
+  addEventListener?(type: "loading" | "unloading", listener: () => void): void;
+  removeEventListener?(type: "loading" | "unloading", listener: () => void): void;
 }
 
 export interface ShakaVariant {

@@ -15,6 +15,7 @@ export class ShakaQuality {
     this.#player = player;
     this.#source = source;
     player.addEventListener?.("loading", this.#onLoading);
+    player.addEventListener?.("unloading", this.#onUnloading);
     this.#measure();
   }
 
@@ -30,13 +31,17 @@ export class ShakaQuality {
 
   close(): void {
     this.#player.removeEventListener?.("loading", this.#onLoading);
+    this.#player.removeEventListener?.("unloading", this.#onUnloading);
     this.#switches = [];
+    this.#measure(false);
   }
 
   readonly #onLoading = (): void => {
     this.#switches = [];
     this.#measure(true);
   };
+
+  readonly #onUnloading = (): void => this.#measure(false);
 
   #measure(isLoading = Boolean(this.#player.getAssetUri?.())): void {
     const player = this.#player;

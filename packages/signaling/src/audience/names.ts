@@ -13,9 +13,12 @@ export function keyOf({ site, title }: Place): string {
 
 const ORIGIN = /^[a-z][a-z\d+.-]{0,30}:\/\/[\w.:[\]-]{1,260}$/i;
 
-/** Empty for programs, sandboxed frames, and hosts that no browser would send. */
+/** Firefox and Safari give an extension a random id in each installation, which would identify the visitor. */
+const PERSONAL = /^(moz|safari-web)-extension:/i;
+
+/** Empty for programs, sandboxed frames, personal origins, and hosts that no browser would send. */
 export function siteName(origin: string): string {
-  return ORIGIN.test(origin) ? origin : "";
+  return ORIGIN.test(origin) && !PERSONAL.test(origin) ? origin : "";
 }
 
 /** A title without what may be secret or may disguise it: credentials, query, path parameters, invisible characters. */

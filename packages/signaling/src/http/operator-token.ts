@@ -5,6 +5,8 @@ import { METRICS_FORBIDDEN, mayReadMetrics } from "../monitoring/metrics.ts";
 const SECONDS_PER_GUESS = 10;
 const GUESSES = { perSecond: 1 / SECONDS_PER_GUESS, burst: 10 };
 const MAX_ADDRESSES = 10_000;
+/** Such a token needs no limit, with which anybody who shares the operator's address could lock the operator out. */
+const UNGUESSABLE_LENGTH = 32;
 
 const TOO_MANY_GUESSES = {
   status: 429,
@@ -32,7 +34,9 @@ export class OperatorToken {
     authorization: string | undefined,
     address: string,
   ): typeof METRICS_FORBIDDEN | typeof TOO_MANY_GUESSES | undefined {
-    if (!this.isSet) return undefined;
+    if (this.#token === undefined) return undefined;
+    if (this.#token.length >= UNGUESSABLE_LENGTH)
+      return mayReadMetrics(authorization, this.#token) ? undefined : METRICS_FORBIDDEN;
     // No guess. Any page can make the operator's browser send such requests, which must not lock the operator out.
     if (authorization === undefined) return METRICS_FORBIDDEN;
     const guesses = this.#guesses.get(address) ?? new TokenBucket(GUESSES);

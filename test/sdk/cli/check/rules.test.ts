@@ -87,5 +87,12 @@ test("the first segment is found in live HLS, and in each of DASH's addressing m
     first(mpd('<BaseURL>f.mp4</BaseURL><SegmentBase><Initialization range="0-9"/></SegmentBase>')),
     ["/a/v/f.mp4", { offset: 0, sizeBytes: 10 }],
   );
+  assert.deepEqual(first(mpd('<SegmentList><SegmentURL media="1.ts" mediaRange="5-9"/></SegmentList>')), [
+    "/a/v/1.ts",
+    { offset: 5, sizeBytes: 5 },
+  ]);
+  const timeline = '<SegmentTimeline><S t="0" d="2"/><S d="3"></S></SegmentTimeline>';
+  const inherited = `<SegmentTemplate initialization="$RepresentationID$.mp4">${timeline}</SegmentTemplate>`;
+  assert.deepEqual(first(mpd("").replace("<Role/>", () => inherited)), ["/a/v/r.mp4", undefined]);
   assert.equal(first("<html>"), undefined);
 });

@@ -142,3 +142,15 @@ test("after a change of policy a page announces once more soon, for those that w
   set({});
   assert.equal(respond(TITLE, 1).intervalMs, 120_000);
 });
+
+test("a page keeps its peers while a restarted server's swarms fill again, and no longer", () => {
+  const { policy, server, clock, respond } = stage({ minViewers: 3 });
+  for (const swarm of [TITLE, TRACK]) respond(swarm, 500);
+  server.onDown();
+  server.onUp();
+  for (const swarm of [TITLE, TRACK]) assert.equal(respond(swarm, 1).intervalMs, 15_000);
+  assert.equal(policy.connects, true);
+  clock.now += 15_000;
+  for (const swarm of [TITLE, TRACK]) respond(swarm, 1);
+  assert.equal(policy.connects, false);
+});

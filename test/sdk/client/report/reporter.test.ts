@@ -146,6 +146,15 @@ test("bytes count for the group and the title that they were loaded in, up to th
   );
 });
 
+test("a title that began before the welcome is named by the server's rules", (t) => {
+  const { reporter, reports, channel } = visit(t);
+  let name = "cdn.example/s-secret/alps.m3u8";
+  reporter.played("alps.m3u8", () => name);
+  name = "cdn.example/alps.m3u8";
+  reporter.welcomed(channel);
+  assert.equal(reports[0]?.title, name);
+});
+
 test("a wall of players does not cause a report for each segment", (t) => {
   const { reporter, reports, channel, tick, count } = visit(t);
   reporter.welcomed(channel);

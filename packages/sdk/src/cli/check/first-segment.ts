@@ -36,10 +36,11 @@ export function readPlaylist(text: string, url: URL, variables?: Variables): Nex
     : { kind: "playlist", url: next, variables: playlist.variables };
 }
 
-/** The initialization segment of the first Representation, which needs no timeline. */
+/** The initialization segment of the first Representation, which needs no timeline; without one, its first segment. */
 function readMpd(text: string, url: URL): Next | undefined {
   // Inside `<svg>` the HTML parser honours self-closing tags, as XML does. It puts names in lower case.
-  const [root] = parseFragment(`<svg>${text}`).childNodes;
+  // A timeline's `<S>` would be taken for HTML, and end the `<svg>`.
+  const [root] = parseFragment(`<svg>${text.replace(/<(\/?)S\b/g, "<$1timeline-s")}`).childNodes;
   /** The innermost first. */
   const levels: Element[] = [];
   for (const name of ["mpd", "period", "adaptationset", "representation"]) {
@@ -60,6 +61,10 @@ function readMpd(text: string, url: URL): Next | undefined {
   const [init] = [...inherited("segmentlist"), ...inherited("segmentbase")].flatMap(
     (one) => childOf(one, "initialization") ?? [],
   );
+  const [listed] = inherited("segmentlist").flatMap((one) => childOf(one, "segmenturl") ?? []);
+  const [source, byteRange] = init
+    ? [attributeOf(init, "sourceurl"), attributeOf(init, "range")]
+    : [listed && attributeOf(listed, "media"), listed && attributeOf(listed, "mediarange")];
   const values: Readonly<Record<string, string | undefined>> = {
     "": "$",
     RepresentationID: attributeOf(representation, "id"),
@@ -70,9 +75,9 @@ function readMpd(text: string, url: URL): Next | undefined {
     /\$(\w*)(?:%0(\d{1,2})d)?\$/g,
     (_, name: string, width = "0") => String(values[name] ?? 0).padStart(Number(width), "0"),
   );
-  const [, first, last] = /^(\d+)-(\d+)$/.exec((!path && init && attributeOf(init, "range")) || "") ?? [];
+  const [, first, last] = /^(\d+)-(\d+)$/.exec((!path && byteRange) || "") ?? [];
   const range = first ? { offset: Number(first), sizeBytes: Number(last) - Number(first) + 1 } : undefined;
-  const segment = parseUrl(path ?? (init && attributeOf(init, "sourceurl")) ?? "", base.href);
+  const segment = parseUrl(path ?? source ?? "", base.href);
   if (!segment || segment.href === url.href) return undefined;
   return { kind: "segment", format: "DASH", segment: { url: segment, range } };
 }

@@ -13,6 +13,9 @@ import type { PagePolicy } from "./page-policy.ts";
  */
 const SETTLE_MS = 12 * second;
 
+/** After a restart the server's swarms fill again. Until then a low count must not close a page's connections. */
+const REFILL_MS = 15 * second;
+
 interface PolicyTrackerParts {
   readonly policy: PagePolicy;
   readonly open: (events: TrackerEvents) => Tracker;
@@ -32,6 +35,7 @@ export class PolicyTracker implements Tracker {
   readonly #announced = new Map<ContentId, Announcement>();
   #hasBeenUp = false;
   #settledAt = Number.NEGATIVE_INFINITY;
+  #refilledAt = Number.NEGATIVE_INFINITY;
 
   constructor({ policy, open, now }: PolicyTrackerParts, events: TrackerEvents) {
     this.#policy = policy;
@@ -47,6 +51,7 @@ export class PolicyTracker implements Tracker {
       onPeers: (...response) => this.#onPeers(...response),
       onIntroduction: (message) => this.#onIntroduction(message),
       onUp: () => {
+        if (this.#hasBeenUp) this.#refilledAt = now() + REFILL_MS;
         this.#hasBeenUp = true;
         events.onUp();
       },
@@ -116,9 +121,12 @@ export class PolicyTracker implements Tracker {
 
   #onPeers(...[swarm, candidates, intervalMs, members = 1]: Parameters<TrackerEvents["onPeers"]>): void {
     const policy = this.#policy;
-    policy.audience.counted(swarm, members);
+    const [now, before] = [this.#now(), policy.audience.of(swarm)];
+    const { minViewers } = policy.site;
+    const isRefilling = now < this.#refilledAt && members < minViewers && before >= minViewers;
+    policy.audience.counted(swarm, isRefilling ? before : members);
     policy.review();
-    const settlesInMs = this.#settledAt - this.#now();
+    const settlesInMs = (isRefilling ? this.#refilledAt : this.#settledAt) - now;
     this.#events.onPeers(
       swarm,
       policy.admits(swarm) ? candidates : [],

@@ -22,7 +22,8 @@ const KEY = Symbol.for("rivulet.quality");
 
 /** Starts measuring at the first call. Undefined outside a page. */
 export function pageQuality(): PageQuality | undefined {
-  if (!globalThis.HTMLVideoElement) return undefined;
+  // Servers that render pages may define some of these: Angular has the classes, and no document.
+  if (!globalThis.HTMLVideoElement || !globalThis.document || !globalThis.addEventListener) return undefined;
   const page = document as { [KEY]?: PageQuality };
   page[KEY] ??= new PageQuality();
   return page[KEY];

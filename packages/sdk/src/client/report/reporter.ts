@@ -33,7 +33,7 @@ export class Reporter {
   #channel: ReportChannel | undefined;
   #sent: Totals = {};
   #group: VisitGroup;
-  #title: { readonly playlist: string; readonly name: string; readonly since: number } | undefined;
+  #title: { readonly playlist: string; readonly name: () => string; readonly since: number } | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
   #stopWatching: (() => void)[] = [];
 
@@ -59,12 +59,15 @@ export class Reporter {
     this.#begin();
   }
 
-  /** A player has requested media. From now on the page's figures count for that title. */
+  /**
+   * A player has requested media. From now on the page's figures count for that title. Its name is read for each
+   * report: the rules that take a token out of it come with the server's welcome.
+   */
   played(playlist: string, name: () => string): void {
     const now = this.#parts.now();
     if (this.#title && (this.#title.playlist === playlist || now < this.#title.since + MIN_TITLE_MS)) return;
     this.#send();
-    this.#title = { playlist, name: name(), since: now };
+    this.#title = { playlist, name, since: now };
   }
 
   /** Call it while the connection is still open. */
@@ -106,10 +109,11 @@ export class Reporter {
     const values = [...counts, ...reasons, ...Object.entries(quality)];
     if (!evenIfEmpty && !values.some(([, value]) => value > 0)) return;
     this.#sent = totals;
+    const title = this.#title?.name();
     this.#channel.send({
       type: "report",
       group: this.#group,
-      ...(this.#title?.name && { title: this.#title.name }),
+      ...(title && { title }),
       originBytes: Object.fromEntries(reasons),
       ...(Object.fromEntries(counts) as Pick<ReportMessage, (typeof REPORT_COUNTS)[number]>),
       quality,
