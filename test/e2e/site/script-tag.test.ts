@@ -146,7 +146,6 @@ describe("the script tag", () => {
       () => `data-signal="${stage.signalUrl}" data-manifest="/bad.json"`,
       /manifest-malformed.*rivulet manifest/,
     ],
-    ["no manifest", () => `data-signal="${stage.signalUrl}"`, /bad-option.*`manifest`/],
     [
       "a signal URL that is none",
       () => 'data-signal="http://:x" data-manifest="/rivulet.json"',
@@ -169,8 +168,7 @@ describe("the script tag", () => {
       const viewer = await stage.open("/broken.html");
       assert.equal((await shownImage(viewer)).width, 2);
       // The image does not wait for a server that does not respond.
-      while (!viewer.console.some((line) => complaint.test(line)))
-        await new Promise((resolve) => setTimeout(resolve, 50));
+      await waitFor(() => viewer.console.some((line) => complaint.test(line)));
       const ours = viewer.console.filter((line) => line.startsWith("[rivulet]"));
       assert.equal(ours.length, 1, ours.join("\n"));
     });

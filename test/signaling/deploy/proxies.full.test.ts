@@ -141,7 +141,8 @@ for (const { name, start, trustProxy } of EXAMPLES) {
       const [first, ...others] = await reached();
       assert.deepEqual(others, []);
       servers.find(({ name }) => name === first)?.stop();
-      await waitFor(reached, {
+      // Until the proxy has noticed, it may send a request on a connection that the stopped process has closed.
+      await waitFor(() => reached().catch(() => []), {
         until: (names) => names.length === 1 && names[0] !== first && /^process/.test(`${names}`),
       });
     });
