@@ -106,6 +106,8 @@ test("the notice tells the worst news first, and being alone only when nothing i
   assert.deepEqual(chooseNotice(because("too-slow", 2)), { kind: "reason", reason: "too-slow" });
   assert.deepEqual(chooseNotice(because("no-route", 0)), { kind: "reason", reason: "no-route" });
   assert.equal(kind(because("alone", 0)), "alone");
+  const switchedOff = { ...because("alone", 0), stats: { ...stats("up", 0), group: "off" as const } };
+  assert.deepEqual(chooseNotice(switchedOff), { kind: "reason", reason: "site-policy" });
   assert.equal(kind({ stats: stats("down", 2) }), "tracker-down");
   assert.equal(kind({ stats: stats("down", 0), webRtc: false }), "no-webrtc");
   assert.equal(kind({ stats: stats("off", 0), originOnly: "The manifest is not JSON." }), "origin-only");

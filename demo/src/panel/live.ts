@@ -1,4 +1,4 @@
-import type { OriginBytesByReason } from "@rivulet/sdk/protocol";
+import type { OriginBytesByReason, VisitGroup } from "@rivulet/sdk/protocol";
 
 /** What the panel reads of a Rivulet, as narrow as it needs: any object of this shape can be shown. */
 export interface LiveRivulet {
@@ -43,6 +43,7 @@ export interface LiveStats {
   readonly peerBytes: number;
   readonly storeBytes: number;
   readonly originReasons?: OriginBytesByReason;
+  readonly group?: VisitGroup;
   readonly offloadRatio: number;
   readonly uploadedBytes: number;
   readonly wastedBytes: number;

@@ -1,4 +1,4 @@
-import { type FallbackReason, REASON_TEXTS, rankReasons } from "@rivulet/sdk/protocol";
+import { type FallbackReason, REASON_TEXTS, rankReasons, type VisitGroup } from "@rivulet/sdk/protocol";
 import { html, setText } from "./element.ts";
 import type { LiveStats } from "./live.ts";
 
@@ -23,6 +23,13 @@ export interface Situation {
   readonly originOnly: string | undefined;
 }
 
+/** The groups in which another viewer would change nothing. */
+const WITHOUT_PEERS: Partial<Record<VisitGroup, FallbackReason>> = {
+  off: "site-policy",
+  control: "control-group",
+  "dry-run": "dry-run",
+};
+
 /** Chooses what to say: the worst news first, and being alone only when nothing is wrong. */
 export function chooseNotice({ stats, webRtc, problem, originOnly }: Situation): Notice {
   if (problem !== undefined) return { kind: "error", message: problem };
@@ -30,6 +37,8 @@ export function chooseNotice({ stats, webRtc, problem, originOnly }: Situation):
   if (originOnly !== undefined) return { kind: "origin-only", message: originOnly };
   if (!stats || stats.peer === "") return { kind: "starting" };
   if (stats.tracker === "down") return { kind: "tracker-down", peers: stats.peers.length };
+  const limit = stats.group && WITHOUT_PEERS[stats.group];
+  if (limit) return { kind: "reason", reason: limit };
   const [reason = "alone", bytes = 0] = rankReasons(stats.originReasons)[0] ?? [];
   const hasPeers = stats.peers.length > 0;
   if (!hasPeers && stats.storeBytes > stats.originBytes) return { kind: "stored" };

@@ -98,3 +98,15 @@ test("names of prototypes are names like others", () => {
     names,
   );
 });
+
+test("pages that report before they play leave no empty row", () => {
+  const stage = new AudienceStage();
+  const pages = [stage.page(), stage.page()];
+  for (const page of pages) page.report();
+  stage.pass(minute);
+  for (const page of pages) page.report({ title: "cdn/live", peerBytes: 10 });
+  assert.deepEqual(
+    stage.status().titles.map(({ name }) => name),
+    ["cdn/live"],
+  );
+});

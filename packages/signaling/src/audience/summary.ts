@@ -81,7 +81,7 @@ export function statusOf(selection: Selection, { parts, policyOf, now }: StatusS
       policy: policyOf(row.site),
     })),
     titles: rows
-      .filter((row) => isOfSite(selection, row))
+      .filter((row) => isOfSite(selection, row) && !isOnlyPassedThrough(row))
       .map((row) => ({ ...rowOf(row.title, row), site: row.site })),
     verdict: verdictOf(strataOf(parts, firstStep(selection.period, now))),
   };
@@ -89,6 +89,11 @@ export function statusOf(selection: Selection, { parts, policyOf, now }: StatusS
 
 function isInUse({ viewers, tally }: PartRow): boolean {
   return viewers > 0 || tally.some((value) => value > 0);
+}
+
+/** A page reports before it plays, and leaves nothing but some seconds in the row without a title. */
+function isOnlyPassedThrough({ viewers, tally }: PartRow): boolean {
+  return viewers === 0 && tally.every((value, at) => value === 0 || at === AT.viewerMs);
 }
 
 /** Adds up rows of the same place; most bytes first. */
