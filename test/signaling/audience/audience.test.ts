@@ -93,7 +93,7 @@ test("a visit that reports before it plays counts for its first title", () => {
   for (const title of ["cdn/a", "cdn/b"]) for (const page of pages) page.report({ title, peerBytes: 1 });
   const { titles, totals } = stage.status();
   const visits = Object.fromEntries(titles.map(({ name, totals }) => [name, totals.visits.peers]));
-  assert.deepEqual([visits, totals.visits.peers], [{ "": 0, "cdn/a": 2, "cdn/b": 0 }, 2]);
+  assert.deepEqual([visits, totals.visits.peers], [{ "cdn/a": 2, "cdn/b": 0 }, 2]);
 });
 
 test("a long visit counts for the verdict once, and while it lasts", () => {
