@@ -153,7 +153,7 @@ test("visits that only download get a saving, and no claim about quality", () =>
   const verdict = verdictOf([
     { treatment: add(empty(), 20, download(400)), control: add(empty(), 20, download(0)) },
   ]);
-  assert.equal(verdict.sentence, "Saved 40 % (40 to 40 %); too few visits have reported their quality.");
+  assert.equal(verdict.sentence, "Saved 40 % (31 to 49 %); too few visits have reported their quality.");
   assert.equal(verdict.outcome, "unclear");
 });
 

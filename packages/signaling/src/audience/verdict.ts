@@ -112,7 +112,9 @@ function savingOf(groups: Groups<Estimate> | undefined): Interval | undefined {
   if (!groups || !isEnough(groups) || !(groups.control.mean > 0)) return undefined;
   const { treatment, control } = groups;
   const ratio = treatment.mean / control.mean;
-  const error = Math.sqrt(treatment.variance + ratio ** 2 * control.variance) / control.mean;
+  // A few visits that all agree are no proof: the next one may get nothing from peers.
+  const unseen = ((control.mean - treatment.mean) / treatment.effectiveVisits) ** 2;
+  const error = Math.sqrt(treatment.variance + unseen + ratio ** 2 * control.variance) / control.mean;
   const reach = criticalValue(groups, ALPHA) * error;
   return { value: 1 - ratio, low: 1 - ratio - reach, high: Math.min(1, 1 - ratio + reach) };
 }
