@@ -5,12 +5,11 @@ import { type SignalingServer, startSignalingServer } from "#signaling/index.ts"
 import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { openStage, type Stage, type Viewer, withFixedDeadlines } from "../../support/pages/stage.ts";
 import { assertRight, fetchAll, type RivuletWindow, stats, waitForStats } from "../../support/pages/visit.ts";
-import { waitFor } from "../../support/wait-for.ts";
 
 declare const window: RivuletWindow;
 
 const NAMES = ["video.bin", "photo.bin"];
-const SEGMENTS = ["s0.ts", "s1.ts", "s2.ts", "s3.ts"];
+const SEGMENTS = ["s0.ts", "s1.ts", "s2.ts", "s3.ts", "s4.ts"];
 
 /** A site without a build step: its origin has files and a live playlist, and no manifest. */
 describe("the manifest service", () => {
@@ -100,15 +99,15 @@ describe("the manifest service", () => {
     await waitForStats(second, ({ peers }) => peers.length > 0);
     await play(first, ["s2.ts"]);
     show(SEGMENTS);
-    assert.deepEqual(await play(first, ["s3.ts"]), [300_005]);
-    // The second viewer has to know that the first has s3.ts, or it would request it from the origin immediately. It learns
-    // that once its manifest lists the file, and at the latest during a transfer from the first.
-    await waitFor(() => second.page.evaluate('Rivulet.current.lists("/assets/s3.ts")'));
-    assert.deepEqual(await play(second, ["s2.ts"]), [300_004]);
+    assert.deepEqual(await play(first, ["s3.ts", "s4.ts"]), [300_005, 300_006]);
+    // Only its own request is sure to update the second viewer's listing: if the first has reloaded the manifest, it has no
+    // chain entry to forward. And by the end of a transfer from the first, the second knows what else that one has.
     assert.deepEqual(await play(second, ["s3.ts"]), [300_005]);
-    const { resources, peerBytes } = await stats(second);
-    assert.deepEqual(resources.map(({ path }) => path).sort(), ["assets/s2.ts", "assets/s3.ts"]);
-    assert.equal(peerBytes, 600_009);
+    assert.deepEqual(await play(second, ["s2.ts"]), [300_004]);
+    assert.deepEqual(await play(second, ["s4.ts"]), [300_006]);
+    const { resources } = await stats(second);
+    const fromPeers = (name: string) => resources.find(({ path }) => path === `assets/${name}`)?.peerBytes;
+    assert.deepEqual([fromPeers("s2.ts"), fromPeers("s4.ts")], [300_004, 300_006]);
     await Promise.all([first.close(), second.close()]);
   });
 });
