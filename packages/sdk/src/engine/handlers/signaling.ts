@@ -74,16 +74,19 @@ export function dialCandidates(state: EngineState): void {
     if (dialRamp && dialRamp.limit < target)
       target = Math.min(target, state.peers.size - degreeFor(state, content) + dialRamp.limit);
     if (state.peers.size >= state.options.maxConnections && target > state.peers.size) evictPeer(state);
-    for (const id of membership.dial(content, now, Math.min(target, state.options.maxConnections))) {
-      state.effects.push({ type: "dial", peer: id, content });
-      if (state.peers.size === 0) state.probe.dialled(now);
-    }
+    for (const id of membership.dial(content, now, Math.min(target, state.options.maxConnections)))
+      startDial(state, id, content);
   }
   dialFileSwarms(state);
   if (state.probe.fails(now, membership.usedSlots > state.peers.size)) {
     report(state, { type: "peers-unreachable" });
     state.replan = true;
   }
+}
+
+function startDial(state: EngineState, peer: PeerId, swarm: ContentId): void {
+  state.effects.push({ type: "dial", peer, content: swarm });
+  if (state.peers.size === 0) state.probe.dialled(state.now);
 }
 
 /** A dial that works has done so by then. One that fails takes much longer, so another is started beside it. */
@@ -99,8 +102,7 @@ function dialSources(state: EngineState, open: OpenContent): void {
         evictPeer(state);
       const peer = membership.dialSource(swarm, now);
       if (!peer) break;
-      state.effects.push({ type: "dial", peer, content: swarm });
-      if (state.peers.size === 0) state.probe.dialled(now);
+      startDial(state, peer, swarm);
     }
 }
 
@@ -124,8 +126,7 @@ function dialMeetingSwarms(state: EngineState, open: OpenContent): void {
     const [peer] = membership.dial(swarm, now, Math.min(target, options.maxConnections), 1);
     if (!peer) swarms.shift();
     else {
-      state.effects.push({ type: "dial", peer, content: swarm });
-      if (state.peers.size === 0) state.probe.dialled(now);
+      startDial(state, peer, swarm);
       state.replan = true;
     }
   }

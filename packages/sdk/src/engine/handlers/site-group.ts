@@ -4,7 +4,7 @@ import type { Announcement } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { announceAllBy, type EngineState, type OpenContent } from "../state.ts";
 import { disconnect } from "./connections.ts";
-import { isSource, SOURCE_MS } from "./sources.ts";
+import { isFollower, isSource } from "./sources.ts";
 
 /* Site groups: peers behind one internet link, which the tracker lists only to each other. */
 
@@ -65,9 +65,8 @@ function isInSwarmsOf({ transfer, meetingSwarms }: OpenContent, peer: Peer): boo
 }
 
 /** A group's first fetcher has no source, but followers. */
-function sharesVideo({ membership, uploadAllowed, now }: EngineState, peer: Peer): boolean {
-  if (isSource(peer, now) || now < peer.lastReadAt + SOURCE_MS) return true;
-  return uploadAllowed && membership.role(peer.id) === "follower";
+function sharesVideo(state: EngineState, peer: Peer): boolean {
+  return isSource(peer, state.now) || isFollower(state, peer);
 }
 
 /**

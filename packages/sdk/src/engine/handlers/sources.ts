@@ -13,6 +13,11 @@ export function isSource({ sourceAt, pipeline }: Peer, now: number): boolean {
   return sourceAt !== undefined && now < sourceAt + SOURCE_MS && !pipeline.snubbed;
 }
 
+/** True for a peer that has downloaded from us lately, or that keeps us as a source. */
+export function isFollower({ membership, uploadAllowed, now }: EngineState, peer: Peer): boolean {
+  return now < peer.lastReadAt + SOURCE_MS || (uploadAllowed && membership.role(peer.id) === "follower");
+}
+
 export function sourceCount({ peers, now }: EngineState): number {
   let count = 0;
   for (const peer of peers.values()) if (isSource(peer, now)) count++;

@@ -6,7 +6,7 @@ import { Viewing } from "../swarm/viewing.ts";
 import { disconnect } from "./connections.ts";
 import { redundantPeer } from "./signaling.ts";
 import { reviewGroup } from "./site-group.ts";
-import { missingSources, SOURCE_MS, WANTED_SOURCES } from "./sources.ts";
+import { isFollower, missingSources, SOURCE_MS, WANTED_SOURCES } from "./sources.ts";
 import { allowUploads } from "./uploads.ts";
 
 /* A viewer's upkeep, which runs with each segment that its player requests. */
@@ -64,13 +64,11 @@ function spareLink(state: EngineState, isSlow: boolean): void {
 
 /** In a large audience, a peer that neither gives nor takes only costs both sides frames and a slot. */
 function dropUnusedPeer(state: EngineState): void {
-  const { peers, membership, now } = state;
+  const { peers, now } = state;
   if (peers.size <= WANTED_SOURCES) return;
   // One that keeps us as a spare source would only dial another.
-  const isOfUse = ({ id, lastReadAt, connectedAt, pipeline }: Peer) =>
-    now < Math.max(lastReadAt, connectedAt) + SOURCE_MS ||
-    pipeline.meter.rate(now) > 0 ||
-    (state.uploadAllowed && membership.role(id) === "follower");
+  const isOfUse = (peer: Peer) =>
+    now < peer.connectedAt + SOURCE_MS || peer.pipeline.meter.rate(now) > 0 || isFollower(state, peer);
   const peer = redundantPeer(state, isOfUse);
   if (peer) disconnect(state, peer, "full", "of no use for the video");
 }
