@@ -34,7 +34,8 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     ...(withPlain && { plainLive: (stage) => liveRound(stage, "plain") }),
   },
   "low-latency": {
-    lowLatency: (stage) => lowLatencyRound(stage, "rivulet"),
+    lowLatency: (stage) => lowLatencyRound(stage, "rivulet", { isLazy: true }),
+    eagerLowLatency: (stage) => lowLatencyRound(stage, "rivulet"),
     plainLowLatency: (stage) => lowLatencyRound(stage, "plain"),
   },
   office: {

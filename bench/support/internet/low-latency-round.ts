@@ -22,6 +22,7 @@ const TRAILING_PARTS = 12;
 export async function lowLatencyRound(
   stage: InternetStage,
   player: "rivulet" | "plain",
+  { isLazy = false } = {},
 ): Promise<Measurements> {
   const folder = stage.site.newFolder();
   const directory = join(stage.site.root, folder);
@@ -41,7 +42,13 @@ export async function lowLatencyRound(
   });
   await once(packager.listen(PACKAGER_PORT, "127.0.0.1"), "listening");
   const watcher = player === "rivulet" ? await startManifestWatcher(directory) : undefined;
-  const stream = { folder, player, manifest: `${folder}/rivulet.json`, playlist: `${folder}/index.m3u8` };
+  const stream = {
+    folder,
+    player,
+    manifest: `${folder}/rivulet.json`,
+    playlist: `${folder}/index.m3u8`,
+    attributes: isLazy ? 'data-engine-start="lazy"' : "",
+  };
   // A browser's first video starts slowly, and a slow start stays as latency.
   for (const tab of await watch(stage, { ...stream, player: "plain" }, 0)) {
     await tab.page.waitForFunction(() => window.bench?.report().firstFrameMs, { polling: 200 });

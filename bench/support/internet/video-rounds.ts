@@ -79,6 +79,8 @@ interface Stream {
   readonly player: Player;
   readonly manifest: string;
   readonly playlist: string;
+  /** Further attributes of the script tag. */
+  readonly attributes?: string;
 }
 
 /** Resolves when the last viewer has opened the page, which has the script tags of docs/video.md. */
@@ -89,8 +91,8 @@ export async function watch(
   visitors?: readonly Visitor[],
 ): Promise<readonly Tab[]> {
   const { site } = stage;
-  const { folder, player, manifest, playlist } = stream;
-  const tag = scriptTag(player === "service" ? undefined : manifest);
+  const { folder, player, manifest, playlist, attributes } = stream;
+  const tag = scriptTag(player === "service" ? undefined : manifest, attributes);
   const tags = player === "plain" ? "" : `${tag}<script src="/rivulet-hls.js"></script>`;
   site.publish("/hls.min.js", readFileSync(HLS));
   site.publish("/player.js", await bundlePage(new URL("page/player.ts", import.meta.url), {}));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, describe, it } from "node:test";
+import { LAZY_START_MS } from "#sdk/client/deadlines.ts";
 import { fullTest } from "../../support/full.ts";
 import { versionsOf } from "../../support/older/versions.ts";
 import type { Viewer } from "../../support/pages/stage.ts";
@@ -102,6 +103,25 @@ for (const { title, folder } of versionsOf("hls.js"))
       t.diagnostic(`the second viewer had ${peerBytes} of ${whole} bytes from peers`);
       assert.ok(peerBytes > 0);
       assert.deepEqual([...ours(first), ...ours(second)], []);
+    });
+
+    it("loads a lazy engine only when the player is ahead of playback, and counts what came before", async () => {
+      putPage("/lazy.html", [hls, `${rivulet()} data-engine-start="lazy"`, rivuletHls]);
+      // Without the timeout, which a slow machine would reach first.
+      const noTimeout = `<script>
+        const { setTimeout: set } = window;
+        window.setTimeout = (run, ms, ...rest) => set(run, ms === ${LAZY_START_MS} ? 1e6 : ms, ...rest);
+      </script>`;
+      const page = new TextDecoder().decode(stage.origin.files.get("/lazy.html"));
+      stage.put("/lazy.html", page.replace("<video", `${noTimeout}<video`));
+      const askedBefore = stage.origin.log.requests().length;
+      const viewer = await stage.open("/lazy.html");
+      assert.deepEqual(await outcome(viewer), { ended: true, errors: [] });
+      await waitForStats(viewer, (now) => segmentBytes(now).originBytes === mediaBytes(stage, SEGMENTS));
+      const asked = stage.origin.log.requests().slice(askedBefore);
+      const [first] = asked.filter(({ path }) => /\.ts$|rivulet-engine|rivulet\.json/.test(path));
+      assert.equal(first?.path, "/assets/stream-1.ts");
+      assert.deepEqual(ours(viewer), []);
     });
 
     it("plays from the origin all the same when rivulet.js cannot be loaded", async () => {

@@ -23,6 +23,8 @@ test("each attribute of the page is read", () => {
     [{ worker: "off" }, { worker: "off" }],
     [{ consent: "required" }, { consent: "required" }],
     [{ consent: "given" }, {}],
+    [{ engineStart: "lazy" }, { engineStart: "lazy" }],
+    [{ engineStart: "eager" }, {}],
     [{ panel: "" }, { panel: true }],
     [{ beacon: "/visits" }, { beacon: "/visits" }],
     [{ beacon: "https://metrics.example/visits" }, { beacon: "https://metrics.example/visits" }],
@@ -33,6 +35,7 @@ test("each attribute of the page is read", () => {
 test("a mistyped value is refused with what may be there, and what is", () => {
   const cases: readonly [DOMStringMap, string][] = [
     [{ consent: "requird" }, 'data-consent must be "required" or "given", not "requird".'],
+    [{ engineStart: "late" }, 'data-engine-start must be "lazy" or "eager", not "late".'],
     [{ panel: "yes" }, 'data-panel must be empty or absent, not "yes".'],
     [
       { worker: "of" },
@@ -53,7 +56,14 @@ test("a mistyped value is refused with what may be there, and what is", () => {
 
 test("an instance's options omit the site attributes, and a typo in one gets a suggestion", () => {
   const needed = { signal: "wss://signal.example", manifest: "/rivulet.json" };
-  const site = { worker: "off", consent: "required", prefetch: "*.glb", panel: "", beacon: "/visits" };
+  const site = {
+    worker: "off",
+    consent: "required",
+    engineStart: "lazy",
+    prefetch: "*.glb",
+    panel: "",
+    beacon: "/visits",
+  };
   assert.deepEqual(readScriptTag({ ...needed, ...site }), needed);
   assert.deepEqual(Object.keys(site), SITE_NAMES);
   assert.throws(() => readScriptTag({ ...needed, concent: "required" }), /Did you mean data-consent\?$/);

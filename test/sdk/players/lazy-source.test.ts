@@ -57,6 +57,17 @@ test("a segment that cannot wait comes from the origin, as do all when the scrip
   assert.deepEqual(requests, ["/a", "/b"]);
 });
 
+test("a low-latency part does not wait for a source that is loading", async (t) => {
+  const requests = withPlainFetch(t);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const never = lazySource(new Promise(() => undefined));
+  void never.fetch("/part", { playback: { dueInMs: 3000, partMs: 500 } });
+  void never.fetch("/segment", { playback: { dueInMs: 3000 } });
+  t.mock.timers.tick(1);
+  await new Promise(setImmediate);
+  assert.deepEqual(requests, ["/part"]);
+});
+
 test("a segment that waits for a source is aborted immediately, and leaves no timer behind", async (t) => {
   const requests = withPlainFetch(t);
   const timersOpen = watchTimers(t);

@@ -165,6 +165,9 @@ export function setupWaitMs({ dueInMs, partMs, live }: Playback): number {
   return Math.max(MIN_SETUP_MS, dueInMs * SETUP_SHARE);
 }
 
+/** A lazy start waits no longer for a player to get ahead of playback: the bandwidth may be too low for that. */
+export const LAZY_START_MS = 5 * second;
+
 /** How long all requests together wait for the manifest. A cached one is worth a short wait even with `patienceMs: 0`. */
 export function manifestTimeoutMs(options: WaitOptions): number {
   return Math.max(second / 2, discoveryTimeoutMs(options));

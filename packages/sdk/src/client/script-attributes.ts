@@ -58,6 +58,7 @@ const LATER_NAMES = [
   "debug",
   "prefetch",
   "prefetchBytes",
+  "engineStart",
 ];
 
 /**
@@ -124,6 +125,8 @@ export interface SiteOptions {
   readonly worker?: string;
   /** Rivulet does nothing until the visitor consents. */
   readonly consent?: "required";
+  /** The engine starts after a player's first frame. */
+  readonly engineStart?: "lazy";
   /** Opens the debug panel. */
   readonly panel?: boolean;
   /** Where the stats of each visit are sent: a URL, which may be relative to the page. */
@@ -147,6 +150,10 @@ const SITE_READERS: Readonly<Record<keyof SiteOptions, SiteReader>> = {
   consent: {
     read: (text) => (text === "given" ? undefined : text === "required" && text),
     expected: '"required" or "given"',
+  },
+  engineStart: {
+    read: (text) => (text === "eager" ? undefined : text === "lazy" && text),
+    expected: '"lazy" or "eager"',
   },
   // Other scripts use this name too, so no value is refused. What names no listed file has no effect.
   prefetch: { read: (text) => text || undefined, expected: "URLs or globs" },
@@ -176,7 +183,10 @@ export function readSiteTag(dataset: DOMStringMap): SiteOptions {
     const text = dataset[name];
     const value = text === undefined ? undefined : read(text);
     if (value === false)
-      throw new RivuletError("bad-option", `data-${name} must be ${expected}, not ${JSON.stringify(text)}.`);
+      throw new RivuletError(
+        "bad-option",
+        `${attributeName(name)} must be ${expected}, not ${JSON.stringify(text)}.`,
+      );
     if (value !== undefined) options[name] = value;
   }
   return options;

@@ -1,6 +1,6 @@
 import { KIB } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
-import { later, setupWaitMs } from "../client/deadlines.ts";
+import { LAZY_START_MS, later, setupWaitMs } from "../client/deadlines.ts";
 import { loginOf } from "../client/http.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
 import type { Rivulet } from "../client/rivulet.ts";
@@ -30,8 +30,6 @@ const START_SHARE = 1 / 2;
  * first connections are made, segments are due earlier by the time that the start took.
  */
 const SETTLING_MS = 10 * second;
-/** When the bandwidth is too low to get ahead of playback, a request this long after the first loads Rivulet. */
-const LOAD_WITHIN_MS = 5 * second;
 
 /** A Rivulet, the promise of one, or a function that loads one when the first frame no longer needs the bandwidth. */
 export type LazySegmentSource = SegmentSource | Promise<SegmentSource> | (() => Promise<SegmentSource>);
@@ -91,10 +89,10 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       const since = performance.now();
       if (startedAt === undefined) {
         firstAt ??= since;
-        if (playback.dueInMs > 0 || since >= firstAt + LOAD_WITHIN_MS) needed.resolve();
+        if (playback.dueInMs > 0 || since >= firstAt + LAZY_START_MS) needed.resolve();
         if (playback.dueInMs > 0) {
           neededAt ??= since;
-          const waitMs = setupWaitMs({ dueInMs: playback.dueInMs * START_SHARE });
+          const waitMs = setupWaitMs({ ...playback, dueInMs: playback.dueInMs * START_SHARE });
           await within(waitMs, abortable(started, signal ?? undefined));
         }
       }

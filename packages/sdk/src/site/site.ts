@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
+import { fixedWaitMs, LAZY_START_MS, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
 import type { PrefetchSite } from "../client/next-page/prefetcher.ts";
 import type { GivenOptions } from "../client/options.ts";
@@ -36,6 +36,7 @@ export class Site {
   readonly #mayStore: boolean;
   /** The last visit had no peers. The engine then waits until the page's own files are loaded. */
   readonly #wasAlone: boolean;
+  readonly #isLazy: boolean;
   /** A Service Worker has seen all requests of this page. */
   readonly #wasControlled = Boolean(ifAllowed(() => navigator.serviceWorker)?.controller);
   readonly #needed = deferred();
@@ -50,6 +51,7 @@ export class Site {
     this.#siteOptions = siteOptions;
     this.#mayStore = mayStore(options);
     this.#wasAlone = this.#mayStore && storedUnreachable.has("others");
+    this.#isLazy = siteOptions.engineStart === "lazy";
   }
 
   environment(consent: Promise<void>): TabEnvironment {
@@ -61,7 +63,7 @@ export class Site {
       const tab = tabRole?.tab;
       return tab?.state === "running" ? (tab.sizeOf(url) ?? 0) : undefined;
     });
-    const mayLoad = this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : consent;
+    const mayLoad = this.#deferral() ?? consent;
     // Electing the leader tab takes a while. In the other tabs the script is in the browser's cache already.
     void Promise.all([consent, mayLoad]).then(() => {
       scripts.preloadModule("engine");
@@ -76,6 +78,7 @@ export class Site {
       quality,
       extension: scripts.load.bind(scripts),
       watchLinks: this.#linkWatcher(),
+      isLazy: this.#isLazy,
       onNeeded: this.#needed.resolve,
       loadEngine: async () => {
         await mayLoad;
@@ -190,7 +193,8 @@ export class Site {
 
   /** What the page's own scripts wait for. `served`: the result of `start`, which waits for an engine that may be deferred. */
   controlled(served: Promise<boolean>): Promise<boolean> {
-    return ((this.#wasAlone || this.servesAtOnce) && this.#serviceWorker?.controlled) || served;
+    const isDeferred = this.#wasAlone || this.#isLazy;
+    return ((isDeferred || this.servesAtOnce) && this.#serviceWorker?.controlled) || served;
   }
 
   /**
@@ -203,7 +207,7 @@ export class Site {
     return this.#wasControlled && isOurs && this.#mayStore && !fixedWaitMs(this.#options);
   }
 
-  /** Starts an engine that was deferred until page load, because an element with `data-rivulet` waits for it. */
+  /** Starts a deferred engine, because an element with `data-rivulet` waits for it. */
   needEngine(): void {
     this.#needed.resolve();
   }
@@ -229,6 +233,12 @@ export class Site {
     } catch (error) {
       warnInConsole(error);
     }
+  }
+
+  /** Settles when a deferred engine is due. */
+  #deferral(): Promise<unknown> | undefined {
+    if (this.#isLazy) return within(LAZY_START_MS, this.#needed.promise);
+    return this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : undefined;
   }
 
   /** Links are followed only where the next page gets their files: from the Service Worker, which reads the disk. */

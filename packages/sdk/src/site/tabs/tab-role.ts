@@ -27,6 +27,8 @@ export interface TabEnvironment {
   readonly extension?: LoadExtension;
   /** What this page measures. Its engine takes that while it leads. */
   readonly quality?: QualityReader | undefined;
+  /** A segment that playback waits for neither starts the engine nor waits for it. */
+  readonly isLazy?: boolean;
   /** The page fetches something, so `loadEngine` must not put loading off any longer. */
   onNeeded?(): void;
   /** Reports what the page links to and its script tag names. Without it, only what `prefetch` names is prefetched. */
@@ -132,10 +134,12 @@ export class TabRole {
   /** Undefined for what only the origin can serve. Waits a limited time for a leader. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
     const { playback } = init;
-    this.#parts.environment.onNeeded?.();
+    const { environment } = this.#parts;
+    const mayWait = !(environment.isLazy && playback?.dueInMs === 0);
+    if (mayWait) environment.onNeeded?.();
     this.#tab?.needManifest?.();
     const running = this.running();
-    const leftMs = this.#waitUntilMs - performance.now();
+    const leftMs = mayWait ? this.#waitUntilMs - performance.now() : 0;
     // Media that is due soon does not wait for a script or a manifest that loads slowly.
     const timeout = within(playback ? Math.min(setupWaitMs(playback), leftMs) : leftMs, running);
     return this.#fetchFrom(Promise.race([running, timeout]), url, init);
