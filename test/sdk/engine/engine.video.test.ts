@@ -184,11 +184,11 @@ test("a live viewer that uploads three copies falls back 1.4 s before one that u
   assert.equal(fallsBackAfterMs(0) - fallsBackAfterMs(3), 1400);
 });
 
-test("uploads that back up wait while the viewer's own segment is late, and resume once it has come", () => {
+// A track is known only from the second segment in a row, and the buffer is shortest before that.
+test("uploads that back up wait for the viewer's own late segment, even before its track is known", () => {
   const stage = new Stage();
   stage.add(VIDEO, [0]);
   stage.meet(A, { content: VIDEO, wants: true });
-  stage.input({ type: "playing", content, playing: { track: 7 } });
   let request = 0;
   const upload = () =>
     of(

@@ -153,6 +153,8 @@ export interface OpenContent {
   playing: Playing | undefined;
   /** Set while a player loads that track. */
   viewing: Viewing | undefined;
+  /** When the segment that the player waits for has used up its budget. Set before its track is known. */
+  lateAt?: number;
   /** The size of its main swarm, if the tracker has said it. */
   members: number | undefined;
 

@@ -29,10 +29,10 @@ export function withRelayLead(
 }
 
 /** A peer that has any of a segment when the player requests it is ahead of us. */
-export function onSegmentWanted(state: EngineState, { transfer, viewing }: OpenContent, want: Want): void {
+export function onSegmentWanted(state: EngineState, open: OpenContent, want: Want): void {
+  const { transfer } = open;
   const { firstByteMs, minBytesPerSecond } = want.deadline;
-  if (viewing)
-    viewing.lateAt = state.now + firstByteMs + ((want.end - want.start) * second) / minBytesPerSecond;
+  open.lateAt = state.now + firstByteMs + ((want.end - want.start) * second) / minBytesPerSecond;
   const { first, count } = transfer.geometry.piecesIn(want.resource, want.start, want.end);
   for (const peer of state.peers.values()) {
     const have = peer.remote(want.content)?.have;
@@ -59,7 +59,7 @@ export function onSegmentPiece(
 export function isPlaybackAtRisk({ contents, slowLink, now }: EngineState): boolean {
   if (!slowLink.isBackedUp) return false;
   return [...contents.values()].some(
-    ({ viewing, transfer }) => viewing && transfer.wants.playing && now >= viewing.lateAt,
+    ({ transfer, lateAt }) => transfer.wants.playing && lateAt !== undefined && now >= lateAt,
   );
 }
 

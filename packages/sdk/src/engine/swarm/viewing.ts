@@ -18,8 +18,6 @@ export class Viewing {
   idleAt = 0;
   /** The tracker has paired us with a viewer of our track, so it tells them from others. */
   hasMatches = false;
-  /** When the segment that the player waits for has used up its budget. */
-  lateAt = Number.POSITIVE_INFINITY;
   /** The pieces that we get, from any source. */
   readonly received = new RateMeter();
   #track: number;
