@@ -211,3 +211,24 @@ test("uploads that back up wait for the viewer's own late segment, even before i
   assert.deepEqual([...upload(), ...of(stage.wait(second), "read")], []);
   assert.equal(of(stage.originBrings(fetch?.fetch ?? 0, [8, 9, 10, 11], VIDEO), "read").length, 1);
 });
+
+test("a viewer of low-latency parts neither uploads nor prefetches on a slow connection, except in a site group", () => {
+  const shares = (bytesPerSecond: number, isPart: boolean, group?: string) => {
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "up" } });
+    stage.add(VIDEO, [0]);
+    stage.input({ type: "site-group", name: group });
+    stage.input({ type: "playing", content, playing: { track: 7 }, bytesPerSecond, isPart });
+    stage.meet(A, { content: VIDEO, wants: true });
+    stage.meet(B, { content: VIDEO, have: [4] });
+    const prefetch = stage.input({ type: "prefetch", content, runs: [{ first: 4, count: 1 }] });
+    const request = { type: "request", handle: 1, request: 1, piece: 0, offset: 0, length: 16_384 } as const;
+    const effects = [...prefetch, ...stage.wait(100), ...stage.receives(A, request)];
+    return { uploads: of(effects, "read").length > 0, prefetches: sent(effects, "request").length > 0 };
+  };
+  const both = { uploads: true, prefetches: true };
+  assert.deepEqual(shares(500_000, true), { uploads: false, prefetches: false });
+  assert.deepEqual(shares(700_000, true), both);
+  assert.deepEqual(shares(500_000, false), both);
+  assert.deepEqual(shares(500_000, true, "office"), both);
+});

@@ -148,7 +148,8 @@ export class SimPlayer {
     const segment = { resource, start: 0, end: lengthBytes };
     const playing = this.#track.requested(segment, host.now);
     const bytesPerSecond = host.bandwidth.estimate?.bytesPerSecond;
-    if (playing) host.input({ type: "playing", content: content.content, playing, bytesPerSecond });
+    const isPart = this.#playlist.ladder.segmentMs < second;
+    if (playing) host.input({ type: "playing", content: content.content, playing, bytesPerSecond, isPart });
     this.#predictor.requested(segment);
     this.#prefetch();
   }

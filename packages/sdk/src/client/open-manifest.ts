@@ -142,7 +142,8 @@ export class OpenManifest {
         this.#buffering = { playlist };
         const playing = track.requested(segment, now());
         const bytesPerSecond = estimator.estimate?.bytesPerSecond;
-        if (playing) input({ type: "playing", content: manifest.content, playing, bytesPerSecond });
+        const isPart = segment.partMs !== undefined;
+        if (playing) input({ type: "playing", content: manifest.content, playing, bytesPerSecond, isPart });
         this.#predictor.requested(segment);
         this.#prefetch();
       },

@@ -54,6 +54,8 @@ export type Input =
       readonly content: ContentId;
       readonly playing: Playing;
       readonly bytesPerSecond?: number | undefined;
+      /** The segment is a low-latency part. */
+      readonly isPart?: boolean;
     }
   /** Files of the next page, to fetch with peers' spare capacity while nothing else is missing. Replaces the previous list. */
   | { readonly type: "background"; readonly content: ContentId; readonly runs: readonly PieceRun[] }

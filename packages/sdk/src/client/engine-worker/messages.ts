@@ -13,7 +13,7 @@ import type { EngineSettings } from "../../runtime/running-engine.ts";
 import type { StoreSettings } from "../environment.ts";
 
 /** Page and worker must agree on this. The suffix counts changes of these messages between releases. */
-export const MESSAGES_VERSION = `${VERSION}+5`;
+export const MESSAGES_VERSION = `${VERSION}+6`;
 
 /*
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's

@@ -66,7 +66,7 @@ export function onPrefetch(
 ): void {
   const transfer = state.contents.get(content)?.transfer;
   if (!transfer) return;
-  transfer.wants[type] = runs;
+  transfer.wants[type] = state.isLinkSlow ? [] : runs;
   transfer.expected.hasNews = true;
   abandonUnwanted(state, transfer);
   state.replanSoon = true;

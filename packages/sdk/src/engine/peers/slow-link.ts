@@ -1,6 +1,8 @@
 import { minute, second } from "../../base/time.ts";
 
 const SLOW_DOWNLINK_BYTES_PER_SECOND = 500_000;
+/** Home and mobile links of this speed have an uplink of about 1 Mbit/s. */
+const PARTS_DOWNLINK_BYTES_PER_SECOND = 625_000;
 const SLOW_UPLINK_BYTES_PER_SECOND = 125_000;
 /** Above this, uploads drain before they delay anything. */
 const FAST_UPLINK_BYTES_PER_SECOND = 1_000_000;
@@ -38,6 +40,14 @@ export class SlowLink {
   /** Uploads have lately backed up on an uplink that they can fill. */
   get isBackedUp(): boolean {
     return this.#backlogMs >= SAMPLE_MS / 2 && this.#uplink < FAST_UPLINK_BYTES_PER_SECOND;
+  }
+
+  /**
+   * Low-latency parts leave no time to measure the uplink: the frames that announce them to all peers can fill a slow one,
+   * and the player has only seconds of buffer.
+   */
+  get isTooSlowForParts(): boolean {
+    return this.#peak.downlink < PARTS_DOWNLINK_BYTES_PER_SECOND;
   }
 
   get #uplink(): number {
