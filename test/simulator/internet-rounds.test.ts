@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { FileDeadlines } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
 import { casesOf, fullTest } from "#test/support/full.ts";
+import { mean } from "./audience/measure.ts";
 import { type Conditions, home, internet, type ProfileName } from "./internet.ts";
 import { channelRound, liveRound, pageRound, vodRound } from "./internet-rounds.ts";
 import { seeder } from "./scenarios.ts";
@@ -11,7 +12,6 @@ import { simContent } from "./sim-content.ts";
 /* All times are virtual. Under random loss seeds differ widely, so those results are means. */
 
 const SEEDS = [1, 2, 3];
-const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 for (const queueMs of casesOf([30, 100, 300]))
   test(`one peer fills a clean link of 20 Mbit/s at any distance, and never overflows its queue of ${queueMs} ms`, () => {

@@ -7,8 +7,8 @@ export const ASSUMPTIONS = {
   offload: 0.85,
   announceIntervalSeconds: 120,
   /** For each swarm and viewing, besides those at the interval. */
-  extraAnnounces: 6,
-  dialsPerViewing: 25,
+  extraAnnounces: 9,
+  dialsPerViewing: 35,
   /** A viewer's open WebRTC connections: the default limit. */
   connections: 12,
   /** With the manifest service: the title's, the track's and the live manifest's. */

@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
-import { second } from "#sdk/base/time.ts";
+import { minute, second } from "#sdk/base/time.ts";
 import { fullTest } from "#test/support/full.ts";
+import { ASSUMPTIONS, announcesPerSecond } from "../../../bench/support/capacity/assumptions.ts";
 import { canConnect } from "../nat.ts";
 import { siteCopies } from "../scenarios/office.ts";
 import { World } from "../world.ts";
 import { runWorld } from "./jobs.ts";
+import { measure } from "./measure.ts";
+import { Show } from "./show.ts";
 import { internetViewer } from "./viewers.ts";
 import { type WorldName, worldOf } from "./worlds.ts";
 
@@ -90,3 +93,34 @@ for (const [world, programme, least] of [
     assert.ok(offload >= least, `${offload}`);
     assert.equal(stalls, 0);
   });
+
+fullTest("viewers with uplinks of 0.3 to 1.8 Mbit/s play low-latency parts without a stall", () => {
+  const world = worldOf({
+    ...SMALL,
+    programme: "low-latency",
+    seed: 3,
+    viewers: 100,
+    measuredMs: 4 * second,
+  });
+  const uplinks = [37_500, 50_000, 75_000, 110_000, 150_000, 220_000];
+  const visits = world.visits.map((visit, at) => {
+    const up = uplinks[(at / 4) % uplinks.length];
+    const { host } = visit.viewer;
+    if (up === undefined || !host.link) return visit;
+    const link = { ...host.link, upBytesPerSecond: up, downBytesPerSecond: 4.9 * up };
+    return { ...visit, viewer: { ...visit.viewer, host: { ...host, link } } };
+  });
+  assert.equal(measure(new Show({ ...world, visits }), world.span).stalls, 0);
+});
+
+fullTest("a steady live audience dials and announces as often as docs/scale.md assumes", (t) => {
+  const span = { fromMs: minute, untilMs: 5 * minute };
+  const world = worldOf({ ...SMALL, viewers: 100, measuredMs: span.untilMs - 24 * second });
+  const { totals, viewerMs } = measure(new Show(world), span);
+  const [dials = 0, announces = 0] = [totals.dials, totals.announces].map(
+    (count) => (count * minute) / viewerMs,
+  );
+  t.diagnostic(`${dials.toFixed(2)} dials and ${announces.toFixed(2)} announces per viewer and minute`);
+  assertNear(dials, (60 * ASSUMPTIONS.dialsPerViewing) / ASSUMPTIONS.viewingSeconds, 0.4);
+  assertNear(announces, 60 * announcesPerSecond(ASSUMPTIONS), 0.2);
+});
