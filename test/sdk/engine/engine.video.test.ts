@@ -213,12 +213,12 @@ test("uploads that back up wait for the viewer's own late segment, even before i
 });
 
 test("a viewer of low-latency parts neither uploads nor prefetches on a slow connection, except in a site group", () => {
-  const shares = (bytesPerSecond: number, isPart: boolean, group?: string) => {
+  const shares = (bytesPerSecond: number, partBytes?: number, group?: string) => {
     const stage = new Stage();
     stage.input({ type: "tracker", tracker: { state: "up" } });
     stage.add(VIDEO, [0]);
     stage.input({ type: "site-group", name: group });
-    stage.input({ type: "playing", content, playing: { track: 7 }, bytesPerSecond, isPart });
+    stage.input({ type: "playing", content, playing: { track: 7 }, bytesPerSecond, partBytes });
     stage.meet(A, { content: VIDEO, wants: true });
     stage.meet(B, { content: VIDEO, have: [4] });
     const prefetch = stage.input({ type: "prefetch", content, runs: [{ first: 4, count: 1 }] });
@@ -227,8 +227,9 @@ test("a viewer of low-latency parts neither uploads nor prefetches on a slow con
     return { uploads: of(effects, "read").length > 0, prefetches: sent(effects, "request").length > 0 };
   };
   const both = { uploads: true, prefetches: true };
-  assert.deepEqual(shares(500_000, true), { uploads: false, prefetches: false });
-  assert.deepEqual(shares(700_000, true), both);
-  assert.deepEqual(shares(500_000, false), both);
-  assert.deepEqual(shares(500_000, true, "office"), both);
+  assert.deepEqual(shares(500_000, 75_000), { uploads: false, prefetches: false });
+  assert.deepEqual(shares(700_000, 75_000), both);
+  assert.deepEqual(shares(500_000), both);
+  assert.deepEqual(shares(500_000, 25_000), both, "parts too small to measure more");
+  assert.deepEqual(shares(500_000, 75_000, "office"), both);
 });

@@ -148,8 +148,9 @@ export class SimPlayer {
     const segment = { resource, start: 0, end: lengthBytes };
     const playing = this.#track.requested(segment, host.now);
     const bytesPerSecond = host.bandwidth.estimate?.bytesPerSecond;
-    const isPart = this.#playlist.ladder.segmentMs < second;
-    if (playing) host.input({ type: "playing", content: content.content, playing, bytesPerSecond, isPart });
+    const partBytes = this.#playlist.ladder.segmentMs < second ? lengthBytes : undefined;
+    if (playing)
+      host.input({ type: "playing", content: content.content, playing, bytesPerSecond, partBytes });
     this.#predictor.requested(segment);
     this.#prefetch();
   }

@@ -142,8 +142,9 @@ export class OpenManifest {
         this.#buffering = { playlist };
         const playing = track.requested(segment, now());
         const bytesPerSecond = estimator.estimate?.bytesPerSecond;
-        const isPart = segment.partMs !== undefined;
-        if (playing) input({ type: "playing", content: manifest.content, playing, bytesPerSecond, isPart });
+        const partBytes = segment.partMs === undefined ? undefined : segment.end - segment.start;
+        if (playing)
+          input({ type: "playing", content: manifest.content, playing, bytesPerSecond, partBytes });
         this.#predictor.requested(segment);
         this.#prefetch();
       },

@@ -54,8 +54,8 @@ export type Input =
       readonly content: ContentId;
       readonly playing: Playing;
       readonly bytesPerSecond?: number | undefined;
-      /** The segment is a low-latency part. */
-      readonly isPart?: boolean;
+      /** The segment's size, if it is a low-latency part. */
+      readonly partBytes?: number | undefined;
     }
   /** Files of the next page, to fetch with peers' spare capacity while nothing else is missing. Replaces the previous list. */
   | { readonly type: "background"; readonly content: ContentId; readonly runs: readonly PieceRun[] }

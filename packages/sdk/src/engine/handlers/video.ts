@@ -16,7 +16,7 @@ const ANNOUNCE_EVERY_MS = 1 * second;
 
 export function onPlaying(
   state: EngineState,
-  { content, playing, bytesPerSecond, isPart = false }: Extract<Input, { type: "playing" }>,
+  { content, playing, bytesPerSecond, partBytes }: Extract<Input, { type: "playing" }>,
 ): void {
   const open = state.contents.get(content);
   if (!open) return;
@@ -28,7 +28,7 @@ export function onPlaying(
   open.playing = playing;
   open.viewing ??= new Viewing(playing.track, now);
   reviewGroup(state, open);
-  if (bytesPerSecond !== undefined) reviewLink(state, bytesPerSecond, isPart);
+  if (bytesPerSecond !== undefined) reviewLink(state, bytesPerSecond, partBytes);
   if (open.viewing.hasMatches && (open.members ?? 0) > state.options.maxConnections) dropUnusedPeer(state);
   const isWithAll = state.peers.size + 1 >= (open.members ?? Number.POSITIVE_INFINITY);
   if (!open.viewing.requested(playing, !isWithAll && missingSources(state) > 0, now)) return;
@@ -56,11 +56,11 @@ export function endViewing(state: EngineState, open: OpenContent): void {
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, state.now);
 }
 
-function reviewLink(state: EngineState, downlink: number, isPart: boolean): void {
+function reviewLink(state: EngineState, downlink: number, partBytes: number | undefined): void {
   const { slowLink, siteGroup, now } = state;
   // A site group's traffic does not cross the link to the origin.
-  const needsRoom = isPart && siteGroup.name === undefined;
-  spareLink(state, slowLink.isSlow(downlink, now) || (needsRoom && slowLink.isTooSlowForParts));
+  const needsRoom = partBytes !== undefined && siteGroup.name === undefined;
+  spareLink(state, slowLink.isSlow(downlink, now) || (needsRoom && slowLink.isTooSlowForParts(partBytes)));
 }
 
 function spareLink(state: EngineState, isSlow: boolean): void {

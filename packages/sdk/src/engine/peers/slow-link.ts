@@ -3,6 +3,8 @@ import { minute, second } from "../../base/time.ts";
 const SLOW_DOWNLINK_BYTES_PER_SECOND = 500_000;
 /** Home and mobile links of this speed have an uplink of about 1 Mbit/s. */
 const PARTS_DOWNLINK_BYTES_PER_SECOND = 625_000;
+/** The bandwidth estimate counts every response as 50 ms or more, so small parts make any link look slow. */
+const QUICK_PART_MS = 60;
 const SLOW_UPLINK_BYTES_PER_SECOND = 125_000;
 /** Above this, uploads drain before they delay anything. */
 const FAST_UPLINK_BYTES_PER_SECOND = 1_000_000;
@@ -46,8 +48,10 @@ export class SlowLink {
    * Low-latency parts leave no time to measure the uplink: the frames that announce them to all peers can fill a slow one,
    * and the player has only seconds of buffer.
    */
-  get isTooSlowForParts(): boolean {
-    return this.#peak.downlink < PARTS_DOWNLINK_BYTES_PER_SECOND;
+  isTooSlowForParts(partBytes: number): boolean {
+    return (
+      this.#peak.downlink < Math.min(PARTS_DOWNLINK_BYTES_PER_SECOND, (partBytes * second) / QUICK_PART_MS)
+    );
   }
 
   get #uplink(): number {
