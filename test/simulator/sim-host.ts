@@ -1,5 +1,5 @@
 import type { ContentId, PeerId } from "#sdk/base/ids.ts";
-import { seededRandom } from "#sdk/base/random.ts";
+import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "#sdk/client/bandwidth/origin-capacity.ts";
 import type { Bitfield } from "#sdk/content/bitfield.ts";
@@ -25,6 +25,8 @@ export class SimHost extends HostMetrics {
   readonly peer: PeerId;
   readonly engine: Engine;
   readonly link: Link;
+  /** Decides which packets of its origin connection are lost: the same ones with peers and without. */
+  readonly originLoss: Random;
   readonly connections: SimConnections;
   /** Checks each step of the engine, unless the world is too large. */
   readonly checker: InvariantChecker | undefined;
@@ -57,6 +59,7 @@ export class SimHost extends HostMetrics {
     this.peer = parts.peer;
     this.#alarm = new Alarm(parts.world.queue, () => this.input({ type: "tick" }));
     this.link = new Link(parts.world.queue, parts.options.link);
+    this.originLoss = seededRandom(~parts.seed);
     this.connections = new SimConnections(this, parts.world);
     const { queue, random } = parts.world;
     const input = (input: Input) => this.input(this.#measured(input));

@@ -1,6 +1,5 @@
 import { KIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
-import type { Random } from "#sdk/base/random.ts";
 import type { Effect, OriginFetchId } from "#sdk/engine/io.ts";
 import type { EventQueue } from "./event-queue.ts";
 import { Flow, Link } from "./link.ts";
@@ -46,7 +45,6 @@ const SEGMENT_BYTES = 64 * KIB;
 export class SimOrigin {
   readonly options: OriginOptions;
   readonly #queue: EventQueue;
-  readonly #random: Random;
   readonly #link: Link;
   /** All responses to a host share one connection, as in HTTP/2. */
   readonly #connections = new Map<SimHost, Transport>();
@@ -56,8 +54,7 @@ export class SimOrigin {
   bytes = 0;
   readonly #bytesByPiece: number[] = [];
 
-  constructor(queue: EventQueue, options: OriginOptions, random: Random) {
-    this.#random = random;
+  constructor(queue: EventQueue, options: OriginOptions) {
     this.options = options;
     this.#queue = queue;
     this.#link = new Link(queue, { ...options, downBytesPerSecond: Number.POSITIVE_INFINITY });
@@ -87,7 +84,7 @@ export class SimOrigin {
     if (!packets) return undefined;
     let connection = this.#connections.get(host);
     if (!connection) {
-      const ends = { queue: this.#queue, random: this.#random, from: this.#link, to: host.link };
+      const ends = { queue: this.#queue, random: host.originLoss, from: this.#link, to: host.link };
       const path = new PacketPath({ ...ends, roundTripMs: this.roundTripMs(host), loss: packets.loss });
       connection = new Transport(TCP, path);
       this.#connections.set(host, connection);

@@ -85,7 +85,7 @@ export class World {
     this.#hostDefaults = { ...HOST_DEFAULTS, ...parts.host };
     this.random = seededRandom(parts.seed);
     this.options = { ...WORLD_DEFAULTS, ...parts.options };
-    this.origin = new SimOrigin(this.queue, { ...ORIGIN_DEFAULTS, ...parts.origin }, this.random);
+    this.origin = new SimOrigin(this.queue, { ...ORIGIN_DEFAULTS, ...parts.origin });
     const options = { ...TRACKER_DEFAULTS, ...parts.tracker };
     this.tracker = new SimTracker({ queue: this.queue, random: this.random, options });
     if (this.options.disconnectsPerSecond > 0) this.#dropEverySecond();
