@@ -8,7 +8,7 @@ import { canConnect } from "../nat.ts";
 import { siteCopies } from "../scenarios/office.ts";
 import { World } from "../world.ts";
 import { runWorld } from "./jobs.ts";
-import { measure } from "./measure.ts";
+import { mean, measure } from "./measure.ts";
 import { Show } from "./show.ts";
 import { internetViewer } from "./viewers.ts";
 import { type WorldName, worldOf } from "./worlds.ts";
@@ -93,6 +93,14 @@ for (const [world, programme, least] of [
     assert.ok(offload >= least, `${offload}`);
     assert.equal(stalls, 0);
   });
+
+fullTest("peers do not delay the first frame of a crowd that joins, with slow links among it", () => {
+  const [shared = 0, plain = 0] = [true, false].map((hasPeers) => {
+    const world = worldOf({ ...SMALL, programme: "vod", seed: 3, viewers: 300, hasPeers });
+    return mean(measure(new Show(world), { fromMs: 0, untilMs: 11 * second }).startsMs);
+  });
+  assertNear(shared / plain, 1, 0.01);
+});
 
 fullTest("viewers with uplinks of 0.3 to 1.8 Mbit/s play low-latency parts without a stall", () => {
   const world = worldOf({

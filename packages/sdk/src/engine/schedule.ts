@@ -4,6 +4,7 @@ import { sendGossip } from "./handlers/gossip.ts";
 import { leaveMeetingSwarms, meetingWakeAt, reportCompany } from "./handlers/meeting.ts";
 import { expireOriginSpeed } from "./handlers/origin-speed.ts";
 import { deliver, interestTimeoutAt, planContent } from "./handlers/planning.ts";
+import { startupEndsAt } from "./handlers/segments.ts";
 import { sendDueChanges } from "./handlers/sharing.ts";
 import { dialCandidates, endDialRounds, endOverdueDials } from "./handlers/signaling.ts";
 import { suggestPieces } from "./handlers/suggestions.ts";
@@ -56,6 +57,7 @@ function maintainSwarm(state: EngineState, isRoutine: boolean): void {
     state.probe.wakeAt,
     fileSwarmsWakeAt(state),
     meetingWakeAt(state),
+    startupEndsAt(state) ?? Number.POSITIVE_INFINITY,
     changesAt,
     idleAt,
   );

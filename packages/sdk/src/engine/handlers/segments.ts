@@ -32,6 +32,7 @@ export function withRelayLead(
 export function onSegmentWanted(state: EngineState, open: OpenContent, want: Want): void {
   const { transfer } = open;
   const { firstByteMs, minBytesPerSecond } = want.deadline;
+  open.firstSegmentAt ??= state.now;
   open.lateAt = state.now + firstByteMs + ((want.end - want.start) * second) / minBytesPerSecond;
   const { first, count } = transfer.geometry.piecesIn(want.resource, want.start, want.end);
   for (const peer of state.peers.values()) {
@@ -55,12 +56,31 @@ export function onSegmentPiece(
   expected.heard(geometry.piecesOf(geometry.resourceOf(piece)).first, peer.id, state.now);
 }
 
+function hasLateSegment({ transfer, lateAt }: OpenContent, now: number): boolean {
+  return transfer.wants.playing && lateAt !== undefined && now >= lateAt;
+}
+
 /** True while uploads have to wait: they delay the requests and acknowledgements of a segment that is late. */
 export function isPlaybackAtRisk({ contents, slowLink, now }: EngineState): boolean {
-  if (!slowLink.isBackedUp) return false;
-  return [...contents.values()].some(
-    ({ transfer, lateAt }) => transfer.wants.playing && lateAt !== undefined && now >= lateAt,
-  );
+  return slowLink.isBackedUp && [...contents.values()].some((open) => hasLateSegment(open, now));
+}
+
+/** If the first segment takes longer, the origin may be at fault, and peers are needed. */
+const STARTUP_MS = 2.5 * second;
+
+/**
+ * Until when new connections wait for the origin's first segment, if they do: on a slow link the opening frames of a
+ * dozen peers would delay it by a third. Only a large audience has that many, and others to dial after a refusal.
+ */
+export function startupEndsAt({ contents, siteGroup, options, now }: EngineState): number | undefined {
+  if (siteGroup.name !== undefined) return undefined;
+  for (const open of contents.values()) {
+    const { origin, members = 0, firstSegmentAt = now } = open;
+    const endsAt = firstSegmentAt + STARTUP_MS;
+    if (now < endsAt && origin && members > options.maxConnections && hasLateSegment(open, now))
+      return endsAt;
+  }
+  return undefined;
 }
 
 export function onExpecting(state: EngineState, peer: Peer, { handle, piece }: ExpectingFrame): void {

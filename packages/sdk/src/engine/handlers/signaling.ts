@@ -10,6 +10,7 @@ import { NEWCOMER_DEGREE, type Route } from "../swarm/membership.ts";
 import { disconnect, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
+import { startupEndsAt } from "./segments.ts";
 import { isSource, missingSources, sourceCount } from "./sources.ts";
 
 /*
@@ -58,7 +59,7 @@ export function endDialRounds(state: EngineState): void {
 const RANDOM_SLOTS = 3;
 
 export function dialCandidates(state: EngineState): void {
-  if (!state.peersAllowed) return state.probe.pause();
+  if (!state.peersAllowed || startupEndsAt(state) !== undefined) return state.probe.pause();
   const { now, membership } = state;
   for (const [content, open] of state.contents) {
     const { transfer, dialRamp } = open;
@@ -260,7 +261,8 @@ export function onOffered(state: EngineState, input: Extract<Input, { type: "off
   const offer = { peer: id, content, via, ...(dial && state.routes.claims(id, dial)) };
   const viewing = contentOfSwarm(state, content)?.viewing;
   if (viewing && offer.plays && !via) viewing.hasMatches = true;
-  let taken = refusesFilePeer(state, offer) ? "no" : state.membership.offered(offer, state.now);
+  const isRefused = startupEndsAt(state) !== undefined || refusesFilePeer(state, offer);
+  let taken = isRefused ? "no" : state.membership.offered(offer, state.now);
   if (taken === "full") {
     // A viewer that has other sources gets only the slot of an idle one.
     evictPeer(state, offer.plays && !offer.near && (offer.degree ?? 0) >= NEWCOMER_DEGREE);
