@@ -135,7 +135,8 @@ function download(world: World, to: Link): number {
   const fetch = { fetch: 1, resource: 0, ...content.geometry.piecesOf(0) };
   const bandwidth = new BandwidthEstimator(() => world.queue.now);
   type Fetch = Parameters<World["origin"]["start"]>[2];
-  world.origin.start({ link: to, input, originBytes: 0, bandwidth } as SimHost, content, fetch as Fetch);
+  const host = { link: to, input, originBytes: 0, originLoss: world.random, bandwidth };
+  world.origin.start(host as SimHost, content, fetch as Fetch);
   world.queue.run(100 * second, () => isDone);
   return mbit(20_000_000, world.queue.now);
 }
