@@ -158,17 +158,18 @@ for (const [round, world, changes, max] of casesOf(VIDEO, 2)) {
 /** Copies that four Chromium viewers cost in `npm run bench -- internet vod,live`; see README.md. */
 const IN_BROWSERS: readonly [typeof vodRound, ProfileName, copies: number][] = [
   [vodRound, "city", 1.16],
-  [liveRound, "city", 1.01],
-  [vodRound, "continent", 1.58],
-  [liveRound, "continent", 1.29],
-  [vodRound, "far", 2.8],
-  [liveRound, "far", 3.37],
+  [liveRound, "city", 1],
+  [vodRound, "continent", 1.61],
+  [liveRound, "continent", 1.21],
+  [vodRound, "far", 2.71],
+  [liveRound, "far", 3.14],
 ];
 for (const [round, world, inBrowsers] of IN_BROWSERS)
   fullTest(
     `simulated ${round === vodRound ? "VOD" : "live"} copies in the ${world} world are within 15 % of the browsers'`,
     () => {
-      const copies = mean([1, 2, 3, 4, 5, 6].map((seed) => round(world, { seed }).copies));
+      // Under packet loss, seeds differ by up to a quarter.
+      const copies = mean(Array.from({ length: 24 }, (_, at) => round(world, { seed: at + 1 }).copies));
       assert.ok(Math.abs(copies / inBrowsers - 1) <= 0.15, `${copies} against ${inBrowsers}`);
     },
   );
