@@ -219,6 +219,36 @@ test("two who are alone and cannot connect are told that a TURN server helps", a
   );
 });
 
+test("a member whose connections all break for a moment is not told that it needs TURN", async () => {
+  const world = new SimRoom();
+  const members = await world.gather(3);
+  const [one] = members;
+  for (const end of [...one.ends]) end.fail();
+  // The dials that follow break too, once their SDP is exchanged.
+  world.cut([
+    [0, 1],
+    [0, 2],
+  ]);
+  await world.run(1 * second);
+  world.cut([]);
+  for (const end of [...world.ends.values()]) if (end.device === one) end.fail();
+  await world.run(30 * second);
+  assert.deepEqual(
+    members.map(({ problems, leaves }) => [...problems, ...leaves]),
+    [[], [], []],
+  );
+});
+
+test("two who lose the member between them are told that a TURN server helps", async () => {
+  const world = new SimRoom();
+  const [one, other, between] = await world.gather(3);
+  world.cut([[0, 1]]);
+  endOf(one, other)?.fail();
+  await world.settle(between.room.leave());
+  await world.run(1 * minute);
+  assert.ok([one, other].some(({ problems }) => problems.includes("connection-failed")));
+});
+
 test("one who leaves at any moment of connecting is no problem for the other", async () => {
   const world = new SimRoom();
   const [host] = await world.gather(1);

@@ -103,9 +103,10 @@ export class Dialler {
         this.server = "up";
         this.#listed = new Set(peers.map(({ peer }) => peer));
         const reached = peersOf(parts.roster.routes.keys());
-        if ([...this.#doubts].some((peer) => this.#listed.has(peer) && !reached.has(peer)))
+        const doubts = this.#dueDoubts();
+        if (doubts.some((peer) => this.#listed.has(peer) && !reached.has(peer)))
           parts.onProblem(unreachable());
-        this.#doubts.clear();
+        for (const peer of doubts) this.#doubts.delete(peer);
         this.#dialMore();
         parts.onChange();
       },
@@ -171,7 +172,7 @@ export class Dialler {
     const connected = peersOf(roster.neighbours.keys());
     for (const [peer, { at }] of this.#tries)
       if (now() - at > (connected.has(peer) ? ATTEMPT_MS : 2 * RELAYED_PAUSE_MS)) this.#tries.delete(peer);
-    if (this.#doubts.size > 0 || now() - this.#announcedAt > ANNOUNCE_MS) this.#announce();
+    if (this.#dueDoubts().length > 0 || now() - this.#announcedAt > ANNOUNCE_MS) this.#announce();
     this.#dialMore();
   }
 
@@ -179,6 +180,13 @@ export class Dialler {
     this.#isClosed = true;
     this.#tracker.close();
     for (const peer of this.#attempts.keys()) this.#drop(peer);
+  }
+
+  /** A member whose route has just broken is likely to get another, so its case waits until it has one or has left. */
+  #dueDoubts(): PeerId[] {
+    const { present, routes } = this.#parts.roster;
+    const rerouting = peersOf([...present].filter((member) => !routes.has(member)));
+    return [...this.#doubts].filter((peer) => !rerouting.has(peer));
   }
 
   #announce(): void {
