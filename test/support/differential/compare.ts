@@ -71,7 +71,10 @@ export function assertSame(
   const lostBytes = isStale ? Math.min(rivulet.load.rangeBytes, bytes.length) : 0;
   // A range that began with a peer's bytes ends with a whole piece.
   const roundedBytes = canPeersHelp && file.request.range ? PIECE_BYTES : 0;
-  assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plain.load.bytes, `More bytes: ${what}`);
+  // A download that peers completed is compared with a whole one, not with the half that failed.
+  const isRescued = file.trouble === "broken" && rivulet.seen.response && !plain.seen.response;
+  const plainBytes = (isRescued ? 2 : 1) * plain.load.bytes;
+  assert.ok(rivulet.load.bytes - lostBytes - roundedBytes <= 1.05 * plainBytes, `More bytes: ${what}`);
   // When peers send parts of a file, the origin gets range requests.
   const ranges = canPeersHelp ? bytes.length / PIECE_BYTES : 0;
   assert.ok(
