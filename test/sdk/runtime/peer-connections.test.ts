@@ -78,6 +78,25 @@ test("of two offers by one peer the last is taken", () => {
   assert.deepEqual(nth(0).signals, [{ type: "offer", sdp: "second" }]);
 });
 
+test("in glare, a refusal does not overtake our own offer", () => {
+  const { connections, inputs, nth } = stage();
+  const refuse = (dial: string) => {
+    connections.introduced({ from: PEER, content: CONTENT, dial: dialId(dial), signal: OFFER });
+    connections.refuse(PEER);
+  };
+  const sent = () => inputs.flatMap((input) => (input.type === "signal" ? [[input.dial, input.signal]] : []));
+  connections.dial(PEER, CONTENT);
+  refuse("5");
+  assert.deepEqual(sent(), []);
+  nth(0).events.onSignal(nth(0), OFFER);
+  refuse("6");
+  assert.deepEqual(sent(), [
+    [FIRST_DIAL, OFFER],
+    [dialId("5"), { type: "refuse" }],
+    [dialId("6"), { type: "refuse" }],
+  ]);
+});
+
 test("in glare, our own dial is silently replaced by the accepted offer", () => {
   const { connections, inputs, nth } = stage();
   connections.dial(PEER, CONTENT);

@@ -3,6 +3,7 @@ import { violation } from "../base/errors.ts";
 import { type ContentId, type DialId, type PeerId, parseDialId } from "../base/ids.ts";
 import type { Input } from "../engine/io.ts";
 import type { Connection, ConnectionEvents, TrackerEvents, Transport } from "../engine/ports.ts";
+import { isOffer, REFUSE } from "../engine/signals.ts";
 import { isDirect, promisesRetry } from "../platform/webrtc/signal.ts";
 import { type Frame, writeFrame } from "../protocol/frame.ts";
 import { ReceiveQueue } from "./receive-queue.ts";
@@ -18,6 +19,8 @@ interface PeerConnection {
   isOpen: boolean;
   /** A side has left TURN out. */
   isDirect: boolean;
+  /** Set while our own offer is being created: the signal to send after it. */
+  afterOffer: { refusal?: Input } | undefined;
 }
 
 interface PeerConnectionsParts {
@@ -65,7 +68,11 @@ export class PeerConnections {
     this.#offers.delete(peer);
     if (!offer) return;
     const { content, dial } = offer;
-    this.#parts.input({ type: "signal", peer, content, dial, signal: { type: "refuse" } });
+    const refusal: Input = { type: "signal", peer, content, dial, signal: REFUSE };
+    // In glare our offer goes first. After a refusal alone, the peer would stop waiting for us.
+    const afterOffer = this.#peers.get(peer)?.afterOffer;
+    if (afterOffer) afterOffer.refusal = refusal;
+    else this.#parts.input(refusal);
   }
 
   /** Handles a relayed signaling message: a new offer, or part of a dial in progress. */
@@ -168,11 +175,23 @@ export class PeerConnections {
       onSignal: (_, signal) => {
         made.isDirect ||= isDirect(signal);
         input({ type: "signal", peer, content, dial, signal });
+        if (!isOffer(signal)) return;
+        const refusal = made.afterOffer?.refusal;
+        made.afterOffer = undefined;
+        if (refusal) input(refusal);
       },
     };
     const connection = transport.connect({ peer, initiator, isFirstTry, events });
     const [queue, received] = [new SendQueue(connection), this.#receiveQueue(peer)];
-    const made: PeerConnection = { connection, queue, received, dial, isOpen: false, isDirect: false };
+    const made: PeerConnection = {
+      connection,
+      queue,
+      received,
+      dial,
+      isOpen: false,
+      isDirect: false,
+      afterOffer: initiator ? {} : undefined,
+    };
     this.#peers.set(peer, made);
     return connection;
   }
