@@ -3,7 +3,8 @@ import { StrictMode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
 
 // One for the whole app. Where a server renders the page, it does nothing.
-const rivulet = new Rivulet({ signal: "ws://localhost:8787", manifest: "/rivulet.json" });
+// Without patienceMs, a small file comes from the origin before a peer connects.
+const rivulet = new Rivulet({ signal: "ws://localhost:8787", manifest: "/rivulet.json", patienceMs: 3000 });
 
 function Picture({ src, alt }) {
   const [url, setUrl] = useState();

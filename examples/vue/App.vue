@@ -3,7 +3,8 @@ import { Rivulet } from "@rivulet/sdk";
 import { onMounted, onUnmounted, ref } from "vue";
 
 // One for the whole app. Keep it out of ref() and reactive(), whose proxies cannot reach private fields.
-const rivulet = new Rivulet({ signal: "ws://localhost:8787", manifest: "/rivulet.json" });
+// Without patienceMs, a small file comes from the origin before a peer connects.
+const rivulet = new Rivulet({ signal: "ws://localhost:8787", manifest: "/rivulet.json", patienceMs: 3000 });
 const picture = ref();
 const percent = ref(0);
 
