@@ -213,7 +213,7 @@ describe("the demo's page for watching together", () => {
     await relay.cut();
     const { files, url } = stage.site.origin;
     const page = new TextDecoder().decode(files.get("/together.html"));
-    files.set("/relayed.html", Buffer.from(page.replace(`:${port}`, `:${relay.port}`)));
+    files.set("/relayed.html", Buffer.from(page.replaceAll(`:${port}`, `:${relay.port}`)));
     const ada = await stage.open(`${url}/relayed.html`);
     await ada.sees(".trouble", "The signaling server cannot be reached");
     assert.deepEqual(await ada.texts("#status, #alone"), ["Waiting for the server…"]);
