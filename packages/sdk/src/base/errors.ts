@@ -50,6 +50,7 @@ export type ErrorCode =
   | "share-malformed"
   // rooms
   | "room-full"
+  | "not-admitted"
   | "member-left"
   | "messages-lost"
   | "send-queue-full"
