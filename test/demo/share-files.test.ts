@@ -43,9 +43,13 @@ test("a folder that is alone is open at first, for it would hide everything", ()
   assert.deepEqual([...openAtFirst(two)], []);
 });
 
-test("a search finds a file by any part of its path, in whatever case", () => {
+test("a search finds a file by any part of its path, in whatever case and accents", () => {
   const found = filesNamed(fileTree(FILES), " RAW/ ").map(({ index }) => index);
   assert.deepEqual(found, [2, 3]);
+  assert.equal(
+    filesNamed(fileTree([{ path: "Tromsø/Straße.jpg", sizeBytes: 1 }]), "STRASSE tromso").length,
+    1,
+  );
 });
 
 test("a folder called as a property of every object is a folder like any other", () => {

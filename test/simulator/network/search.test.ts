@@ -27,6 +27,12 @@ test("a name has all the words, whatever their order, case and accents, and come
   for (const words of ["andes", " ", ".*"]) assert.deepEqual(namesOf(requester, words), []);
 });
 
+test("a name is found in any alphabet, also by letters that have no decomposition", () => {
+  const names = { tromso: "Tromsø", STRASSE: "Straße", ΟΔΟΣ: "ΟΔΟΣΤΡΩΜΑ", かめら: "カメラ", łodz: "LÓDŹ" };
+  const { requester } = stage(Object.values(names));
+  for (const [words, name] of Object.entries(names)) assert.deepEqual(namesOf(requester, words), [name]);
+});
+
 test("in a small overlay a search reaches every node, guests and members alike", () => {
   const { world, requester } = stage(...Array.from({ length: 15 }, (_, index) => [`alps-${index}`]));
   assert.equal(namesOf(requester, "alps")?.length, 15);

@@ -1,3 +1,4 @@
+import { fold, hasWords, wordsOf } from "../../../../packages/sdk/src/base/text-search.ts";
 import type { SharedFile } from "../sharing.ts";
 
 export interface FileNode {
@@ -83,13 +84,13 @@ export function openAtFirst(root: FolderNode): Set<string> {
   return open;
 }
 
-/** Files whose path contains the text, wherever they are. */
+/** Files whose path contains all the words, wherever they are. */
 export function filesNamed(root: FolderNode, text: string): FileNode[] {
-  const wanted = text.trim().toLocaleLowerCase();
+  const wanted = wordsOf(text);
   const found: FileNode[] = [];
   const look = (node: TreeNode): void => {
     if (node.kind === "folder") node.children.forEach(look);
-    else if (node.path.toLocaleLowerCase().includes(wanted)) found.push(node);
+    else if (hasWords(fold(node.path), wanted)) found.push(node);
   };
   look(root);
   return found;

@@ -1,6 +1,7 @@
 import { dropOldest } from "../base/drop-oldest.ts";
 import { shuffle } from "../base/random.ts";
 import { limiter, type TokenBucket, tryTake } from "../base/rates.ts";
+import { fold, hasWords, wordsOf } from "../base/text-search.ts";
 import { second } from "../base/time.ts";
 import {
   MAX_BODY_BYTES,
@@ -119,25 +120,13 @@ export class Search {
   }
 }
 
-/** A name without case and accents. */
-export function fold(text: string): string {
-  return text
-    .normalize("NFKD")
-    .replace(/[\u0300-\u036f]/g, "")
-    .toLowerCase();
-}
-
 /** Each word costs a pass over all names. */
 export const MAX_WORDS = 8;
-
-export function wordsOf(text: string): string[] {
-  return fold(text).match(/\S+/g) ?? [];
-}
 
 /** Whether a folded name has all the words. */
 export function matcher(text: string): (folded: string) => boolean {
   const words = wordsOf(text).slice(0, MAX_WORDS);
-  return (folded) => words.length > 0 && words.every((word) => folded.includes(word));
+  return (folded) => words.length > 0 && hasWords(folded, words);
 }
 
 /** The first `most` files, each once however many peers have it. */

@@ -1,4 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
+import { fold, hasWords, wordsOf } from "../base/text-search.ts";
 import { minute } from "../base/time.ts";
 import { checkRules } from "../platform/option-rules.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
@@ -63,11 +64,10 @@ export class RoomLibrary implements Library {
         if (leftAt === undefined && !entry.holders.includes(id)) entry.holders.push(id);
       }
     }
-    const wanted = plain(words).split(/\s+/);
-    return [...entries.values()].filter(({ title, paths }) => {
-      const text = plain([title, ...paths].join(" "));
-      return wanted.every((word) => text.includes(word));
-    });
+    const wanted = wordsOf(words);
+    return [...entries.values()].filter(({ title, paths }) =>
+      hasWords(fold([title, ...paths].join(" ")), wanted),
+    );
   }
 
   joined(id: MemberId, cards: Iterable<Frame<"card">>): void {
@@ -158,12 +158,4 @@ function isListing(value: unknown): value is Listing {
     SHARE_TOKEN.exec(link as string)?.[1] === link &&
     [fileCount, sizeBytes].every((count) => Number.isSafeInteger(count) && (count as number) >= 0)
   );
-}
-
-/** Without case and accents. */
-function plain(text: string): string {
-  return text
-    .normalize("NFKD")
-    .replace(/[\u0300-\u036f]/g, "")
-    .toLowerCase();
 }

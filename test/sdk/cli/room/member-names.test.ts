@@ -35,6 +35,16 @@ test("a member is found by name, number or both, and a namesake never inherits a
   assert.throws(() => names.find("ann"), /Ann#2, Ann#1/);
 });
 
+test("a name is found without its accents, which count only where they tell members apart", () => {
+  const all = ["Søren", "Jose\u0301", "Jose", "Zoë", "Zoé"].map((name) => member(name, name));
+  const names = new MemberNames({ members: new Map(all.map((each) => [each.id, each])) });
+  assert.deepEqual(
+    ["SOREN", "josé", "jose", "zoë"].map((text) => names.find(text)),
+    all.slice(0, 4),
+  );
+  assert.throws(() => names.find("zoe"), /ambiguous/);
+});
+
 test("after thousands of visits those who left are forgotten, and those who stayed are not", () => {
   const names = new MemberNames({ members: new Map([["0", member("0", "ann")]]) });
   for (let id = 0; id < 2000; id++) names.ofId(`${id}`);

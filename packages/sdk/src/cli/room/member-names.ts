@@ -1,5 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
+import { fold } from "../../base/text-search.ts";
 import type { Member, MemberId, Room } from "../../room/api.ts";
 
 export const MAX_NAME_LENGTH = 32;
@@ -28,16 +29,19 @@ export class MemberNames {
   }
 
   /**
-   * Who is meant by `ann`, `ann#2` or `#2`.
+   * Who is meant by `ann`, `ann#2` or `#2`, in any case. Accents count only where they tell members apart.
    * @throws RivuletError `bad-option` unless that is exactly one member.
    */
   find(text: string): Member {
-    const [name, number] = text.toLowerCase().split("#");
-    const found = [...this.#room.members.values()].filter(
-      (member) =>
-        (name === "" || name === nameOf(member).toLowerCase()) &&
-        (number === undefined || number === `${this.#numberOf(member.id)}`),
-    );
+    const [name = "", number] = text.split("#");
+    const called = (key: (name: string) => string): Member[] =>
+      [...this.#room.members.values()].filter(
+        (member) =>
+          (name === "" || key(name) === key(nameOf(member))) &&
+          (number === undefined || number === `${this.#numberOf(member.id)}`),
+      );
+    const exact = called((given) => given.normalize().toLowerCase());
+    const found = exact.length > 0 ? exact : called(fold);
     const [member, another] = found;
     if (!member) throw new RivuletError("bad-option", `Nobody here is called ${text}; /who lists them.`);
     if (another)

@@ -1,6 +1,7 @@
 import type { ContentId } from "../../../base/ids.ts";
+import { fold } from "../../../base/text-search.ts";
 import { decoded } from "../../../content/url-path.ts";
-import { type FindFiles, fold, matcher } from "../../../overlay/search.ts";
+import { type FindFiles, matcher } from "../../../overlay/search.ts";
 import type { SearchHit } from "../../../protocol/network-frame.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 

@@ -4,10 +4,11 @@
 import { RivuletError } from "../../../base/errors.ts";
 import type { PeerId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
+import { wordsOf } from "../../../base/text-search.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { parseAddress } from "../../../overlay/address.ts";
 import type { Dialler, SuperPeerAddress } from "../../../overlay/ports.ts";
-import { distinct, type FindFiles, MAX_WORDS, SEARCH_MS, wordsOf } from "../../../overlay/search.ts";
+import { distinct, type FindFiles, MAX_WORDS, SEARCH_MS } from "../../../overlay/search.ts";
 import { within } from "../../../platform/timers.ts";
 import type { PausableTracker } from "../../../platform/tracker/pausable.ts";
 import { openDialler } from "../../../platform/webrtc-direct/dialler.ts";
