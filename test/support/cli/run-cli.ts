@@ -93,7 +93,7 @@ function spawnNode(args: readonly string[], env: Readonly<Record<string, string>
   });
   // A program may end without reading its input.
   child.stdin.on("error", () => {});
-  const endInput = (text = ""): Promise<CliResult> => {
+  const endInput = (text: string | Uint8Array = ""): Promise<CliResult> => {
     child.stdin.end(text);
     return ended;
   };

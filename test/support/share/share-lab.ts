@@ -1,5 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { RivuletError } from "#sdk/base/errors.ts";
+import { FileSource } from "#sdk/share/terminal/file-source.ts";
+import type { ShareSink } from "#sdk/share/transfer/ports.ts";
 import { receiveShare } from "#sdk/share/transfer/receive.ts";
 import { type SendingShare, sendShare } from "#sdk/share/transfer/send.ts";
 import type { RunningShare, ShareSettings } from "#sdk/share/transfer/share.ts";
@@ -26,10 +28,11 @@ export class ShareLab {
   readonly #open: RunningShare[] = [];
 
   async send(
-    files: Readonly<Record<string, Uint8Array>> | MemorySource,
+    files: Readonly<Record<string, Uint8Array>> | MemorySource | FileSource,
     settings: Partial<ShareSettings> = {},
   ): Promise<SendingShare> {
-    const source = files instanceof MemorySource ? files : new MemorySource(files);
+    const source =
+      files instanceof MemorySource || files instanceof FileSource ? files : new MemorySource(files);
     const share = await sendShare({
       source,
       settings: { ...SETTINGS, ...settings },
@@ -39,21 +42,23 @@ export class ShareLab {
     return share;
   }
 
-  async receive(
+  async receive<Sink extends ShareSink = MemorySink>(
     token: string,
     {
-      sink = new MemorySink(),
+      sink = new MemorySink() as ShareSink as Sink,
+      inOrder = false,
       seed = true,
       opens = () => Promise.resolve(),
       listens = true,
       ...settings
     }: Partial<ShareSettings> & {
-      sink?: MemorySink;
+      sink?: Sink;
+      inOrder?: boolean;
       seed?: boolean;
       opens?: () => Promise<void>;
       listens?: boolean;
     } = {},
-  ): Promise<RunningShare & { readonly sink: MemorySink; readonly problems: RivuletError[] }> {
+  ): Promise<RunningShare & { readonly sink: Sink; readonly problems: RivuletError[] }> {
     const share = await receiveShare({
       token,
       openSink: async () => {
@@ -63,6 +68,7 @@ export class ShareLab {
       settings: { ...SETTINGS, ...settings },
       platform: this.net.platform(),
       seed,
+      inOrder,
     });
     this.#open.push(share);
     return Object.assign(share, { sink, problems: listens ? problemsOf(share) : [] });

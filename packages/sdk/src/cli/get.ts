@@ -5,6 +5,8 @@ import { second } from "../base/time.ts";
 import { openNodePlatform } from "../platform/node/peer-platform.ts";
 import { readShareLink } from "../share/format/link.ts";
 import { FileSink } from "../share/terminal/file-sink.ts";
+import { StreamSink } from "../share/terminal/stream-sink.ts";
+import type { ShareSink } from "../share/transfer/ports.ts";
 import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts";
 import type { RunningShare } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
@@ -14,13 +16,16 @@ import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { EXIT_CODES, untilSignal } from "./signals.ts";
+import { byteWriter, isBrokenPipe } from "./standard-streams.ts";
 
 const USAGE = `Usage: rivulet get LINK [--out DIR] [--password TEXT] [--seed] [OPTIONS]
+       rivulet get LINK --stdout [OPTIONS] | COMMAND
 
 Downloads and verifies a share, from its sender and from other receivers. Run the same command again to resume a download
 or to fetch only the missing files. Existing files in DIR are never overwritten.
 
   --out DIR         the destination; the current folder by default
+  --stdout          write a share of one file to standard output, verified and in order; messages go to stderr
   --password TEXT   the share's password; also RIVULET_PASSWORD. In a terminal, the default is to prompt for it
   --seed            keep seeding after the download, until Ctrl-C
   --json            print events as JSON, one object per line
@@ -32,6 +37,7 @@ LINK is the share URL, or the token after its #. Without --signal, the server is
 const ARGUMENTS = {
   ...SWARM_ARGUMENTS,
   out: { type: "string" },
+  stdout: { type: "boolean" },
   password: { type: "string" },
   seed: { type: "boolean" },
   json: { type: "boolean" },
@@ -43,9 +49,18 @@ export const getCommand: Command = {
   usage: USAGE,
   run(args, terminal) {
     const { values, positionals } = readArguments(args, ARGUMENTS);
-    return withOutput(terminal, { json: values.json === true }, (output) =>
-      get(positionals, { values, terminal, output }),
-    );
+    const json = values.json === true;
+    if (!values.stdout)
+      return withOutput(terminal, { json }, (output) =>
+        get(positionals, intoFolder(values.out ?? "."), { values, terminal, output }),
+      );
+    return withOutput({ stdout: terminal.stderr, stderr: terminal.stderr }, { json }, (output) =>
+      getToStdout(positionals, { values, terminal, output }),
+    ).catch((error: unknown) => {
+      // The error is reported as an event. A line of text would follow it on the same stream.
+      if (json && error instanceof RivuletError) return error.code === "bad-option" ? 2 : 1;
+      throw error;
+    });
   },
 };
 
@@ -55,8 +70,67 @@ interface GetContext {
   readonly output: Output;
 }
 
-async function get(
+/** Where the files are written, and what is said about that. */
+interface Destination<Sink extends ShareSink> {
+  openSink(id: string): Promise<Sink>;
+  readonly inOrder: boolean;
+  /** What to do after an interruption. */
+  readonly advice: string;
+  reportDone(share: ReceivingShare<Sink>, output: Output): void;
+}
+
+function intoFolder(folder: string): Destination<FileSink> {
+  return {
+    openSink: (id) => FileSink.open(folder, id),
+    inOrder: false,
+    advice: "Run the same command to resume.",
+    reportDone({ sink, files, progress: { totalBytes } }, output) {
+      const names = sink.names();
+      output.result({ type: "done", folder, files: names, totalBytes }, names);
+      output.print(`${files.length} file(s), ${formatBytes(totalBytes)}, all right, in ${folder}.`);
+    },
+  };
+}
+
+function intoStdout(stdout: Terminal["stdout"]): Destination<StreamSink> {
+  return {
+    openSink: async () => new StreamSink(byteWriter(stdout)),
+    inOrder: true,
+    advice: "The output is incomplete.",
+    reportDone({ files, progress: { totalBytes } }, output) {
+      output.report(
+        { type: "done", files: files.map(({ path }) => path), totalBytes },
+        `${formatBytes(totalBytes)}, all right, written to standard output.`,
+      );
+    },
+  };
+}
+
+/** As shells report a program that SIGPIPE ended. */
+const BROKEN_PIPE_EXIT_CODE = 141;
+
+async function getToStdout(positionals: readonly string[], context: GetContext): Promise<number> {
+  const { values, terminal, output } = context;
+  if (values.out !== undefined)
+    throw new RivuletError("bad-option", "--stdout and --out are mutually exclusive. Use only one of them.");
+  if (values.seed)
+    throw new RivuletError("bad-option", "--stdout keeps nothing to seed. Use --seed with --out DIR.");
+  // The progress bar would overwrite the file's last line.
+  if ("isTTY" in terminal.stdout && terminal.stdout.isTTY) output.endProgress();
+  try {
+    const status = await get(positionals, intoStdout(terminal.stdout), context);
+    // After a signal, the program must not wait for a reader that has stalled.
+    if (terminal.stdout.writableLength > 0) process.exit(status);
+    return status;
+  } catch (error) {
+    if (isBrokenPipe(error)) return BROKEN_PIPE_EXIT_CODE;
+    throw error;
+  }
+}
+
+async function get<Sink extends ShareSink>(
   [text, surplus]: readonly string[],
+  destination: Destination<Sink>,
   { values, terminal, output }: GetContext,
 ): Promise<number> {
   if (text === undefined) throw new RivuletError("bad-option", "Missing link: rivulet get LINK.");
@@ -67,12 +141,12 @@ async function get(
   const options = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page: link.page });
   const password = await passwordFor({ given: values.password, ask: link.needsPassword }, terminal);
-  const folder = values.out ?? ".";
   const platform = await openNodePlatform();
   try {
     const share = await receiveShare({
       token: link.token,
-      openSink: (id) => FileSink.open(folder, id),
+      openSink: destination.openSink,
+      inOrder: destination.inOrder,
       settings: { ...options, signal, password },
       platform,
       // Otherwise the connections would close before the sender knows that everything arrived.
@@ -80,7 +154,7 @@ async function get(
     });
     const endWarnings = warnOfBadConnection(share, { signal, platform, output });
     try {
-      return await receive(share, { folder, seed: values.seed === true, output });
+      return await receive(share, { destination, seed: values.seed === true, output });
     } finally {
       endWarnings();
       await share.stop();
@@ -94,11 +168,11 @@ async function get(
 export const LINGER_MS = 400;
 
 /** Waits until everything is received, and with `seed` until a signal ends the program. Resolves with the exit code. */
-async function receive(
-  share: ReceivingShare<FileSink>,
-  options: { readonly folder: string; readonly seed: boolean; readonly output: Output },
+async function receive<Sink extends ShareSink>(
+  share: ReceivingShare<Sink>,
+  options: { readonly destination: Destination<Sink>; readonly seed: boolean; readonly output: Output },
 ): Promise<number> {
-  const { folder, seed, output } = options;
+  const { destination, seed, output } = options;
   const ended = new AbortController();
   const failed = reportReceiving(share, output);
   const interrupted = untilSignal(ended.signal);
@@ -109,15 +183,10 @@ async function receive(
     if (signal) {
       const received =
         share.files.length === 0 ? "" : ` ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)} are there.`;
-      output.report(
-        { type: "stopped", doneBytes, totalBytes },
-        `Stopped.${received} Run the same command to resume.`,
-      );
+      output.report({ type: "stopped", doneBytes, totalBytes }, `Stopped.${received} ${destination.advice}`);
       return EXIT_CODES[signal];
     }
-    const names = share.sink.names();
-    output.result({ type: "done", folder, files: names, totalBytes }, names);
-    output.print(`${share.files.length} file(s), ${formatBytes(totalBytes)}, all right, in ${folder}.`);
+    destination.reportDone(share, output);
     if (!seed) {
       await sleep(LINGER_MS);
       // The files are here as they were shared, but the sender has reported newer ones.

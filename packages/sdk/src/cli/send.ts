@@ -1,7 +1,10 @@
+import { tmpdir } from "node:os";
 import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { openNodePlatform } from "../platform/node/peer-platform.ts";
+import { isSafePath } from "../share/format/file-list.ts";
 import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
+import { openSpooledSource } from "../share/terminal/spooled-source.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
@@ -11,17 +14,20 @@ import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { untilSignal } from "./signals.ts";
+import { standardInput } from "./standard-streams.ts";
 
 const USAGE = `Usage: rivulet send FILE... [--page URL] [--password TEXT | --ask-password] [--once] [OPTIONS]
+       COMMAND | rivulet send - [--name NAME] [OPTIONS]
 
 Shares files and folders, prints their link, and seeds until Ctrl-C. Receivers also download from each other. The transfer
-starts while the files are still being hashed.
+starts while the files are still being hashed. With -, standard input is buffered in TMPDIR and shared as one file.
 
   --page URL        print a share URL on this page; without it, print a \`rivulet get\` command
   --password TEXT   require this password in addition to the link; also RIVULET_PASSWORD
   --ask-password    prompt for the password, without echo
   --once            exit when one receiver has everything; the exit code is 1 if a file could not be sent
   --hidden          include dotfiles
+  --name NAME       the file name for standard input; stdin by default
   --json            print events as JSON, one object per line, starting with the link
 ${SWARM_USAGE}  --help            print this help
 
@@ -36,6 +42,7 @@ const ARGUMENTS = {
   "ask-password": { type: "boolean" },
   once: { type: "boolean" },
   hidden: { type: "boolean" },
+  name: { type: "string" },
   json: { type: "boolean" },
   help: { type: "boolean", short: "h" },
 } as const;
@@ -60,14 +67,18 @@ interface SendContext {
 async function send(paths: readonly string[], { values, terminal, output }: SendContext): Promise<number> {
   if (paths.length === 0)
     throw new RivuletError("bad-option", "Missing file or folder: rivulet send FILE...");
+  const inputName = nameOfInput(paths, values.name);
   const page = values.page === undefined ? undefined : parsePage(values.page);
   const options = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page });
   const password = await passwordFor(
-    { given: values.password, ask: values["ask-password"] === true },
+    { given: values.password, ask: values["ask-password"] === true, isStdinData: inputName !== undefined },
     terminal,
   );
-  const source = await openFileSource(paths, { hidden: values.hidden === true });
+  const source =
+    inputName === undefined
+      ? await openFileSource(paths, { hidden: values.hidden === true })
+      : await readInput(inputName, output);
   const platform = await openNodePlatform();
   try {
     const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
@@ -89,6 +100,34 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
     await source.close();
     await platform.close();
   }
+}
+
+/**
+ * The name under which standard input is shared; undefined when files are.
+ * @throws RivuletError `bad-option`.
+ */
+function nameOfInput(paths: readonly string[], name: string | undefined): string | undefined {
+  if (!paths.includes("-")) {
+    if (name === undefined) return undefined;
+    throw new RivuletError("bad-option", "--name is for standard input: rivulet send - --name NAME < FILE.");
+  }
+  if (paths.length > 1)
+    throw new RivuletError("bad-option", "Send - (standard input) by itself. For a file named -, pass ./-.");
+  if (name === undefined) return "stdin";
+  if (isSafePath(name) && !name.includes("/")) return name;
+  throw new RivuletError(
+    "bad-option",
+    `--name must be a file name without a folder, such as photos.tar, not ${JSON.stringify(name)}.`,
+  );
+}
+
+function readInput(name: string, output: Output): Promise<FileSource> {
+  output.print(
+    process.stdin.isTTY
+      ? "Type what to send, and end it with Ctrl-D."
+      : "Reading standard input. The link follows at its end.",
+  );
+  return openSpooledSource(standardInput(), { name, folder: tmpdir() });
 }
 
 /** Undefined when nothing was left out. */

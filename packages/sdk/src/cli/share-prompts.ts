@@ -1,5 +1,7 @@
+import { openSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
+import { ReadStream } from "node:tty";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { getText, openProxies, proxyFor } from "../platform/node/proxy.ts";
@@ -8,25 +10,35 @@ import type { Terminal } from "./command.ts";
 import { parseSignal } from "./node-client.ts";
 import { EXIT_CODES } from "./signals.ts";
 
+interface PasswordOptions {
+  readonly given: string | undefined;
+  readonly ask: boolean;
+  /** Standard input is what the command sends. */
+  readonly isStdinData?: boolean;
+}
+
 /**
  * The password from the command line or the environment. Otherwise, if `ask` is true, prompts for it without echo.
- * @throws RivuletError `password-needed` when stdin is not a terminal.
+ * @throws RivuletError `password-needed` when there is no terminal to prompt on.
  */
 export async function passwordFor(
-  { given, ask }: { readonly given: string | undefined; readonly ask: boolean },
+  { given, ask, isStdinData = false }: PasswordOptions,
   { stderr }: Terminal,
 ): Promise<string | undefined> {
   const known = given ?? (process.env.RIVULET_PASSWORD || undefined);
   if (known !== undefined || !ask) return known;
-  if (!process.stdin.isTTY)
+  // A script that redirects both streams must fail, not wait at a prompt that nobody sees.
+  const input = process.stdin.isTTY ? process.stdin : (stderr.isTTY || isStdinData) && openKeyboard();
+  if (!input)
     throw new RivuletError(
       "password-needed",
-      "This link needs a password: pass --password TEXT, or set RIVULET_PASSWORD.",
+      "This link needs a password, and there is no terminal to prompt on: pass --password TEXT, or set RIVULET_PASSWORD.",
     );
-  stderr.write("Password: ");
   // `readline` would show what is typed.
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const reader = createInterface({ input: process.stdin, output, terminal: true });
+  const reader = createInterface({ input, output, terminal: true });
+  // Only now is the echo off.
+  stderr.write("Password: ");
   // While `readline` reads from the terminal, Ctrl-C is a character and does not end the program by itself.
   let isInterrupted = false;
   reader.once("SIGINT", () => {
@@ -40,8 +52,18 @@ export async function passwordFor(
     });
   } finally {
     reader.close();
+    if (input !== process.stdin) input.destroy();
     stderr.write("\n");
     if (isInterrupted) process.exit(EXIT_CODES.SIGINT);
+  }
+}
+
+/** The controlling terminal; undefined without one. Windows turns the echo off only with write access. */
+function openKeyboard(): ReadStream | undefined {
+  try {
+    return new ReadStream(openSync(process.platform === "win32" ? "\\\\.\\CONIN$" : "/dev/tty", "r+"));
+  } catch {
+    return undefined;
   }
 }
 

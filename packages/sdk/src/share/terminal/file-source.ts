@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { open } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
@@ -58,7 +58,10 @@ export class FileSource implements ShareSource {
       ...(executable && { executable }),
     }));
     this.#listed = files;
-    this.#handles = new OpenFiles((file) => open((files[file] as FileToShare).location));
+    this.#handles = new OpenFiles(async (file) => {
+      const { location } = files[file] as FileToShare;
+      return isHandle(location) ? location : open(location);
+    });
   }
 
   watch(onLost: OnLost): void {
@@ -107,9 +110,10 @@ export class FileSource implements ShareSource {
     return bytes;
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#kept.clear();
-    return this.#handles.close();
+    await this.#handles.close();
+    for (const { location } of this.#listed) if (isHandle(location)) await location.close();
   }
 
   /** Keeps a copy, because the buffer is reused. */
@@ -157,6 +161,10 @@ export class FileSource implements ShareSource {
       return { error: new RivuletError("file-unreadable", message, { cause }), isReadable: false };
     }
   }
+}
+
+function isHandle(location: FileToShare["location"]): location is FileHandle {
+  return typeof location === "object" && "fd" in location;
 }
 
 /** A piece can contain hundreds of small files. */

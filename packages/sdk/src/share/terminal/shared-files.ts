@@ -1,5 +1,5 @@
 import type { Dirent } from "node:fs";
-import { access, constants, readdir, realpath, stat } from "node:fs/promises";
+import { access, constants, type FileHandle, readdir, realpath, stat } from "node:fs/promises";
 import { basename, resolve, sep } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
@@ -22,7 +22,8 @@ export interface FolderToShare {
 export interface FileToShare extends FileFacts {
   /** The path in the share. */
   readonly name: string;
-  readonly location: Location;
+  /** A handle stands for a file that has no path. */
+  readonly location: Location | FileHandle;
   readonly executable: boolean;
 }
 

@@ -25,6 +25,8 @@ interface ReceiveOptions<Sink extends ShareSink> {
   readonly platform: PeerPlatform;
   /** False: closes the connections as soon as the download is complete. */
   readonly seed: boolean;
+  /** For a sink that stores a piece only after all earlier ones: reads ahead no more than fits into memory. */
+  readonly inOrder?: boolean;
 }
 
 /** Files being received, and where they are written. */
@@ -128,7 +130,7 @@ class Receiver<Sink extends ShareSink> {
   }
 
   async #connect(): Promise<SwarmSession> {
-    const { settings, platform } = this.#options;
+    const { settings, platform, inOrder } = this.#options;
     const swarm = await openShareSwarm({
       settings,
       platform,
@@ -136,6 +138,7 @@ class Receiver<Sink extends ShareSink> {
       exchange: this.#exchange,
       pieces: this.#pieces,
       status: this.#status,
+      inOrder,
       onEvent: (event) => this.#onEngineEvent(event),
     });
     this.#swarm = swarm;
@@ -248,7 +251,7 @@ class Receiver<Sink extends ShareSink> {
       const { state } = this.#status;
       if (this.#isOver || state === "seeding") return clearInterval(this.#lossTimer);
       if (state !== "receiving") return;
-      const missing = missingFiles(stream, lostFiles, this.#status);
+      const missing = missingFiles(stream, lostFiles, this.#status, this.#options.inOrder);
       checks = missing ? checks + 1 : 0;
       if (missing && checks >= LOSS_CHECKS) void this.#finishWithout(stream, missing);
     }, LOSS_CHECK_INTERVAL_MS);
@@ -301,6 +304,7 @@ function missingFiles(
   stream: FileStream,
   lostFiles: ReadonlyMap<number, unknown>,
   status: Pick<ShareStatus, "hasPiece" | "copies">,
+  inOrder = false,
 ): ReadonlySet<number> | undefined {
   const missing = new Set<number>();
   for (let piece = 0; piece < stream.pieceCount; piece++) {
@@ -309,6 +313,7 @@ function missingFiles(
     const files = stream.spans(start, end).map(({ file }) => file);
     if (status.copies(piece) > 0 || !files.some((file) => lostFiles.has(file))) return undefined;
     for (const file of files) missing.add(file);
+    if (inOrder) break;
   }
   return missing;
 }

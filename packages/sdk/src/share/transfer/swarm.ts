@@ -2,7 +2,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
-import { HASH_BYTES } from "../../content/limits.ts";
+import { HASH_BYTES, MAX_PIECES } from "../../content/limits.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { EngineOptions } from "../../engine/options.ts";
 import { createIdentity } from "../../platform/crypto.ts";
@@ -47,6 +47,15 @@ const ENGINE_OPTIONS: Partial<EngineOptions> = {
   smallResourceBytes: 0,
 };
 
+/** Below `maxUnverifiedBytes`: the pieces that wait for their turn must leave room for the one that they wait for. */
+const IN_ORDER_WINDOW_BYTES = 16 * MIB;
+
+const IN_ORDER_OPTIONS: Partial<EngineOptions> = {
+  windowBytes: IN_ORDER_WINDOW_BYTES,
+  firstWindowBytes: IN_ORDER_WINDOW_BYTES,
+  runPieces: MAX_PIECES,
+};
+
 interface ShareSwarmOptions {
   readonly settings: ShareSettings;
   readonly platform: PeerPlatform;
@@ -54,12 +63,14 @@ interface ShareSwarmOptions {
   readonly exchange: ManifestExchange;
   readonly pieces: SwarmSessionParts["pieces"];
   readonly status: ShareStatus;
+  /** See `ReceiveOptions`. */
+  readonly inOrder?: boolean | undefined;
   readonly onEvent?: (event: EngineEvent) => void;
 }
 
 /** Starts an engine that exchanges data only with peers that have proved that they know the share URL. */
 export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmSession> {
-  const { settings, platform, keys, exchange, pieces, status, onEvent } = options;
+  const { settings, platform, keys, exchange, pieces, status, inOrder, onEvent } = options;
   const { signal: url, token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = settings;
   const { now, random, randomBytes } = platform;
   const transport = platform.transport({ iceServers, iceTransportPolicy });
@@ -71,7 +82,7 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
   });
   const swarm: SwarmSession = new SwarmSession({
     self,
-    options: { ...ENGINE_OPTIONS, uploadBytesPerSecond },
+    options: { ...ENGINE_OPTIONS, ...(inOrder && IN_ORDER_OPTIONS), uploadBytesPerSecond },
     now,
     random,
     randomBytes,
