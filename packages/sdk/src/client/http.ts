@@ -1,4 +1,5 @@
 import { concatBytes } from "../base/bytes.ts";
+import { isInstance } from "../base/realms.ts";
 import { resolveUrl } from "../platform/urls.ts";
 import type { Playback, RivuletRequestInit, SegmentDetails } from "./playback.ts";
 
@@ -51,7 +52,7 @@ export function plainGet(
   pageUrl: string,
   authHeaders?: readonly string[],
 ): PlainGet | undefined {
-  const request = input instanceof Request ? input : undefined;
+  const request = isInstance(input, Request) ? input : undefined;
   const method = init?.method ?? request?.method ?? "GET";
   // These cache modes ask for the origin's or the cache's own bytes. `integrity` and `redirect` are the browser's to check.
   const cache = init?.cache ?? request?.cache ?? "default";

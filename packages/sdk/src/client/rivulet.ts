@@ -1,4 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
+import { isInstance } from "../base/realms.ts";
 import { VERSION } from "../base/version.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { abortable, within } from "../platform/timers.ts";
@@ -88,11 +89,11 @@ export class Rivulet {
    */
   async fetch(input: RequestInfo | URL, init?: RivuletRequestInit): Promise<Response> {
     // The page's URL may change before the origin request is sent.
-    const absolute = input instanceof Request ? input : resolveUrl(input, this.#environment.pageUrl).href;
+    const absolute = isInstance(input, Request) ? input : resolveUrl(input, this.#environment.pageUrl).href;
     const request = plainGet(absolute, init, this.#environment.pageUrl, this.authHeaders);
     if (!request)
       this.#debug.toOrigin(
-        absolute instanceof Request ? absolute.url : absolute,
+        isInstance(absolute, Request) ? absolute.url : absolute,
         "it is not a plain GET, so peers cannot serve it",
       );
     const response = await this.#fetchListed(request && { ...request, caller: "page" });

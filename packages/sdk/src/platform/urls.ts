@@ -1,3 +1,4 @@
+import { isInstance } from "../base/realms.ts";
 import { normalizePath } from "../content/url-path.ts";
 
 /** Normalizes a URL for use as a key: without its fragment, and without a player's CMCD query parameter. */
@@ -11,7 +12,7 @@ export function keyOf(url: string): string {
 
 /** True for an `ipfs:` URL, which browsers can load only through a gateway. */
 export function isIpfs(input: RequestInfo | URL): boolean {
-  return /^ipfs:/.test(input instanceof Request ? input.url : String(input));
+  return /^ipfs:/.test(isInstance(input, Request) ? input.url : String(input));
 }
 
 /** As `new URL`, but `base` may be empty, as it is where there is no page. */

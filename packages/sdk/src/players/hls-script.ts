@@ -1,5 +1,6 @@
 import type Hls from "hls.js";
 import { RivuletError } from "../base/errors.ts";
+import { isInstance } from "../base/realms.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { installRivuletHls, type LazySegmentSource, type RivuletHlsConfig, rivuletHls } from "./hls.ts";
 import { PAGE_SOURCE } from "./page-source.ts";
@@ -26,7 +27,7 @@ else document.addEventListener("loadeddata", warnIfStreamed, true);
 
 /** A page may create its player at any time, so only a stream that plays without Rivulet shows a mistake. */
 function warnIfStreamed({ target }: Event): void {
-  if (!(target instanceof HTMLMediaElement) || !target.currentSrc.startsWith("blob:")) return;
+  if (!isInstance(target, HTMLMediaElement) || !target.currentSrc.startsWith("blob:")) return;
   document.removeEventListener("loadeddata", warnIfStreamed, true);
   warnInConsole(new RivuletError("bad-option", NOT_USED));
 }

@@ -1,4 +1,5 @@
 import { KIB } from "../base/bytes.ts";
+import { isInstance } from "../base/realms.ts";
 import { second } from "../base/time.ts";
 import { LAZY_START_MS, later, setupWaitMs } from "../client/deadlines.ts";
 import { loginOf } from "../client/http.ts";
@@ -39,7 +40,7 @@ export type LazySegmentSource = SegmentSource | Promise<SegmentSource> | (() => 
  * since an engine that is only starting has no peers. Others wait briefly. The engine adopts those that bypassed it.
  */
 export function lazySource(given: LazySegmentSource): SegmentSource {
-  if (!(given instanceof Promise) && typeof given !== "function") return given;
+  if (!isInstance(given, Promise) && typeof given !== "function") return given;
   const needed = deferred();
   let firstAt: number | undefined;
   let source: Starting | undefined;

@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import { isInstance } from "../../base/realms.ts";
 import { parseUrl } from "../../platform/urls.ts";
 
 /**
@@ -27,7 +28,7 @@ const MAX_NAMED = 500;
 export function withNamed(earlier: readonly Wish[], urls: PrefetchUrls, pageUrl: string): Wish[] {
   const added = [urls].flat().map((one) => {
     // As in `include`, a glob without a slash means a file's name.
-    const text = one instanceof URL ? one.href : one;
+    const text = isInstance(one, URL) ? one.href : one;
     const url =
       typeof text === "string" && text && parseUrl(text.replace(/^(?=[^/]*\*[^/]*$)/, "/**/"), pageUrl);
     if (url) return url.href;

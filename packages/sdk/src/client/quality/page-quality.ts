@@ -1,3 +1,4 @@
+import { isInstance } from "../../base/realms.ts";
 import { second } from "../../base/time.ts";
 import { watchLargestPaint } from "./largest-paint.ts";
 import { MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
@@ -91,7 +92,7 @@ export class PageQuality {
   }
 
   readonly #onMediaEvent = ({ target }: Event): void => {
-    if (target instanceof HTMLVideoElement) this.#mediaOf(target).update();
+    if (isInstance(target, HTMLVideoElement)) this.#mediaOf(target).update();
   };
 
   #mediaOf(media: HTMLMediaElement): MeasuredMedia {

@@ -1,4 +1,5 @@
 import { concatBytes, MIB } from "../../base/bytes.ts";
+import { isInstance } from "../../base/realms.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { isSegment, loginOf, type PlainGet } from "../http.ts";
 import type { SegmentDetails } from "../playback.ts";
@@ -21,7 +22,7 @@ export function isForHandOver(request: PlainGet | undefined): request is PlainGe
 
 /** The request for `handOver`, which the Service Worker leaves alone and the page's observers do not count. */
 export function ownRequest(input: Request | string): Request | string {
-  return input instanceof Request ? new Request(marked(input.url), input) : marked(input);
+  return isInstance(input, Request) ? new Request(marked(input.url), input) : marked(input);
 }
 
 /** Sends a player's own request. The keeper gets the segment just before the player sees its end. */

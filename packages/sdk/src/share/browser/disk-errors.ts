@@ -1,8 +1,8 @@
 import { RivuletError } from "../../base/errors.ts";
 
-/** The name of a `DOMException`, such as `NotFoundError`; empty for what is no error. */
+/** The name of a `DOMException`, such as `NotFoundError`; of any realm; empty for what has none. */
 export function nameOfError(cause: unknown): string {
-  return cause instanceof Error ? cause.name : "";
+  return (cause as Partial<Error> | null | undefined)?.name ?? "";
 }
 
 /** With these, browsers refuse a file that has changed since the user selected it (Firefox: `AbortError`). */

@@ -115,7 +115,7 @@ async function withAllowedName<T>(name: string, make: (name: string) => Promise<
     try {
       return await make(candidate);
     } catch (cause) {
-      if (!(cause instanceof TypeError) || candidates.length === 0) throw cause;
+      if (nameOfError(cause) !== "TypeError" || candidates.length === 0) throw cause;
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { RivuletError } from "../../base/errors.ts";
+import { isInstance } from "../../base/realms.ts";
 import { type LeftOut, UniquePaths } from "../format/file-list.ts";
 import type { Shareable } from "./api.ts";
 import { nameOfError, readProblem } from "./disk-errors.ts";
@@ -29,7 +30,7 @@ export async function selectFiles(selected: Iterable<Shareable>): Promise<Select
   if (Array.isArray(selected)) collector.addOthers(selected as SelectedFiles);
   for (const each of selected) {
     // The files of a folder from an <input> have their path in `webkitRelativePath`.
-    if (each instanceof File)
+    if (isInstance(each, File))
       collector.files.push({ file: each, path: each.webkitRelativePath || each.name });
     else if ("path" in each) collector.files.push(each);
     else await collector.addHandle(each);

@@ -1,3 +1,4 @@
+import { isInstance } from "../../base/realms.ts";
 import { parseUrl } from "../../platform/urls.ts";
 
 /** A file that the browser may choose for an element. */
@@ -26,7 +27,9 @@ let blankCount = 0;
 /** The element itself, after the `source` elements of its picture. */
 export function partsOf(element: HTMLElement): HTMLElement[] {
   const { parentElement: picture } = element;
-  return picture instanceof HTMLPictureElement ? [...picture.querySelectorAll("source"), element] : [element];
+  return isInstance(picture, HTMLPictureElement)
+    ? [...picture.querySelectorAll("source"), element]
+    : [element];
 }
 
 /** `src`: what the element's `src` would be without `data-rivulet`. */

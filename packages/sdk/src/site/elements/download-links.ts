@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { isInstance } from "../../base/realms.ts";
 import { minute, second } from "../../base/time.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
@@ -37,7 +38,7 @@ export class DownloadLinks {
   /** A click is decided immediately, so the engine and the link's part of the manifest are loaded before it. */
   readonly onApproach = ({ target }: Event): void => {
     const link = (target as Partial<Element>).closest?.("a");
-    if (!(link instanceof HTMLAnchorElement) || !isDownload(link) || !this.#source.serviceWorker?.()) return;
+    if (!isInstance(link, HTMLAnchorElement) || !isDownload(link) || !this.#source.serviceWorker?.()) return;
     this.#source.onNeeded?.();
     void this.#source.lookUp?.(link.href);
   };
@@ -45,7 +46,7 @@ export class DownloadLinks {
   /** For the capture phase. It acts after all of the page's listeners, which may cancel the click or change the link. */
   readonly onClick = (event: Event): void => {
     const path = event.composedPath();
-    const link = path.find((target) => target instanceof HTMLAnchorElement);
+    const link = path.find((target) => isInstance(target, HTMLAnchorElement));
     if (!link) return;
     const last = path.at(-1);
     const listener = (bubbled: Event) => bubbled === event && this.#handle(link, event as MouseEvent);

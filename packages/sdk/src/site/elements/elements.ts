@@ -1,3 +1,4 @@
+import { isInstance } from "../../base/realms.ts";
 import { partsOf } from "./choice.ts";
 import { DownloadLinks } from "./download-links.ts";
 import { type AssetSource, Files } from "./files.ts";
@@ -27,10 +28,10 @@ export function serveElements(source: AssetSource, root: Document): () => void {
     if (element.matches(SELECTOR) && !served.has(element)) found.add(element);
   };
   const search = (scope: ParentNode) => {
-    if (scope instanceof Element) check(scope);
+    if (isInstance(scope, Element)) check(scope);
     // `source` elements become those of a picture when its `img` is added after them.
     const { parentNode } = scope as Node;
-    (parentNode instanceof HTMLPictureElement ? parentNode : scope).querySelectorAll("*").forEach(check);
+    (isInstance(parentNode, HTMLPictureElement) ? parentNode : scope).querySelectorAll("*").forEach(check);
   };
   const { onClick, onApproach } = new DownloadLinks(source, files);
   const observe = (root: Document | ShadowRoot) => {
@@ -45,7 +46,7 @@ export function serveElements(source: AssetSource, root: Document): () => void {
     const elements = new Set(Array.from(found, servedElementOf));
     found.clear();
     for (const element of elements) {
-      if (!(element instanceof HTMLElement)) continue;
+      if (!isInstance(element, HTMLElement)) continue;
       served.get(element)?.end();
       const serving = new ServedElement(element, files);
       for (const part of partsOf(element)) served.set(part, serving);
@@ -64,7 +65,7 @@ export function serveElements(source: AssetSource, root: Document): () => void {
         served.delete(target);
         check(target as Element);
       } else if (attributeName) served.get(target)?.onAttributeChange(attributeName);
-      for (const node of addedNodes) if (node instanceof Element) search(node);
+      for (const node of addedNodes) if (isInstance(node, Element)) search(node);
     }
     serveFound();
   });
@@ -89,5 +90,5 @@ export function serveElements(source: AssetSource, root: Document): () => void {
 /** For a part of a picture the picture's `img`, if it is there already; any other element itself. */
 function servedElementOf(element: Element): Element | null {
   const { parentElement } = element;
-  return parentElement instanceof HTMLPictureElement ? parentElement.querySelector("img") : element;
+  return isInstance(parentElement, HTMLPictureElement) ? parentElement.querySelector("img") : element;
 }

@@ -1,3 +1,4 @@
+import { isInstance } from "../../base/realms.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import {
   type BrowserChoice,
@@ -39,7 +40,7 @@ export class ServedElement {
   constructor(element: HTMLElement, files: Files) {
     this.#element = element;
     this.#files = files;
-    this.#attribute = element instanceof HTMLLinkElement ? "href" : "src";
+    this.#attribute = isInstance(element, HTMLLinkElement) ? "href" : "src";
     this.#original = element.dataset.rivulet || (element.getAttribute(this.#attribute) ?? "");
     this.#candidates = candidatesOf(element, this.#original);
   }
@@ -60,7 +61,9 @@ export class ServedElement {
       return;
     }
     const isEager =
-      element instanceof HTMLImageElement && loading !== "lazy" && !candidates.some(({ url }) => isIpfs(url));
+      isInstance(element, HTMLImageElement) &&
+      loading !== "lazy" &&
+      !candidates.some(({ url }) => isIpfs(url));
     const isEarly = await (isEager ? this.#files.isEarly(element) : this.#files.whenReady());
     if (this.#isOver) return;
     if (isEarly) return this.#load(undefined);
@@ -118,7 +121,7 @@ export class ServedElement {
     const blobUrl = urlOf(blob);
     keepBlob(element, blobUrl);
     const url = blobUrl + new URL(chosen.url).hash;
-    if (!(element instanceof HTMLMediaElement))
+    if (!isInstance(element, HTMLMediaElement))
       return this.#write("done", (part) => (part === chosen.element ? url + (chosen.descriptor ?? "") : ""));
     this.#write("done", () => "", url);
     element.addEventListener("emptied", () => {
@@ -153,7 +156,7 @@ export class ServedElement {
     const element = this.#element;
     const attribute = this.#attribute;
     const chosen = this.#chosen;
-    const isSource = element instanceof HTMLSourceElement;
+    const isSource = isInstance(element, HTMLSourceElement);
     element.dataset.rivuletState = state;
     for (const part of partsOf(element)) setSrcset(part, textOf(part));
     const previous = element.getAttribute(attribute);
@@ -161,7 +164,7 @@ export class ServedElement {
     this.#written = element.getAttribute(attribute);
     // A player does not notice a `source` that changes, unless it is told to load. One that plays another source continues.
     const { parentElement: player } = element;
-    if (isSource && player instanceof HTMLMediaElement && (previous !== null || !player.currentSrc))
+    if (isSource && isInstance(player, HTMLMediaElement) && (previous !== null || !player.currentSrc))
       player.load();
     // After an error a player takes its next source by itself.
     if (state === "origin" || isSource) return;
@@ -191,7 +194,7 @@ export class ServedElement {
 }
 
 function takesBlob(element: HTMLElement): boolean {
-  if (!(element instanceof HTMLMediaElement)) return element instanceof HTMLImageElement;
+  if (!isInstance(element, HTMLMediaElement)) return isInstance(element, HTMLImageElement);
   // With these values of `preload` the page asks for little to be loaded before somebody plays it.
   return element.autoplay || !element.matches("[preload=none i], [preload=metadata i]");
 }

@@ -1,3 +1,5 @@
+import { isInstance } from "../../base/realms.ts";
+
 /** The part of a media element that tells when segments are needed. */
 export type PlayingElement = Pick<
   HTMLMediaElement,
@@ -47,7 +49,7 @@ export function pageAccess(): PageAccess {
 
 function mediaElements(root: ParentNode): HTMLMediaElement[] {
   return [...root.querySelectorAll("*")].flatMap((element) => {
-    if (element instanceof HTMLMediaElement) return element;
+    if (isInstance(element, HTMLMediaElement)) return element;
     return element.shadowRoot ? mediaElements(element.shadowRoot) : [];
   });
 }

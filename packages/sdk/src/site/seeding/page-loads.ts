@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { isInstance } from "../../base/realms.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { ifAllowed } from "../csp.ts";
 import { startedMedia } from "../started-media.ts";
@@ -116,7 +117,7 @@ function watchPlayers(report: (load: Load) => void, isControlled: () => boolean)
   /** Those that began without the Service Worker, which therefore never serves them. */
   const urls = new Set<string>();
   const look = (player: unknown) => {
-    if (!(player instanceof HTMLMediaElement)) return;
+    if (!isInstance(player, HTMLMediaElement)) return;
     const { currentSrc: url, duration, buffered, played, seekable, paused } = player;
     if (!url.startsWith("http") || !Number.isFinite(duration) || duration === 0) return;
     if (!isControlled()) urls.add(url);

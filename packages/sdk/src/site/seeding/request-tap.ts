@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { isInstance } from "../../base/realms.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 import { isPersonal, isPrivate } from "../personal.ts";
@@ -44,7 +45,7 @@ export function tapRequests({ report, mayBeListed, onMarked, hasRoom }: TapParts
   };
 
   after(scope, "fetch", (fetching: Promise<Response>, _, [input, init]: Parameters<typeof fetch>) => {
-    const request = input instanceof Request ? input : undefined;
+    const request = isInstance(input, Request) ? input : undefined;
     const headers = new Headers(init?.headers ?? request?.headers);
     const onResponse = onRequest(init?.method ?? request?.method ?? "GET", request?.url ?? input, headers);
     // The page gets the derived promise, so that a rejection which it does not handle is still reported.

@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import { isInstance } from "../../base/realms.ts";
 import { VERSION } from "../../base/version.ts";
 import { startTimeoutMs } from "../../client/deadlines.ts";
 import { pageEmitter, type RivuletEvents } from "../../client/events.ts";
@@ -95,7 +96,7 @@ export class SharedRivulet {
     await Promise.resolve();
     const response = await this.#role.fetchListed(url, listedInit);
     if (response) return response;
-    const own = input instanceof Request ? input : url;
+    const own = isInstance(input, Request) ? input : url;
     if (this.#phase === "joined" && this.state !== "origin-only" && isForHandOver(request))
       return handOver(request, () => fetch(ownRequest(own), init), this);
     return this.#role.originRequests.track(url, () => this.#fetchUnlisted(own, init));
