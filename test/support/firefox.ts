@@ -17,11 +17,13 @@ const PREFERENCES = {
   "dom.ipc.processPrelaunch.enabled": false,
 };
 
-/** A fake camera and microphone, without permission prompts or autoplay limits. */
+/** A fake camera, microphone and audio output, without permission prompts or autoplay limits. */
 export const FAKE_DEVICE_PREFERENCES = {
   "media.navigator.streams.fake": true,
   "media.navigator.permission.disabled": true,
   "media.autoplay.default": 0,
+  // Without an output device an AudioContext never starts.
+  "media.cubeb.force_mock_context": true,
 };
 
 export interface Firefox {

@@ -14,6 +14,7 @@ import {
   flows,
   hears,
   openCallStage,
+  ordered,
   restartsAlone,
   shows,
   talk,
@@ -48,19 +49,13 @@ describe("a call", () => {
   });
   after(() => Promise.all([stage?.close(), firefox?.close()]));
 
-  /** A member in Chromium and one in Firefox. The lower id is polite. */
+  /** A member in Chromium and one in Firefox. */
   async function mixedPair(t: TestContext, polite: string): Promise<[Caller, Caller]> {
     const enter = stage.room(t);
-    let pair: [Caller, Caller] = [await enter(), await enter({ browser: firefox.browser })];
-    while (pair[0].id < pair[1].id !== (polite === "Chromium")) {
-      for (const each of pair) await each.sees(1);
-      for (const each of pair) await each.run(() => room.leave());
-      const { id, link } = await pair[0].join();
-      pair = [
-        { ...pair[0], id },
-        { ...pair[1], id: (await pair[1].join(link)).id },
-      ];
-    }
+    const pair = await ordered(
+      [await enter(), await enter({ browser: firefox.browser })],
+      polite === "Chromium",
+    );
     await talk(...pair);
     return pair;
   }

@@ -25,6 +25,9 @@ function checksum(video: HTMLVideoElement): number {
   return canvas?.getImageData(0, 0, 32, 32).data.reduce((sum, byte) => (31 * sum + byte) | 0, 0) ?? 0;
 }
 
+/** Of the left and the right channel, in Hz. */
+const TONES = [500, 1500];
+
 export class CallPage {
   call!: Call;
   /** The last one. */
@@ -45,6 +48,7 @@ export class CallPage {
   held: { type: string; send(): void }[] | undefined;
   readonly #roomListeners = new Map<(member: Member) => void, string>();
   #room: Room | undefined;
+  #context: AudioContext | undefined;
 
   constructor() {
     const page = this;
@@ -60,9 +64,9 @@ export class CallPage {
     };
   }
 
-  join(): void {
+  join(join = joinCall): void {
     this.#room ??= this.#tappedRoom();
-    this.call = joinCall(this.#room);
+    this.call = join(this.#room);
     this.call.on("stream", (stream) => {
       const video = document.body.appendChild(document.createElement("video"));
       video.style.cssText = `width: 150px; ${this.style}`;
@@ -87,6 +91,54 @@ export class CallPage {
   async speak(): Promise<void> {
     for (const track of (await capture({ microphone: UNPROCESSED })).getTracks())
       await this.sent.replace(track);
+  }
+
+  /** Sends a tone on each channel, over noise that gives the encoder something to spend its bits on. */
+  async sendTones(options: StreamOptions = {}): Promise<void> {
+    const context = await this.#audioContext();
+    const output = context.createMediaStreamDestination();
+    const buffer = context.createBuffer(2, context.sampleRate, context.sampleRate);
+    for (const [channel, hertz] of TONES.entries()) {
+      const sample = (_: number, at: number): number =>
+        0.4 * Math.sin((2 * Math.PI * hertz * at) / context.sampleRate) + 0.05 * (Math.random() - 0.5);
+      buffer.copyToChannel(buffer.getChannelData(channel).map(sample), channel);
+    }
+    const source = new AudioBufferSourceNode(context, { buffer, loop: true });
+    source.connect(output);
+    source.start();
+    this.sent = this.call.send(output.stream, options);
+  }
+
+  /** For each channel, by how many dB its own tone is louder than the other's. Empty while there is none. */
+  async separation(from: MemberId, label: string): Promise<number[]> {
+    const [track] = this.find(from, label)?.[0].stream.getAudioTracks() ?? [];
+    if (!track) return [];
+    const context = await this.#audioContext();
+    const source = context.createMediaStreamSource(new MediaStream([track]));
+    // The gain node copies mono to both channels, as speakers do.
+    const splitter = source
+      .connect(new GainNode(context, { channelCountMode: "explicit" }))
+      .connect(context.createChannelSplitter(2));
+    const analysers = TONES.map(() => context.createAnalyser());
+    for (const [channel, analyser] of analysers.entries()) splitter.connect(analyser, channel);
+    for (const end = context.currentTime + 0.2; context.currentTime < end; )
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    const levels = analysers.map((analyser) => {
+      const spectrum = new Float32Array(analyser.frequencyBinCount);
+      analyser.getFloatFrequencyData(spectrum);
+      return TONES.map((hertz) =>
+        Number(spectrum[Math.round((hertz * analyser.fftSize) / context.sampleRate)]),
+      );
+    });
+    source.disconnect();
+    if (levels.some((each, channel) => Number(each[channel]) < -50)) return [];
+    return levels.map((each, channel) => Math.round(Number(each[channel]) - Number(each[1 - channel])));
+  }
+
+  async #audioContext(): Promise<AudioContext> {
+    this.#context ??= new AudioContext();
+    await this.#context.resume();
+    return this.#context;
   }
 
   release(): void {
@@ -114,6 +166,7 @@ export class CallPage {
     return {
       at: performance.now(),
       audioBytes: Number(audio?.bytesReceived ?? 0),
+      audioPackets: Number(audio?.packetsReceived ?? 0),
       videoBytes: Number(video?.bytesReceived ?? 0),
       frames: Number(video?.framesDecoded ?? 0),
       picture: element ? checksum(element) : 0,

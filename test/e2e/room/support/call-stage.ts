@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
-import type { MemberId, RoomOptions } from "#sdk/room/api.ts";
+import type { MemberId, Room, RoomOptions } from "#sdk/room/api.ts";
 import { FAKE_DEVICES, IN_PARALLEL, launchChromium } from "../../../support/chromium.ts";
 import { openRoomStage, type RoomPage, type RoomStage } from "../../../support/pages/room-stage.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 import type { CallPage } from "./call-page.ts";
 
 declare const here: CallPage;
+declare const room: Room;
 
 export type Look = Awaited<ReturnType<CallPage["look"]>>;
 
@@ -46,6 +47,21 @@ export async function openCallStage(): Promise<CallStage> {
       await rooms.close();
     },
   };
+}
+
+/** Lets the two join new rooms until the first is, or is not, the polite one: that with the lower id. */
+export async function ordered(given: [Caller, Caller], isFirstPolite: boolean): Promise<[Caller, Caller]> {
+  let pair = given;
+  while (pair[0].id < pair[1].id !== isFirstPolite) {
+    for (const each of pair) await each.sees(1);
+    for (const each of pair) await each.run(() => room.leave());
+    const { id, link } = await pair[0].join();
+    pair = [
+      { ...pair[0], id },
+      { ...pair[1], id: (await pair[1].join(link)).id },
+    ];
+  }
+  return pair;
 }
 
 export function look(viewer: Caller, sender: Caller, label = "camera"): Promise<Look> {

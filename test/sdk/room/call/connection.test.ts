@@ -17,6 +17,7 @@ describe("a call's connection", () => {
       isPolite: true,
       configuration: () => ({}),
       signal: () => {},
+      receivesStereo: () => false,
       changed: () => {},
       source: () => assert.fail("There is no slot"),
       failed: (cause) => failures.push((cause as RivuletError).code),

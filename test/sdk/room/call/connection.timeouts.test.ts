@@ -10,6 +10,7 @@ function stuckIn(t: TestContext, connectionState: RTCPeerConnectionState, isPoli
   class StuckIce {
     connectionState = connectionState;
     signalingState = "stable";
+    createAnswer = async () => ({});
     setLocalDescription = async () => {};
     setRemoteDescription = async () => {};
     getTransceivers = () => [];
@@ -23,6 +24,7 @@ function stuckIn(t: TestContext, connectionState: RTCPeerConnectionState, isPoli
     isPolite,
     configuration: () => ({}),
     signal: () => {},
+    receivesStereo: () => false,
     changed: () => connection.check(now),
     source: () => assert.fail("There is no slot"),
     failed: () => events.push(`failed at ${now / second} s`),

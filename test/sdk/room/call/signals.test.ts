@@ -11,6 +11,7 @@ describe("signals of a call", () => {
   it("are read up to their limits, without what a later release may add", () => {
     for (const signal of [
       streams([ENTRY], [{ id: 1, height: 16_384 }]),
+      streams([{ ...ENTRY, stereo: true }]),
       offer(SLOT.repeat(4).padEnd(100_000)),
     ]) {
       assert.deepEqual(readSignal({ ...signal, later: 1 }), signal);

@@ -14,7 +14,7 @@ export interface Call {
   on<Name extends keyof CallEvents>(name: Name, listener: (event: CallEvents[Name]) => void): () => void;
   /**
    * Plays a stream in the element, replacing an earlier one, until it ends or the returned function is called. It
-   * calls `watch` as the element's size and visibility change. A `SentStream` plays without audio.
+   * calls `watch` as the element's size and visibility change, in whichever window it is. A `SentStream` plays without audio.
    */
   play(stream: ReceivedStream | SentStream, element: HTMLMediaElement): () => void;
   /**
@@ -31,6 +31,10 @@ export interface StreamOptions {
   readonly label?: string | undefined;
   /** One member, also after it has left and come back. Default: all in the call, and those who join it later. */
   readonly to?: MemberId | undefined;
+  /** Keeps the left and right channels apart. A microphone needs `stereo` in `capture` too. Default false. */
+  readonly stereo?: boolean | undefined;
+  /** The Opus bitrate to each receiver, from 6000 to 510000. Default 128000 with `stereo`, otherwise the browser's. */
+  readonly audioBitsPerSecond?: number | undefined;
 }
 
 /** Neither `replace` nor `mute` needs renegotiation. */
@@ -80,4 +84,6 @@ export interface CaptureOptions {
   readonly camera?: boolean | MediaTrackConstraints | undefined;
   /** Without system audio. Browsers require a user gesture. */
   readonly screen?: boolean | MediaTrackConstraints | undefined;
+  /** For music: two channels from `microphone`, without echo cancellation, noise suppression and gain control. */
+  readonly stereo?: boolean | undefined;
 }

@@ -1,11 +1,13 @@
 import { Emitter } from "../../base/emitter.ts";
 import { RivuletError } from "../../base/errors.ts";
+import { isInstance } from "../../base/realms.ts";
 import { second } from "../../base/time.ts";
 import { reportListenerError, warnInConsole } from "../../platform/console.ts";
 import type { MemberId, Room, Topic } from "../api.ts";
 import type { Call, CallEvents, ReceivedStream, SentStream, StreamOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";
 import { Backoff } from "./backoff.ts";
+import { AUDIO_BITRATES } from "./encoding.ts";
 import { Pair } from "./pair.ts";
 import { Playback } from "./playback.ts";
 import {
@@ -92,14 +94,21 @@ class RoomCall implements Call {
   send(stream: MediaStream, options: StreamOptions = {}): SentStream {
     if (this.#left.signal.aborted)
       throw new RivuletError("destroyed", "This call was left. Join it again first.");
-    demand(stream instanceof MediaStream, "`send` takes a MediaStream, such as that of `await capture()`.");
-    demandOptions(options, ["label", "to"]);
-    const { label = "camera", to } = options;
+    demand(isInstance(stream, MediaStream), "`send` takes a MediaStream, such as that of `await capture()`.");
+    demandOptions(options, ["label", "to", "stereo", "audioBitsPerSecond"]);
+    const { label = "camera", to, stereo = false, audioBitsPerSecond } = options;
     const sent = this.#outgoing();
     demand(isLabel(label), `\`label\` must be a string of 1 to ${MAX_LABEL_LENGTH} characters.`);
     demand(
       to === undefined || (typeof to === "string" && /^[\da-f]{32}$/.test(to) && to !== this.#room.self.id),
       "`to` must be the id of another member. Omit it to send to all members.",
+    );
+    demand(typeof stereo === "boolean", "`stereo` must be true or false.");
+    const { least, most } = AUDIO_BITRATES;
+    demand(
+      audioBitsPerSecond === undefined ||
+        (Number.isInteger(audioBitsPerSecond) && audioBitsPerSecond >= least && audioBitsPerSecond <= most),
+      `\`audioBitsPerSecond\` must be an integer from ${least} to ${most}, such as 128000 for 128 kbit/s.`,
     );
     demand(
       !sent.some((each) => each.label === label),
@@ -110,7 +119,8 @@ class RoomCall implements Call {
       throw new RivuletError("member-left", "That member is not in the room. Choose one of `room.members`.");
     const free = this.#slots.findIndex(({ hasEnded }) => hasEnded);
     const slot = free < 0 ? this.#slots.length : free;
-    this.#slots[slot] = new Outgoing(stream, { label, to, slot, changed: () => this.#changed() });
+    const audio = { stereo, audioBitsPerSecond };
+    this.#slots[slot] = new Outgoing(stream, { label, to, slot, audio, changed: () => this.#changed() });
     void this.#changed();
     return this.#slots[slot];
   }
@@ -141,12 +151,12 @@ class RoomCall implements Call {
       stream instanceof Incoming || stream instanceof Outgoing,
       "`play` takes the object of a `stream` event, or the one that `send` returned.",
     );
-    demand(element instanceof HTMLMediaElement, "`play` needs a <video> or <audio> element.");
+    demand(isInstance(element, HTMLMediaElement), "`play` needs a <video> or <audio> element.");
     if (stream.hasEnded) return () => {};
     this.#stopPlayback(element);
     const playback = new Playback(stream, element, {
       resized: () => this.#watchAsPlayed(stream),
-      blocked: () => this.#askForClick(),
+      blocked: () => this.#askForClick(element),
     });
     this.#playbacks.set(element, playback);
     this.#watchAsPlayed(stream);
@@ -300,9 +310,12 @@ class RoomCall implements Call {
     for (const playback of this.#playbacks.values()) playback.resume();
   };
 
-  #askForClick(): void {
-    if (this.#events.has("playback-blocked")) this.#events.emit("playback-blocked", { resume: this.#resume });
-    else addEventListener("click", this.#resume, { once: true, capture: true, signal: this.#left.signal });
+  #askForClick({ ownerDocument }: HTMLMediaElement): void {
+    if (this.#events.has("playback-blocked"))
+      return this.#events.emit("playback-blocked", { resume: this.#resume });
+    // Clicks do not leave a frame or a window.
+    for (const view of [window, ownerDocument.defaultView])
+      view?.addEventListener("click", this.#resume, { once: true, capture: true, signal: this.#left.signal });
   }
 
   #report(problem: CallEvents["problem"]): void {

@@ -4,6 +4,13 @@ import { demand, demandOptions } from "./arguments.ts";
 
 const DEVICES = ["microphone", "camera", "screen"] as const;
 const FRONT_CAMERA: MediaTrackConstraints = { facingMode: "user", width: 1280, height: 720 };
+/** Voice processing mixes the channels down to one, and takes sustained notes for noise. */
+const STEREO: MediaTrackConstraints = {
+  channelCount: 2,
+  echoCancellation: false,
+  noiseSuppression: false,
+  autoGainControl: false,
+};
 
 /**
  * Asks the user for devices, by default for microphone and camera. Rejects with `device-refused`, `device-missing`,
@@ -12,14 +19,19 @@ const FRONT_CAMERA: MediaTrackConstraints = { facingMode: "user", width: 1280, h
 export async function capture(
   options: CaptureOptions = { microphone: true, camera: true },
 ): Promise<MediaStream> {
-  demandOptions(options, DEVICES);
+  demandOptions(options, [...DEVICES, "stereo"]);
   for (const name of DEVICES) {
     demand(
       ["boolean", "object"].includes(typeof (options[name] ?? false)),
       `\`${name}\` must be true, false, or constraints such as { deviceId }.`,
     );
   }
-  const { microphone, camera, screen } = options;
+  const { camera, screen, stereo = false } = options;
+  demand(typeof stereo === "boolean", "`stereo` must be true or false.");
+  demand(!stereo || options.microphone, "`stereo` needs a microphone: { microphone: true, stereo: true }.");
+  const microphone: CaptureOptions["microphone"] = stereo
+    ? { ...STEREO, ...Object(options.microphone) }
+    : options.microphone;
   const wanted = DEVICES.filter((name) => options[name]).join(" or ");
   demand(wanted, "Specify what to capture, such as { microphone: true, camera: true }.");
   demand(!(camera && screen), "Capture `camera` and `screen` one by one, and send each with its own label.");

@@ -3,6 +3,7 @@ import { second } from "../../base/time.ts";
 import type { MediaKind } from "./api.ts";
 import type { Encoding } from "./encoding.ts";
 import { KINDS, type Negotiation } from "./signals.ts";
+import { withStereo } from "./stereo.ts";
 
 const RESTART_AFTER_MS = 3 * second;
 const GIVE_UP_AFTER_MS = 15 * second;
@@ -17,6 +18,7 @@ export interface ConnectionOwner {
   signal(signal: Negotiation): void;
   /** What a slot is to send now. */
   source(slot: number, kind: MediaKind): Source;
+  receivesStereo(): boolean;
   /** Its state or its slots may have changed. */
   changed(): void;
   failed(cause?: unknown): void;
@@ -46,6 +48,8 @@ export class Connection {
    * Chromium still decodes frames, but no longer passes them to the track.
    */
   #unappliedOffer: RTCSessionDescriptionInit | undefined;
+  /** This side's descriptions ask for stereo. That lasts: Chromium copies it into its later ones. */
+  #isStereo = false;
   #candidates = 0;
   /** While it is not connected, or is negotiating. `since` is unset from an SDP exchange until the next `check`. */
   #trouble: { since?: number | undefined; hasRestarted: boolean } | undefined;
@@ -82,7 +86,7 @@ export class Connection {
     else this.#owner.failed(violation("too many signals in the call"));
   }
 
-  /** Makes each sender send what the owner's `source` says. Never rejects. */
+  /** Makes each sender send what the owner's `source` says, and negotiates stereo once it is needed. Never rejects. */
   feed(): Promise<void> {
     this.#nextFeed ??= this.#enqueue(async () => {
       this.#nextFeed = undefined;
@@ -90,6 +94,7 @@ export class Connection {
         if (currentDirection)
           await this.#feedSender(sender, this.#owner.source(at >> 1, at % 2 ? "video" : "audio"));
       }
+      if (!this.#isStereo && this.#owner.receivesStereo()) await this.#offer();
     });
     return this.#nextFeed;
   }
@@ -146,15 +151,26 @@ export class Connection {
     // The browser asks again once it is stable.
     if (this.#rtc.signalingState !== "stable" || this.#unappliedOffer) return;
     if (!this.#owner.isPolite) return this.#describe(this.#rtc.remoteDescription ? "offer" : "open");
-    this.#unappliedOffer = await this.#rtc.createOffer();
+    this.#unappliedOffer = await this.#create("offer");
     // This side keeps the DTLS role of its first answer. Given the choice, Firefox swaps roles, which Chromium refuses.
     const sdp = this.#unappliedOffer.sdp?.replaceAll("a=setup:actpass", "a=setup:active") ?? "";
     this.#owner.signal({ type: "offer", connection: this.id, sdp });
   }
 
   async #describe(type: "open" | "offer" | "answer"): Promise<void> {
-    await this.#rtc.setLocalDescription();
+    await this.#setLocal(await this.#create(type === "answer" ? type : "offer"));
     this.#owner.signal({ type, connection: this.id, sdp: this.#rtc.localDescription?.sdp ?? "" });
+  }
+
+  async #create(type: "offer" | "answer"): Promise<RTCSessionDescriptionInit> {
+    const { sdp = "" } = await (type === "offer" ? this.#rtc.createOffer() : this.#rtc.createAnswer());
+    this.#isStereo ||= this.#owner.receivesStereo();
+    return { type, sdp: this.#isStereo ? withStereo(sdp) : sdp };
+  }
+
+  /** A browser may refuse an edited description. Mono is better than no call. */
+  #setLocal(description: RTCSessionDescriptionInit): Promise<void> {
+    return this.#rtc.setLocalDescription(description).catch(() => this.#rtc.setLocalDescription());
   }
 
   async #apply(signal: Negotiation): Promise<void> {
@@ -166,7 +182,7 @@ export class Connection {
     }
     const type = signal.type === "answer" ? "answer" : "offer";
     if (type === "offer" && rtc.signalingState !== "stable") return;
-    if (type === "answer" && this.#unappliedOffer) await rtc.setLocalDescription(this.#unappliedOffer);
+    if (type === "answer" && this.#unappliedOffer) await this.#setLocal(this.#unappliedOffer);
     this.#unappliedOffer = undefined;
     this.#candidates = 0;
     if (signal.type === "offer") this.#renewServers();

@@ -1,3 +1,7 @@
+import type { StreamOptions } from "./api.ts";
+
+export type AudioOptions = Pick<StreamOptions, "stereo" | "audioBitsPerSecond">;
+
 /** All in bits a second. They are ceilings: below them the browser's congestion control follows the bandwidth. */
 const FOR_720P = 1_500_000;
 const FOR_ALL_VIDEOS = 4_500_000;
@@ -5,10 +9,20 @@ const MIN_BITRATE = 60_000;
 /** Encoders stop at a few pixels. */
 const MIN_HEIGHT = 90;
 
+/** The range of Opus, in bits a second. */
+export const AUDIO_BITRATES = { least: 6000, most: 510_000 } as const;
+/** The browsers' own 64 kbit/s are audibly lossy for music. */
+const FOR_STEREO = 128_000;
+
 export interface Encoding {
   readonly active: boolean;
   readonly scaleResolutionDownBy?: number;
-  readonly maxBitrate?: number;
+  readonly maxBitrate?: number | undefined;
+}
+
+/** `maxBitrate` is always named: undefined clears that of the slot's previous stream. */
+export function audioEncoding({ stereo, audioBitsPerSecond }: AudioOptions): Encoding {
+  return { active: true, maxBitrate: audioBitsPerSecond ?? (stereo ? FOR_STEREO : undefined) };
 }
 
 /** The encoding for a viewer's requested height, while this member sends `videos` videos in all. */

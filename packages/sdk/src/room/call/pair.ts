@@ -3,7 +3,7 @@ import type { MemberId } from "../api.ts";
 import type { MediaKind } from "./api.ts";
 import type { Backoff } from "./backoff.ts";
 import { Connection, type Source } from "./connection.ts";
-import { videoEncoding } from "./encoding.ts";
+import { audioEncoding, videoEncoding } from "./encoding.ts";
 import { KINDS, newId, type Signal, type StreamEntry, type Streams } from "./signals.ts";
 import { Incoming, type Outgoing } from "./streams.ts";
 
@@ -159,7 +159,7 @@ export class Pair {
     const stream = this.#owner.outgoing().find((each) => each.slot === slot);
     const track = stream?.track(kind);
     if (!stream || !track) return { track: null, encoding: { active: false } };
-    if (kind === "audio") return { track, encoding: { active: true } };
+    if (kind === "audio") return { track, encoding: audioEncoding(stream.audio) };
     const encoding = videoEncoding(track.getSettings(), this.#shownHeight(stream), this.#allVideos);
     return { track: encoding.active ? track : null, encoding };
   }
@@ -171,6 +171,7 @@ export class Pair {
       this.#connection = new Connection(id, {
         ...this.#owner,
         source: (slot, kind) => this.#source(slot, kind),
+        receivesStereo: () => [...this.incoming.values()].some(({ entry }) => entry.stereo),
         failed: (cause) => {
           this.#owner.signal({ type: "close", connection: id });
           this.#fail(cause);

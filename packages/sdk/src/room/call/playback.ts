@@ -1,3 +1,4 @@
+import { isInstance } from "../../base/realms.ts";
 import { FULL_HEIGHT } from "./signals.ts";
 import { type Incoming, Outgoing } from "./streams.ts";
 
@@ -11,6 +12,13 @@ export interface PlaybackOwner {
   blocked(): void;
 }
 
+/** Observers and visibility belong to one document. */
+interface Observation {
+  readonly document: Document;
+  readonly view: typeof window;
+  end(): void;
+}
+
 /** One stream in one element. */
 export class Playback {
   readonly source: Incoming | Outgoing;
@@ -20,8 +28,8 @@ export class Playback {
   #isBlocked = false;
   readonly #element: HTMLMediaElement;
   readonly #owner: PlaybackOwner;
-  readonly #observers: readonly (ResizeObserver | IntersectionObserver)[];
-  readonly #stopped = new AbortController();
+  #observed: Observation;
+  #isStopped = false;
   #tracks: readonly MediaStreamTrack[] = [];
   #isInView = false;
 
@@ -32,22 +40,12 @@ export class Playback {
     element.autoplay = true;
     // An iPhone would open it on the whole screen.
     element.setAttribute("playsinline", "");
-    const measure = (): void => this.#measure();
-    this.#observers = [
-      new ResizeObserver(measure),
-      new IntersectionObserver((entries) => {
-        this.#isInView = entries.at(-1)?.isIntersecting ?? false;
-        measure();
-      }),
-    ];
-    for (const observer of this.#observers) observer.observe(element);
-    const { signal } = this.#stopped;
-    element.ownerDocument.addEventListener("visibilitychange", measure, { signal });
-    for (const name of ELEMENT_EVENTS) element.addEventListener(name, measure, { signal });
+    this.#observed = this.#observe();
   }
 
   /** Gives the element the stream's present tracks. */
   update(): void {
+    this.#followElement();
     const tracks = this.source.stream.getTracks().filter((track) => this.#plays(track));
     if (tracks.length === this.#tracks.length && tracks.every((track) => this.#tracks.includes(track)))
       return;
@@ -66,10 +64,44 @@ export class Playback {
   }
 
   stop(): void {
-    this.#stopped.abort();
-    for (const observer of this.#observers) observer.disconnect();
+    this.#isStopped = true;
+    this.#observed.end();
     this.#element.srcObject = null;
     if (this.#isBlocked) this.#element.muted = false;
+  }
+
+  #observe(): Observation {
+    const element = this.#element;
+    const document = element.ownerDocument;
+    // The content of a <template> has no window until it is inserted.
+    const view = document.defaultView ?? window;
+    const measure = (): void => this.#measure();
+    const observers = [
+      new view.ResizeObserver(measure),
+      new view.IntersectionObserver((entries) => {
+        this.#isInView = entries.at(-1)?.isIntersecting ?? false;
+        measure();
+      }),
+    ];
+    for (const observer of observers) observer.observe(element);
+    const listeners = new AbortController();
+    const { signal } = listeners;
+    document.addEventListener("visibilitychange", measure, { signal });
+    for (const name of ELEMENT_EVENTS) element.addEventListener(name, measure, { signal });
+    const end = (): void => {
+      listeners.abort();
+      for (const observer of observers) observer.disconnect();
+    };
+    return { document, view, end };
+  }
+
+  /** No event tells that an element was moved to another document, as into a picture-in-picture window. */
+  #followElement(): void {
+    if (this.#element.ownerDocument === this.#observed.document) return;
+    this.#observed.end();
+    this.#observed = this.#observe();
+    // The move may have paused it.
+    this.#start();
   }
 
   #plays(track: MediaStreamTrack): boolean {
@@ -83,7 +115,7 @@ export class Playback {
   #start(): void {
     if (this.#tracks.length === 0) return;
     this.#element.play().catch((error: Error) => {
-      if (error.name !== "NotAllowedError" || this.#stopped.signal.aborted || this.#element.muted) return;
+      if (error.name !== "NotAllowedError" || this.#isStopped || this.#element.muted) return;
       this.#element.muted = true;
       this.#start();
       this.#isBlocked = true;
@@ -92,6 +124,8 @@ export class Playback {
   }
 
   #measure(): void {
+    if (this.#isStopped) return;
+    this.#followElement();
     const needed = this.#neededHeight();
     const height = HEIGHTS.find((step) => step >= needed) ?? FULL_HEIGHT;
     if (height === this.height) return;
@@ -101,13 +135,14 @@ export class Playback {
 
   #neededHeight(): number {
     const element = this.#element;
-    if (!(element instanceof HTMLVideoElement)) return 0;
+    if (!isInstance(element, HTMLVideoElement)) return 0;
     const { ownerDocument, clientWidth, clientHeight, videoWidth, videoHeight } = element;
     if (ownerDocument.pictureInPictureElement === element) return FULL_HEIGHT;
     if (!this.#isInView || ownerDocument.hidden) return 0;
-    const isCropped = videoWidth > 0 && getComputedStyle(element).objectFit === "cover";
+    const { view } = this.#observed;
+    const isCropped = videoWidth > 0 && view.getComputedStyle(element).objectFit === "cover";
     const height = Math.max(clientHeight, isCropped ? (clientWidth * videoHeight) / videoWidth : 0);
     // A few pixels more are not worth the next step.
-    return 0.95 * height * devicePixelRatio;
+    return 0.95 * height * view.devicePixelRatio;
   }
 }

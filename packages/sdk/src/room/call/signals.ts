@@ -34,6 +34,8 @@ export interface StreamEntry {
   /** False while it is muted. */
   readonly audio: boolean;
   readonly video: boolean;
+  /** The receiver is to ask for stereo in its descriptions. Release 0.2.0 ignores it. */
+  readonly stereo?: true;
 }
 
 export type Negotiation =
@@ -82,10 +84,10 @@ export function readSignal(value: unknown): Signal | undefined {
 }
 
 function readStreams(sentList: unknown, shownList: unknown): Streams {
-  const sent = readList(sentList).map(({ id, label, slot, audio, video }) => {
+  const sent = readList(sentList).map(({ id, label, slot, audio, video, stereo }): StreamEntry => {
     check(isUint(id) && isLabel(label) && isUint(slot) && slot < MAX_STREAMS);
     check(typeof audio === "boolean" && typeof video === "boolean");
-    return { id, label, slot, audio, video };
+    return { id, label, slot, audio, video, ...(stereo === true && { stereo }) };
   });
   for (const field of ["id", "label", "slot"] as const) {
     check(new Set(sent.map((entry) => entry[field])).size === sent.length);

@@ -1,13 +1,16 @@
 import { RivuletError } from "../../base/errors.ts";
+import { isInstance } from "../../base/realms.ts";
 import type { MemberId } from "../api.ts";
 import type { MediaKind, ReceivedStream, SentStream } from "./api.ts";
 import { demand } from "./arguments.ts";
+import type { AudioOptions } from "./encoding.ts";
 import { FULL_HEIGHT, KINDS, newId, type StreamEntry } from "./signals.ts";
 
 interface OutgoingParts {
   readonly label: string;
   readonly to: MemberId | undefined;
   readonly slot: number;
+  readonly audio: AudioOptions;
   /** Resolves when the connections have followed. */
   changed(): Promise<void>;
 }
@@ -19,21 +22,24 @@ export class Outgoing implements SentStream {
   readonly label: string;
   readonly to: MemberId | undefined;
   readonly slot: number;
+  readonly audio: AudioOptions;
   hasEnded = false;
   readonly #muted = { audio: false, video: false };
   readonly #changed: () => Promise<void>;
 
-  constructor(given: MediaStream, { label, to, slot, changed }: OutgoingParts) {
+  constructor(given: MediaStream, { label, to, slot, audio, changed }: OutgoingParts) {
     this.label = label;
     this.to = to;
     this.slot = slot;
+    this.audio = audio;
     this.#changed = changed;
     for (const kind of KINDS) setTrack(this.stream, kind, trackOf(given, kind));
   }
 
   get entry(): StreamEntry {
     const { id, label, slot } = this;
-    return { id, label, slot, audio: this.track("audio") !== null, video: this.track("video") !== null };
+    const [audio, video] = [this.track("audio") !== null, this.track("video") !== null];
+    return { id, label, slot, audio, video, ...(this.audio.stereo && { stereo: true }) };
   }
 
   /** What is sent now. */
@@ -45,7 +51,7 @@ export class Outgoing implements SentStream {
   readonly replace = async (track: MediaStreamTrack): Promise<void> => {
     if (this.hasEnded) throw new RivuletError("destroyed", "This stream has ended. Send a new one.");
     demand(
-      track instanceof MediaStreamTrack && track.readyState === "live",
+      isInstance(track, MediaStreamTrack) && track.readyState === "live",
       "`replace` takes a track that has not ended, such as stream.getVideoTracks()[0].",
     );
     setTrack(this.stream, track.kind, track);

@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { after, before, describe, it, type TestContext } from "node:test";
+import { type Files, fixture } from "../../released/fixture.ts";
+import { FAKE_DEVICE_PREFERENCES, type Firefox, launchFirefox } from "../../support/firefox.ts";
+import { fullTest, isFull } from "../../support/full.ts";
+import { waitFor } from "../../support/wait-for.ts";
+import type { CallPage } from "./support/call-page.ts";
+import {
+  assertNoProblems,
+  type Caller,
+  type CallStage,
+  connectionStates,
+  look,
+  openCallStage,
+  ordered,
+  restartsAlone,
+  shows,
+  talk,
+} from "./support/call-stage.ts";
+
+declare const here: CallPage;
+declare const capture: typeof import("#sdk/room/call/index.ts").capture;
+
+const MUSIC = { label: "music", stereo: true };
+/** Opus packets hold 20 ms. Counting them leaves the clock of a busy machine out. */
+const PACKETS_PER_SECOND = 50;
+
+function hearsTones(viewer: Caller, sender: Caller, as: "stereo" | "mono"): Promise<number[]> {
+  const fits = (decibels: number): boolean => (as === "stereo" ? decibels > 30 : Math.abs(decibels) < 3);
+  return waitFor(() => viewer.run((from) => here.separation(from, "music"), sender.id), {
+    until: (channels) => channels.length === 2 && channels.every(fits),
+    otherwise: `Not ${as}`,
+  });
+}
+
+/** Waits for a run of packets whose payload is within 15 % of the bitrate. */
+function getsKilobits(viewer: Caller, sender: Caller, expected: number): Promise<number> {
+  const measure = async (): Promise<number> => {
+    const start = await look(viewer, sender, "music");
+    const end = await shows(viewer, sender, (seen) => seen.audioPackets >= start.audioPackets + 25, "music");
+    const bytes = (end.audioBytes - start.audioBytes) / (end.audioPackets - start.audioPackets);
+    return Math.round((8 * bytes * PACKETS_PER_SECOND) / 1000);
+  };
+  return waitFor(measure, {
+    until: (kilobits) => Math.abs(kilobits / expected - 1) < 0.15,
+    seconds: 2,
+    otherwise: `Not ${expected} kbit/s`,
+  });
+}
+
+async function expectAudio(
+  t: TestContext,
+  [viewer, sender]: readonly [Caller, Caller],
+  expected: readonly ["stereo" | "mono", number],
+): Promise<void> {
+  const decibels = await hearsTones(viewer, sender, expected[0]);
+  t.diagnostic(
+    `${expected.join(" ")}: ${decibels} dB apart, ${await getsKilobits(viewer, sender, expected[1])} kbit/s`,
+  );
+}
+
+describe("a call's audio", () => {
+  let stage: CallStage;
+  let firefox: Firefox;
+  before(async () => {
+    stage = await openCallStage();
+    if (isFull) firefox = await launchFirefox(FAKE_DEVICE_PREFERENCES);
+  });
+  after(() => Promise.all([stage?.close(), firefox?.close()]));
+
+  it("is mono by default, has the bitrate of its own stream, and turns stereo in both directions", async (t) => {
+    const enter = stage.room(t);
+    const [ann, ben] = [await enter(), await enter()];
+    for (const each of [ann, ben]) await each.run(() => here.join());
+    await ann.run(() => here.sendTones({ label: "music", audioBitsPerSecond: 80_000 }));
+    await expectAudio(t, [ben, ann], ["mono", 80]);
+    await ann.run(() => here.sent.stop());
+    await ann.run(() => here.sendTones({ label: "music" }));
+    await expectAudio(t, [ben, ann], ["mono", 32]);
+    await ann.run(() => here.sent.stop());
+    await Promise.all([
+      ann.run((options) => here.sendTones(options), MUSIC),
+      ben.run((options) => here.sendTones(options), { ...MUSIC, audioBitsPerSecond: 256_000 }),
+    ]);
+    await Promise.all([
+      expectAudio(t, [ben, ann], ["stereo", 128]),
+      expectAudio(t, [ann, ben], ["stereo", 256]),
+    ]);
+    for (const each of [ann, ben]) assert.deepEqual(await connectionStates(each), ["stable"]);
+    await assertNoProblems(ann, ben);
+  });
+
+  it("is captured in stereo without voice processing, unless a constraint asks for it", async (t) => {
+    const ann = await stage.room(t)();
+    const settings = await ann.run(async () => {
+      const all = [];
+      for (const options of [
+        { microphone: true, stereo: true },
+        { microphone: { autoGainControl: true }, stereo: true },
+        { microphone: true, screen: true, stereo: true },
+        { microphone: true },
+      ]) {
+        const stream = await capture(options);
+        const got = stream.getAudioTracks()[0]?.getSettings();
+        all.push([got?.echoCancellation, got?.noiseSuppression, got?.autoGainControl, got?.channelCount]);
+        for (const track of stream.getTracks()) track.stop();
+      }
+      return all;
+    });
+    assert.deepEqual(settings[0], [false, false, false, 2]);
+    assert.deepEqual(settings[1]?.slice(0, 3), [false, false, true]);
+    assert.deepEqual(settings[2], settings[0]);
+    assert.deepEqual(settings[3], [true, true, true, 1]);
+  });
+
+  for (const isPolite of [true, false]) {
+    fullTest(
+      `reaches ${isPolite ? "a polite" : "an impolite"} member of 0.2.0 in mono, at the chosen bitrate`,
+      async (t) => {
+        const enter = stage.room(t);
+        const pair = await ordered([await enter(), await enter()], isPolite);
+        const [released, current] = pair;
+        await released.page.addScriptTag({
+          content: new TextDecoder().decode(fixture<Files>("call")["rivulet-call.js"]),
+        });
+        await released.run("here.join(RivuletCall.joinCall)");
+        await current.run(() => here.join());
+        await current.run((options) => here.sendTones(options), MUSIC);
+        await released.run(() => here.sendTones({ label: "music" }));
+        await expectAudio(t, pair, ["mono", 128]);
+        await expectAudio(t, [current, released], ["mono", 32]);
+        for (const each of pair) await each.run(() => here.send());
+        for (const each of pair) await restartsAlone(each, pair);
+      },
+    );
+  }
+
+  fullTest("stays mono, and connected, in a browser that refuses edited descriptions", async (t) => {
+    const enter = stage.room(t);
+    const pair: [Caller, Caller] = [await enter(), await enter()];
+    for (const each of pair)
+      await each.run(`{
+        const { prototype } = RTCPeerConnection, set = prototype.setLocalDescription;
+        prototype.setLocalDescription = function (given) {
+          return /stereo/.test(given?.sdp) ? Promise.reject(new Error("edited")) : set.call(this, given);
+        };
+      }`);
+    await talk(...pair);
+    for (const each of pair) await each.run((options) => here.sendTones(options), MUSIC);
+    await Promise.all([hearsTones(...pair, "mono"), hearsTones(pair[1], pair[0], "mono")]);
+    for (const each of pair) await restartsAlone(each, pair);
+    for (const each of pair) assert.equal((await connectionStates(each)).length, 1);
+  });
+
+  for (const [other, isFirstPolite] of [
+    ["Chromium", true],
+    ["Firefox", true],
+    ["Firefox", false],
+  ] as const) {
+    for (const when of ["from the start", "during a video call"]) {
+      const role = isFirstPolite ? "impolite" : "polite";
+      fullTest(
+        `is stereo ${when} between Chromium and ${role} ${other}, also after ICE restarts`,
+        async (t) => {
+          const enter = stage.room(t);
+          const browser = other === "Firefox" ? firefox.browser : undefined;
+          const pair = await ordered([await enter(), await enter({ browser })], isFirstPolite);
+          const directions = [pair, [pair[1], pair[0]]] as const;
+          if (when === "from the start") for (const each of pair) await each.run(() => here.join());
+          else await talk(...pair);
+          for (const direction of directions) {
+            await direction[1].run((options) => here.sendTones(options), {
+              ...MUSIC,
+              audioBitsPerSecond: 192_000,
+            });
+            await expectAudio(t, direction, ["stereo", 192]);
+          }
+          if (when === "from the start") for (const each of pair) await each.run(() => here.send());
+          for (const each of pair) await restartsAlone(each, pair);
+          for (const direction of directions) await expectAudio(t, direction, ["stereo", 192]);
+          for (const each of pair) assert.deepEqual(await connectionStates(each), ["stable"]);
+        },
+      );
+    }
+  }
+});
