@@ -70,6 +70,27 @@ describe("zipFile", () => {
     );
   });
 
+  it("keeps private files and folders private, and makes nothing writable for others", async () => {
+    const files = ["p/key", "p/all"].map((path) => ({ path, sizeBytes: 0 }));
+    const modes = new Map([
+      ["p", 0o700],
+      ["p/key", 0o600],
+      ["p/all", 0o666],
+    ]);
+    const archive = await zipFile({
+      name: "p.zip",
+      files,
+      modes,
+      file: async () => new File([], "x"),
+      worker,
+    });
+    const found = unzip(new Uint8Array(await archive.arrayBuffer()));
+    equal(
+      found.map(({ name, mode }) => `${name} ${mode.toString(8)}`).join("|"),
+      "p/key 100600|p/all 100644|p/ 40700",
+    );
+  });
+
   it("can be empty", async () => {
     equal(unzip(await zipped([])).length, 0);
   });

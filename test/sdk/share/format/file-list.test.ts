@@ -173,3 +173,25 @@ test("a list has at most 100,000 files", () => {
   checkFiles(files(MAX_SHARED_FILES));
   assert.throws(() => checkFiles(files(MAX_SHARED_FILES + 1)), /over 100000 files; send fewer/);
 });
+
+test("modes name files by index and folders by path; other members and special bits are ignored", () => {
+  const files = [
+    ["a/b", 1],
+    ["c", 1],
+  ];
+  const read = (modes: unknown) =>
+    readListing(encode({ rivuletShare: 1, pieceLength: 65_536, files, modes }));
+  const stream = read({ 600: [0, 7, -1, null], 700: ["a", "../x", "c"], 4755: [1], 644: "c" });
+  assert.deepEqual(
+    [...stream.modes],
+    [
+      ["a/b", 0o600],
+      ["a", 0o700],
+    ],
+  );
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(writeListing(stream))).modes, {
+    600: [0],
+    700: ["a"],
+  });
+  for (const modes of [undefined, null, "600", [[0]]]) assert.equal(read(modes).modes.size, 0);
+});

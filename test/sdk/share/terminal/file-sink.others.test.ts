@@ -121,18 +121,18 @@ test("a part that somebody else creates later is left alone, and the new name is
   const sink = await visit(folder, ONE);
   const mine = "mine ".repeat(2000);
   writeFileSync(join(folder, "photo.jpg.part"), mine);
-  writeFileSync(join(folder, "photo (2).jpg"), mine);
+  writeFileSync(join(folder, "photo (2).jpg.part"), mine);
   await writeFrom(sink, ONE, 0, 5);
   await sink.close();
   const next = await visit(folder, ONE);
-  assert.equal(next.names()[1], "photo (3).jpg");
+  assert.ok(existsSync(join(folder, "photo (3).jpg.part")));
   assert.deepEqual(await next.read(4), ONE.pieces[4]);
   await writeFrom(next, ONE, 5);
   await next.finish();
   await next.close();
   assertRight(folder, next, ONE);
-  assert.deepEqual(filesIn(folder), ["1.txt", "photo (2).jpg", "photo (3).jpg", "photo.jpg.part", "void"]);
-  for (const name of ["photo.jpg.part", "photo (2).jpg"])
+  assert.deepEqual(filesIn(folder), ["1.txt", "photo (2).jpg.part", "photo.jpg", "photo.jpg.part", "void"]);
+  for (const name of ["photo.jpg.part", "photo (2).jpg.part"])
     assert.equal(readFileSync(join(folder, name), "utf8"), mine);
 });
 
@@ -161,7 +161,7 @@ test("a folder with the name of a part is not taken for the part", async (contex
   mkdirSync(join(folder, "photo.jpg.part"));
   await writeFrom(sink, ONE, 0);
   await sink.finish();
-  assert.equal(sink.names()[1], "photo (2).jpg");
+  assert.equal(sink.names()[1], "photo.jpg");
   assertRight(folder, sink, ONE);
   await sink.close();
 });
@@ -196,7 +196,7 @@ test("a part that needs another name in the end replaces no other part", async (
   for (const name of ["photo.jpg", "photo (2).jpg.part"]) writeFileSync(join(folder, name), "mine");
   await sink.finish();
   await sink.close();
-  assert.equal(sink.names()[1], "photo (3).jpg");
+  assert.equal(sink.names()[1], "photo (2).jpg");
   assertRight(folder, sink, ONE);
   for (const name of ["photo.jpg", "photo (2).jpg.part"])
     assert.equal(readFileSync(join(folder, name), "utf8"), "mine");

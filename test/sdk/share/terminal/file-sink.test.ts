@@ -14,9 +14,10 @@ import { join } from "node:path";
 import { after, describe, it, type TestContext, test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import type { FileStream } from "#sdk/share/format/file-stream.ts";
-import { localPath, TakenNames } from "#sdk/share/terminal/file-names.ts";
+import { TakenNames } from "#sdk/share/terminal/file-names.ts";
 import { FileSink } from "#sdk/share/terminal/file-sink.ts";
-import { checkFreeSpace } from "#sdk/share/terminal/part-files.ts";
+import { checkFreeSpace } from "#sdk/share/terminal/free-space.ts";
+import { localPath } from "#sdk/share/terminal/local-paths.ts";
 import {
   bytesFor,
   CROSSING,
@@ -128,7 +129,7 @@ test("files that are there already are left alone", async (context) => {
   const found = Object.fromEntries(CROSSING.map(({ path }, file) => [path, sink.names()[file]]));
   assert.equal(found["film.mp4"], "film (2).mp4");
   assert.equal(found["trip/one.jpg"], "trip/one (2).jpg");
-  assert.equal(found["trip/two.jpg"], "trip/two (2).jpg");
+  assert.equal(found["trip/two.jpg"], "trip/two.jpg");
   assert.equal(found["trip/day 2/é.txt"], "trip/day 2/é (2).txt");
   await sink.close();
   for (const path of ["film.mp4", "trip/one.jpg", "trip/two.jpg.part", "trip/day 2/é.txt"])

@@ -60,9 +60,9 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
     },
     zip: async () => {
       await running.done.catch(ignoreMissingFiles);
-      const { files, folders } = running;
+      const { files, folders, modes } = running;
       const name = `${archiveName(files[0]?.path ?? "")}.zip`;
-      return zipFile({ name, files, folders, file: fileWhenComplete, worker });
+      return zipFile({ name, files, folders, modes, file: fileWhenComplete, worker });
     },
   };
 }

@@ -1,6 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import type { SharedFile } from "../format/file-stream.ts";
+import type { Modes, SharedFile } from "../format/file-stream.ts";
 
 interface ZipOptions {
   /** The name of the archive. */
@@ -8,6 +8,7 @@ interface ZipOptions {
   readonly files: readonly SharedFile[];
   /** Paths of empty folders. */
   readonly folders?: readonly string[];
+  readonly modes?: Modes;
   /** Resolves with a complete file, or with undefined for one that will never be. */
   readonly file: (index: number) => Promise<File | undefined>;
   /** Reads all files once, for their checksums. */
@@ -33,6 +34,7 @@ export async function zipFile({
   name,
   files,
   folders = [],
+  modes = new Map(),
   file,
   worker,
   signal,
@@ -56,7 +58,8 @@ export async function zipFile({
     batch.forEach(({ shared, blob }, at) => {
       const { path, sizeBytes, modifiedAt = 0, executable } = shared;
       const kind = executable ? "program" : "file";
-      add({ name: new TextEncoder().encode(path), sizeBytes, crc: crcs[at] ?? 0, modifiedAt, kind }, blob);
+      const name = new TextEncoder().encode(path);
+      add({ name, sizeBytes, crc: crcs[at] ?? 0, modifiedAt, kind, mode: modes.get(path) }, blob);
     });
     batch = [];
     batchBytes = 0;
@@ -70,9 +73,14 @@ export async function zipFile({
   }
   await addBatch();
 
-  for (const path of folders) {
+  // Other folders need no entry: the paths of their files imply them.
+  const privateFolders = new Set(
+    [...modes].flatMap(([path, mode]) => ((mode & 0o055) === 0o055 ? [] : [path])),
+  );
+  for (const { path } of files) privateFolders.delete(path);
+  for (const path of new Set([...folders, ...privateFolders])) {
     const name = new TextEncoder().encode(`${path}/`);
-    add({ name, sizeBytes: 0, crc: 0, modifiedAt: Date.now(), kind: "folder" });
+    add({ name, sizeBytes: 0, crc: 0, modifiedAt: Date.now(), kind: "folder", mode: modes.get(path) });
   }
   return new File([...parts, ...directory(entries, offset)], name, { type: "application/zip" });
 }
@@ -92,6 +100,8 @@ interface ZipEntry {
   /** Ms since 1970. */
   readonly modifiedAt: number;
   readonly kind: keyof typeof MODES;
+  /** The sender's permissions. */
+  readonly mode?: number | undefined;
   /** Where its header is in the archive. */
   readonly offset: number;
 }
@@ -157,8 +167,13 @@ function directoryHeader(entry: ZipEntry): Uint8Array<ArrayBuffer> {
   if (isFar) extra.u64(offset);
   const record = new ZipRecord().u32(0x02014b50).u16(UNIX | VERSION);
   addCommonFields(record, entry, extra.length);
-  record.u16(0).u16(0).u16(0).u32(MODES[entry.kind]).u32(Math.min(offset, MAX_32));
+  record.u16(0).u16(0).u16(0).u32(attributes(entry)).u32(Math.min(offset, MAX_32));
   return record.bytes(name).bytes(extra.done()).done();
+}
+
+/** `unzip` applies no umask, so the sender's mode only takes permissions away, and only from others than the owner. */
+function attributes({ kind, mode = 0o777 }: ZipEntry): number {
+  return (MODES[kind] & ~((~mode & 0o077) << 16)) >>> 0;
 }
 
 function addCommonFields(

@@ -1,21 +1,24 @@
 import { RivuletError } from "../../base/errors.ts";
 import { MAX_PIECE_BYTES, MAX_PIECES, MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { FileStream, type SharedFile } from "./file-stream.ts";
+import { FileStream, type Modes, type SharedFile } from "./file-stream.ts";
 
 /*
  * The list of shared files is JSON in UTF-8:
  *
- *   {"rivuletShare":1,"pieceLength":65536,"files":[["a/b.txt",12,1700000000000],…],"folders":["c"],"executable":[0]}
+ *   {"rivuletShare":1,"pieceLength":65536,"files":[["a/b.txt",12,1700000000000],…],"folders":["c"],"executable":[0],
+ *    "modes":{"700":[0,"a"],"755":["c"]}}
  *
  * Each file is its path, its size in bytes and, optionally, when it was last changed. "folders" has the paths of empty folders
- * and "executable" the indexes of programs in "files". Both are left out when empty, and ignored by older versions.
+ * and "executable" the indexes of programs in "files". "modes" has, for each octal mode, the indexes of files and the paths of
+ * folders. All three are left out when empty, and ignored by older versions.
  */
 const VERSION = 1;
 export const MAX_SHARED_FILES = 100_000;
 /** UTF-16 units; no common file system allows longer paths. */
 export const MAX_SHARED_PATH_LENGTH = 4096;
 
-export function writeListing({ files, folders, pieceBytes }: FileStream): Uint8Array {
+export function writeListing(stream: FileStream): Uint8Array {
+  const { files, folders, modes, pieceBytes } = stream;
   const rows = files.map(({ path, sizeBytes, modifiedAt }) =>
     modifiedAt === undefined || modifiedAt < 0
       ? [path, sizeBytes]
@@ -29,8 +32,38 @@ export function writeListing({ files, folders, pieceBytes }: FileStream): Uint8A
       files: rows,
       ...(folders.length > 0 && { folders }),
       ...(executable.length > 0 && { executable }),
+      ...(modes.size > 0 && { modes: writeModes(stream) }),
     }),
   );
+}
+
+function writeModes({ files, modes }: FileStream): Record<string, (number | string)[]> {
+  const indexes = new Map(files.map(({ path }, index) => [path, index]));
+  const groups: Record<string, (number | string)[]> = {};
+  for (const [path, mode] of modes) {
+    const octal = mode.toString(8).padStart(3, "0");
+    groups[octal] ??= [];
+    groups[octal].push(indexes.get(path) ?? path);
+  }
+  return groups;
+}
+
+/** Ignores what is not a file or folder of the share, and modes with setuid, setgid or sticky bits. */
+function readModes(groups: unknown, files: readonly SharedFile[], folders: ReadonlySet<string>): Modes {
+  const modes = new Map<string, number>();
+  if (typeof groups !== "object" || groups === null) return modes;
+  for (const [octal, members] of Object.entries(groups)) {
+    if (!/^[0-7]{3}$/.test(octal) || !Array.isArray(members)) continue;
+    for (const member of members) {
+      const path: string | undefined = isNatural(member)
+        ? files[member]?.path
+        : folders.has(member)
+          ? member
+          : undefined;
+      if (path !== undefined) modes.set(path, Number.parseInt(octal, 8));
+    }
+  }
+  return modes;
 }
 
 /**
@@ -51,6 +84,7 @@ export function readListing(bytes: Uint8Array): FileStream {
     files,
     folders = [],
     executable = [],
+    modes,
   } = (value ?? {}) as Readonly<Record<string, unknown>>;
   if (rivuletShare !== VERSION) throw malformed("has an unsupported version");
   if (
@@ -65,8 +99,8 @@ export function readListing(bytes: Uint8Array): FileStream {
     throw malformed("has a folder without a name");
   const programs = new Set(Array.isArray(executable) ? executable : []);
   const list = files.map((row, index) => readFile(row, programs.has(index)));
-  checkFiles(list, folders);
-  const stream = new FileStream(list, pieceLength, folders);
+  const allFolders = checkFiles(list, folders);
+  const stream = new FileStream(list, pieceLength, folders, readModes(modes, list, allFolders));
   if (!Number.isSafeInteger(stream.totalBytes) || stream.pieceCount > MAX_PIECES)
     throw malformed(`has over ${MAX_PIECES} pieces`);
   return stream;
@@ -90,10 +124,13 @@ function isNatural(value: unknown): value is number {
 }
 
 /**
- * Checks the files and empty folders of a share, at the sender and at receivers.
+ * Checks the files and empty folders of a share, at the sender and at receivers. Returns the paths of all its folders.
  * @throws RivuletError `share-malformed`, naming the file.
  */
-export function checkFiles(files: readonly SharedFile[], emptyFolders: readonly string[] = []): void {
+export function checkFiles(
+  files: readonly SharedFile[],
+  emptyFolders: readonly string[] = [],
+): ReadonlySet<string> {
   if (files.length + emptyFolders.length > MAX_SHARED_FILES)
     throw malformed(`has over ${MAX_SHARED_FILES} files; send fewer`);
   const paths = new Set<string>();
@@ -110,6 +147,7 @@ export function checkFiles(files: readonly SharedFile[], emptyFolders: readonly 
   for (const path of emptyFolders) checkPath(path);
   for (const folder of folders)
     if (paths.has(folder)) throw malformed(`has a file that is a folder too: ${JSON.stringify(folder)}`);
+  return folders;
 }
 
 /** True for names joined by slashes that stay within a folder and have no control characters. */

@@ -12,6 +12,9 @@ export interface SharedFile {
   readonly executable?: boolean | undefined;
 }
 
+/** The POSIX permissions (0 to 0o777) of files and folders, by path; empty where the sender has none. */
+export type Modes = ReadonlyMap<string, number>;
+
 /** Bytes [from, to) of one file. */
 export interface FileSpan {
   /** Index in the list of files. */
@@ -28,15 +31,22 @@ export class FileStream {
   readonly files: readonly SharedFile[];
   /** Paths of empty folders. */
   readonly folders: readonly string[];
+  readonly modes: Modes;
   readonly totalBytes: number;
   readonly pieceBytes: number;
   readonly pieceCount: number;
   /** Where each file begins in the stream, and finally where the last one ends. */
   readonly #starts: Float64Array;
 
-  constructor(files: readonly SharedFile[], pieceBytes?: number, folders: readonly string[] = []) {
+  constructor(
+    files: readonly SharedFile[],
+    pieceBytes?: number,
+    folders: readonly string[] = [],
+    modes: Modes = new Map(),
+  ) {
     this.files = files;
     this.folders = folders;
+    this.modes = modes;
     this.#starts = new Float64Array(files.length + 1);
     let at = 0;
     files.forEach(({ sizeBytes }, index) => {

@@ -1,40 +1,43 @@
 import { readdir, stat } from "node:fs/promises";
-import { basename, dirname, join, posix } from "node:path";
+import { join, posix } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
-import { RivuletError } from "../../base/errors.ts";
-import { isSafePath, numbered } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";
+import { localPath, numberedPath, PART_SUFFIX, PROGRESS_PREFIX, safePath } from "./local-paths.ts";
 import { statsOf } from "./new-files.ts";
+import type { SavedNames } from "./saved-progress.ts";
 
-/** The end of a file's name until the file is complete. */
-export const PART_SUFFIX = ".part";
-
-/** The beginning of the names of the files in which a receiver saves its progress. */
-export const PROGRESS_PREFIX = ".rivulet-";
+const { basename, dirname } = posix;
 
 const PARALLEL_FOLDERS = 16;
 
 /**
  * The paths that the files of a share get in the target folder: those in the share where they are free, otherwise with a
- * number. All paths are relative to the target folder and have forward slashes.
+ * number. A file's part is its stem with `.part`. The stem is the file's path where that works; otherwise it gives way, never
+ * the file.
  */
 export class ReceivedNames {
   readonly #folder: string;
   readonly #stream: FileStream;
+  readonly #platform: NodeJS.Platform;
   /** What each file would be called if no name were taken. */
   readonly #wanted: string[];
   readonly #paths: string[];
-  readonly #taken = new TakenNames(process.platform);
+  readonly #stems: string[];
+  readonly #taken: TakenNames;
   /** Where the folders of the share are, by their paths in the share. */
   readonly #folders = new Map<string, Promise<string>>();
 
   /** @throws RivuletError `share-malformed`. */
-  constructor(folder: string, stream: FileStream) {
+  constructor(folder: string, stream: FileStream, platform: NodeJS.Platform) {
     this.#folder = folder;
     this.#stream = stream;
-    this.#wanted = stream.files.map(({ path }) => localPath(path, process.platform));
+    this.#platform = platform;
+    this.#taken = new TakenNames(platform);
+    this.#wanted = stream.files.map(({ path }) => localPath(path, platform));
     this.#paths = [...this.#wanted];
-    for (const parent of new Set(this.#wanted.flatMap(parentFolders))) this.#taken.add(parent);
+    this.#stems = [...this.#wanted];
+    for (const path of this.#wanted) this.#taken.reserve(path);
+    for (const path of stream.folders) this.#taken.reserve(localPath(path, platform));
   }
 
   /** By the index of the file. */
@@ -42,54 +45,83 @@ export class ReceivedNames {
     return this.#paths;
   }
 
-  /** The paths that differ from those in the share, by the index of the file. */
-  get renamed(): Readonly<Record<number, string>> {
+  /** By the index of the file. */
+  get stems(): readonly string[] {
+    return this.#stems;
+  }
+
+  get saved(): Pick<SavedNames, "renamed" | "final"> {
     const renamed: Record<number, string> = {};
-    for (const [file, path] of this.#paths.entries())
-      if (path !== this.#stream.files[file]?.path) renamed[file] = path;
-    return renamed;
-  }
-
-  /** Continues with the names that an earlier visit chose, which are its `renamed`. */
-  restore(renamed: Readonly<Record<number, string>>): void {
-    for (const [index, path] of Object.entries(renamed)) {
-      const file = Number(index);
-      this.#paths[file] = safePath(path, process.platform);
-      this.#wanted[file] = posix.join(dirname(path), basename(this.#wanted[file] ?? path));
+    const final: Record<number, string> = {};
+    for (const [file, stem] of this.#stems.entries()) {
+      if (stem !== this.#stream.files[file]?.path || isRenamedByOldReleases(stem)) renamed[file] = stem;
+      if (stem !== this.#paths[file]) final[file] = this.#paths[file] as string;
     }
-    for (const path of this.#paths) this.#taken.addFile(path);
+    return { renamed, final };
   }
 
-  /** Gives a file the name that its part already has. */
-  adopt(file: number, path: string): void {
-    this.#paths[file] = path;
-    this.#taken.addFile(path);
+  /** Continues with the names that an earlier visit chose. */
+  restore({ renamed, final = {} }: SavedNames): void {
+    for (const [file, stem] of Object.entries(renamed)) this.adopt(Number(file), stem);
+    for (const [file, path] of Object.entries(final))
+      this.#paths[Number(file)] = safePath(path, this.#platform);
   }
 
-  /** Chooses free names for all files but those that exist. */
-  async choose(exists: (file: number) => boolean): Promise<void> {
-    for (const [file, path] of this.#wanted.entries())
-      if (!exists(file)) this.#wanted[file] = posix.join(await this.folderFor(dirname(path)), basename(path));
-    const folders = new Set(this.#wanted.map((path) => dirname(path)));
-    await forEachConcurrently([...folders], PARALLEL_FOLDERS, async (folder) => {
+  /** Continues with a part that exists, in whichever folder it is. */
+  adopt(file: number, stem: string): void {
+    this.#stems[file] = this.#paths[file] = safePath(stem, this.#platform);
+    this.#moveTo(file, dirname(stem));
+  }
+
+  /** True when a file or folder of the share needs the name of this file's part. */
+  isPartInTheWay(file: number): boolean {
+    return this.#taken.isReserved(this.#stems[file] + PART_SUFFIX);
+  }
+
+  /** Chooses a free path and a free stem for each file, except those that it keeps. */
+  async choose(keeps: Readonly<Record<"path" | "stem", (file: number) => boolean>>): Promise<void> {
+    for (const [file, path] of this.#wanted.entries()) {
+      if (keeps.path(file)) this.#taken.add(this.#paths[file] as string);
+      if (keeps.stem(file)) this.#taken.add(this.#stems[file] + PART_SUFFIX);
+      if (!keeps.path(file) && !keeps.stem(file)) this.#moveTo(file, await this.#folderFor(dirname(path)));
+    }
+    await forEachConcurrently([...new Set(this.#wanted.map(dirname))], PARALLEL_FOLDERS, async (folder) => {
       const names = await readdir(join(this.#folder, folder)).catch(() => []);
       for (const name of names) this.#taken.add(posix.join(folder, name));
     });
-    for (const [file, path] of this.#wanted.entries())
-      if (!exists(file)) this.#paths[file] = this.#taken.take(path);
+    for (const [file, path] of this.#wanted.entries()) {
+      if (!keeps.path(file)) this.#paths[file] = this.#taken.take(path);
+      if (!keeps.stem(file)) this.#stems[file] = this.#taken.takeStem(this.#paths[file] as string);
+    }
   }
 
-  /** Chooses another name for a file, because somebody has taken its name since. */
+  /** Chooses another path for a file, because somebody has taken its name since. */
   async chooseNext(file: number): Promise<void> {
-    const exists = (path: string) => statsOf(join(this.#folder, path));
     let path: string;
     do path = this.#taken.take(this.#wanted[file] as string);
-    while ((await exists(path)) || (await exists(path + PART_SUFFIX)));
+    while (await statsOf(join(this.#folder, path)));
     this.#paths[file] = path;
   }
 
+  /** Chooses another name for a file's part. It may turn out to be taken, too. */
+  chooseNextStem(file: number): void {
+    this.#stems[file] = this.#taken.takeStem(this.#paths[file] as string);
+  }
+
+  /** Where an empty folder of the share is. */
+  pathOfFolder(path: string): Promise<string> {
+    return this.#folderFor(localPath(path, this.#platform));
+  }
+
+  #moveTo(file: number, folder: string): void {
+    const path = posix.join(folder, basename(this.#wanted[file] ?? ""));
+    if (path === this.#wanted[file]) return;
+    this.#wanted[file] = path;
+    this.#taken.reserve(path);
+  }
+
   /** Where a folder of the share is: under its own path, unless a file has that name. */
-  folderFor(path: string): Promise<string> {
+  #folderFor(path: string): Promise<string> {
     if (path === ".") return Promise.resolve(path);
     const folder = this.#folders.get(path) ?? this.#freeFolder(path);
     this.#folders.set(path, folder);
@@ -97,9 +129,9 @@ export class ReceivedNames {
   }
 
   async #freeFolder(path: string): Promise<string> {
-    const parent = await this.folderFor(dirname(path));
+    const wanted = posix.join(await this.#folderFor(dirname(path)), basename(path));
     for (let number = 1; ; number++) {
-      const folder = posix.join(parent, numbered(basename(path), number));
+      const folder = numberedPath(wanted, number, { platform: this.#platform });
       // `FoldersWithin` checks where symlinks lead when something is written there.
       const stats = await stat(join(this.#folder, folder)).catch(() => undefined);
       if (!stats || stats.isDirectory()) return folder;
@@ -107,108 +139,64 @@ export class ReceivedNames {
   }
 }
 
-/** `a` and `a/b` for `a/b/c`. */
-function parentFolders(path: string): string[] {
-  const folders: string[] = [];
-  for (let at = path.indexOf("/"); at >= 0; at = path.indexOf("/", at + 1)) folders.push(path.slice(0, at));
-  return folders;
+/** Releases up to 0.2.0 look for such a part under another name, unless `renamed` lists it. */
+function isRenamedByOldReleases(stem: string): boolean {
+  return stem.startsWith(PROGRESS_PREFIX) || Buffer.byteLength(basename(stem)) > 244;
 }
 
 /** Paths that are in use, or will be. */
 export class TakenNames {
+  readonly #platform: NodeJS.Platform;
   readonly #taken = new Set<string>();
-  readonly #normalize: (path: string) => string;
+  readonly #reserved = new Set<string>();
+  readonly #folders = new Set<string>();
 
   constructor(platform: NodeJS.Platform) {
-    // On Windows and macOS, `A` and `a` are the same file.
-    this.#normalize =
-      platform === "win32" || platform === "darwin"
-        ? (path) => path.normalize("NFC").toLowerCase()
-        : (path) => path;
+    this.#platform = platform;
   }
 
   add(path: string): void {
-    this.#taken.add(this.#normalize(path));
+    this.#taken.add(this.#key(path));
   }
 
-  /** Adds the path of a file and that of its part. */
-  addFile(path: string): void {
-    this.add(path);
-    this.add(path + PART_SUFFIX);
+  /** Keeps a path for the file that asks for it, and its folders for themselves: no part and no numbered name gets them. */
+  reserve(path: string): void {
+    const key = this.#key(path);
+    this.#reserved.add(key);
+    for (let at = key.indexOf("/"); at >= 0; at = key.indexOf("/", at + 1))
+      this.#folders.add(key.slice(0, at));
   }
 
-  /** Adds and returns the path, or the first of `a (2).txt`, `a (3).txt`, … that is free for a file and its part. */
+  isReserved(path: string): boolean {
+    return this.#reserved.has(this.#key(path)) || this.#folders.has(this.#key(path));
+  }
+
+  /** Adds and returns the path, or the first free one of `a (2).txt`, `a (3).txt`, … */
   take(path: string): string {
-    let free = path;
-    for (let number = 2; this.#has(free) || this.#has(free + PART_SUFFIX); number++)
-      free = posix.join(posix.dirname(path), numbered(posix.basename(path), number));
-    this.addFile(free);
-    return free;
+    const key = this.#key(path);
+    if (this.#taken.has(key) || this.#folders.has(key)) return this.#takeNumbered(path, 2, "");
+    this.add(path);
+    return path;
   }
 
-  #has(path: string): boolean {
-    return this.#taken.has(this.#normalize(path));
+  /** Like `take`, for the part of a file: returns its path without `.part`. */
+  takeStem(path: string): string {
+    return this.#takeNumbered(path, 1, PART_SUFFIX);
   }
-}
 
-/** Most file systems refuse longer names. */
-const MAX_NAME_BYTES = 255;
-/** A file's name also needs room for a number and for the suffix of its part. */
-const MAX_FILE_NAME_BYTES = MAX_NAME_BYTES - ` (999)${PART_SUFFIX}`.length;
-
-/**
- * The path of a shared file as this system allows it, with forward slashes; long names are shortened. The path comes from an
- * untrusted peer, so it must not lead out of the target folder.
- * @throws RivuletError `share-malformed`.
- */
-export function localPath(path: string, platform: NodeJS.Platform): string {
-  const names = safePath(path, platform).split("/");
-  const fitting = names
-    .map((name, at) => shorten(name, at === names.length - 1 ? MAX_FILE_NAME_BYTES : MAX_NAME_BYTES))
-    .join("/");
-  // A shared file must not be read as saved progress at the next visit.
-  return safePath(fitting.startsWith(PROGRESS_PREFIX) ? `_${fitting}` : fitting, platform);
-}
-
-/**
- * Like `localPath`, for a path whose names are short enough.
- * @throws RivuletError `share-malformed`.
- */
-function safePath(path: string, platform: NodeJS.Platform): string {
-  if (!isSafePath(path))
-    throw new RivuletError("share-malformed", `Invalid file name: ${JSON.stringify(path)}.`);
-  return platform === "win32" ? path.split("/").map(windowsName).join("/") : path;
-}
-
-/** Windows opens a device for these names, whatever extension they have. */
-const WINDOWS_DEVICES = /^(con|prn|aux|nul|com[0-9¹²³]|lpt[0-9¹²³])(\.|$)/i;
-
-/** On Windows, a backslash or a colon leads elsewhere, and a dot or space at the end is dropped. */
-function windowsName(name: string): string {
-  const plain = name.replace(/[<>:"|?*\\]/g, "_").replace(/[. ]+$/, (end) => "_".repeat(end.length));
-  return WINDOWS_DEVICES.test(plain) ? `_${plain}` : plain;
-}
-
-/** What follows a name's last dot is not an extension if it is longer. */
-const MAX_EXTENSION_BYTES = 32;
-
-/** Shortens a name to this many bytes in UTF-8. Its extension stays. */
-function shorten(name: string, maxBytes: number): string {
-  if (Buffer.byteLength(name) <= maxBytes) return name;
-  const dot = name.lastIndexOf(".");
-  const extension = dot > 0 ? name.slice(dot) : "";
-  if (Buffer.byteLength(extension) > MAX_EXTENSION_BYTES) return cutOff(name, maxBytes);
-  const stem = name.slice(0, name.length - extension.length);
-  return cutOff(stem, maxBytes - Buffer.byteLength(extension)) + extension;
-}
-
-/** Cuts between two characters, never within one. */
-function cutOff(text: string, maxBytes: number): string {
-  let [end, bytes] = [0, 0];
-  for (const character of text) {
-    bytes += Buffer.byteLength(character);
-    if (bytes > maxBytes) break;
-    end += character.length;
+  #takeNumbered(path: string, first: number, suffix: string): string {
+    for (let number = first; ; number++) {
+      const stem = numberedPath(path, number, { platform: this.#platform, suffix });
+      if (this.#taken.has(this.#key(stem + suffix)) || this.isReserved(stem + suffix)) continue;
+      this.add(stem + suffix);
+      return stem;
+    }
   }
-  return text.slice(0, end);
+
+  /** On Windows and macOS, `A` and `a` are the same file. */
+  #key(path: string): string {
+    return this.#platform === "win32" || this.#platform === "darwin"
+      ? path.normalize("NFC").toLowerCase()
+      : path;
+  }
 }

@@ -5,6 +5,7 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileSpan, FileStream } from "../format/file-stream.ts";
 import type { ShareSink } from "../transfer/ports.ts";
+import { platformOf } from "./local-paths.ts";
 import { OpenFiles, readFully } from "./open-files.ts";
 import { PartFiles } from "./part-files.ts";
 import { SavedProgress } from "./saved-progress.ts";
@@ -50,11 +51,13 @@ export class FileSink implements ShareSink {
   }
 
   async open(stream: FileStream): Promise<number> {
-    this.#parts = new PartFiles(this.#folder, stream, this.#progress);
+    const folder = this.#folder;
     try {
+      const platform = await platformOf(folder, stream);
+      this.#parts = new PartFiles(stream, { folder, platform, progress: this.#progress });
       return await this.#parts.restore();
     } catch (cause) {
-      throw writeError(this.#folder, cause);
+      throw writeError(folder, cause);
     }
   }
 

@@ -6,7 +6,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { fingerprint } from "../../platform/node/listed-file.ts";
 import { leftOutProblems } from "../format/file-list.ts";
-import { type FileStream, NO_HASH, type OnLost, type SharedFile } from "../format/file-stream.ts";
+import { type FileStream, type Modes, NO_HASH, type OnLost, type SharedFile } from "../format/file-stream.ts";
 import type { ShareSource } from "../transfer/ports.ts";
 import { OpenFiles, readAhead, readFully } from "./open-files.ts";
 import { type FileToShare, type FolderToShare, listShared } from "./shared-files.ts";
@@ -32,6 +32,7 @@ const MAX_KEPT_BYTES = 64 * MIB;
 export class FileSource implements ShareSource {
   readonly files: readonly SharedFile[];
   readonly folders: readonly string[];
+  readonly modes: Modes | undefined;
   /** How many names were left out because they start with a dot. */
   readonly hiddenCount: number;
   /** How many symlinks were left out because they lead out of their folder, or nowhere. */
@@ -46,8 +47,9 @@ export class FileSource implements ShareSource {
   #keptBytes = 0;
   #onLost: OnLost = async () => undefined;
 
-  constructor({ files, folders, hiddenCount, skippedLinks, leftOut }: FolderToShare) {
+  constructor({ files, folders, modes, hiddenCount, skippedLinks, leftOut }: FolderToShare) {
     this.folders = folders;
+    this.modes = modes;
     this.hiddenCount = hiddenCount;
     this.skippedLinks = skippedLinks;
     this.leftOut = leftOutProblems(leftOut);

@@ -1,6 +1,6 @@
 import type { Stats } from "node:fs";
 import { type FileHandle, link, lstat, mkdir, open, realpath, rename, unlink } from "node:fs/promises";
-import { dirname, isAbsolute, relative, sep } from "node:path";
+import { isAbsolute, join, posix, relative, sep } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
 
 /*
@@ -8,16 +8,16 @@ import { RivuletError } from "../../base/errors.ts";
  */
 
 /** Creates a file for reading and writing; undefined when the name is taken. */
-export function openNew(location: string): Promise<FileHandle | undefined> {
-  return open(location, "wx+").catch((error: NodeJS.ErrnoException) => {
+export function openNew(location: string, mode: number): Promise<FileHandle | undefined> {
+  return open(location, "wx+", mode).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "EEXIST") throw error;
     return undefined;
   });
 }
 
 /** Creates a file with this text; false when the name is taken. */
-export async function writeNew(location: string, text: string): Promise<boolean> {
-  const file = await openNew(location);
+export async function writeNew(location: string, text: string, mode: number): Promise<boolean> {
+  const file = await openNew(location, mode);
   try {
     await file?.writeFile(text);
   } finally {
@@ -33,21 +33,18 @@ export async function moveNew(from: string, to: string, linkFile = link): Promis
     await linkFile(from, to);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (NO_LINKS.has(code ?? "")) {
+    // File systems without hard links differ in the error that they report. Any other cause fails `rename` too.
+    if (code !== "EEXIST") {
       if (await statsOf(to)) return false;
       await rename(from, to);
       return true;
     }
-    if (code !== "EEXIST") throw error;
     // An earlier visit may have ended between the link and the deletion.
     if (!(await isSameFile(from, to))) return false;
   }
   await unlink(from);
   return true;
 }
-
-/** The errors of systems without hard links, or that forbid them. Windows reports EISDIR on FAT. */
-const NO_LINKS = new Set(["EPERM", "EACCES", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK", "EXDEV", "EISDIR"]);
 
 async function isSameFile(one: string, other: string): Promise<boolean> {
   const [a, b] = await Promise.all([one, other].map((location) => lstat(location, { bigint: true })));
@@ -62,29 +59,34 @@ export function statsOf(location: string): Promise<Stats | undefined> {
 /** Creates folders below a root, each only once. */
 export class FoldersWithin {
   readonly #root: string;
-  readonly #created = new Map<string, Promise<void>>();
+  readonly #modeOf: (sharedPath: string) => number;
+  readonly #created = new Map<string, Promise<void>>([[".", Promise.resolve()]]);
 
-  constructor(root: string) {
+  constructor(root: string, modeOf: (sharedPath: string) => number) {
     this.#root = root;
+    this.#modeOf = modeOf;
   }
 
-  /** @throws RivuletError `file-unwritable` when a symlink on the way leads out of the root. */
-  create(folder: string): Promise<void> {
-    const known = this.#created.get(folder);
+  /**
+   * @param path relative to the root, with forward slashes
+   * @param sharedPath the same folder in the share
+   * @throws RivuletError `file-unwritable` when a symlink on the way leads out of the root.
+   */
+  create(path: string, sharedPath: string): Promise<void> {
+    const known = this.#created.get(path);
     if (known) return known;
-    const creating = this.#create(folder);
-    this.#created.set(folder, creating);
+    const creating = this.#create(path, sharedPath);
+    this.#created.set(path, creating);
     // It may succeed the next time.
-    creating.catch(() => this.#created.delete(folder));
+    creating.catch(() => this.#created.delete(path));
     return creating;
   }
 
-  async #create(folder: string): Promise<void> {
-    // The existing part first, so that nothing is created behind a symlink that leads out.
-    let existing = folder;
-    while (existing !== this.#root && !(await exists(existing))) existing = dirname(existing);
-    await this.#checkWithin(existing);
-    await mkdir(folder, { recursive: true });
+  async #create(path: string, sharedPath: string): Promise<void> {
+    // The parent is checked first, so that nothing is created behind a symlink that leads out.
+    await this.create(posix.dirname(path), posix.dirname(sharedPath));
+    const folder = join(this.#root, path);
+    await mkdir(folder, { recursive: true, mode: this.#modeOf(sharedPath) });
     await this.#checkWithin(folder);
   }
 
@@ -96,11 +98,4 @@ export class FoldersWithin {
       `"${folder}" is a symbolic link that leads out of the target folder.`,
     );
   }
-}
-
-function exists(folder: string): Promise<boolean> {
-  return realpath(folder).then(
-    () => true,
-    () => false,
-  );
 }

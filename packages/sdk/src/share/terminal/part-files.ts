@@ -1,13 +1,22 @@
-import { constants, type Stats } from "node:fs";
-import { chmod, copyFile, type FileHandle, open, rm, rmdir, stat, statfs, utimes } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { formatBytes } from "../../base/bytes.ts";
+import { constants, createReadStream } from "node:fs";
+import { type FileHandle, open, rm, rmdir, utimes, writeFile } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
-import { localPath, PART_SUFFIX, ReceivedNames } from "./file-names.ts";
+import { ReceivedNames } from "./file-names.ts";
+import { checkFreeSpace, occupiedBytes } from "./free-space.ts";
+import { PART_SUFFIX } from "./local-paths.ts";
 import { FoldersWithin, moveNew, openNew, statsOf, writeNew } from "./new-files.ts";
+import { fileMode, folderMode, limitMode, partMode } from "./permissions.ts";
 import { findEarlierParts, looksComplete, type SavedProgress } from "./saved-progress.ts";
+
+interface PartFilesOptions {
+  readonly folder: string;
+  /** Whose rules for names hold in the folder. */
+  readonly platform: NodeJS.Platform;
+  readonly progress: SavedProgress;
+}
 
 const PARALLEL_FILES = 16;
 
@@ -28,12 +37,12 @@ export class PartFiles {
   #isFinished = false;
 
   /** @throws RivuletError `share-malformed`. */
-  constructor(folder: string, stream: FileStream, progress: SavedProgress) {
+  constructor(stream: FileStream, { folder, platform, progress }: PartFilesOptions) {
     this.stream = stream;
     this.#folder = folder;
     this.#progress = progress;
-    this.#folders = new FoldersWithin(folder);
-    this.#names = new ReceivedNames(folder, stream);
+    this.#folders = new FoldersWithin(folder, (path) => folderMode(stream, path));
+    this.#names = new ReceivedNames(folder, stream, platform);
   }
 
   get isFinished(): boolean {
@@ -61,15 +70,15 @@ export class PartFiles {
   async restore(): Promise<number> {
     const saved = await this.#progress.readNames();
     const earlier = saved ? undefined : await findEarlierParts(this.#folder, this.#progress, this.stream);
-    const ownParts = earlier ? new Set(earlier.paths.values()) : await this.#progress.readParts();
-    for (const [file, path] of earlier?.paths ?? []) this.#names.adopt(file, path);
+    const ownParts = earlier ? new Set(earlier.stems.values()) : await this.#progress.readParts();
+    for (const [file, stem] of earlier?.stems ?? []) this.#names.adopt(file, stem);
     this.#isFinishing = saved?.finishing ?? false;
-    if (saved) this.#names.restore(saved.renamed);
+    if (saved) this.#names.restore(saved);
     const sizes = new Map<number, number>();
     let occupied = 0;
     await forEachConcurrently(this.stream.files, PARALLEL_FILES, async (shared, file) => {
       const { sizeBytes } = shared;
-      const part = ownParts.has(this.#pathOf(file)) && (await statsOf(this.#partOf(file)));
+      const part = ownParts.has(this.#stemOf(file)) && (await statsOf(this.#partOf(file)));
       const stats = part || (await statsOf(this.#locationOf(file)));
       if (!stats?.isFile()) return;
       if (part) this.#existing.set(file, "part");
@@ -80,17 +89,30 @@ export class PartFiles {
       // A complete file needs no more space, even if its file system has compressed it.
       occupied += part ? Math.min(occupiedBytes(stats), sizeBytes) : sizeBytes;
     });
-    if (earlier) await this.#names.choose((file) => this.exists(file));
     await checkFreeSpace(this.#folder, this.stream.totalBytes - occupied);
+    await forEachConcurrently(this.#filesWithParts(), PARALLEL_FILES, (file) => this.#takeOverPart(file));
+    // Releases up to 0.2.0 saved stems only.
+    const isChosen = saved?.final !== undefined || this.#isFinishing;
+    await this.#names.choose({
+      path: (file) => isChosen || this.isReadOnly(file),
+      stem: (file) => isChosen || this.#existing.get(file) === "part",
+    });
     // Saved before any file is created, because the next visit must recognize the files.
-    if (earlier) {
-      await this.#saveNames();
-      await this.#progress.addParts(...ownParts);
-      await earlier.release();
-    }
+    await this.#saveNames();
+    await this.#saveParts();
+    await earlier?.release();
     let end = 0;
     for (const [file, size] of sizes) if (size > 0) end = Math.max(end, this.stream.startOf(file) + size);
     return Math.ceil(end / this.stream.pieceBytes);
+  }
+
+  /** A part of an earlier release or link may be too readable, or have a name that this share needs. */
+  async #takeOverPart(file: number): Promise<void> {
+    const part = this.#partOf(file);
+    await limitMode(part, partMode(this.stream, file));
+    if (!this.#names.isPartInTheWay(file)) return;
+    do this.#names.chooseNextStem(file);
+    while (!(await moveNew(part, this.#partOf(file))));
   }
 
   /** Opens a file, or the part of one that is not finished, which it creates if necessary. */
@@ -109,7 +131,7 @@ export class PartFiles {
       if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
       if (this.#renamings.get(file) !== renaming) return this.open(file);
       // A new part would have holes in place of the earlier pieces.
-      throw removedPart(this.#pathOf(file));
+      throw removedPart(this.#stemOf(file));
     }
   }
 
@@ -128,25 +150,23 @@ export class PartFiles {
     await this.#names.chooseNext(file);
     await this.#saveNames();
     const part = await this.#createPart(file);
-    const { mode } = await part.stat();
-    await part.close();
-    await copyFile(original, this.#partOf(file), constants.COPYFILE_FICLONE);
-    // The copy has the permissions of the original, which may be read-only.
-    await chmod(this.#partOf(file), mode);
+    // `copyFile` would give the part the permissions of the original.
+    await writeFile(part, createReadStream(original)).finally(() => part.close());
     this.#existing.set(file, "part");
     onCopied();
   }
 
   async #createPart(file: number): Promise<FileHandle> {
-    await this.#folders.create(dirname(this.#locationOf(file)));
-    let part = await openNew(this.#partOf(file));
+    await this.#createFolderOf(file, this.#stemOf(file));
+    const mode = partMode(this.stream, file);
+    let part = await openNew(this.#partOf(file), mode);
     while (!part) {
-      await this.#names.chooseNext(file);
+      this.#names.chooseNextStem(file);
       await this.#saveNames();
-      part = await openNew(this.#partOf(file));
+      part = await openNew(this.#partOf(file), mode);
     }
     try {
-      await this.#progress.addParts(this.#pathOf(file));
+      await this.#progress.addPart(this.#stemOf(file));
     } catch (cause) {
       // The next visit would not recognize the part as its own.
       await part.close();
@@ -154,6 +174,11 @@ export class PartFiles {
       throw cause;
     }
     return part;
+  }
+
+  #createFolderOf(file: number, path: string): Promise<void> {
+    const shared = this.stream.files[file] as SharedFile;
+    return this.#folders.create(posix.dirname(path), posix.dirname(shared.path));
   }
 
   /**
@@ -175,25 +200,29 @@ export class PartFiles {
       await renaming;
     });
     for (const folder of this.stream.folders)
-      await this.#folders.create(
-        join(this.#folder, await this.#names.folderFor(localPath(folder, process.platform))),
-      );
-    if (!isAll) return;
+      await this.#folders.create(await this.#names.pathOfFolder(folder), folder);
+    // The names of the finished files' parts are free again, and what gets them later is not ours.
+    if (!isAll) return this.#saveParts();
     this.#isFinished = true;
     await this.#progress.remove();
   }
 
-  async #finishFile(file: number, { sizeBytes, modifiedAt, executable }: SharedFile): Promise<void> {
+  async #finishFile(file: number, { sizeBytes, modifiedAt }: SharedFile): Promise<void> {
     if (this.isReadOnly(file)) return;
-    await this.#folders.create(dirname(this.#locationOf(file)));
+    await this.#createFolderOf(file, this.#pathOf(file));
+    const mode = fileMode(this.stream, file);
     // An empty file has no pieces, so it may not have been created.
     const hasPart = this.exists(file) || sizeBytes > 0;
     if (hasPart) await this.#checkPart(file, sizeBytes);
     const createFile = (location: string) =>
-      hasPart ? moveNew(this.#partOf(file), location) : writeNew(location, "");
-    while (!(await createFile(this.#locationOf(file)))) await this.#changeName(file, hasPart);
+      hasPart ? moveNew(this.#partOf(file), location) : writeNew(location, "", mode);
+    while (!(await createFile(this.#locationOf(file)))) {
+      await this.#names.chooseNext(file);
+      // Saved first: if this program ends here, the next visit must not take the other file for its own.
+      await this.#saveNames();
+    }
     this.#existing.set(file, "finished");
-    if (executable) await makeExecutable(this.#locationOf(file));
+    await limitMode(this.#locationOf(file), mode);
     if (modifiedAt === undefined) return;
     const date = new Date(modifiedAt);
     // Some file systems cannot store the date, and the file is complete without it.
@@ -203,23 +232,12 @@ export class PartFiles {
   /** @throws RivuletError `file-unwritable` when somebody else has removed the part or changed its length. */
   async #checkPart(file: number, sizeBytes: number): Promise<void> {
     const stats = await statsOf(this.#partOf(file));
-    if (!stats) throw removedPart(this.#pathOf(file));
+    if (!stats) throw removedPart(this.#stemOf(file));
     if (stats.size === sizeBytes) return;
     throw new RivuletError(
       "file-unwritable",
-      `"${this.#pathOf(file)}${PART_SUFFIX}" was changed during the download. Delete it and run this again to download it again.`,
+      `"${this.#stemOf(file)}${PART_SUFFIX}" was changed during the download. Delete it and run this again to download it again.`,
     );
-  }
-
-  /** Somebody else has created a file with the name of this one: chooses another, also for its part. */
-  async #changeName(file: number, hasPart: boolean): Promise<void> {
-    const part = this.#partOf(file);
-    do {
-      await this.#names.chooseNext(file);
-      // Saved first: if this program ends here, the next visit must not take the other file for its own.
-      await this.#saveNames();
-      if (hasPart) await this.#progress.addParts(this.#pathOf(file));
-    } while (hasPart && !(await moveNew(part, this.#partOf(file))));
   }
 
   /** Deletes the received files and the folders that are empty then. Files that were there before stay. */
@@ -238,7 +256,19 @@ export class PartFiles {
   }
 
   #saveNames(): Promise<void> {
-    return this.#progress.writeNames({ renamed: this.#names.renamed, finishing: this.#isFinishing });
+    return this.#progress.writeNames({ ...this.#names.saved, finishing: this.#isFinishing });
+  }
+
+  #saveParts(): Promise<void> {
+    return this.#progress.replaceParts(this.#filesWithParts().map((file) => this.#stemOf(file)));
+  }
+
+  #filesWithParts(): number[] {
+    return [...this.#existing].flatMap(([file, existing]) => (existing === "part" ? [file] : []));
+  }
+
+  #stemOf(file: number): string {
+    return this.#names.stems[file] as string;
   }
 
   #pathOf(file: number): string {
@@ -250,51 +280,13 @@ export class PartFiles {
   }
 
   #partOf(file: number): string {
-    return this.#locationOf(file) + PART_SUFFIX;
+    return join(this.#folder, this.#stemOf(file) + PART_SUFFIX);
   }
 }
 
-function removedPart(path: string): RivuletError {
+function removedPart(stem: string): RivuletError {
   return new RivuletError(
     "file-unwritable",
-    `"${path}${PART_SUFFIX}" was removed during the download. Run this again to download it again.`,
+    `"${stem}${PART_SUFFIX}" was removed during the download. Run this again to download it again.`,
   );
-}
-
-/** Everybody who may read the file may then run it. Some file systems have no such permissions. */
-async function makeExecutable(location: string): Promise<void> {
-  const { mode } = await stat(location);
-  await chmod(location, mode | ((mode & 0o444) >> 2)).catch(() => undefined);
-}
-
-/** The unit of `st_blocks` in POSIX, whatever the size of the file system's own blocks is. */
-const BLOCK_BYTES = 512;
-
-/** The space that a file takes on disk. A file that was written in the middle has holes. Windows reports no blocks. */
-function occupiedBytes({ size, blocks }: Stats): number {
-  return blocks > 0 ? Math.min(size, blocks * BLOCK_BYTES) : size;
-}
-
-/**
- * Checks that the disk of a folder has enough free space.
- * @throws RivuletError `storage-full`, saying how much is missing.
- */
-export async function checkFreeSpace(
-  folder: string,
-  neededBytes: number,
-  freeBytes = freeBytesOf,
-): Promise<void> {
-  const free = await freeBytes(folder);
-  if (free >= neededBytes) return;
-  throw new RivuletError(
-    "storage-full",
-    `There is not enough space in "${folder}": ${formatBytes(neededBytes)} are needed, ${formatBytes(free)} are free. ` +
-      `Free ${formatBytes(neededBytes - free)}, or choose another folder with --out.`,
-  );
-}
-
-/** What a user without privileges may write; `Infinity` when the file system does not report it. */
-async function freeBytesOf(folder: string): Promise<number> {
-  const stats = await statfs(folder).catch(() => undefined);
-  return stats ? stats.bavail * stats.bsize : Number.POSITIVE_INFINITY;
 }

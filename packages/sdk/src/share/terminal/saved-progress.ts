@@ -1,21 +1,36 @@
 import type { Stats } from "node:fs";
-import { appendFile, readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
+import {
+  access,
+  appendFile,
+  constants,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  truncate,
+  writeFile,
+} from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RivuletError } from "../../base/errors.ts";
 import { isSafePath } from "../format/file-list.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
 import { storedFiles } from "../transfer/share-manifest.ts";
-import { localPath, PART_SUFFIX, PROGRESS_PREFIX } from "./file-names.ts";
+import { PART_SUFFIX, PROGRESS_PREFIX } from "./local-paths.ts";
 import { statsOf, writeNew } from "./new-files.ts";
 
 /** The names that the files of a share got in the target folder. */
-interface SavedNames {
-  /** The paths that differ from those in the share, by the file's index. */
+export interface SavedNames {
+  /** The paths of parts, without `.part`, that differ from the paths in the share, by the file's index. */
   readonly renamed: Readonly<Record<number, string>>;
+  /** The paths of files that differ from those of their parts. Releases up to 0.2.0 neither write nor read it. */
+  readonly final?: Readonly<Record<number, string>>;
   /** All files were complete, and their parts were being renamed. */
   readonly finishing: boolean;
 }
+
+/** The manifest has the names and hashes of private files. */
+const OWNER_ONLY = 0o600;
 
 const LOCK_ATTEMPTS = 5;
 const LOCK_PAUSE_MS = 100;
@@ -27,7 +42,9 @@ const LOCK_PAUSE_MS = 100;
  *   .rivulet-ID.lock   the id of the process that receives the share
  *   .rivulet-ID.bin    the manifest
  *   .rivulet-ID.json   `SavedNames`
- *   .rivulet-ID.parts  the paths of files that have parts, without `.part`, each a JSON string on a line of its own
+ *   .rivulet-ID.parts  the journal: the paths of parts, without `.part`, each a JSON string on a line of its own
+ *
+ * A share can deliver files with all these names but the journal's. Without a journal, the others are not saved progress.
  */
 export class SavedProgress {
   /** The location of these files without their endings. */
@@ -47,9 +64,9 @@ export class SavedProgress {
   static async lockOthers(folder: string, own: SavedProgress): Promise<SavedProgress[]> {
     const others: SavedProgress[] = [];
     for (const name of await readdir(folder)) {
-      const [, stem] = /^(\.rivulet-[0-9a-f]{16})\.json$/.exec(name) ?? [];
+      const [, stem] = /^(\.rivulet-[0-9a-f]{16})\.parts$/.exec(name) ?? [];
       const other = stem && new SavedProgress(join(folder, stem));
-      if (!other || other.#stem === own.#stem) continue;
+      if (!other || other.#stem === own.#stem || !(await other.#hasJournal())) continue;
       await other.lock().then(
         () => others.push(other),
         () => undefined,
@@ -61,14 +78,17 @@ export class SavedProgress {
   /** @throws RivuletError `share-open-elsewhere` while another process receives the share into this folder. */
   async lock(): Promise<void> {
     const file = `${this.#stem}.lock`;
-    let holder = 0;
+    let holder: number | string = 0;
     for (let attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
-      if (await writeNew(file, String(process.pid))) {
+      if (await writeNew(file, String(process.pid), OWNER_ONLY)) {
         this.#isLocked = true;
         return;
       }
-      holder = Number(await readFile(file, "utf8").catch(() => ""));
-      if (isAlive(holder)) break;
+      const text = await readFile(file, "utf8").catch((error: NodeJS.ErrnoException) =>
+        error.code === "EACCES" ? undefined : "",
+      );
+      holder = text === undefined ? "of another user" : Number(text);
+      if (typeof holder === "string" || isAlive(holder)) break;
       // A new lock file is empty until its process has written its id.
       if (holder === 0 && attempt < LOCK_ATTEMPTS - 2) await sleep(LOCK_PAUSE_MS);
       else await rm(file, { force: true });
@@ -96,6 +116,7 @@ export class SavedProgress {
 
   /** Undefined at the first visit, or when the file is damaged. */
   async readNames(): Promise<SavedNames | undefined> {
+    if (!(await this.#hasJournal())) return undefined;
     const text = await readFile(`${this.#stem}.json`, "utf8").catch(() => undefined);
     try {
       return text === undefined ? undefined : parseNames(JSON.parse(text));
@@ -114,10 +135,10 @@ export class SavedProgress {
     return new Set(text.split("\n").flatMap(parsePath));
   }
 
-  addParts(...paths: readonly string[]): Promise<void> {
+  addPart(path: string): Promise<void> {
     // Each path begins with a line break, because the last line may be cut off.
-    const lines = paths.map((path) => `\n${JSON.stringify(path)}`).join("");
-    return this.#inTurn(() => appendFile(`${this.#stem}.parts`, lines));
+    const line = `\n${JSON.stringify(path)}`;
+    return this.#inTurn(() => appendFile(`${this.#stem}.parts`, line, { mode: OWNER_ONLY }));
   }
 
   replaceParts(paths: readonly string[]): Promise<void> {
@@ -126,13 +147,23 @@ export class SavedProgress {
 
   async remove(): Promise<void> {
     await this.#lastWrite.catch(() => undefined);
-    for (const ending of [".parts", ".json", ".bin"]) await rm(this.#stem + ending, { force: true });
+    for (const ending of [".json", ".bin", ".tmp", ".parts"]) await rm(this.#stem + ending, { force: true });
+  }
+
+  /** False also for that of another user. */
+  #hasJournal(): Promise<boolean> {
+    return access(`${this.#stem}.parts`, constants.R_OK).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** Replaces a file completely or not at all. */
   #replace(ending: string, content: string | Uint8Array): Promise<void> {
     return this.#inTurn(async () => {
-      await writeFile(`${this.#stem}.tmp`, content);
+      // One that a crash left would keep its mode.
+      await rm(`${this.#stem}.tmp`, { force: true });
+      await writeFile(`${this.#stem}.tmp`, content, { mode: OWNER_ONLY });
       await rename(`${this.#stem}.tmp`, this.#stem + ending);
     });
   }
@@ -144,11 +175,19 @@ export class SavedProgress {
 }
 
 function parseNames(value: unknown): SavedNames {
-  const { renamed, finishing } = value as Readonly<Record<string, unknown>>;
-  const names = Object.entries(renamed as Readonly<Record<string, unknown>>).filter(
+  const { renamed, final, finishing } = value as Readonly<Record<string, unknown>>;
+  return {
+    renamed: parsePaths(renamed),
+    ...(final !== undefined && { final: parsePaths(final) }),
+    finishing: finishing === true,
+  };
+}
+
+function parsePaths(value: unknown): Readonly<Record<number, string>> {
+  const paths = Object.entries(value as Readonly<Record<string, unknown>>).filter(
     (entry): entry is [string, string] => typeof entry[1] === "string" && isSafePath(entry[1]),
   );
-  return { renamed: Object.fromEntries(names), finishing: finishing === true };
+  return Object.fromEntries(paths);
 }
 
 function parsePath(line: string): string[] {
@@ -171,8 +210,8 @@ function isAlive(pid: number): boolean {
 }
 
 interface EarlierParts {
-  /** The paths of usable parts, by the file's index in the new share. */
-  readonly paths: ReadonlyMap<number, string>;
+  /** The paths of usable parts, without `.part`, by the file's index in the new share. */
+  readonly stems: ReadonlyMap<number, string>;
   /** To be called once the new share has saved these paths: removes them from the earlier shares. */
   release(): Promise<void>;
 }
@@ -188,20 +227,22 @@ export async function findEarlierParts(
 ): Promise<EarlierParts> {
   const fileAt = new Map(stream.files.map(({ path }, file) => [path, file]));
   const sharedNames = topNames(stream);
-  const paths = new Map<number, string>();
+  const stems = new Map<number, string>();
   const releases: (() => Promise<void>)[] = [];
   for (const earlier of await SavedProgress.lockOthers(folder, own)) {
     const parts = new Set(await earlier.readParts());
-    const renamed = (await earlier.readNames())?.renamed ?? {};
+    const { renamed = {}, final = {} } = (await earlier.readNames()) ?? {};
     const listed = storedFiles((await earlier.readManifest()) ?? new Uint8Array(0));
     let found = 0;
     for (const [index, { path }] of listed?.files.entries() ?? []) {
       const file = fileAt.get(path);
-      const local = renamed[index] ?? localPath(path, process.platform);
-      if (file === undefined || paths.has(file) || !parts.has(local)) continue;
-      if (!(await isUsablePart(folder, local, stream.files[file] as SharedFile))) continue;
-      paths.set(file, local);
-      parts.delete(local);
+      const stem = renamed[index] ?? path;
+      if (file === undefined || stems.has(file) || !parts.has(stem)) continue;
+      const shared = stream.files[file] as SharedFile;
+      if (looksComplete(await statsOf(join(folder, final[index] ?? stem)), shared)) continue;
+      if (!(await isUsablePart(join(folder, stem + PART_SUFFIX), shared))) continue;
+      stems.set(file, stem);
+      parts.delete(stem);
       found++;
     }
     // All that the earlier share consisted of is in the new one, so its other parts are of no use.
@@ -214,7 +255,7 @@ export async function findEarlierParts(
     });
   }
   return {
-    paths,
+    stems,
     release: async () => {
       for (const release of releases) await release();
     },
@@ -226,11 +267,10 @@ function topNames({ files }: FileStream): ReadonlySet<string> {
   return new Set(files.map(({ path }) => path.split("/", 1)[0] as string));
 }
 
-/** Cuts off what is too long. False when there is no part, or when the complete file is there beside it. */
-async function isUsablePart(folder: string, path: string, file: SharedFile): Promise<boolean> {
-  const part = join(folder, path + PART_SUFFIX);
+/** Cuts off what is too long. False when there is no part. */
+async function isUsablePart(part: string, file: SharedFile): Promise<boolean> {
   const stats = await statsOf(part);
-  if (!stats?.isFile() || looksComplete(await statsOf(join(folder, path)), file)) return false;
+  if (!stats?.isFile()) return false;
   if (stats.size > file.sizeBytes) await truncate(part, file.sizeBytes);
   return true;
 }

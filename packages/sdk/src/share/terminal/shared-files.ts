@@ -6,12 +6,14 @@ import { RivuletError } from "../../base/errors.ts";
 import { targetWithin } from "../../platform/node/list-files.ts";
 import { type FileFacts, fileFacts } from "../../platform/node/listed-file.ts";
 import { type LeftOut, MAX_SHARED_PATH_LENGTH, numbered, UniquePaths } from "../format/file-list.ts";
+import type { Modes } from "../format/file-stream.ts";
 
 /** What a sender shares, and what it leaves out. */
 export interface FolderToShare {
   readonly files: readonly FileToShare[];
   /** Paths of empty folders. */
   readonly folders: readonly string[];
+  readonly modes?: Modes;
   /** How many names were left out because they start with a dot, not counting what is in such folders. */
   readonly hiddenCount: number;
   /** How many symlinks were left out because they lead out of the folder, or nowhere. */
@@ -42,6 +44,7 @@ export async function listShared(
   const names = new UniquePaths();
   const locations = new Set<string>();
   const found: FolderToShare[] = [];
+  const modes = new Map<string, number>();
   for (const path of paths) {
     const location = await locationOf(path);
     if (locations.has(location)) continue;
@@ -52,15 +55,18 @@ export async function listShared(
     const name = names.take(ownName);
     const file = await fileAt(location, name);
     if ("why" in file) throw new RivuletError("file-unreadable", `"${path}" cannot be sent: ${file.why}.`);
+    modes.set(name, file.mode);
     found.push(
       "isFolder" in file
-        ? await listFolder(name, location, options)
+        ? await listFolder(name, location, { ...options, modes })
         : { files: [file], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] },
     );
   }
   return {
     files: found.flatMap(({ files }) => files),
     folders: found.flatMap(({ folders }) => folders),
+    // Those that Node.js reports on Windows say nothing about who may read a file.
+    ...(process.platform !== "win32" && { modes }),
     hiddenCount: found.reduce((sum, { hiddenCount }) => sum + hiddenCount, 0),
     skippedLinks: found.reduce((sum, { skippedLinks }) => sum + skippedLinks, 0),
     leftOut: found.flatMap(({ leftOut }) => leftOut),
@@ -85,11 +91,11 @@ interface Folder {
   readonly above: readonly string[];
 }
 
-/** Lists a folder, sorted by path. `name` is its path in the share. */
+/** Lists a folder, sorted by path. `name` is its path in the share. Adds the modes of its contents to `modes`. */
 async function listFolder(
   name: string,
   root: string,
-  { hidden }: { readonly hidden: boolean },
+  { hidden, modes }: { readonly hidden: boolean; readonly modes: Map<string, number> },
 ): Promise<FolderToShare> {
   const files: FileToShare[] = [];
   const emptyFolders: string[] = [];
@@ -111,6 +117,7 @@ async function listFolder(
       return false;
     }
     if (!("isFolder" in file)) {
+      modes.set(entry.name, file.mode);
       files.push(file);
       return true;
     }
@@ -119,6 +126,7 @@ async function listFolder(
       skippedLinks++;
       return false;
     }
+    modes.set(entry.name, file.mode);
     remaining.push({ name: entry.name, location, above });
     return true;
   };
@@ -127,6 +135,7 @@ async function listFolder(
     const folder = remaining.pop() as Folder;
     const entries = await entriesOf(folder).catch((error: NodeJS.ErrnoException) => error);
     if (entries instanceof Error) {
+      modes.delete(folder.name);
       leftOut.push({ name: folder.name, why: reasonOf(entries) });
       continue;
     }
@@ -152,10 +161,11 @@ async function listFolder(
 async function fileAt(
   location: Location,
   name: string,
-): Promise<FileToShare | { readonly isFolder: true } | LeftOut> {
+): Promise<((FileToShare | { readonly isFolder: true }) & { readonly mode: number }) | LeftOut> {
   try {
     const stats = await stat(location, { bigint: true });
-    if (stats.isDirectory()) return { isFolder: true };
+    const mode = Number(stats.mode) & 0o777;
+    if (stats.isDirectory()) return { isFolder: true, mode };
     if (!stats.isFile()) return { name, why: "it is not a regular file" };
     if (name.length > MAX_SHARED_PATH_LENGTH) return { name, why: "its path is too long" };
     await access(location, constants.R_OK);
@@ -163,7 +173,8 @@ async function fileAt(
       name,
       location,
       ...fileFacts(stats),
-      executable: process.platform !== "win32" && (stats.mode & 0o100n) !== 0n,
+      mode,
+      executable: process.platform !== "win32" && (mode & 0o100) !== 0,
     };
   } catch (error) {
     return { name, why: reasonOf(error as NodeJS.ErrnoException) };

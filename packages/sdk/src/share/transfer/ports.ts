@@ -1,5 +1,5 @@
 import type { RivuletError } from "../../base/errors.ts";
-import type { FileStream, OnLost, SharedFile } from "../format/file-stream.ts";
+import type { FileStream, Modes, OnLost, SharedFile } from "../format/file-stream.ts";
 
 /*
  * What a share needs from the disk. Both ports see the files as one stream of bytes (`FileStream`), cut into pieces.
@@ -11,6 +11,7 @@ export interface ShareSource {
   readonly files: readonly SharedFile[];
   /** Paths of empty folders. */
   readonly folders?: readonly string[];
+  readonly modes?: Modes | undefined;
   /** One error for each file that could not be included. */
   readonly leftOut?: readonly RivuletError[];
   /**

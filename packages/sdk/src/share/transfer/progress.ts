@@ -58,6 +58,10 @@ export class ShareStatus {
     return this.#stream?.folders ?? [];
   }
 
+  get modes(): FileStream["modes"] {
+    return this.#stream?.modes ?? new Map();
+  }
+
   get state(): ShareState {
     return this.#state;
   }
@@ -220,6 +224,9 @@ export function runningShare(
     },
     get folders() {
       return status.folders;
+    },
+    get modes() {
+      return status.modes;
     },
     get progress() {
       return status.progress;

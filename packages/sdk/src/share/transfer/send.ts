@@ -39,7 +39,7 @@ export async function sendShare({
   checkFiles(source.files, source.folders);
   if (source.files.length === 0)
     throw new RivuletError("bad-option", "There is nothing to share: give at least one file.");
-  const stream = new FileStream(source.files, undefined, source.folders);
+  const stream = new FileStream(source.files, undefined, source.folders, source.modes);
   const signer = await createSigner();
   const token: ShareToken = {
     secret: platform.randomBytes(LINK_SECRET_BYTES),

@@ -6,13 +6,14 @@ import {
   checkSignal,
   type OptionRule,
 } from "../../platform/option-rules.ts";
-import type { SharedFile } from "../format/file-stream.ts";
+import type { Modes, SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */
 export interface RunningShare {
   readonly files: readonly SharedFile[];
   /** Paths of empty folders. */
   readonly folders: readonly string[];
+  readonly modes: Modes;
   readonly progress: ShareProgress;
   on<Name extends keyof ShareEvents>(name: Name, listener: (event: ShareEvents[Name]) => void): () => void;
   /**
