@@ -1,6 +1,5 @@
 import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
-import { equalBytes } from "../base/bytes.ts";
 import type { Bitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
@@ -75,7 +74,7 @@ export class SeededFolder {
       .use(resource, (handle) => readFully(handle, bytes, offset))
       .catch(() => false);
     if (!isComplete) return undefined;
-    return equalBytes(await sha256(bytes), this.#geometry.hash(piece)) ? bytes : undefined;
+    return (await this.#geometry.matches(piece, bytes, sha256)) ? bytes : undefined;
   }
 
   close(): Promise<void> {

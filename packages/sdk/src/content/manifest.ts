@@ -26,6 +26,9 @@ const MANIFEST_VERSION = 1;
  *     "resources": [
  *       { "path": "a/video.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,
  *         "root": <base64url>, "pieces": <base64url> }, … ] }
+ *
+ * A file of dag-pb leaves has `"cidVersion": 0 or 1, "leaves": <base64url>` instead of "pieces". Pages of 0.2.0 refuse
+ * that; with "pieces" they would ban every honest peer.
  */
 export interface Manifest {
   /** The URL that paths are relative to; when absent, the manifest's own URL. */
@@ -56,10 +59,12 @@ export interface Resource {
   readonly hashes: Uint8Array;
   /** The number of its first piece in the stream. Set if and only if the manifest is live. */
   readonly firstPiece?: number | undefined;
+  /** Set for an IPFS file whose hashes are not those of its pieces, but of the dag-pb leaves that hold them. */
+  readonly dagPb?: { readonly cidVersion: 0 | 1 } | undefined;
 }
 
 /** What follows from a file's response, wherever the file is. */
-export type FileHashes = Omit<Resource, "path" | "firstPiece">;
+export type FileHashes = Omit<Resource, "path" | "firstPiece" | "dagPb">;
 
 export function pieceCount(resource: Pick<Resource, "sizeBytes" | "pieceBytes">): number {
   return Math.ceil(resource.sizeBytes / resource.pieceBytes);
@@ -83,7 +88,9 @@ export function formatManifest(manifest: Manifest): string {
 /** A resource's line in a manifest. */
 export function formatResource(resource: Resource): string {
   const { root, pieces, ...sizes } = formatHashes(resource);
-  return JSON.stringify({ path: resource.path, ...sizes, first: resource.firstPiece, root, pieces });
+  const { path, firstPiece, dagPb } = resource;
+  const hashes = dagPb ? { cidVersion: dagPb.cidVersion, leaves: pieces } : { pieces };
+  return JSON.stringify({ path, ...sizes, first: firstPiece, root, ...hashes });
 }
 
 export function formatHashes(file: FileHashes): Record<string, string | number | undefined> {
@@ -161,12 +168,19 @@ function parseResource(value: unknown, where: string, numbers: PieceNumbers | un
     );
   if (numbers === undefined && first !== undefined)
     throw malformed(`${where}.first is for live manifests only`);
-  const file = parseFileHashes(fields, where);
+  const isOfLeaves = fields.pieces === undefined && fields.leaves !== undefined;
+  const file = isOfLeaves ? parseLeafHashes(fields, where) : parseFileHashes(fields, where);
   return {
     path,
     ...file,
     ...(numbers && { firstPiece: numbers.take(first, { pieceCount: pieceCount(file), where }) }),
   };
+}
+
+function parseLeafHashes(fields: Readonly<Record<string, unknown>>, where: string): Omit<Resource, "path"> {
+  const { cidVersion, leaves } = fields;
+  if (cidVersion !== 0 && cidVersion !== 1) throw malformed(`${where}.cidVersion must be 0 or 1`);
+  return { ...parseFileHashes({ ...fields, pieces: leaves }, where), dagPb: { cidVersion } };
 }
 
 /** @throws RivuletError `manifest-too-large` or `manifest-malformed`. */

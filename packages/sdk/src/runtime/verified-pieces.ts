@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, MIB, toHex } from "../base/bytes.ts";
+import { concatBytes, MIB, toHex } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Hasher, PieceStore } from "../engine/ports.ts";
@@ -71,7 +71,7 @@ export class VerifiedPieces {
     // A single part that is a view of a larger frame is copied too, because it would keep the frame in memory.
     const isOwned = bytes.length === 1 && only?.byteLength === only?.buffer.byteLength;
     const whole = isOwned && only ? only : concatBytes(bytes);
-    if (!(await this.#matches(piece, whole))) return undefined;
+    if (!(await this.#geometry.matches(piece, whole, this.#hasher))) return undefined;
     if (whole !== only) this.#addReceived(piece, bytes);
     return whole;
   }
@@ -95,7 +95,7 @@ export class VerifiedPieces {
     if (this.#verified.has(piece)) return bytes;
     // It may have been evicted meanwhile.
     if (!this.#geometry.has(piece)) return undefined;
-    if (!(await this.#matches(piece, bytes))) {
+    if (!(await this.#geometry.matches(piece, bytes, this.#hasher))) {
       await this.#store.delete(name).catch(() => undefined);
       return undefined;
     }
@@ -126,12 +126,6 @@ export class VerifiedPieces {
     this.#store.touch(pieces.map((piece) => this.#nameOf(piece)));
   }
 
-  async #matches(piece: number, bytes: Uint8Array): Promise<boolean> {
-    if (bytes.byteLength !== this.#geometry.locate(piece).length) return false;
-    const expected = this.#geometry.hash(piece);
-    return equalBytes(await this.#hasher(bytes), expected);
-  }
-
   #addReceived(piece: number, parts: readonly Uint8Array[]): void {
     this.#takeReceived(piece);
     this.#received.set(piece, parts);
@@ -159,11 +153,13 @@ export class VerifiedPieces {
       }
   }
 
-  /** The piece's key in the store: its hash in hex. Cached, because each piece needs it several times. */
+  /** The piece's key in the store: its hash in hex, inverted for a dag-pb leaf. Cached: it is needed often. */
   #nameOf(piece: number): string {
     let name = this.#names.get(piece);
     if (name === undefined) {
-      name = toHex(this.#geometry.hash(piece));
+      // Another file may consist of a whole dag-pb leaf, and so have other bytes with the same hash.
+      const { dagPb } = this.#geometry.resource(this.#geometry.resourceOf(piece));
+      name = toHex(this.#geometry.hash(piece).map((byte) => (dagPb ? ~byte : byte)));
       this.#names.set(piece, name);
     }
     return name;

@@ -84,6 +84,7 @@ export interface ResourceColumns {
   readonly sizes: readonly number[];
   readonly pieceSizes: readonly number[];
   readonly firstPieces: readonly (number | undefined)[];
+  readonly dagPbs: readonly Resource["dagPb"][];
   readonly roots: Uint8Array;
   readonly hashes: Uint8Array;
 }
@@ -95,6 +96,7 @@ export function columnsOf(resources: readonly Resource[]): ResourceColumns {
     sizes: resources.map(({ sizeBytes }) => sizeBytes),
     pieceSizes: resources.map(({ pieceBytes }) => pieceBytes),
     firstPieces: resources.map(({ firstPiece }) => firstPiece),
+    dagPbs: resources.map(({ dagPb }) => dagPb),
     roots: concatBytes(resources.map(({ root }) => root)),
     hashes: concatBytes(resources.map(({ hashes }) => hashes)),
   };
@@ -116,6 +118,7 @@ export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest 
       root,
       hashes,
       firstPiece: columns.firstPieces[at],
+      ...(columns.dagPbs[at] && { dagPb: columns.dagPbs[at] }),
     };
   });
   return { base: undefined, resources, live: isLive ? ({} as Manifest["live"]) : undefined };
