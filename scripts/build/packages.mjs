@@ -132,8 +132,8 @@ async function writeSmall(outDir, options) {
 }
 
 /**
- * ES modules for users' bundlers, and for a page without one: idb-keyval, noble's SHA-256 and simple-peer on its
- * stand-ins are bundled, so nothing is left to resolve or to polyfill. Shared chunks keep `instanceof RivuletError` true across
+ * ES modules for users' bundlers, and for a page without one: the packages in `BUNDLED` are included, simple-peer on its
+ * stand-ins, so nothing is left to resolve or to polyfill. Shared chunks keep `instanceof RivuletError` true across
  * the entries.
  */
 export async function buildModules(outDir) {
@@ -162,16 +162,24 @@ export async function buildSignaling(outDir) {
   return buildForNode({ index: `${SIGNALING}/index.ts`, cli: `${SIGNALING}/cli.ts` }, outDir);
 }
 
-/** The packages that are bundled for browsers, and their licence files, which have to go with every copy. */
+/** The packages that are bundled for browsers, and the files with their licences, which have to go with every copy. */
 const BUNDLED = {
-  sdk: { "@noble/hashes": "LICENSE", "idb-keyval": "LICENCE", "simple-peer": "LICENSE" },
+  sdk: {
+    "@multiformats/murmur3": "README.md",
+    "@noble/curves": "LICENSE",
+    "@noble/hashes": "LICENSE",
+    "idb-keyval": "LICENCE",
+    multiformats: "LICENSE",
+    "simple-peer": "LICENSE",
+  },
   signaling: { preact: "LICENSE", uplot: "LICENSE" },
 };
 
 export async function writeBundledLicences(outDir, packageName) {
-  const texts = Object.entries(BUNDLED[packageName]).map(
-    ([name, file]) => `${name}\n\n${readFileSync(join(root, "node_modules", name, file), "utf8")}`,
-  );
+  const texts = Object.entries(BUNDLED[packageName]).map(([name, file]) => {
+    const text = readFileSync(join(root, "node_modules", name, file), "utf8");
+    return `${name}\n\n${file === "README.md" ? /^# License\s+([^#]+)/m.exec(text)[1] : text}`;
+  });
   await mkdir(outDir, { recursive: true });
   await writeFile(join(outDir, "THIRD-PARTY-LICENSES.txt"), texts.join("\n---\n\n"));
 }

@@ -58,6 +58,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
   [/^\?\.(activationStart|prerendering) in client\/quality\//, "undefined: the page is not prerendered"],
   [/^Uint8Array\.(from|to)Hex in node_modules\/@noble/, "only in a feature test"],
+  [/^\?\.truncate in node_modules\/multiformats/, "an option of its hashers, not the browser's method"],
   [/^PerformanceResourceTiming\.transferSize in client\/bandwidth\//, "without it there is no estimate"],
 ];
 

@@ -6,6 +6,9 @@ import { startTestOrigin, type TestOrigin } from "./test-origin.ts";
 
 export const CHUNK_BYTES = 64 * KIB;
 
+/** What `ipfs add` does without options: CIDv0, and dag-pb leaves of 256 KiB. */
+export const V0 = { profile: "unixfs-v0-2015" } as const satisfies ImporterOptions;
+
 export interface Imported {
   readonly cid: string;
   /** By their CIDs. */

@@ -6,8 +6,8 @@ import type { Page } from "puppeteer-core";
 import type { RivuletGlobal } from "#sdk/site/global.ts";
 import { plant, runCli, startCli } from "../../support/cli/run-cli.ts";
 import { bytesOf } from "../../support/client/sample.ts";
-import { importToIpfs, LEAVES, startGateway } from "../../support/ipfs.ts";
-import { openStage } from "../../support/pages/stage.ts";
+import { importToIpfs, LEAVES, startGateway, V0 } from "../../support/ipfs.ts";
+import { openStage, type Viewer } from "../../support/pages/stage.ts";
 import { stats, waitForStats } from "../../support/pages/visit.ts";
 
 declare const Rivulet: RivuletGlobal;
@@ -23,17 +23,17 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
   const stage = await openStage({ sizes: { unused: 1 } });
   t.after(() => stage.close());
   const imported = await importToIpfs(FILES, {});
-  const root = `ipfs://${imported.cid}`;
+  const usualRoot = `ipfs://${imported.cid}`;
   const good = (await startGateway(t, imported)).url;
   const liar = (await startGateway(t, imported, LEAVES)).url;
-  const open = (gateways: string, attributes = "") => {
+  const open = (gateways: string, attributes = "", root = usualRoot) => {
     const html = `<!doctype html><link rel="icon" href="data:,">
 <script src="/sdk/rivulet.js" data-signal="${stage.signalUrl}" data-manifest="${root}" data-gateways="${gateways}"
   data-patience-ms="60000" ${attributes}></script><img data-rivulet="${root}/dot.svg">`;
     stage.origin.files.set("/ipfs.html", Buffer.from(html));
     return stage.open("/ipfs.html");
   };
-  const video = (page: Page) =>
+  const video = (page: Page, root = usualRoot) =>
     page.evaluate(async (url) => {
       const response = (await Rivulet.current?.fetch(url)) as Response;
       return new Uint8Array(await crypto.subtle.digest("SHA-256", await response.arrayBuffer())).join();
@@ -84,6 +84,56 @@ test("a script tag with a CID", { timeout: 180_000 }, async (t) => {
       );
       assert.equal(await viewer.page.title(), "application/octet-stream");
       await viewer.close();
+    },
+  );
+
+  await t.test(
+    "shares what `ipfs add` makes by default, from a visitor, the store and a seeder",
+    async (t) => {
+      const plain = await importToIpfs(FILES, V0);
+      const root = `ipfs://${plain.cid}`;
+      const gateway = await startGateway(t, plain);
+      const allBytes = [...plain.blocks.values()].reduce((sum, { length }) => sum + length, 0);
+      const visit = async (): Promise<Viewer> => {
+        gateway.log.reset();
+        return open(gateway.url, "", root);
+      };
+      const fromPeer = async (): Promise<Viewer> => {
+        const viewer = await visit();
+        await waitForStats(viewer, ({ peers }) => peers.length > 0, 60);
+        assert.equal(await video(viewer.page, root), VIDEO_HASH);
+        await image(viewer.page);
+        assert.ok((await stats(viewer)).peerBytes >= VIDEO.length);
+        assert.ok(gateway.log.bytes() < 1000, `${gateway.log.bytes()} bytes`);
+        assert.deepEqual(viewer.console, []);
+        return viewer;
+      };
+
+      const first = await visit();
+      assert.equal(await video(first.page, root), VIDEO_HASH);
+      await image(first.page);
+      assert.equal(gateway.log.bytes(), allBytes);
+      const second = await fromPeer();
+      t.diagnostic(`gateway bytes: ${allBytes} for the first visitor, ${gateway.log.bytes()} for the second`);
+      await first.close();
+
+      await second.page.reload();
+      assert.equal(await video(second.page, root), VIDEO_HASH);
+      assert.ok(gateway.log.bytes() < 2000, `${gateway.log.bytes()} bytes`);
+      await second.close();
+
+      const manifest = join(plant(t), "rivulet.json");
+      await runCli(["manifest", "--cid", plain.cid, "--gateway", gateway.url, "--out", manifest]);
+      const seeder = startCli(t, [
+        "seed",
+        plant(t, FILES),
+        "--manifest",
+        manifest,
+        "--signal",
+        stage.signalUrl,
+      ]);
+      await seeder.said(/knows this peer/);
+      await (await fromPeer()).close();
     },
   );
 

@@ -14,7 +14,7 @@ test("rivulet manifest --cid writes nothing after a mistake in the call or a gat
     [[folder, ...gateway], 2, /for --cid only/],
     [[...cid, ...gateway, "--watch"], 2, /not --watch/],
     [[...cid, ...gateway, "site"], 2, /not "site"/],
-    [["--cid", `${imported.cid}/file`, ...gateway], 2, /without a path/],
+    [["--cid", imported.cid.slice(1), ...gateway], 2, /does not begin with a CID/],
     [[...cid, ...gateway], 1, /do not match their CID/],
   ] as const) {
     const result = await runCli(["manifest", ...args, "--out", join(folder, "rivulet.json")]);

@@ -1,6 +1,8 @@
 import { formatBytes } from "../base/bytes.ts";
+import { checkAddress } from "../client/extensions/ipfs/address.ts";
+import { Blocks } from "../client/extensions/ipfs/blocks.ts";
 import { checkGateways, Gateways } from "../client/extensions/ipfs/gateways.ts";
-import { checkCid, manifestOf } from "../client/extensions/ipfs/listing.ts";
+import { manifestOf } from "../client/extensions/ipfs/listing.ts";
 import { formatManifest, parseManifest } from "../content/manifest.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
 import type { Terminal } from "./command.ts";
@@ -17,15 +19,14 @@ export async function writeManifestOfCid(
   { cid, gateways, out }: CidOptions,
   terminal: Terminal,
 ): Promise<void> {
-  const root = checkCid(cid);
-  const source = new Gateways({
-    urls: checkGateways(gateways, "--gateway"),
-    fetch,
-    hasher: sha256,
-    problem: ({ message }) => terminal.stderr.write(`${message}\n`),
-  });
+  const address = checkAddress(cid);
+  const problem = ({ message }: Error): void => void terminal.stderr.write(`${message}\n`);
+  const urls = checkGateways(gateways, "--gateway");
+  const blocks = new Blocks(new Gateways({ urls, fetch, hasher: sha256, problem }));
   const output = out === undefined ? undefined : await outputLocation(out);
-  const text = formatManifest(await manifestOf(root, { block: (one) => source.block(one), hasher: sha256 }));
+  const text = formatManifest(
+    await manifestOf(address, { load: (one) => blocks.node(one), hasher: sha256, problem }),
+  );
   // What pages would refuse is not written.
   const { base, resources } = parseManifest(text);
   if (output === undefined) terminal.stdout.write(text);

@@ -38,7 +38,7 @@ The output is deterministic. Later runs hash only the files that have changed.
                   --out is DIR/rivulet.json by default
   --keep N        with --watch: list at most the newest N files that are or recently were in a playlist,
                   apart from LL-HLS parts; default ${DEFAULT_SEGMENT_LIMITS.keep}. Each new viewer downloads the whole manifest
-  --cid CID       list an IPFS file or directory instead of DIR, using the hashes of its blocks
+  --cid CID       list an IPFS file or directory instead of DIR, using the hashes of its blocks; also CID/PATH
   --gateway URL   with --cid: the IPFS gateway; repeat it for failover
   --help          print this help
 

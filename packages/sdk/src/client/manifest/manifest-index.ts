@@ -33,6 +33,8 @@ interface ManifestIndexParts {
   /** By default everything that is listed is served. */
   readonly serves?: Serves | undefined;
   readonly urls?: UrlOptions | undefined;
+  /** Default: those of `urls`. */
+  readonly rules?: UrlRules;
   readonly publishedAt?: number | undefined;
   readonly live?: LiveStream | undefined;
   readonly isVolatile?: boolean | undefined;
@@ -81,7 +83,7 @@ export class ManifestIndex {
     this.base = parts.base;
     this.#hasher = parts.hasher;
     this.#serves = parts.serves ?? (() => true);
-    this.rules = rulesOf(parts.urls?.siteBase ?? parts.base, parts.urls);
+    this.rules = parts.rules ?? rulesOf(parts.urls?.siteBase ?? parts.base, parts.urls);
     this.#mediaQuery = parts.urls?.mediaQuery;
     this.#byUrl = new UrlMap(this.rules);
     this.#addUrls(parts.geometry.indices.first);
@@ -92,6 +94,12 @@ export class ManifestIndex {
     const hash = await this.#hasher(new TextEncoder().encode(`${this.content} ${this.base}`));
     const { publishedId } = this;
     return new ManifestIndex({ ...this.#given, content: parseContentId(toHex(hash)), publishedId });
+  }
+
+  /** The same manifest, whose files are also found below these other spellings of its base. */
+  withSpellings(mirrors: readonly string[]): ManifestIndex {
+    const rules = { folder: this.folder, mirrors, ignoreQuery: [], ignorePath: [] };
+    return new ManifestIndex({ ...this.#given, rules });
   }
 
   /** The URL of the folder that the manifest's paths are relative to. */

@@ -78,7 +78,12 @@ export class ManifestSources {
     const retried = retryCache && { ...withCache(file, retryCache), idleTimeoutMs: RETRY_IDLE_TIMEOUT_MS };
     const manifest = await this.#index(retried ?? file);
     this.#siteBase ??= manifest.base;
-    if (isIpfs(manifest.base)) return { file, manifest, origin: (await ipfs()).origin(manifest) };
+    if (isIpfs(manifest.base)) {
+      const extension = await ipfs();
+      const spelled = manifest.withSpellings(extension.spellings(manifest.base, url));
+      const fetch: Environment["fetch"] = (input, init) => extension.fetch(input, init);
+      return { file, fetch, manifest: spelled, origin: extension.origin(spelled) };
+    }
     this.#origin ??= environment.origin();
     return { file, manifest, origin: this.#origin };
   }

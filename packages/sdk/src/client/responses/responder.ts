@@ -1,6 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { marked } from "../../platform/origin/mark.ts";
+import { isIpfs } from "../../platform/urls.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import { FileDeadlines, fixedWaitMs, SegmentDeadlines } from "../deadlines.ts";
 import type { TransferLog } from "../debug/transfer-log.ts";
@@ -71,7 +72,8 @@ export class Responder {
     // A Service Worker of release 0.2.0 does not know the engine's own request, and passes it back.
     if (request.caller === "worker" && origin.awaitsResponse(index)) return undefined;
     const plan = planResponse(resource, request.range);
-    if (!plan) return unsatisfiable(resource, request.url);
+    // The listed size of an IPFS file may be its folder's hint, and wrong.
+    if (!plan) return isIpfs(request.url) ? undefined : unsatisfiable(resource, request.url);
     if (this.#isUrgent(index, plan, request))
       return void this.#parts.log.originRequest(index, "urgent-range", plan.range);
     const rounding = this.#rounding(index, plan, request);

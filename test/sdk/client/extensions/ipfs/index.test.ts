@@ -1,10 +1,24 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
+import { fixedSize } from "ipfs-unixfs-importer/chunker";
+import { base36 } from "multiformats/bases/base36";
+import { base58btc } from "multiformats/bases/base58";
+import { CID } from "multiformats/cid";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { deferred } from "#sdk/platform/timers.ts";
 import { runCli } from "#test/support/cli/run-cli.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, type Site, VIDEO } from "#test/support/client/site.ts";
-import { CHUNK_BYTES, importToIpfs, LEAVES, NODES, startGateway } from "#test/support/ipfs.ts";
+import {
+  CHUNK_BYTES,
+  type Imported,
+  importToIpfs,
+  LEAVES,
+  NODES,
+  startGateway,
+  V0,
+} from "#test/support/ipfs.ts";
+import { Dag, FILE, FOLDER } from "#test/support/ipfs-dag.ts";
 
 type Given = NonNullable<Parameters<Site["visit"]>[0]>;
 
@@ -12,7 +26,10 @@ async function stage(
   t: TestContext,
   files: Parameters<typeof importToIpfs>[0] = { "a b/film.mp4": VIDEO, empty: bytesOf(0) },
 ) {
-  const imported = await importToIpfs(files);
+  return stageOf(t, await importToIpfs(files));
+}
+
+async function stageOf(t: TestContext, imported: Imported) {
   const site = await openSite(t);
   const root = `ipfs://${imported.cid}`;
   return {
@@ -100,6 +117,106 @@ describe("a page with a CID", { timeout: 120_000 }, () => {
     await first("peer-connected");
     assert.deepEqual(await bytesIn(await rivulet.fetch(film, { playback: { dueInMs: 60_000 } })), VIDEO);
     assert.equal(rivulet.stats.peerBytes, VIDEO.length);
+  });
+
+  test("gets what `ipfs add` makes by default from a peer, by any spelling of the CID", async (t) => {
+    const photo = bytesOf(200_000, 7);
+    const imported = await importToIpfs({ "d/film.mp4": VIDEO, "d/photo.jpg": photo }, V0);
+    const { root, cid, blocks, gateway, visit } = await stageOf(t, imported);
+    const v1 = CID.parse(cid).toV1();
+    const good = await gateway();
+    good.files.set(`/ipfs/${v1}`, blocks.get(cid) as Uint8Array);
+    const seeder = visit([good], { options: { manifest: `${root}/d` } });
+    for (const name of ["film.mp4", "photo.jpg"])
+      await bytesIn(await seeder.rivulet.fetch(`${root}/d/${name}`));
+    good.log.reset();
+    const [own, other] = [base58btc, base36].map((base) => `ipfs://${v1.toString(base)}/d`) as [
+      string,
+      string,
+    ];
+    const { rivulet, first, of } = visit([good], { options: { manifest: own } });
+    await first("peer-connected");
+    const patient = { playback: { dueInMs: 60_000 } };
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${own}/film.mp4`, patient)), VIDEO);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${other}/photo.jpg`, patient)), photo);
+    assert.deepEqual([rivulet.stats.peerBytes, of("problem")], [VIDEO.length + photo.length, []]);
+    assert.ok(good.log.bytes() < 1000, `${good.log.bytes()} bytes`);
+  });
+
+  test("gets the true bytes wherever a listing went by a wrong hint, with a peer too, and no block twice", async (t) => {
+    const dag = new Dag();
+    const photo = bytesOf(100_000);
+    const small = await importToIpfs({ "a.txt": Buffer.from("in a folder") }, V0);
+    const links = [
+      { name: "larger", to: dag.raw(photo), tsize: 3 * photo.length },
+      { name: "smaller", to: dag.raw("0123456789"), tsize: 2 },
+      { name: "lib.js", to: dag.adopt(small), tsize: 100 },
+      { name: "film.mp4", to: dag.adopt(await importToIpfs(VIDEO, V0)), tsize: 100_000 },
+    ];
+    const { root, gateway, visit } = await stageOf(t, dag.at(dag.node(FOLDER, links)));
+    const [good, other] = [await gateway(), await gateway()];
+    const options = { patienceMs: 50 };
+    await visit([other], { options }).rivulet.ready;
+    const { rivulet, first, of } = visit([good], { options });
+    await first("peer-connected");
+    const rest = await rivulet.fetch(`${root}/smaller`, { headers: { range: "bytes=7-" } });
+    assert.deepEqual([rest.headers.get("content-range"), await rest.text()], ["bytes 7-9/10", "789"]);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/larger`)), photo);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/film.mp4`)), VIDEO);
+    assert.equal((await rivulet.fetch(`${root}/lib.js`)).status, 404);
+    assert.equal(await (await rivulet.fetch(`${root}/lib.js/a.txt`)).text(), "in a folder");
+    const asked = good.log.requests().map(({ path }) => path);
+    assert.deepEqual([asked, of("problem")], [[...new Set(asked)], []]);
+  });
+
+  test("gets a whole file in which an inner node has the Tsize of a leaf", async (t) => {
+    const dag = new Dag();
+    const film = VIDEO.slice(0, 2 * CHUNK_BYTES);
+    const sizes = { size: CHUNK_BYTES, tsize: CHUNK_BYTES + 14 };
+    const leafAt = async (at: number) => dag.adopt(await importToIpfs(film.slice(at, at + CHUNK_BYTES), V0));
+    const inner = dag.node(FILE, [{ to: await leafAt(CHUNK_BYTES), ...sizes }], { form: "v0" });
+    const links = [await leafAt(0), inner].map((to) => ({ to, ...sizes }));
+    const { root, gateway, visit } = await stageOf(t, dag.at(dag.node(FILE, links, { form: "v0" })));
+    const slow = await gateway();
+    const begun = deferred();
+    slow.faults.set(`/ipfs/${inner}`, { until: begun.promise });
+    const { rivulet, of } = visit([slow]);
+    const response = await rivulet.fetch(root);
+    begun.resolve();
+    assert.deepEqual([await bytesIn(response), await bytesIn(await rivulet.fetch(root))], [film, film]);
+    assert.deepEqual(
+      of("problem").map(({ code }) => code),
+      ["stale-manifest"],
+    );
+  });
+
+  test("keeps a dag-pb leaf and a file that consists of that block apart", async (t) => {
+    const dag = new Dag();
+    const photo = bytesOf(100_000);
+    const leaf = dag.adopt(await importToIpfs(photo, V0));
+    const block = Uint8Array.from(dag.blocks.get(String(leaf)) ?? []);
+    const links = [leaf, dag.raw(block)].map((to, at) => ({ to, name: `${at}.bin`, tsize: block.length }));
+    const { root, gateway, visit } = await stageOf(t, dag.at(dag.node(FOLDER, links)));
+    const { rivulet } = visit([await gateway()]);
+    for (const [at, bytes] of [photo, block, photo, block].entries())
+      assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/${at % 2}.bin`)), bytes);
+    assert.equal(rivulet.stats.originBytes, photo.length + block.length);
+  });
+
+  test("runs with a CID of which nothing can be shared, and with further CIDs", async (t) => {
+    const odd = await importToIpfs({ film: VIDEO }, { chunker: fixedSize({ chunkSize: 100_000 }) });
+    const other = await importToIpfs({ "a.txt": bytesOf(9) }, V0);
+    const { root, gateway, visit } = await stageOf(t, {
+      ...odd,
+      blocks: new Map([...odd.blocks, ...other.blocks]),
+    });
+    const { rivulet } = visit([await gateway()]);
+    await rivulet.addManifest(`ipfs://${other.cid}`);
+    assert.deepEqual(await bytesIn(await rivulet.fetch(`${root}/film`)), VIDEO);
+    assert.deepEqual(
+      [rivulet.lists(`${root}/film`), rivulet.sizeOf(`ipfs://${other.cid}/a.txt`)],
+      [false, 9],
+    );
   });
 
   test("fetches a single file, large or small, by the CID alone", async (t) => {

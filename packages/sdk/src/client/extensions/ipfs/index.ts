@@ -1,16 +1,22 @@
-import { ByteCache } from "../../../base/byte-cache.ts";
-import { MIB } from "../../../base/bytes.ts";
+import { dropOldest } from "../../../base/drop-oldest.ts";
 import { RivuletError } from "../../../base/errors.ts";
+import { mediaTypeOf } from "../../../base/http.ts";
 import { HASH_BYTES } from "../../../content/limits.ts";
 import { formatManifest, type Resource } from "../../../content/manifest.ts";
-import { normalizePath } from "../../../content/url-path.ts";
+import { matchesPieceHash } from "../../../content/piece-hash.ts";
 import { webCryptoSha256 } from "../../../platform/crypto.ts";
 import type { Origin } from "../../../platform/origin/port.ts";
 import { abortable } from "../../../platform/timers.ts";
 import { type ByteRange, planResponse, respond, unsatisfiable } from "../../responses/response.ts";
-import { type Cid, rawCid } from "./blocks.ts";
-import { checkGateways, Gateways } from "./gateways.ts";
-import { type BlockSource, checkCid, findFile, manifestOf } from "./listing.ts";
+import { checkAddress, spellingsOf } from "./address.ts";
+import { Blocks } from "./blocks.ts";
+import { leafCid } from "./cid.ts";
+import { readFile } from "./file-reader.ts";
+import { BLOCK_MISSING, checkGateways, Gateways } from "./gateways.ts";
+import { manifestOf } from "./listing.ts";
+import { lookAhead } from "./look-ahead.ts";
+import { resolve } from "./resolve.ts";
+import type { LoadNode } from "./unixfs.ts";
 
 export { VERSION as version } from "../../../base/version.ts";
 
@@ -19,7 +25,7 @@ export { VERSION as version } from "../../../base/version.ts";
  * load: wherever a request is left to the browser, it fails instead of bringing unverified bytes.
  */
 
-const CACHED_NODES_BYTES = 4 * MIB;
+const KEPT_MANIFESTS = 4;
 /** Each piece is a request of its own, so the next ones are prefetched. */
 const CONCURRENT_PIECES = 3;
 
@@ -31,12 +37,11 @@ interface Listed {
 
 /** What a page gets from its gateways: a CID's manifest, pieces for the engine, and files without the engine. */
 export class Ipfs {
-  readonly #gateways: Gateways;
+  readonly #blocks: Blocks;
   readonly #problem: (error: RivuletError) => void;
   readonly #hasher = webCryptoSha256();
-  readonly #nodes = new ByteCache<Cid>(CACHED_NODES_BYTES);
   /** Each new tab has the manifest loaded again, and that of a CID never changes. */
-  #manifestText: string | undefined;
+  readonly #manifests = new Map<string, string>();
   #isFailureReported = false;
 
   /** @throws RivuletError `bad-option`, `insecure-context`. */
@@ -49,19 +54,30 @@ export class Ipfs {
     problem: (error: RivuletError) => void,
   ) {
     const urls = checkGateways(gateways, "`gateways` (data-gateways)", page.pageUrl);
-    this.#gateways = new Gateways({ urls, fetch: page.fetch ?? fetch, hasher: this.#hasher, problem });
+    this.#blocks = new Blocks(
+      new Gateways({ urls, fetch: page.fetch ?? fetch, hasher: this.#hasher, problem }),
+    );
     this.#problem = problem;
   }
 
   /** Replaces the `fetch` of the manifest `ipfs://CID`. It takes no signal: each block has its own time limit. */
   readonly manifest = async (url: string): Promise<Response> => {
     try {
-      this.#manifestText ??= formatManifest(await manifestOf(checkCid(url), this.#source()));
-      return new Response(this.#manifestText);
+      const load: LoadNode = (cid) => this.#blocks.node(cid);
+      const source = { load, hasher: this.#hasher, problem: this.#problem };
+      const text = this.#manifests.get(url) ?? formatManifest(await manifestOf(checkAddress(url), source));
+      this.#manifests.set(url, text);
+      dropOldest(this.#manifests, KEPT_MANIFESTS);
+      return new Response(text);
     } catch (cause) {
       throw isFailure(cause) ? new RivuletError("manifest-unreachable", cause.message, { cause }) : cause;
     }
   };
+
+  /** The other URLs of a manifest's base. `url`: that of the manifest. */
+  spellings(base: string, url: string): string[] {
+    return spellingsOf(base, url);
+  }
 
   /** The gateways as the origin of what a manifest lists. */
   origin(manifest: Listed): Origin {
@@ -73,8 +89,8 @@ export class Ipfs {
         const resource = manifest.resource(index);
         // Now, because a block is whole when it comes: measured from then on, the bandwidth would seem infinite.
         onAnswer({ kind: end === undefined ? "whole" : "range" });
-        for await (const bytes of this.#read(resource, { start, end: end ?? resource.sizeBytes }, signal))
-          await onBytes(bytes);
+        const pieces = this.#pieces(resource, { start, end: end ?? resource.sizeBytes }, signal);
+        for await (const bytes of lookAhead(pieces, CONCURRENT_PIECES)) await onBytes(bytes);
       },
     };
   }
@@ -93,75 +109,89 @@ export class Ipfs {
         "bad-option",
         "An ipfs: URL takes GET or HEAD, and no `integrity`: its CID is checked.",
       );
-    const [, cid = url, path = ""] = /^ipfs:\/\/([^/?#]*)\/?([^?#]*)/.exec(url) ?? [];
-    const resource = await abortable(
-      findFile(checkCid(cid), normalizePath(path), this.#source(signal)),
-      signal,
-    );
-    if (!resource) return new Response(null, { status: 404, statusText: "Not Found" });
-    const answer = planResponse(resource, headers.get("range"));
-    if (!answer) return unsatisfiable(resource, url);
-    const parts = this.#read(resource, method === "GET" ? answer.range : { start: 0, end: 0 }, signal);
-    let first: IteratorResult<Uint8Array> | undefined = await abortable(parts.next(), signal);
+    const address = checkAddress(url);
+    const ended = new AbortController();
+    const end = (): void => {
+      signal?.removeEventListener("abort", end);
+      ended.abort();
+    };
+    signal?.addEventListener("abort", end);
+    const load: LoadNode = (cid) => this.#blocks.node(cid, { signal: ended.signal });
+    const step = <Result>(promise: Promise<Result>): Promise<Result> =>
+      abortable(promise, signal).catch((error: unknown) => {
+        end();
+        throw this.#reported(error);
+      });
+
+    const found = await step(resolve(address, load));
+    if (found?.node.type !== "file") {
+      end();
+      return new Response(null, { status: 404, statusText: "Not Found" });
+    }
+    const { cid, node } = found;
+    const mediaType = mediaTypeOf(address.segments.at(-1) ?? "");
+    const described = { sizeBytes: node.sizeBytes, mediaType, root: cid.multihash.digest };
+    const plan = planResponse(described, headers.get("range"));
+    if (!plan) {
+      end();
+      return unsatisfiable(described, url);
+    }
+    const parts = readFile(node, method === "GET" ? plan.range : { start: 0, end: 0 }, load);
+    let first: IteratorResult<Uint8Array> | undefined = await step(parts.next());
     const body = new ReadableStream<Uint8Array>(
       {
         async pull(controller) {
           signal?.throwIfAborted();
-          const { done, value } = first ?? (await abortable(parts.next(), signal));
+          const { done, value } = first ?? (await step(parts.next()));
           first = undefined;
-          if (done) controller.close();
-          else controller.enqueue(value);
+          if (!done) return controller.enqueue(value);
+          end();
+          controller.close();
         },
+        cancel: end,
       },
       { highWaterMark: 0 },
     );
-    return respond(body, answer, { url });
+    return respond(body, plan, { url });
   }
 
-  #source(signal?: AbortSignal): BlockSource {
-    const block = async (cid: Cid): Promise<Uint8Array> => {
-      const bytes = this.#nodes.get(cid) ?? (await this.#gateways.block(cid, signal));
-      this.#nodes.put(cid, bytes);
-      return bytes;
-    };
-    return { block, hasher: this.#hasher };
-  }
-
-  async *#read(
+  /** Requests each piece of a range when it is iterated to. */
+  *#pieces(
     resource: Resource,
     { start, end }: ByteRange,
-    signal?: AbortSignal,
-  ): AsyncGenerator<Uint8Array> {
+    signal: AbortSignal,
+  ): Generator<Promise<Uint8Array>> {
     const { pieceBytes } = resource;
-    const pending: Promise<Uint8Array>[] = [];
-    let next = Math.floor(start / pieceBytes);
-    for (let offset = next * pieceBytes; offset < end; offset += pieceBytes) {
-      while (pending.length < CONCURRENT_PIECES && next * pieceBytes < end) {
-        const piece = this.#piece(resource, next++, signal);
-        // Nobody waits for it when an earlier one fails.
-        piece.catch(() => undefined);
-        pending.push(piece);
-      }
-      yield ((await pending.shift()) as Uint8Array).subarray(Math.max(0, start - offset), end - offset);
-    }
+    for (let offset = start - (start % pieceBytes); offset < end; offset += pieceBytes)
+      yield this.#piece(resource, offset / pieceBytes, signal).then((bytes) =>
+        bytes.slice(Math.max(0, start - offset), end - offset),
+      );
   }
 
-  async #piece(resource: Resource, index: number, signal?: AbortSignal): Promise<Uint8Array> {
-    const { path, hashes, pieceBytes, sizeBytes } = resource;
-    const cid = rawCid(hashes.subarray(index * HASH_BYTES, (index + 1) * HASH_BYTES));
-    const block = await this.#gateways.block(cid, signal).catch((error: unknown) => {
-      // Peers may hide from the page that all its gateways fail.
-      if (isFailure(error) && !this.#isFailureReported) {
-        this.#isFailureReported = true;
-        this.#problem(error);
-      }
-      throw error;
+  async #piece(resource: Resource, index: number, signal: AbortSignal): Promise<Uint8Array> {
+    const { path, hashes, pieceBytes, sizeBytes, dagPb } = resource;
+    const hash = hashes.subarray(index * HASH_BYTES, (index + 1) * HASH_BYTES);
+    const node = await this.#blocks.node(leafCid(hash, dagPb), { signal, isPiece: true }).catch((error) => {
+      throw this.#reported(error);
     });
-    if (block.length === Math.min(pieceBytes, sizeBytes - index * pieceBytes)) return block;
-    throw new RivuletError(
-      "manifest-malformed",
-      `The CID gives a wrong size for "/${path}". Import it again.`,
-    );
+    const bytes = node.type === "file" && node.parts.length === 0 ? node.data : undefined;
+    const fits = bytes?.length === Math.min(pieceBytes, sizeBytes - index * pieceBytes);
+    if (bytes && fits && (!dagPb || (await matchesPieceHash(bytes, { hash, dagPb }, this.#hasher))))
+      return bytes;
+    // A listing goes by size hints. Either error passes the request to `fetch`, which does not.
+    const message = `The CID gives a wrong size for a block of "/${path}". Import it again.`;
+    if (sizeBytes > pieceBytes) throw new RivuletError("stale-manifest", message);
+    // No `problem` for the page: a listing guesses that small entries are files.
+    throw new RivuletError("origin-failed", message, { cause: BLOCK_MISSING });
+  }
+
+  /** Peers may hide from the page that all its gateways fail. */
+  #reported(error: unknown): unknown {
+    if (isFailure(error) && !this.#isFailureReported) {
+      this.#isFailureReported = true;
+      this.#problem(error);
+    }
+    return error;
   }
 }
 

@@ -1,5 +1,5 @@
-import { concatBytes } from "../../../base/bytes.ts";
-import { forEachConcurrently } from "../../../base/concurrency.ts";
+import type { CID } from "multiformats/cid";
+import { toHex } from "../../../base/bytes.ts";
 import { RivuletError } from "../../../base/errors.ts";
 import { mediaTypeOf } from "../../../base/http.ts";
 import {
@@ -7,210 +7,220 @@ import {
   MAX_PATH_LENGTH,
   MAX_PIECE_BYTES,
   MAX_RESOURCES,
-  MIN_PIECE_BYTES,
 } from "../../../content/limits.ts";
 import type { Manifest, Resource } from "../../../content/manifest.ts";
 import { merkleRoot } from "../../../content/merkle.ts";
+import { matchesPieceHash } from "../../../content/piece-hash.ts";
 import { encodePath } from "../../../content/url-path.ts";
 import type { Hasher } from "../../../engine/ports.ts";
+import type { Address } from "./address.ts";
+import { asVersion0, DAG_PB, hasSha256, isInlined, RAW } from "./cid.ts";
+import { type Leaf, leavesOf, piecesOf } from "./file-pieces.ts";
+import { type Branch, loadShard, readFolder } from "./folders.ts";
+import { BLOCK_MISSING } from "./gateways.ts";
+import { lookAhead } from "./look-ahead.ts";
+import { resolve } from "./resolve.ts";
+import { SmallEntries } from "./small-entries.ts";
 import {
-  type Cid,
+  cidOf,
+  type DagLink,
   type DagNode,
-  FILE,
-  FOLDER,
-  formatCid,
-  hashOf,
-  isRaw,
-  parseCid,
-  readNode,
-  SHARDED_FOLDER,
-  SYMLINK,
-} from "./blocks.ts";
+  type FileNode,
+  type FolderNode,
+  type LoadedNode,
+  type LoadNode,
+} from "./unixfs.ts";
 
-export interface BlockSource {
-  /** A block whose hash is the CID's. */
-  readonly block: (cid: Cid) => Promise<Uint8Array>;
+export interface ListingSource {
+  readonly load: LoadNode;
   readonly hasher: Hasher;
-}
-
-const IMPORT_AGAIN = "Import it again with `ipfs add -r --cid-version=1 --raw-leaves --chunker=size-262144`";
-
-/**
- * Reads `CID` or `ipfs://CID`.
- * @throws RivuletError `bad-option`.
- */
-export function checkCid(text: string): Cid {
-  const bare = text.replace(/^ipfs:\/\/|\/$/g, "");
-  const cid = parseCid(bare);
-  if (cid) return cid;
-  const why = bare.startsWith("Qm")
-    ? `is a CID of version 0, whose hashes are not those of the files' bytes. ${IMPORT_AGAIN}`
-    : "must be a CID without a path: 59 characters that begin with bafybei or bafkrei, as `ipfs add --cid-version=1` prints them";
-  throw new RivuletError("bad-option", `${JSON.stringify(text)} ${why}.`);
+  /** Called once if entries are left out because no gateway finds their blocks. */
+  readonly problem: (error: RivuletError) => void;
 }
 
 /**
- * The manifest of a CID. It depends on nothing else, because its hash names the swarm: even a new media type would part
- * the pages of two releases. A file by itself has its CID as its path, which is the name that `ipfs get` gives it.
- * @throws RivuletError `manifest-malformed`, `manifest-too-large`, and what the source throws.
+ * The manifest of an address: the files that peers can exchange. It depends on nothing else, because its hash names the
+ * swarm: even a new media type would part the pages of two releases. A file by itself has its CID as its path, which is the
+ * name that `ipfs get` gives it.
+ * @throws RivuletError `bad-option`, `manifest-malformed`, `manifest-too-large`, and what the source throws.
  */
-export async function manifestOf(root: Cid, source: BlockSource): Promise<Manifest> {
-  const name = formatCid(root);
-  const resources = await new Walk(root, source).resources();
-  const [first] = resources;
-  return first?.path === ""
-    ? { base: `ipfs://${name}`, resources: [{ ...first, path: name }] }
-    : { base: `ipfs://${name}/`, resources };
+export async function manifestOf(address: Address, source: ListingSource): Promise<Manifest> {
+  const { cid, segments } = address;
+  const name = nameOf(cid, await source.load(cid));
+  const urlOf = (below: readonly string[]): string => `ipfs://${[name, ...below].join("/")}`;
+  const found = await resolve(address, source.load);
+  if (!found)
+    throw new RivuletError("bad-option", `${urlOf(segments)} is no file or folder. Check the path.`);
+  const walk = new Walk(urlOf(segments), source);
+  if (found.node.type !== "file")
+    return { base: `${urlOf(segments)}/`, resources: await walk.resources(found.cid, "") };
+  const base = segments.length > 0 ? `${urlOf(segments.slice(0, -1))}/` : urlOf([]);
+  return { base, resources: await walk.resources(found.cid, segments.at(-1) ?? name) };
 }
 
-/** The file at a path as `encodePath` writes it. Reads only the nodes on the way; throws as `manifestOf`. */
-export async function findFile(root: Cid, path: string, source: BlockSource): Promise<Resource | undefined> {
-  return (await new Walk(root, source, path).resources()).find((resource) => resource.path === path);
-}
-
-/** A block, and its position among the files. */
-interface Visit {
-  readonly cid: Cid;
-  readonly path: string;
-  readonly sizeBytes: number;
-  /** Its first byte's position in its file; undefined for the top block of a file or folder. */
-  readonly offset?: number;
+/** One name for all spellings of a CID. Links of version 0 show that it was converted from that version. */
+function nameOf(cid: CID, root: DagNode): string {
+  const [link] = root.type === "file" ? root.parts : root.type === "symlink" ? [] : root.links;
+  const hasVersion0 = link?.target[0] === 0x12;
+  return String((hasVersion0 && asVersion0(cid)) || cid);
 }
 
 /** A node counts each time that it is linked: ten small blocks can describe a billion files. */
 const LIMITS = {
-  levels: 64,
   nodes: 20_000,
   links: 200_000,
   names: MAX_RESOURCES,
   "bytes of nodes and paths": MAX_MANIFEST_BYTES / 2,
 };
-const CONCURRENT_NODES = 6;
+/** Each may have taken a timeout. With more, it is the gateways that fail. */
+const MAX_MISSING_ENTRIES = 32;
+/** Part of what makes a manifest's bytes: see `lookAhead` and `SmallEntries`. */
+const CONCURRENT_ENTRIES = 6;
 
-/** Reads the nodes below a CID level by level. Leaves are not fetched: their CIDs are the pieces' hashes. */
+/** An entry of a folder, or a further shard of the folder at `path`. */
+type Visit = { readonly path: string } & ({ readonly link: DagLink } | { readonly shard: Branch });
+
+interface Finding {
+  readonly resource?: Resource | undefined;
+  readonly next?: readonly Visit[];
+  /** Set if the entry was loaded, and is a dag-pb leaf. */
+  readonly openedBytes?: number;
+}
+
+/** Reads the folders below a CID level by level. Leaves are not fetched: their CIDs are the pieces' hashes. */
 class Walk {
-  readonly #root: Cid;
-  readonly #source: BlockSource;
-  readonly #onlyPath: string | undefined;
+  readonly #url: string;
+  readonly #source: ListingSource;
   readonly #left = { ...LIMITS };
-  /** By the path of their file. */
-  readonly #leaves = new Map<string, Visit[]>();
-  readonly #nodes = new Map<Cid, Promise<DagNode>>();
-  readonly #next: Visit[];
+  readonly #nodes = new Map<string, Promise<LoadedNode>>();
+  readonly #small = new SmallEntries();
+  #missing = 0;
 
-  constructor(root: Cid, source: BlockSource, onlyPath?: string) {
-    this.#root = root;
+  constructor(url: string, source: ListingSource) {
+    this.#url = url;
     this.#source = source;
-    this.#onlyPath = onlyPath;
-    this.#next = [{ cid: root, path: "", sizeBytes: 0 }];
   }
 
-  async resources(): Promise<Resource[]> {
-    while (this.#next.length > 0) {
-      this.#spend("levels");
-      await forEachConcurrently(this.#next.splice(0), CONCURRENT_NODES, (visit) => this.#visit(visit));
-    }
+  async resources(root: CID, path: string): Promise<Resource[]> {
     const resources: Resource[] = [];
-    for (const path of [...this.#leaves.keys()].sort()) resources.push(await this.#resource(path));
-    return resources;
-  }
-
-  async #visit(visit: Visit): Promise<void> {
-    const { cid, path, offset } = visit;
-    const isTop = offset === undefined;
-    if (isRaw(cid)) {
-      let { sizeBytes } = visit;
-      if (isTop && !sizeBytes) {
-        this.#spend("nodes");
-        sizeBytes = (await this.#block(cid)).length;
+    for (let level: Iterable<Promise<Finding>> | undefined = [this.#open(root, path)]; level; ) {
+      const visits: Visit[] = [];
+      for await (const { resource, next = [], openedBytes } of lookAhead(level, CONCURRENT_ENTRIES)) {
+        if (resource) resources.push(resource);
+        if (openedBytes) this.#small.opened(openedBytes);
+        for (const visit of next) visits.push(visit);
       }
-      if (isTop) this.#leaves.set(path, []);
-      if (sizeBytes > 0) this.#leaves.get(path)?.push({ ...visit, sizeBytes });
-      return;
+      level = visits.length > 0 ? this.#visitEach(visits) : undefined;
     }
-    this.#spend("nodes");
-    const reading = this.#nodes.get(cid) ?? this.#node(visit);
-    this.#nodes.set(cid, reading);
-    const node = await reading;
-    this.#spend("links", node.links.length);
-    if (isTop && node.type === FOLDER) return this.#folder(path, node);
-    if (isTop && node.type === SYMLINK) return;
-    if (node.type === SHARDED_FOLDER)
-      throw this.#refuse(path, "is a sharded folder (HAMT): spread its files over folders of at most 1,000");
-    if (node.hasData) throw this.#refuse(path, "has wrapped leaves, whose hashes are not those of its bytes");
-    if (node.type !== FILE) throw this.#refuse(path, "is neither a file nor a folder");
-    if (isTop) this.#leaves.set(path, []);
-    let end = offset ?? 0;
-    for (const { cid, sizeBytes } of node.links) {
-      if (!sizeBytes && node.links.length > 1) throw this.#refuse(path, "has sizes that do not add up");
-      this.#follow(cid, { path, sizeBytes, offset: end });
-      end += sizeBytes;
-    }
-    if (!isTop && end - offset !== visit.sizeBytes) throw this.#refuse(path, "has sizes that do not add up");
+    return resources.sort((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  #folder(folder: string, { links }: DagNode): void {
+  *#visitEach(visits: readonly Visit[]): Generator<Promise<Finding>> {
+    for (const visit of visits) yield this.#visit(visit).catch((error: unknown) => this.#omit(visit, error));
+  }
+
+  async #visit(visit: Visit): Promise<Finding> {
+    const { path } = visit;
+    if ("shard" in visit)
+      return this.#folder(await loadShard(visit.shard, this.#load), path, visit.shard.bits);
+    const cid = cidOf(visit.link);
+    const { hintBytes } = visit.link;
+    if (!hasSha256(cid) && !isInlined(cid)) return {};
+    const size = hasSha256(cid) ? this.#sizeByHint(cid, path, hintBytes) : "load";
+    if (size === "omit") return {};
+    return size === "load" ? this.#open(cid, path) : this.#list(path, [{ cid, sizeBytes: size }]);
+  }
+
+  #sizeByHint(cid: CID, path: string, hintBytes: number): number | "load" | "omit" {
+    if (cid.code === DAG_PB) return this.#small.guess(cid, path, hintBytes);
+    return cid.code === RAW && hintBytes > 0 && hintBytes <= MAX_PIECE_BYTES ? hintBytes : "load";
+  }
+
+  /** An entry that is invalid or missing costs only itself. */
+  #omit({ path }: Visit, error: unknown): Finding {
+    if (!(error instanceof RivuletError)) throw error;
+    if (error.code === "manifest-malformed") return {};
+    if (error.cause !== BLOCK_MISSING || ++this.#missing > MAX_MISSING_ENTRIES) throw error;
+    const message = `${this.#url}/${path} is left out of the manifest, and not shared. ${error.message}`;
+    if (this.#missing === 1) this.#source.problem(new RivuletError("origin-failed", message));
+    return {};
+  }
+
+  async #open(cid: CID, path: string): Promise<Finding> {
+    const node = await this.#load(cid);
+    if (node.type === "symlink") return {};
+    if (node.type !== "file") return this.#folder(node, path, "");
+    if (node.parts.length === 0) return this.#singleBlock(cid, node, path);
+    return this.#list(path, await leavesOf(node, this.#load, LIMITS.links));
+  }
+
+  async #singleBlock(cid: CID, { data, sizeBytes }: FileNode, path: string): Promise<Finding> {
+    if (sizeBytes === 0) return this.#list(path, []);
+    if (isInlined(cid)) return {};
+    if (cid.code === RAW) return this.#list(path, [{ cid, sizeBytes }]);
+    // A leaf with a mode or a time cannot be made from the file's bytes.
+    const leaf = { hash: cid.multihash.digest, dagPb: { cidVersion: cid.version } };
+    const isPlain = await matchesPieceHash(data, leaf, this.#source.hasher);
+    return {
+      ...(await this.#list(path, isPlain ? [{ cid, sizeBytes }] : undefined)),
+      openedBytes: sizeBytes,
+    };
+  }
+
+  async #folder(node: FolderNode, folder: string, bits: string): Promise<Finding> {
+    const { entries, shards } = await readFolder(node, bits);
+    const next = shards.map((shard): Visit => ({ path: folder, shard }));
     const seen = new Set<string>();
-    for (const { cid, name, sizeBytes } of links) {
-      const path = (folder && `${folder}/`) + encodePath([name]);
-      if (this.#onlyPath !== undefined && !`${this.#onlyPath}/`.startsWith(`${path}/`)) continue;
-      // A seeder opens these paths on its disk.
-      if (/^\.{0,2}$|[/\\\0]/.test(name) || seen.has(name) || path.length > MAX_PATH_LENGTH)
-        throw this.#refuse(path, "has a name that is unsafe, too long or duplicated: rename it");
-      seen.add(name);
+    for (const link of entries) {
+      const segment = safeSegment(link.name);
+      const path = (folder && `${folder}/`) + segment;
+      if (segment === undefined || seen.has(segment) || path.length > MAX_PATH_LENGTH) continue;
+      seen.add(segment);
       this.#spend("names");
       this.#spend("bytes of nodes and paths", path.length);
-      this.#follow(cid, { path, sizeBytes });
+      next.push({ path, link });
     }
+    return { next };
   }
 
-  #follow(cid: Cid | undefined, position: Omit<Visit, "cid">): void {
-    if (!cid) throw this.#refuse(position.path, "has a CID that is not of version 1 with SHA-256");
-    this.#next.push({ cid, ...position });
+  async #list(path: string, leaves: readonly Leaf[] | undefined): Promise<Finding> {
+    const pieces = leaves && piecesOf(leaves);
+    if (!pieces) return {};
+    const root = await merkleRoot(pieces.hashes, this.#source.hasher);
+    return { resource: { path, ...pieces, mediaType: mediaTypeOf(path), root } };
   }
 
-  async #node({ cid, path }: Visit): Promise<DagNode> {
-    const block = await this.#block(cid);
-    try {
-      return readNode(block);
-    } catch (cause) {
-      throw this.#refuse(path, "is not valid UnixFS", cause);
-    }
-  }
-
-  async #block(cid: Cid): Promise<Uint8Array> {
-    const block = await this.#source.block(cid);
-    this.#spend("bytes of nodes and paths", block.length);
-    return block;
-  }
-
-  async #resource(path: string): Promise<Resource> {
-    const leaves = (this.#leaves.get(path) ?? []).sort((a, b) => (a.offset ?? 0) - (b.offset ?? 0));
-    let pieceBytes = MIN_PIECE_BYTES;
-    while (pieceBytes < Math.min(MAX_PIECE_BYTES, leaves[0]?.sizeBytes ?? 0)) pieceBytes *= 2;
-    let sizeBytes = 0;
-    for (const leaf of leaves) {
-      if (sizeBytes % pieceBytes > 0 || leaf.sizeBytes > pieceBytes)
-        throw this.#refuse(path, "is not split into chunks of one size, a power of two from 64 KiB to 4 MiB");
-      sizeBytes += leaf.sizeBytes;
-    }
-    const hashes = concatBytes(leaves.map(({ cid }) => hashOf(cid)));
-    const root = await merkleRoot(hashes, this.#source.hasher);
-    return { path, sizeBytes, pieceBytes, mediaType: mediaTypeOf(path), root, hashes };
-  }
+  readonly #load: LoadNode = async (cid) => {
+    this.#spend("nodes");
+    const key = toHex(cid.bytes);
+    const known = this.#nodes.get(key);
+    const loading = known ?? this.#source.load(cid);
+    this.#nodes.set(key, loading);
+    const node = await loading;
+    // A file's bytes are hashed at each visit.
+    if (!known || (node.type === "file" && node.data.length > 0))
+      this.#spend("bytes of nodes and paths", node.blockBytes);
+    if (node.type !== "symlink")
+      this.#spend("links", (node.type === "file" ? node.parts : node.links).length);
+    return node;
+  };
 
   #spend(what: keyof typeof LIMITS, count = 1): void {
     this.#left[what] -= count;
     if (this.#left[what] >= 0) return;
-    const message = `${this.#url("")} has over ${LIMITS[what]} ${what}: use the CID of a smaller folder.`;
+    const message = `${this.#url} has over ${LIMITS[what]} ${what}: use a subfolder as the manifest.`;
     throw new RivuletError("manifest-too-large", message);
   }
+}
 
-  #refuse(path: string, why: string, cause?: unknown): RivuletError {
-    return new RivuletError("manifest-malformed", `${this.#url(path)} ${why}. ${IMPORT_AGAIN}.`, { cause });
-  }
+const NAMES = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-  #url(path: string): string {
-    return `ipfs://${formatCid(this.#root)}${path && "/"}${path.slice(0, 200)}`;
+/** A name as a path segment. Undefined for one that is not UTF-8, or that a seeder must not open on its disk. */
+function safeSegment(name: Uint8Array): string | undefined {
+  try {
+    const text = NAMES.decode(name);
+    return /^\.{0,2}$|[/\\\0]/.test(text) ? undefined : encodePath([text]);
+  } catch {
+    return undefined;
   }
 }
