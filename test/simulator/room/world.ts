@@ -18,10 +18,10 @@ export class SimMember extends Device {
   /** While it sleeps: the timers that have become due. */
   #overdue: (() => void)[] | undefined;
 
-  constructor(world: SimRoom, options: Partial<RoomOptions>) {
+  constructor(world: SimRoom, options: Partial<RoomOptions>, open: typeof openRoom) {
     const { queue, random, randomBytes } = world;
     super(10 + random.below(91));
-    this.room = openRoom({ name: "simulated" }, { signal: "ws://signal.example", ...options }, () => ({
+    this.room = open({ name: "simulated" }, { signal: "ws://signal.example", ...options }, () => ({
       now: () => queue.now,
       random,
       randomBytes,
@@ -88,8 +88,9 @@ export class SimRoom extends RoomNetwork {
     this.hasRealKeys = hasRealKeys;
   }
 
-  join(options: Partial<RoomOptions> = {}): SimMember {
-    const member = new SimMember(this, options);
+  /** `open` may be that of a release. */
+  join(options: Partial<RoomOptions> = {}, open = openRoom): SimMember {
+    const member = new SimMember(this, options, open);
     this.members.push(member);
     return member;
   }
