@@ -54,9 +54,9 @@ async function bundledRoom(): Promise<Uint8Array> {
 }
 
 for (const [name, limit, read] of [
-  ["rivulet-room.js", 30_000, () => readFile(join(folder, "rivulet-room.js"))],
+  ["rivulet-room.js", 35_000, () => readFile(join(folder, "rivulet-room.js"))],
   // The same code: esbuild alone minifies 5 % worse than the script's build.
-  ["all of @rivulet/sdk/room in a user's minified bundle", 31_000, bundledRoom],
+  ["all of @rivulet/sdk/room in a user's minified bundle", 36_500, bundledRoom],
 ] as const)
   test(`${name} has at most ${limit} bytes compressed, whatever is recorded`, async (t) => {
     const { length } = gzipSync(await read(), { level: 9 });

@@ -155,7 +155,7 @@ test("room-node has the exports of room, and says what to install when WebRTC is
     import assert from "node:assert/strict";
     import * as page from "@rivulet/sdk/room";
     import * as node from "@rivulet/sdk/room-node";
-    assert.deepEqual(Object.keys(node), Object.keys(page));
+    assert.deepEqual(Object.keys(node), [...Object.keys(page), "loadMemberKey"].sort());
     const room = node.joinRoom(node.newRoomLink(), { signal: "ws://127.0.0.1:0" });
     await room.ready.catch((error) => console.log(error instanceof page.RivuletError, error.message));`;
   const { stdout } = await run(process.execPath, ["--input-type=module", "--eval", program], { cwd: home });

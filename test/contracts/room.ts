@@ -113,6 +113,19 @@ export function roomContract(name: string, openPair: () => Promise<RoomPair>): v
       assert.deepEqual(await seenBy(two, 32), [...steps, ...steps]);
     });
 
+    await it("delivers a File to a listener that comes later, with name, type, date and metadata", async () => {
+      await one(({ room, other }) => {
+        const file = new File(["x".repeat(100_000)], "ä.txt", { type: "text/plain", lastModified: 7 });
+        return room.topic("files").send(file, { to: [other], metadata: { page: 2 } });
+      });
+      await two(({ room, seen }) => {
+        room.topic<File>("files").on("message", async (file, { metadata }) => {
+          seen.push([file.name, file.type, file.lastModified, (await file.text()).length, metadata]);
+        });
+      });
+      assert.deepEqual(await seenBy(two, 1), [["ä.txt", "text/plain", 7, 100_000, { page: 2 }]]);
+    });
+
     await it("delivers nothing of an aborted message, and the next one", async () => {
       await two(
         ({ room, seen }) => void room.topic<string>("abort").on("message", ({ length }) => seen.push(length)),

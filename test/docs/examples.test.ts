@@ -14,6 +14,8 @@ const CONTEXT = `
 /// <reference types="@rivulet/sdk/rivulet-call.js" />
 declare const rivulet: import("@rivulet/sdk").Rivulet;
 declare const room: import("@rivulet/sdk/room").Room;
+declare const joinRoom: typeof import("@rivulet/sdk/room").joinRoom;
+declare const link: string, otherId: string, key: CryptoKeyPair, invited: Set<string>;
 declare const rivuletHls: typeof import("@rivulet/sdk/hls").rivuletHls;
 declare const share: typeof import("@rivulet/sdk/share").share;
 declare const Hls: typeof import("hls.js").default;

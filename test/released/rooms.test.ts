@@ -63,3 +63,30 @@ test("released and current members talk, directly and through each other", async
       [["to all", "to one"].flatMap((text) => [text, text, text]), []],
     );
 });
+
+test("a released member gets the bytes of a Blob and of a message with metadata, and its own request is unharmed", async () => {
+  const world = new SimRoom();
+  const [old, current] = [world.join({}, openReleased), world.join()];
+  await world.gather(0);
+  current.room.answer("file", () => new File(["c"], "c.txt"));
+  const chat = current.room.topic("chat");
+  const asked = old.room.ask(current.id, "file");
+  void chat.send(Uint8Array.of(1), { to: [old.id], metadata: "a" });
+  void chat.send("text", { to: old.id, metadata: "b" });
+  void chat.send(new Blob([Uint8Array.of(2)]), { to: old.id });
+  assert.deepEqual(await world.settle(asked), Uint8Array.of(99));
+  await world.until(() => old.heard.length === 3);
+  assert.deepEqual([old.values, old.problems], [[Uint8Array.of(1), "text", Uint8Array.of(2)], []]);
+});
+
+test("the `admit` hook gets a released member's state, and one that it refuses is told that the room is full", async () => {
+  const world = new SimRoom();
+  const host = world.join({ admit: ({ state }) => state.name === "Ada" });
+  await world.gather(0);
+  const eve = world.join({ state: { name: "Eve" } }, openReleased);
+  await assert.rejects(world.settle(eve.room.ready), { code: "room-full" });
+  const ada = world.join({ state: { name: "Ada" } }, openReleased);
+  await world.settle(ada.say("hello"));
+  await world.run(1 * second);
+  assert.deepEqual([host.joins, host.values, eve.joins], [[ada.id], ["hello"], []]);
+});

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
 import { type SignalingServer, startSignalingServer } from "#signaling/index.ts";
@@ -79,6 +79,33 @@ describe("a room of terminals", { timeout: 180_000 }, () => {
     assert.match(taken.stdout, /1 {2}"the alps.bin" .* seeded by ann#1$/m);
     assert.ok(video.equals(readFileSync(join(cats, "the alps.bin"))));
   });
+
+  fullTest(
+    "lists a file once when it is sent again, and gets it as often as it is asked to",
+    async (context) => {
+      const from = join(plant(context, { "note.txt": "hello" }), "note.txt");
+      const out = plant(context);
+      const { ann, link } = await makeRoom(context, "--out", out);
+      const before = enter(context, "bob", link);
+      before.type(`/send ${from}`);
+      await ann.said(/\/get 1 downloads it/);
+      await before.stop("SIGINT");
+      await ann.said(/bob#1 left/);
+      const bob = enter(context, "bob", link);
+      bob.type(`/send ${from}`);
+      await ann.said(/\/get 2 downloads it/);
+      bob.type(`/send ${from}`);
+      const [, number] = await ann.said(/(?:downloads it.*?){2}\/get (\d) downloads it/s);
+      ann.type("/get note");
+      await ann.said(/Saved/);
+      rmSync(join(out, "note.txt"));
+      const { status, stdout, stderr } = await ann.endInput(`/get note\n/get ${number}\n/files\n`);
+      assert.equal(status, 0, stderr);
+      assert.equal(stderr.match(/Saved/g)?.length, 3);
+      assert.equal(stdout.match(/seeded by/g)?.length, 1);
+      assert.deepEqual([filesIn(out), readFileSync(join(out, "note.txt"), "utf8")], [["note.txt"], "hello"]);
+    },
+  );
 
   fullTest("says so when the last holder leaves during a transfer, and keeps running", async (context) => {
     const from = plant(context, { video: randomBytes(20_000_000) });

@@ -48,3 +48,33 @@ it(`the README's five lines bring ${isFull ? "Chromium and Firefox" : "pages"} i
     assert.deepEqual(lines, greetings);
   }
 });
+
+it("the README's lines work at a heading, keep the invite in the address bar, and follow a pasted one", async (t) => {
+  const stage = await openRoomStage();
+  t.after(() => stage.close());
+  const { "/module.html": script } = await readmePages(stage.signalUrl);
+  const headings = ["rules", "größe"].map((id) => `<h2 id="${id}" style="margin: 3000px 0">${id}</h2>`);
+  stage.origin.files.set("/a.html", Buffer.from(`<!doctype html><meta charset="utf-8">${script}${headings}`));
+  const url = `${stage.origin.url}/a.html`;
+  const [host, guest] = [await stage.open(), await stage.open()];
+  const showsHeading = (id: string) =>
+    host.page.waitForFunction(
+      (id) =>
+        /^#I.{23}$/.test(location.hash) &&
+        Math.abs(document.getElementById(id)?.getBoundingClientRect().top ?? 9) < 2,
+      { polling: 50 },
+      id,
+    );
+  await host.page.goto(`${url}#größe`);
+  await showsHeading("größe");
+  const invite = await host.page.evaluate(() => location.href);
+  await host.page.evaluate(() => location.assign("#rules"));
+  await showsHeading("rules");
+  assert.equal(await host.page.evaluate(() => location.href), invite);
+
+  await guest.page.goto(invite.slice(0, -5));
+  await waitFor(() => guest.console, { until: (lines) => lines.some((line) => line.includes("bad-link")) });
+  await guest.page.evaluate((invite) => location.assign(invite), invite);
+  await waitFor(() => host.console, { ...PATIENT, until: ({ length }) => length > 0 });
+  assert.deepEqual(host.console, ["Ada hello"]);
+});

@@ -68,7 +68,13 @@ test("the 65th share, and what is none, get one error each", () => {
 });
 
 test("a card with a URL or with fields of another type is not listed", () => {
-  const library = new RoomLibrary({ self: { id: "" }, servers: {} as never, setCard() {}, onChange() {} });
+  const library = new RoomLibrary({
+    self: { id: "" },
+    servers: {} as never,
+    setCard() {},
+    onChange() {},
+    onProblem() {},
+  });
   const good = { link: TOKEN, title: "a", paths: ["a"], fileCount: 1, sizeBytes: 1 };
   const changes = [
     {},
@@ -84,4 +90,61 @@ test("a card with a URL or with fields of another type is not listed", () => {
       body: Buffer.from(JSON.stringify({ ...good, ...change })),
     } as never);
   assert.deepEqual(library.find(), [{ ...good, holders: ["other"] }]);
+});
+
+const under = (token: string, share: ReturnType<typeof shareOf>) =>
+  Object.assign(share, { link: token.repeat(44) });
+
+test("files that were published again are listed once, and what nobody holds comes last", async () => {
+  const world = new SimRoom();
+  const [giver, { room }] = await world.gather(2);
+  const found = () => room.library.find("alps").map(({ link, holders }) => `${link[0]} ${holders.length}`);
+  giver.room.library.publish(under("A", shareOf("alps.jpg")));
+  giver.room.library.publish(under("B", shareOf("alps.txt")));
+  await world.run(1 * second);
+  giver.sleep();
+  const again = world.join();
+  again.room.library.publish(under("C", shareOf("alps.txt")));
+  await world.until(() => found().length === 3, 9 * second);
+  assert.deepEqual(found(), ["A 1", "C 1", "B 1"]);
+  await world.until(() => !room.members.has(giver.id));
+  assert.deepEqual(found(), ["C 1", "A 0"]);
+});
+
+test("an entry is opened once however often it is fetched, and again after its share has stopped or failed", async () => {
+  const world = new SimRoom();
+  const [giver, { room }] = await world.gather(2);
+  giver.room.library.publish(shareOf("note.txt"));
+  await world.run(1 * second);
+  const [entry] = room.library.find() as [LibraryEntry];
+  let stops = 0;
+  const receive = async () => Object.assign(shareOf("note.txt"), { stop: async () => void stops++ });
+  await assert.rejects(room.library.fetch(entry, () => Promise.reject(new Error("no disk"))));
+  const fetch = () => room.library.fetch(entry, receive);
+  // More often than a shelf has slots.
+  const [first, ...others] = await Promise.all(Array.from({ length: 70 }, fetch));
+  assert.ok(first && others.every((other) => other === first));
+  assert.equal(await room.library.fetch(entry, () => assert.fail("opened twice")), first);
+  assert.equal(await world.join().room.library.fetch(entry, receive), first);
+  room.library.publish(under("A", shareOf("own")));
+  first.emit("progress", { state: "stopped" });
+  const next = await fetch();
+  next.emit("progress", { state: "failed" });
+  assert.deepEqual([new Set([first, next, await fetch()]).size, stops], [3, 1]);
+});
+
+test("a download whose last holder has left is reported, once", async () => {
+  const world = new SimRoom();
+  const [giver, taker] = await world.gather(2);
+  giver.room.library.publish(shareOf("video"));
+  await world.run(1 * second);
+  const [entry] = taker.room.library.find() as [LibraryEntry];
+  await taker.room.library.fetch(entry, async () =>
+    Object.assign(shareOf("video"), { done: new Promise<void>(() => {}) }),
+  );
+  await world.run(5 * second);
+  assert.deepEqual(taker.problems, []);
+  void giver.room.leave();
+  await world.run(5 * second);
+  assert.deepEqual(taker.problems, ["member-left"]);
 });

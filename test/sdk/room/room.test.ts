@@ -15,6 +15,7 @@ test("wrong options get one error that names them", () => {
     [{ signal, state: "Ada" }, /`state` must be an object/],
     [{ signal, maxMembers: 257 }, /from 2 to 256/],
     [{ signal, key: Promise.resolve() }, /await newMemberKey/],
+    [{ signal, admit: true }, /`admit` must be a function/],
     [{ signal, iceServers: ["stun:a"] }, /`iceServers`/],
   ];
   for (const [options, message] of wrong)
@@ -83,14 +84,20 @@ test("what cannot be sent gets one error, and the room goes on", async () => {
   const [one, other] = await world.gather(2);
   const circle: object[] = [];
   circle.push(circle);
-  for (const value of [circle, 1n, new Blob(["a"]), { bytes: new Uint8Array(1) }, new Map()])
+  for (const value of [circle, 1n, { blob: new Blob(["a"]) }, { bytes: new Uint8Array(1) }, new Map()])
     await assert.rejects(one.say(value), { code: "bad-option", message: /cannot be serialized as JSON/ });
   await assert.rejects(one.say(new Uint8Array(16 * MIB + 1)), {
     code: "message-too-large",
     message: /share\(\)/,
   });
   // Neither may go to all instead.
-  for (const options of [{ to: null }, { too: other.id }, other.id])
+  for (const options of [
+    { to: null },
+    { to: [other.id, undefined] },
+    { to: {} },
+    { too: other.id },
+    other.id,
+  ])
     await assert.rejects(one.room.topic("chat").send(1, options as never), { code: "bad-option" });
   assert.throws(() => one.room.on("joined" as never, () => {}), { message: /one of join, leave/ });
   assert.throws(() => one.room.topic("ä".repeat(33)), { code: "bad-option" });

@@ -24,9 +24,20 @@ export interface RoomOptions<State extends object = MemberState> {
   readonly state?: State | undefined;
   /** Newcomers are refused once there are this many members, 2 to 256. Default 256. */
   readonly maxMembers?: number | undefined;
-  /** From `newMemberKey`, to be recognised on a later visit. By default each visit has a new one. */
+  /**
+   * From `newMemberKey`, to be recognised on a later visit, and to keep one's place in a full room. By default each visit
+   * has a new one.
+   */
   readonly key?: CryptoKeyPair | undefined;
+  /**
+   * Called once for each other member, before its `join`. Only `true` admits it; any other result or an error refuses it.
+   * Until then this member sends it nothing but its state. Give all members the same hook, or the others relay for it.
+   */
+  readonly admit?: ((applicant: Applicant) => boolean | Promise<boolean>) | undefined;
 }
+
+/** Somebody who has the invite URL, and has proved `id` and `key`. `state` and `since` are what it claims. */
+export type Applicant = Pick<Member, "id" | "key" | "state" | "since">;
 
 /** A participant in the room. The object stays the same, and its fields are kept up to date. */
 export interface Member<State extends object = MemberState> {
@@ -63,7 +74,7 @@ export interface Room<State extends object = MemberState> {
   readonly link: string;
   /**
    * Resolves when this member is connected to the others, or is alone. It waits while the signaling server cannot be reached.
-   * Rejects with `room-full`, `signaling-refused`, or `destroyed` after `leave`.
+   * Rejects with `room-full`, `not-admitted`, `signaling-refused`, or `destroyed` after `leave`.
    */
   readonly ready: Promise<void>;
   readonly status: RoomStatus;
@@ -96,6 +107,11 @@ export interface Room<State extends object = MemberState> {
    * there is no handler or it threw.
    */
   ask<Answer = unknown>(to: MemberId, name: string, value?: unknown, options?: AskOptions): Promise<Answer>;
+  /**
+   * Keeps a member in the room while `isAlive` is true for it, though it does not respond: a dialog or a debugger pauses a
+   * page's scripts, but not its media. A call does this by itself. The function it returns ends it.
+   */
+  keepAlive(isAlive: (id: MemberId) => boolean): () => void;
   /** Flushes pending messages for up to two seconds, notifies the others, and closes all connections. */
   leave(): Promise<void>;
 }
@@ -103,26 +119,33 @@ export interface Room<State extends object = MemberState> {
 /** Within a topic, a member's broadcasts arrive once and in order, and so do its direct messages. */
 export interface Topic<Value = unknown> {
   /**
-   * Sends JSON or bytes, at most 16 MiB; bytes arrive as a `Uint8Array`. A broadcast resolves when it is sent to each
-   * neighbour, a direct message when it has arrived. Rejects with `message-too-large`, `bad-option`, `member-left`,
-   * `send-queue-full`, `aborted`, `destroyed`. After `member-left` it may still have arrived.
+   * Sends JSON, bytes, a `Blob` or a `File`, at most 16 MiB; bytes arrive as a `Uint8Array`. A broadcast resolves when it
+   * is sent to each neighbour, a direct message when it has arrived. Rejects with `message-too-large`, `bad-option`,
+   * `file-unreadable`, `member-left`, `send-queue-full`, `aborted`, `destroyed`. After `member-left` it may still have arrived.
    */
   send(value: Value, options?: MessageOptions): Promise<void>;
-  /** `private`: it was sent to this member alone. */
-  on(
-    name: "message",
-    listener: (value: Value, about: { readonly from: MemberId; readonly private: boolean }) => void,
-  ): () => void;
+  /** The first listener also gets the messages that came before it. */
+  on(name: "message", listener: (value: Value, about: MessageInfo) => void): () => void;
   /** A part of a message has arrived. */
-  on(
-    name: "progress",
-    listener: (progress: MessageProgress, about: { readonly from: MemberId }) => void,
-  ): () => void;
+  on(name: "progress", listener: (progress: MessageProgress, about: MessageInfo) => void): () => void;
+}
+
+export interface MessageInfo {
+  readonly from: MemberId;
+  /** It was addressed to this member, and not broadcast. */
+  readonly private: boolean;
+  /** Whatever the sender gave as `metadata`. */
+  readonly metadata?: unknown;
 }
 
 export interface MessageOptions {
-  /** The only member that can read it. By default the message is broadcast. */
-  readonly to?: MemberId | undefined;
+  /**
+   * The only member or members that can read it. By default the message is broadcast. If one of several fails, the others
+   * get it before `send` rejects.
+   */
+  readonly to?: MemberId | Iterable<MemberId> | undefined;
+  /** JSON of at most 32 KiB that arrives with the message and with its `progress` events. */
+  readonly metadata?: unknown;
   readonly onProgress?: ((progress: MessageProgress) => void) | undefined;
   /** Nobody gets a message that is aborted before its last part is sent. */
   readonly signal?: AbortSignal | undefined;
@@ -149,11 +172,14 @@ export interface Library {
     share: LibraryShare & { readonly link: string },
     options?: { readonly title?: string | undefined },
   ): () => void;
-  /** The entries with all these words in title or paths, whatever their case and accents; without words, all. */
+  /**
+   * The entries with all these words in title or paths, whatever their case and accents; without words, all. Those without
+   * holders come last, and are left out once the same files are published again.
+   */
   find(words?: string): LibraryEntry[];
   /**
    * Opens an entry with `receive` of `@rivulet/sdk/share` and the room's servers. Once the download is complete, this
-   * member seeds it.
+   * member seeds it. Until that share is stopped, fetching the entry again gives the same one.
    */
   fetch<Share extends LibraryShare & { readonly done: Promise<void> }>(
     entry: LibraryEntry,

@@ -11,6 +11,7 @@ import { openRoom } from "./room.ts";
 
 export { type ErrorCode, RivuletError } from "../base/errors.ts";
 export type {
+  Applicant,
   AskOptions,
   Library,
   LibraryEntry,
@@ -18,6 +19,7 @@ export type {
   Member,
   MemberId,
   MemberState,
+  MessageInfo,
   MessageOptions,
   MessageProgress,
   PublicRoom,
@@ -30,6 +32,7 @@ export type {
 } from "./api.ts";
 export { newMemberKey } from "./keys.ts";
 export { newRoomLink, type RoomLink, readRoomLink } from "./link.ts";
+export { pageRoomLink } from "./page-link.ts";
 
 /**
  * Joins a room. It returns immediately, and never throws for network errors.

@@ -4,8 +4,9 @@ import { minute } from "../base/time.ts";
 import { checkRules } from "../platform/option-rules.ts";
 import { isRecord } from "../protocol/signaling/fields.ts";
 import type { Library, LibraryEntry, LibraryShare, MemberId, RoomServers } from "./api.ts";
+import { type Download, Downloads } from "./downloads.ts";
 import { type Frame, LAST_SLOT, MAX_CARD_BYTES, NOTHING, readJson } from "./mesh/frames.ts";
-import { writeJson } from "./messages.ts";
+import { writeJson } from "./payload.ts";
 
 /** The JSON on a card. */
 type Listing = Omit<LibraryEntry, "holders">;
@@ -15,7 +16,16 @@ interface LibraryParts {
   readonly servers: RoomServers;
   setCard(slot: number, body: Uint8Array): void;
   onChange(): void;
+  onProblem(error: RivuletError): void;
 }
+
+/** A listing on a shelf. `order` counts them as this member learns of them. */
+interface Offer {
+  readonly listing: Listing;
+  readonly order: number;
+}
+
+type Candidate = LibraryEntry & { readonly holders: MemberId[] };
 
 /** Its holder may come back, and others may have the share open without the room knowing. */
 const KEEP_MS = 10 * minute;
@@ -25,8 +35,13 @@ const SHARE_TOKEN = /(?:^|#)([\w-]{44})$/;
 /** Each member has a shelf of cards, one for each share that it holds. */
 export class RoomLibrary implements Library {
   readonly #parts: LibraryParts;
-  readonly #own = new Map<number, Listing>();
-  readonly #shelves = new Map<MemberId, { readonly listings: Map<number, Listing>; leftAt?: number }>();
+  readonly #own = new Map<number, Offer>();
+  readonly #shelves = new Map<MemberId, { readonly offers: Map<number, Offer>; leftAt?: number }>();
+  readonly #downloads = new Downloads();
+  readonly #fetched = new WeakSet<Download>();
+  /** The entries that are being downloaded and still have a seeder. */
+  readonly #unfinished = new Set<LibraryEntry>();
+  #offers = 0;
 
   constructor(parts: LibraryParts) {
     this.#parts = parts;
@@ -46,28 +61,25 @@ export class RoomLibrary implements Library {
       ["entry", isListing, "an entry from `find`"],
       ["receive", (given) => typeof given === "function", "the `receive` function of @rivulet/sdk/share"],
     ]);
-    const share = await receive(entry.link, this.#parts.servers);
-    // The caller has `done` too. With a full shelf the share is still sent to others, only not listed.
-    share.done.then(() => this.#hold(share, entry.link, entry.title)).catch(() => undefined);
+    const share = await this.#downloads.open(entry.link, receive, () =>
+      receive(entry.link, this.#parts.servers),
+    );
+    if (this.#fetched.has(share)) return share;
+    this.#fetched.add(share);
+    this.#unfinished.add(entry);
+    share.done
+      .finally(() => this.#unfinished.delete(entry))
+      .then(() => this.#hold(share, entry.link, entry.title))
+      // The caller has `done` too. With a full shelf the share is still sent to others, only not listed.
+      .catch(() => undefined);
     return share;
   };
 
   find(words = ""): LibraryEntry[] {
-    const entries = new Map<string, Listing & { readonly holders: MemberId[] }>();
-    const own = [this.#parts.self.id, { listings: this.#own, leftAt: undefined }] as const;
-    for (const [id, { listings, leftAt }] of [own, ...this.#shelves]) {
-      for (const { link, title, paths, fileCount, sizeBytes } of listings.values()) {
-        // Not by the link alone, or one member could rename what another has published.
-        const key = JSON.stringify([link, title, paths, fileCount, sizeBytes]);
-        const entry = entries.get(key) ?? { link, title, paths, fileCount, sizeBytes, holders: [] };
-        entries.set(key, entry);
-        if (leftAt === undefined && !entry.holders.includes(id)) entry.holders.push(id);
-      }
-    }
     const wanted = wordsOf(words);
-    return [...entries.values()].filter(({ title, paths }) =>
-      hasWords(fold([title, ...paths].join(" ")), wanted),
-    );
+    const matches = ({ title, paths }: Listing) => hasWords(fold([title, ...paths].join(" ")), wanted);
+    const entries = this.#versions().flatMap(withoutOutdated).filter(matches);
+    return [...entries.filter(hasHolders), ...entries.filter((entry) => !hasHolders(entry))];
   }
 
   joined(id: MemberId, cards: Iterable<Frame<"card">>): void {
@@ -76,11 +88,11 @@ export class RoomLibrary implements Library {
   }
 
   take({ author, slot, body }: Frame<"card">): void {
-    const listings = this.#shelves.get(author)?.listings ?? new Map<number, Listing>();
+    const offers = this.#shelves.get(author)?.offers ?? new Map<number, Offer>();
     const listing = readJson(body);
-    if (isListing(listing)) listings.set(slot, listing);
-    else listings.delete(slot);
-    this.#shelves.set(author, { listings });
+    if (isListing(listing)) offers.set(slot, { listing, order: ++this.#offers });
+    else offers.delete(slot);
+    this.#shelves.set(author, { offers });
     this.#parts.onChange();
   }
 
@@ -91,12 +103,48 @@ export class RoomLibrary implements Library {
     this.#parts.onChange();
   }
 
-  expire(now: number): void {
+  tick(now: number): void {
+    for (const entry of this.#unfinished) this.#checkSeeders(entry);
     for (const [id, { leftAt = now }] of this.#shelves) {
       if (now - leftAt < KEEP_MS) continue;
       this.#shelves.delete(id);
       this.#parts.onChange();
     }
+  }
+
+  /** The entries that have the same title and paths, the latest first. */
+  #versions(): Candidate[][] {
+    const found = new Map<string, { readonly entry: Candidate; readonly order: number }>();
+    const own = [this.#parts.self.id, { offers: this.#own, leftAt: undefined }] as const;
+    for (const [id, { offers, leftAt }] of [own, ...this.#shelves]) {
+      for (const { listing, order } of offers.values()) {
+        const { link, title, paths, fileCount, sizeBytes } = listing;
+        // Not by the link alone, or one member could rename what another has published.
+        const key = JSON.stringify([link, title, paths, fileCount, sizeBytes]);
+        const before = found.get(key);
+        const entry = before?.entry ?? { link, title, paths, fileCount, sizeBytes, holders: [] };
+        found.set(key, { entry, order: Math.min(order, before?.order ?? order) });
+        if (leftAt === undefined && !entry.holders.includes(id)) entry.holders.push(id);
+      }
+    }
+    const byName = new Map<string, { readonly entry: Candidate; readonly order: number }[]>();
+    for (const one of found.values()) {
+      const name = JSON.stringify([one.entry.title, one.entry.paths]);
+      byName.set(name, [...(byName.get(name) ?? []), one]);
+    }
+    return Array.from(byName.values(), (all) =>
+      all.sort((one, other) => other.order - one.order).map(({ entry }) => entry),
+    );
+  }
+
+  #checkSeeders(entry: LibraryEntry): void {
+    const { link, title } = entry;
+    const present = [...this.#shelves.values()].filter(({ leftAt }) => leftAt === undefined);
+    const shelves = [this.#own, ...present.map(({ offers }) => offers)];
+    if (shelves.some((offers) => [...offers.values()].some(({ listing }) => listing.link === link))) return;
+    this.#unfinished.delete(entry);
+    const message = `Nobody in the room has ${JSON.stringify(title)} any more. The download waits for a seeder; \`find\` shows whether it was published again.`;
+    this.#parts.onProblem(new RivuletError("member-left", message));
   }
 
   #hold(share: LibraryShare, link: string, title: string | undefined): () => void {
@@ -110,7 +158,7 @@ export class RoomLibrary implements Library {
       );
     const listing = describe(share, link, title);
     const withdraw = () => {
-      if (this.#own.get(slot) !== listing) return;
+      if (this.#own.get(slot)?.listing !== listing) return;
       unwatch();
       this.#own.delete(slot);
       setCard(slot, NOTHING);
@@ -120,11 +168,21 @@ export class RoomLibrary implements Library {
       "progress",
       ({ state }) => (state === "stopped" || state === "failed") && withdraw(),
     );
-    this.#own.set(slot, listing);
+    this.#own.set(slot, { listing, order: ++this.#offers });
     setCard(slot, writeJson(listing));
     onChange();
     return withdraw;
   }
+}
+
+/** Versions that nobody holds are dropped, except the latest if none is held. */
+function withoutOutdated(versions: readonly Candidate[]): Candidate[] {
+  const held = versions.filter(hasHolders);
+  return held.length > 0 ? held : versions.slice(0, 1);
+}
+
+function hasHolders({ holders }: LibraryEntry): boolean {
+  return holders.length > 0;
 }
 
 function describe({ files }: LibraryShare, link: string, title: string | undefined): Listing {

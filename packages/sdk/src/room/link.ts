@@ -47,18 +47,28 @@ const TOKENS = /(?:#|^\W*)(I[\w-]{23})/g;
  * @throws RivuletError `bad-link`.
  */
 export function readRoomLink(text: string): RoomLink {
-  const joined = String(text).replaceAll("%23", "#").replace(BREAKS, "");
+  const link = findRoomLink(text);
+  if (link) return link;
+  throw new RivuletError(
+    "bad-link",
+    /(^|#)E[\w-]{43}/.test(joinLines(text))
+      ? "This is a share URL, not a room's invite URL: open it on its own page."
+      : "The invite URL is incomplete or mistyped: copy all of it, including the 24 characters after its #.",
+  );
+}
+
+export function findRoomLink(text: string): RoomLink | undefined {
+  const joined = joinLines(text);
   for (const { 1: token = "", index } of joined.matchAll(TOKENS)) {
     const bytes = fromBase64Url(token);
     if (bytes?.[0] === VERSION && sumOf(bytes) === 0)
       return { token, page: /https?:\/\/\S*$/i.exec(joined.slice(0, index))?.[0] };
   }
-  throw new RivuletError(
-    "bad-link",
-    /(^|#)E[\w-]{43}/.test(joined)
-      ? "This is a share URL, not a room's invite URL: open it on its own page."
-      : "The invite URL is incomplete or mistyped: copy all of it, including the 24 characters after its #.",
-  );
+  return undefined;
+}
+
+function joinLines(text: string): string {
+  return String(text).replaceAll("%23", "#").replace(BREAKS, "");
 }
 
 function sumOf(bytes: Uint8Array): number {

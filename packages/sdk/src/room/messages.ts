@@ -1,15 +1,15 @@
-import { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { reportListenerError } from "../platform/console.ts";
 import { checkNames, checkRules, type OptionRule } from "../platform/option-rules.ts";
 import { utf8 } from "../platform/secure/keys.ts";
 import { abortable } from "../platform/timers.ts";
 import type { StartTimer } from "../platform/tracker/connection.ts";
-import type { AskOptions, MemberId, MessageOptions, Topic } from "./api.ts";
-import { type Frame, readJson } from "./mesh/frames.ts";
+import type { AskOptions, MemberId, MessageInfo, MessageOptions, Topic } from "./api.ts";
+import type { Frame } from "./mesh/frames.ts";
 import { memberLeft } from "./mesh/unicast.ts";
-import { Inbox, MAX_MESSAGE_BYTES, type Message, Outbox, type PartSink } from "./parts.ts";
+import { type Delivery, Inbox, type Message, Outbox, type PartSink } from "./parts.ts";
+import { readMetadata, readValue, writePayload } from "./payload.ts";
+import { Topics } from "./topics.ts";
 
 /** The `kind` of a part. */
 const TOPIC = 0;
@@ -46,19 +46,18 @@ export class Messages {
   readonly inbox = new Inbox();
   readonly #outbox: Outbox;
   readonly #startTimer: StartTimer;
-  /** By event and topic. */
-  readonly #listeners = new Emitter<Record<string, readonly [value: unknown, about: object]>>(
-    reportListenerError,
-  );
+  readonly #topics: Topics;
   readonly #handlers = new Map<string, Handler>();
   readonly #tasks = new Map<number, Task>();
   readonly #sending = new Set<Promise<void>>();
-  /** Until `release`: by name, what has come before its listener or handler. */
+  /** Until `release`: by name, the parts of requests that have come before their handler. */
   #held: Map<string, (() => void)[]> | undefined = new Map();
   #lastTask = 0;
+  #lastHeader = 0;
   #isClosed = false;
 
-  constructor(sink: PartSink, startTimer: StartTimer) {
+  constructor(sink: PartSink, startTimer: StartTimer, onProblem: (error: RivuletError) => void) {
+    this.#topics = new Topics(onProblem);
     this.#outbox = new Outbox(sink);
     this.#startTimer = startTimer;
   }
@@ -67,15 +66,15 @@ export class Messages {
     checkRules({ name }, [NAME]);
     return {
       send: async (value, options = {}) => {
-        checkNames(options, ["to", "onProgress", "signal"]);
-        if (options.to !== undefined) checkRules(options, [TO]);
-        return this.#send({ kind: TOPIC, request: 0, name, ...encode(value) }, options);
+        checkNames(options, ["to", "metadata", "onProgress", "signal"]);
+        const recipients = recipientsOf(options.to);
+        const payload = writePayload(value, options.metadata);
+        const request = payload.header ? ++this.#lastHeader : 0;
+        return this.#sendToEach({ kind: TOPIC, request, name, ...payload }, recipients, options);
       },
       on: (event: string, listener: (value: never, about: never) => void) => {
         checkListener(event, listener, ["message", "progress"]);
-        return this.#listeners.on(`${event} ${name}`, ([value, about]) =>
-          listener(value as never, about as never),
-        );
+        return this.#topics.on(event, name, listener);
       },
     };
   }
@@ -93,7 +92,7 @@ export class Messages {
     const { timeoutMs = ASK_TIMEOUT_MS } = options;
     checkNames(options, ["timeoutMs", "signal"]);
     checkRules({ to, name, timeoutMs }, [TO, NAME, TIMEOUT]);
-    const encoded = encode(value);
+    const payload = writePayload(value);
     return this.#run({ ...options, to }, (task, request) => {
       const { controller } = task;
       const { signal } = controller;
@@ -104,34 +103,31 @@ export class Messages {
       );
       const response = new Promise((resolve, reject) => {
         task.onResponse = resolve;
-        this.#outbox.send({ kind: REQUEST, request, name, ...encoded }, { to, signal }).catch(reject);
+        this.#outbox.send({ kind: REQUEST, request, name, ...payload }, { to, signal }).catch(reject);
       });
       return abortable(response, signal).finally(stopTimer);
     });
   }
 
-  receive(
-    part: Frame<"part">,
-    about: { readonly from: MemberId; readonly private: boolean },
-    now: number,
-  ): void {
+  receive(part: Frame<"part">, sender: MessageInfo, now: number): void {
     const { kind, name, request, offset, total } = part;
-    const { from } = about;
-    const isAwaited =
-      kind === TOPIC ? this.#listeners.has(`message ${name}`) : kind !== REQUEST || this.#handlers.has(name);
-    if (!isAwaited && !this.#held?.has(name)) this.#held?.set(name, []);
-    if (this.#held?.get(name)?.push(() => this.receive(part, about, now))) return;
-    const body = this.inbox.add(`${from} ${about.private}`, part, now);
-    if (body === "ignored") return;
+    const { from } = sender;
+    if (kind === REQUEST) {
+      if (!this.#handlers.has(name) && !this.#held?.has(name)) this.#held?.set(name, []);
+      if (this.#held?.get(name)?.push(() => this.receive(part, sender, now))) return;
+    }
+    const received = this.inbox.add(`${from} ${sender.private}`, part, now);
+    // A topic's message has a number only with a header, which a newcomer may have missed.
+    if (!received || (kind === TOPIC && request > 0 && !received.header)) return;
+    const { header, body } = received;
+    const about = { ...sender, ...readMetadata(header) };
     if (kind === TOPIC)
-      this.#listeners.emit(`progress ${name}`, [
-        { doneBytes: offset + part.body.length, totalBytes: total },
-        about,
-      ]);
-    if (body === "more") return;
-    const value = part.isJson ? readJson(body) : body;
+      this.#topics.progress(name, { doneBytes: offset + part.body.length, totalBytes: total }, about);
+    if (!body) return;
+    const value = readValue(part.isJson, body, header);
     if (value === undefined && total > 0) return;
-    if (kind === TOPIC) return this.#listeners.emit(`message ${name}`, [value, about]);
+    if (kind === TOPIC)
+      return this.#topics.message(name, { value, sizeBytes: total + (header?.length ?? 0) }, about);
     if (kind === REQUEST) return void this.#track(this.#respond(part, from, value));
     const task = this.#tasks.get(request);
     if (task?.to !== from || !task.onResponse) return;
@@ -145,7 +141,7 @@ export class Messages {
       );
   }
 
-  /** Members send to a newcomer immediately, while its page adds listeners only after `await room.ready`. */
+  /** Members may call a newcomer immediately, while its page sets handlers only after `await room.ready`. */
   release(): void {
     const held = [...(this.#held?.values() ?? [])].flat();
     this.#held = undefined;
@@ -155,7 +151,7 @@ export class Messages {
   left(id: MemberId): void {
     // Other tasks learn it from their parts, which may all have arrived.
     for (const { to, onResponse, controller } of this.#tasks.values())
-      if (to === id && onResponse) controller.abort(memberLeft());
+      if (to === id && onResponse) controller.abort(memberLeft(id));
   }
 
   /** Settles with the messages and responses that are being sent now. */
@@ -166,13 +162,13 @@ export class Messages {
   close(): void {
     this.#isClosed = true;
     for (const { controller } of this.#tasks.values()) controller.abort(roomLeft());
-    this.#listeners.clear();
+    this.#topics.close();
     this.inbox.expire(Number.POSITIVE_INFINITY);
   }
 
   async #respond({ name, request }: Frame<"part">, from: MemberId, value: unknown): Promise<void> {
     const reply = (kind: number, result: unknown) =>
-      this.#send({ kind, request, name, ...encode(result) }, { to: from });
+      this.#send({ kind, request, name, ...writePayload(result) }, { to: from });
     try {
       const handler = this.#handlers.get(name);
       if (!handler) throw new Error("It has no handler of that name; `room.answer` adds one.");
@@ -185,7 +181,30 @@ export class Messages {
     }
   }
 
-  #send(message: Message, options: MessageOptions): Promise<void> {
+  /** One recipient's failure costs the others nothing. Progress is the mean of all. */
+  async #sendToEach(
+    message: Message,
+    recipients: readonly (MemberId | undefined)[],
+    { signal, onProgress }: MessageOptions,
+  ): Promise<void> {
+    let sum = 0;
+    const sending = recipients.map((to) => {
+      let counted = 0;
+      return this.#send(message, {
+        to,
+        signal,
+        onProgress: ({ doneBytes, totalBytes }) => {
+          sum += doneBytes - counted;
+          counted = doneBytes;
+          onProgress?.({ doneBytes: Math.floor(sum / recipients.length), totalBytes });
+        },
+      });
+    });
+    for (const result of await Promise.allSettled(sending))
+      if (result.status === "rejected") throw result.reason;
+  }
+
+  #send(message: Message, options: Delivery): Promise<void> {
     return this.#track(
       this.#run(options, ({ controller: { signal } }) => this.#outbox.send(message, { ...options, signal })),
     );
@@ -197,7 +216,7 @@ export class Messages {
   }
 
   async #run<Result>(
-    { to, signal }: MessageOptions,
+    { to, signal }: Delivery,
     work: (task: Task, id: number) => Promise<Result>,
   ): Promise<Result> {
     const aborted = () => new RivuletError("aborted", "The message was aborted.", { cause: signal?.reason });
@@ -217,39 +236,12 @@ export class Messages {
   }
 }
 
-/** Bytes are copied, so that the caller may keep using them. */
-function encode(value: unknown): Pick<Message, "isJson" | "body"> {
-  const view = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
-  const isBytes = ArrayBuffer.isView(view);
-  const body = isBytes ? new Uint8Array(view.buffer, view.byteOffset, view.byteLength) : writeJson(value);
-  if (body.length > MAX_MESSAGE_BYTES)
-    throw new RivuletError(
-      "message-too-large",
-      `A message has at most 16 MiB, not ${body.length} bytes. Send files with \`share()\` and \`room.library\`.`,
-    );
-  return isBytes ? { isJson: 0, body: body.slice() } : { isJson: 1, body };
-}
-
-/**
- * No bytes for `undefined`.
- * @throws RivuletError `bad-option`, also for what JSON would silently spoil.
- */
-export function writeJson(value: unknown): Uint8Array {
-  try {
-    const text = JSON.stringify(value, (_, inner: unknown) => {
-      if (ArrayBuffer.isView(inner) || [ArrayBuffer, Blob, Map, Set].some((type) => inner instanceof type))
-        throw new Error(`it contains a ${(inner as object).constructor.name}`);
-      return inner;
-    });
-    return utf8(text ?? "");
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : cause;
-    throw new RivuletError(
-      "bad-option",
-      `The value cannot be serialized as JSON: ${why}. Send bytes as a Uint8Array in a separate message.`,
-      { cause },
-    );
-  }
+/** `undefined` stands for all. An empty list is nobody: it must not become a broadcast. */
+function recipientsOf(to: MessageOptions["to"]): (MemberId | undefined)[] {
+  if (to === undefined) return [undefined];
+  const ids = typeof to === "object" && to && Symbol.iterator in to ? [...new Set(to)] : [to];
+  for (const id of ids) checkRules({ to: id }, [TO]);
+  return ids;
 }
 
 export function roomLeft(): RivuletError {

@@ -9,6 +9,7 @@ import type { MemberState, PublicRoom, Room, RoomOptions } from "./api.ts";
 import { openRoom, type RoomPlatform } from "./room.ts";
 
 export * from "./index.ts";
+export { loadMemberKey } from "./key-file.ts";
 
 /**
  * Joins a room, which keeps the process alive until `leave`. It returns immediately, and never throws for network

@@ -5,7 +5,7 @@ import { isRecord } from "../protocol/signaling/fields.ts";
 import type { PublicRoom, RoomOptions, RoomServers } from "./api.ts";
 import { readRoomLink } from "./link.ts";
 import { MAX_CARD_BYTES } from "./mesh/frames.ts";
-import { writeJson } from "./messages.ts";
+import { writeJson } from "./payload.ts";
 
 export interface RoomSettings {
   readonly link: string;
@@ -15,15 +15,25 @@ export interface RoomSettings {
   readonly state: Uint8Array;
   readonly maxMembers: number;
   readonly key: CryptoKeyPair | undefined;
+  readonly admit: RoomOptions["admit"];
 }
 
 const MAX_MEMBERS = 256;
 
 /** @throws RivuletError `bad-link`, `bad-option`, `message-too-large`. */
-export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions<object>): RoomSettings {
+export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions): RoomSettings {
   const invite = inviteOf(room);
   checkRules({ options }, [["options", isRecord, "an object with at least `signal`"]]);
-  checkNames(options, ["signal", "token", "iceServers", "iceTransportPolicy", "state", "maxMembers", "key"]);
+  checkNames(options, [
+    "signal",
+    "token",
+    "iceServers",
+    "iceTransportPolicy",
+    "state",
+    "maxMembers",
+    "key",
+    "admit",
+  ]);
   const {
     token = "",
     iceServers = [],
@@ -31,9 +41,10 @@ export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions
     state = {},
     maxMembers = MAX_MEMBERS,
     key,
+    admit,
   } = options;
   const servers = { signal: checkSignal(options.signal, pageUrl()), token, iceServers, iceTransportPolicy };
-  checkRules<string>({ ...servers, maxMembers, key }, [
+  checkRules<string>({ ...servers, maxMembers, key, admit }, [
     ...CONNECTION_RULES.filter(([name]) => name in servers),
     [
       "maxMembers",
@@ -45,8 +56,9 @@ export function checkRoomOptions(room: string | PublicRoom, options: RoomOptions
       () => key === undefined || [key?.privateKey, key?.publicKey].every(isSigningKey),
       "the result of `await newMemberKey()`",
     ],
+    ["admit", () => admit === undefined || typeof admit === "function", "a function"],
   ]);
-  return { ...invite, servers, state: writeState({}, state), maxMembers, key };
+  return { ...invite, servers, state: writeState({}, state), maxMembers, key, admit };
 }
 
 /** @throws RivuletError `bad-option`, `message-too-large`. */

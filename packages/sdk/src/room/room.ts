@@ -4,6 +4,7 @@ import { TokenBucket } from "../base/rates.ts";
 import { second } from "../base/time.ts";
 import { reportListenerError, warnInConsole } from "../platform/console.ts";
 import { createIdentity } from "../platform/crypto.ts";
+import { checkRules } from "../platform/option-rules.ts";
 import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { deferred } from "../platform/timers.ts";
 import { type StartTimer, startTimer } from "../platform/tracker/connection.ts";
@@ -20,8 +21,9 @@ import type {
 } from "./api.ts";
 import { createRoomKeys } from "./keys.ts";
 import { RoomLibrary } from "./library.ts";
+import { replaced, roomFull } from "./mesh/admission.ts";
 import { type Frame, readJson, writeFrame } from "./mesh/frames.ts";
-import { Mesh, PARTS_PER_SECOND, roomFull } from "./mesh/mesh.ts";
+import { Mesh, PARTS_PER_SECOND } from "./mesh/mesh.ts";
 import type { Visitor } from "./mesh/roster.ts";
 import { checkListener, Messages, roomLeft } from "./messages.ts";
 import { checkRoomOptions, type RoomSettings, writeState } from "./options.ts";
@@ -41,7 +43,10 @@ export function openRoom<State extends object = MemberState>(
   options: RoomOptions<State>,
   openPlatform: () => RoomPlatform | Promise<RoomPlatform>,
 ): Room<State> {
-  return new OpenRoom(checkRoomOptions(link, options), openPlatform()) as unknown as Room<State>;
+  return new OpenRoom(
+    checkRoomOptions(link, options as RoomOptions),
+    openPlatform(),
+  ) as unknown as Room<State>;
 }
 
 type Changing<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
@@ -68,6 +73,9 @@ class OpenRoom implements Room {
   readonly #pace = new TokenBucket({ minBurst: PARTS_PER_SECOND, maxBurst: PARTS_PER_SECOND });
   /** Settles when there is a mesh, or will be none. */
   readonly #started: Promise<void>;
+  readonly #keepAlives = new Set<(id: MemberId) => boolean>();
+  /** `self.state` as JSON. */
+  #state: Uint8Array;
   #platform: RoomPlatform | undefined;
   #mesh: Mesh | undefined;
   /** Until `ready` has settled. */
@@ -79,6 +87,7 @@ class OpenRoom implements Room {
 
   constructor(settings: RoomSettings, platform: RoomPlatform | Promise<RoomPlatform>) {
     this.#settings = settings;
+    this.#state = settings.state;
     this.link = settings.link;
     this.self = { id: "", key: "", state: readState(settings.state), direct: true, since: Date.now() };
     this.ready = new Promise((resolve, reject) => {
@@ -99,6 +108,7 @@ class OpenRoom implements Room {
         },
       },
       this.#startTimer,
+      (error) => this.#report(error),
     );
     this.library = new RoomLibrary({
       self: this.self,
@@ -109,6 +119,7 @@ class OpenRoom implements Room {
         this.setState({});
       },
       onChange: () => this.#events.emit("library", undefined),
+      onProblem: (error) => this.#report(error),
     });
     this.#started = this.#start(platform).catch((cause) =>
       this.#fail(asRivuletError(cause, "unsupported-browser", `The room cannot be joined here: ${cause}`)),
@@ -141,6 +152,7 @@ class OpenRoom implements Room {
 
   readonly setState: Room["setState"] = (fields) => {
     const state = writeState(this.self.state, fields);
+    this.#state = state;
     this.self.state = readState(state);
     if (this.#statePause) this.#statePause.next = state;
     else this.#sendState(state);
@@ -152,6 +164,20 @@ class OpenRoom implements Room {
 
   readonly ask: Room["ask"] = (to, name, value, options) =>
     this.#messages.ask({ to, name, value }, options) as Promise<never>;
+
+  readonly keepAlive: Room["keepAlive"] = (isAlive) => {
+    checkRules({ isAlive }, [["isAlive", (given) => typeof given === "function", "a function"]]);
+    const check = (id: MemberId) => {
+      try {
+        return isAlive(id);
+      } catch (error) {
+        reportListenerError(error);
+        return false;
+      }
+    };
+    this.#keepAlives.add(check);
+    return () => void this.#keepAlives.delete(check);
+  };
 
   readonly leave = (): Promise<void> => {
     this.#leaving ??= this.#leave();
@@ -169,7 +195,7 @@ class OpenRoom implements Room {
     const platform = await opening;
     this.#platform = platform;
     const { now, random, randomBytes, createKeys = createRoomKeys } = platform;
-    const { secret, key, servers, maxMembers } = this.#settings;
+    const { secret, key, servers, maxMembers, admit } = this.#settings;
     this.#joinedAt = now();
     const [keys, identity] = await Promise.all([
       createKeys(secret, key),
@@ -183,6 +209,9 @@ class OpenRoom implements Room {
       keys,
       joinedAt: this.#joinedAt,
       maxMembers,
+      admit: admit && ((visitor, state) => this.#admit(visitor, state)),
+      state: () => this.#state,
+      isAlive: ({ id }) => [...this.#keepAlives].some((isAlive) => isAlive(id)),
       peer: identity.peer,
       startTimer: this.#startTimer,
       transport: platform.transport(servers),
@@ -205,6 +234,7 @@ class OpenRoom implements Room {
         this.#messages.receive(part, { from: id, private: isPrivate }, now()),
       onChange: () => this.#update(mesh),
       onProblem: (error) => this.#takeProblem(error),
+      onRefusal: (error, askedAt) => this.#takeRefusal(error, askedAt),
     });
     this.#mesh = mesh;
     this.#pace.limit(PARTS_PER_SECOND, now());
@@ -224,6 +254,19 @@ class OpenRoom implements Room {
     return member;
   }
 
+  async #admit(visitor: Visitor, state: Uint8Array): Promise<boolean> {
+    const { id, key, since } = this.#memberOf(visitor);
+    const { admit } = this.#settings;
+    try {
+      // Not in the middle of the mesh's work: the hook may call the room.
+      await undefined;
+      return (await admit?.({ id, key, since, state: readState(state) })) === true;
+    } catch (error) {
+      reportListenerError(error);
+      return false;
+    }
+  }
+
   #join(visitor: Visitor, cards: ReadonlyMap<number, Frame<"card">>): void {
     const member = this.#memberOf(visitor);
     member.state = readState((cards.get(0) as Frame<"card">).body);
@@ -233,8 +276,9 @@ class OpenRoom implements Room {
     this.#events.emit("join", member);
   }
 
-  #update({ roster, dialler }: Mesh): void {
+  #update({ roster, dialler, admission }: Mesh): void {
     if (this.status === "left") return;
+    if (admission.isReplaced) return this.#fail(replaced());
     const now = this.#now();
     for (const visitor of roster.present) {
       const member = this.#memberOf(visitor);
@@ -242,13 +286,11 @@ class OpenRoom implements Room {
       member.direct = !member.direct;
       this.#events.emit("state", member);
     }
-    this.library.expire(now);
+    this.library.tick(now);
     this.#messages.inbox.expire(now);
     const joining = this.#joining;
     if (joining) {
-      // The member that let this one in may have a higher limit, as a terminal has.
-      const earlier = [...roster.routes.keys()].filter(({ joinedAt }) => joinedAt < this.#joinedAt);
-      if (earlier.length >= this.#settings.maxMembers) return this.#fail(roomFull());
+      if (admission.isSurplus) return this.#fail(roomFull());
       if (roster.present.size > 0) joining.metAt ??= now;
       const hasMet =
         joining.metAt === undefined
@@ -272,15 +314,19 @@ class OpenRoom implements Room {
     this.#report(new RivuletError("connection-failed", message));
   }
 
-  /** A refusal ends the room only for a member that is not in it yet. */
-  #takeProblem(problem: RivuletError): void {
-    const { cause } = problem;
-    const error = isRecord(cause) && cause.code === "room-full" ? roomFull() : problem;
+  #takeProblem(error: RivuletError): void {
+    const { cause } = error;
+    if (isRecord(cause) && cause.code === "room-full") return this.#takeRefusal(roomFull(), this.#now());
     // With an error as its cause, it may be the page's token function that failed for once.
     const isRefusal =
       error.code === "signaling-refused" && !(cause instanceof Error) && this.#mesh?.dialler.server !== "up";
-    const isNew = this.#joining || this.#now() - this.#joinedAt < ADMISSION_MS;
-    if (error.code === "room-full" ? isNew : isRefusal && this.#joining) this.#fail(error);
+    if (isRefusal && this.#joining) this.#fail(error);
+    else this.#report(error);
+  }
+
+  /** A refusal ends the room only for a member that was not in it yet when it asked. */
+  #takeRefusal(error: RivuletError, askedAt: number): void {
+    if (this.#joining || askedAt - this.#joinedAt < ADMISSION_MS) this.#fail(error);
     else this.#report(error);
   }
 

@@ -1,8 +1,8 @@
-import { joinRoom, newMemberKey, newRoomLink, RivuletError, readRoomLink } from "./index.ts";
+import { joinRoom, newMemberKey, newRoomLink, pageRoomLink, RivuletError, readRoomLink } from "./index.ts";
 
 /* `rivulet-room.js`: the functions of `@rivulet/sdk/room` for a script tag. */
 
-const room = { joinRoom, newMemberKey, newRoomLink, readRoomLink, RivuletError };
+const room = { joinRoom, newMemberKey, newRoomLink, pageRoomLink, readRoomLink, RivuletError };
 
 declare global {
   /** Set by `rivulet-room.js`. */

@@ -13,8 +13,11 @@ const [signature, keys, body] = [fromHex(SIGNATURE), fromHex(KEYS), fromHex("bee
 const [ONE, TWO, THREE] = ["000000000001", "000000000002", "000000000003"];
 
 const VECTORS: [Frame, string][] = [
-  [{ type: "hello", signature, ageMs: 2 ** 40 + 258, keys }, `90 00c8 ${SIGNATURE} 010000000102 ${KEYS}`],
-  [{ type: "full" }, "91 0000"],
+  [
+    { type: "hello", signature, ageMs: 2 ** 40 + 258, keys, state: body },
+    `90 00ca ${SIGNATURE} 010000000102 ${KEYS} beef`,
+  ],
+  [{ type: "full", reason: fromHex("01") }, "91 0001 01"],
   [{ type: "ping" }, "92 0000"],
   [{ type: "bye", author, version: 1, next: 2 }, `93 001c ${author} ${ONE} ${TWO}`],
   [
@@ -58,5 +61,8 @@ for (const [frame, spaced] of VECTORS)
   });
 
 test("types and fields of later versions are skipped", () => {
-  assert.deepEqual(readFrames(fromHex("f00002beef920001ff910000")), [{ type: "ping" }, { type: "full" }]);
+  assert.deepEqual(readFrames(fromHex("f00002beef920001ff910000")), [
+    { type: "ping" },
+    { type: "full", reason: fromHex("") },
+  ]);
 });

@@ -39,6 +39,10 @@ export class RoomFiles {
   readonly #shares = new Set<RunningShare>();
   /** By link; undefined while it is being opened. */
   readonly #downloads = new Map<string, RunningShare | undefined>();
+  /** The finished downloads, by link. */
+  readonly #saved = new Map<string, RunningShare>();
+  /** What this member has sent, by absolute path. */
+  readonly #published = new Map<string, { readonly link: string; withdraw(): void }>();
   /** Tokens of this member's shares that nobody has downloaded yet. */
   readonly #undelivered = new Set<string>();
 
@@ -49,7 +53,7 @@ export class RoomFiles {
 
   /** Resolves when it is published. */
   async send(typed: string): Promise<void> {
-    const { room, screen, settings, platform } = this.#parts;
+    const { screen, settings, platform } = this.#parts;
     const path = pathOf(typed);
     if (path === "") throw new RivuletError("bad-option", "Usage: /send PATH.");
     const source = await openFileSource([path]);
@@ -57,7 +61,7 @@ export class RoomFiles {
     try {
       share = await sendShare({ source, settings, platform });
       this.#keep(share);
-      room.library.publish(Object.assign(share, { link: share.token }), { title: basename(resolve(path)) });
+      this.#publish(Object.assign(share, { link: share.token }), resolve(path));
     } catch (error) {
       await (share ? this.#stop(share) : source.close());
       throw error;
@@ -84,17 +88,23 @@ export class RoomFiles {
     const { room, screen, settings, platform, folder } = this.#parts;
     const entry = this.#choose(which);
     const { link } = entry;
-    if (entry.holders.includes(room.self.id)) return screen.notice(`You have ${describe(entry)} already.`);
+    const isSoleHolder = entry.holders.join() === room.self.id;
+    const isOwn = [...this.#published.values()].some((own) => own.link === link);
+    if (isOwn || isSoleHolder) return screen.notice(`You have ${describe(entry)} already.`);
     if (this.#downloads.has(link)) return screen.notice(`${describe(entry)} is already downloading.`);
     this.#downloads.set(link, undefined);
     screen.notice(`Downloading ${describe(entry)}.`);
     try {
+      // The saved files may have been moved or edited since. The new download keeps those that are unchanged.
+      const saved = this.#saved.get(link);
+      if (saved) await this.#stop(saved);
       const share = await room.library.fetch(entry, (token) =>
         receiveShare({ token, openSink: (id) => FileSink.open(folder, id), settings, platform, seed: true }),
       );
       this.#downloads.set(link, share);
       this.#keep(share);
       await this.#receive(share, entry);
+      this.#saved.set(link, share);
       screen.notice(`Saved ${someOf(share.sink.names().map((name) => JSON.stringify(join(folder, name))))}.`);
     } catch (error) {
       const share = this.#downloads.get(link);
@@ -119,6 +129,15 @@ export class RoomFiles {
   /** Partial downloads stay on disk, to be resumed. */
   async close(): Promise<void> {
     await Promise.all([...this.#shares].map((share) => this.#stop(share)));
+  }
+
+  /** A path is listed once, as it was last sent. Downloads of the earlier share continue. */
+  #publish(share: RunningShare & { readonly link: string }, path: string): void {
+    const earlier = this.#published.get(path);
+    if (earlier) this.#undelivered.delete(earlier.link);
+    earlier?.withdraw();
+    const withdraw = this.#parts.room.library.publish(share, { title: basename(path) });
+    this.#published.set(path, { link: share.link, withdraw });
   }
 
   #keep(share: RunningShare): void {
@@ -169,7 +188,8 @@ export class RoomFiles {
       ? library.find().filter((one) => this.#numbers.get(keyOf(one)) === Number(which))
       : library.find(which);
     if (!entry) throw noMatch(which);
-    if (!another) return entry;
+    // Those without a seeder come last.
+    if (!another || (entry.holders.length > 0 && another.holders.length === 0)) return entry;
     this.list(which);
     throw new RivuletError("bad-option", "Several shares match: use /get NUMBER.");
   }
@@ -178,7 +198,7 @@ export class RoomFiles {
   #announce(): void {
     const { room, screen, names } = this.#parts;
     const entries = room.library.find();
-    const added = entries.filter((entry) => !this.#numbers.has(keyOf(entry)));
+    const added = entries.filter((entry) => entry.holders.length > 0 && !this.#numbers.has(keyOf(entry)));
     this.#numbers = new Map(
       entries.map(keyOf).map((key) => [key, this.#numbers.get(key) ?? ++this.#lastNumber]),
     );

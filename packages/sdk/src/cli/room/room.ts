@@ -1,6 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { type NodePlatform, openNodePlatform } from "../../platform/node/peer-platform.ts";
 import type { Room } from "../../room/api.ts";
+import { loadMemberKey } from "../../room/key-file.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
 import { openRoom } from "../../room/room.ts";
 import { type Command, readArguments, type Terminal } from "../command.ts";
@@ -14,13 +15,14 @@ import { RoomFiles } from "./files.ts";
 import { MAX_NAME_LENGTH, MemberNames, nameOf } from "./member-names.ts";
 import { Screen } from "./screen.ts";
 
-const USAGE = `Usage: rivulet room [LINK] [--name TEXT] [--out DIR] [--page URL] [OPTIONS]
+const USAGE = `Usage: rivulet room [LINK] [--name TEXT] [--key FILE] [--out DIR] [--page URL] [OPTIONS]
 
 Joins a room to chat and share files. Without LINK, creates a room and prints its invite. Type or pipe in these lines:
 
 ${CHAT_HELP.join("\n")}
 
   --name TEXT       your display name, guest by default; also RIVULET_NAME
+  --key FILE        your identity, by which members recognise you on a later visit; created if it is missing
   --out DIR         the destination of downloads, the current folder by default; files are never overwritten
   --page URL        print a new room's invite URL on this page; without it, print a \`rivulet room\` command
 ${SWARM_USAGE}  --help            print this help
@@ -31,6 +33,7 @@ LINK is the invite URL, or the token after its #. Without --signal, the server i
 const ARGUMENTS = {
   ...SWARM_ARGUMENTS,
   name: { type: "string" },
+  key: { type: "string" },
   out: { type: "string" },
   page: { type: "string" },
   help: { type: "boolean", short: "h" },
@@ -49,8 +52,9 @@ async function visit(args: readonly string[], { stdout, stderr }: Terminal): Pro
   const name = parseName(values.name);
   const { uploadBytesPerSecond, ...options } = swarmOptions(values);
   const signal = await findSignal({ given: values.signal, page });
+  const key = values.key === undefined ? undefined : await loadMemberKey(values.key);
   const platform = await openNodePlatform();
-  const room: Room = openRoom(link, { ...options, signal, state: { name } }, () => platform);
+  const room: Room = openRoom(link, { ...options, signal, key, state: { name } }, () => platform);
 
   const screen = new Screen({ stdin: process.stdin, stdout, stderr });
   if (positionals.length === 0) {
@@ -157,6 +161,8 @@ function reportProblems(
     if (status === "joined" && platform.relayFailure) noticeSoon(platform.relayFailure);
   });
   room.on("problem", ({ error }) => {
+    // `/get` says that in its own words.
+    if (error.code === "member-left") return;
     if (error.code !== "connection-failed") noticeSoon(error.message);
     else if (!isServerDown) noticeSoon(platform.relayFailure ?? error.message);
   });

@@ -188,6 +188,14 @@ export class Broadcast {
     }
   }
 
+  /** Subscribes again, for what was sent and dropped before the author was admitted. */
+  refollow(author: Visitor): void {
+    const channel = this.#sources.get(author)?.channel;
+    if (!channel) return;
+    channel.send({ type: "unfollow", author: author.id });
+    this.#follow(author, channel, 0);
+  }
+
   tick(): void {
     this.feeds.evict(this.#parts.now());
     for (const [channel, { told }] of this.#neighbours) {

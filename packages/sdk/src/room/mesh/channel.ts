@@ -72,11 +72,16 @@ export class Channel {
   receive(bytes: Uint8Array): void {
     this.heardAt = this.#now();
     this.#count(bytes, 1);
+    this.enqueue(async () => {
+      this.#count(bytes, -1);
+      for (const frame of readFrames(bytes)) if (!this.#isClosed) await this.#events.onFrame(frame);
+    });
+  }
+
+  /** Runs between two messages. What it throws ends the channel. */
+  enqueue(task: () => Promise<void>): void {
     this.#incoming = this.#incoming
-      .then(async () => {
-        this.#count(bytes, -1);
-        for (const frame of readFrames(bytes)) if (!this.#isClosed) await this.#events.onFrame(frame);
-      })
+      .then(task)
       .catch((error) => this.close(error?.code === "protocol-violation"));
   }
 

@@ -132,10 +132,13 @@ export class Dialler {
     const attempt = this.#attempts.get(peer);
     if (attempt?.dial === dial) {
       if (signal.type === "refuse") return this.#fail(peer);
-      if (signal.type === "answer") attempt.deadline = now() + ATTEMPT_MS;
+      if (signal.type === "answer") attempt.deadline = Math.max(attempt.deadline, now() + ATTEMPT_MS);
       return attempt.connection.signal(signal);
     }
-    if (signal.type !== "offer" || this.#isClosed) return;
+    if (this.#isClosed) return;
+    // A page that was paused answers offers that were given up long ago, and should dial without waiting.
+    if (signal.type === "answer") this.#signal(peer, { dial, inRoom }, { type: "refuse" });
+    if (signal.type !== "offer") return;
     // On glare, the offer of the lower id wins. It is resent on the path that has just worked.
     if (attempt?.initiator && this.#parts.peer < peer) {
       attempt.inRoom = inRoom;
@@ -153,6 +156,12 @@ export class Dialler {
   settled(connection: SecureConnection): boolean {
     const { peer } = connection;
     return this.#attempts.get(peer)?.connection === connection && this.#attempts.delete(peer);
+  }
+
+  /** An open connection waits for the `admit` hook, which may ask a person. */
+  prolong(connection: SecureConnection): void {
+    const attempt = this.#attempts.get(connection.peer);
+    if (attempt?.connection === connection) attempt.deadline = Number.POSITIVE_INFINITY;
   }
 
   /** The server lists a peer for a moment after its `bye`. */
@@ -184,6 +193,7 @@ export class Dialler {
 
   /** A member whose route has just broken is likely to get another, so its case waits until it has one or has left. */
   #dueDoubts(): PeerId[] {
+    if (this.#doubts.size === 0) return [];
     const { present, routes } = this.#parts.roster;
     const rerouting = peersOf([...present].filter((member) => !routes.has(member)));
     return [...this.#doubts].filter((peer) => !rerouting.has(peer));

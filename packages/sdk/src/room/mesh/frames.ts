@@ -12,8 +12,9 @@ import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
  * The first type below is 0x90, and the others count on: new ones go at the end. Unknown types are skipped.
  */
 const LAYOUTS = {
-  hello: { signature: "signature", ageMs: "number", keys: "keys" },
-  full: {},
+  hello: { signature: "signature", ageMs: "number", keys: "keys", state: "rest" },
+  /** With a `reason`, the `admit` hook has refused. */
+  full: { reason: "rest" },
   ping: {},
   bye: { author: "id", version: "number", next: "number" },
   record: {

@@ -1,21 +1,23 @@
-import { concatBytes } from "../../base/bytes.ts";
-import { RivuletError, violation } from "../../base/errors.ts";
+import { RivuletError } from "../../base/errors.ts";
 import { TokenBucket } from "../../base/rates.ts";
 import { second } from "../../base/time.ts";
-import type { SecureConnection } from "../../platform/secure/connection.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
 import { isRecord } from "../../protocol/signaling/fields.ts";
+import { Admission, type AdmissionOptions, notAdmitted, roomFull } from "./admission.ts";
 import { Broadcast } from "./broadcast.ts";
-import { Channel } from "./channel.ts";
+import type { Channel } from "./channel.ts";
 import { Dialler, type Network, type SignalingMessage } from "./dialler.ts";
+import { type Arrival, Entrance } from "./entrance.ts";
 import { type Frame, NOTHING, readInnerFrame, readJson, writeFrame } from "./frames.ts";
 import { Records } from "./records.ts";
 import { Roster, type Visitor } from "./roster.ts";
 import { Unicast } from "./unicast.ts";
 
-export interface MeshParts extends Network {
-  readonly joinedAt: number;
-  readonly maxMembers: number;
+export interface MeshParts extends Network, AdmissionOptions {
+  /** This member's. */
+  state(): Uint8Array;
+  /** Whether the page still has a connection of its own to a member that does not respond, such as a call. */
+  isAlive(visitor: Visitor): boolean;
   /** With the visitor's cards so far, its state among them. */
   onJoin(visitor: Visitor, cards: ReadonlyMap<number, Frame<"card">>): void;
   onLeave(visitor: Visitor): void;
@@ -24,6 +26,8 @@ export interface MeshParts extends Network {
   /** Neighbours, routes or the server's state may have changed. Comes at least once a second. */
   onChange(): void;
   onProblem(error: RivuletError): void;
+  /** A member has turned this one away, which had asked it at that time. */
+  onRefusal(error: RivuletError, askedAt: number): void;
 }
 
 const TICK_MS = 1 * second;
@@ -42,12 +46,14 @@ export const PARTS_PER_SECOND = 1000;
 /** More than the feeds keep, all of which may arrive in a burst after a pause. */
 const FLOOD_BURST = 30_000;
 
-/** One member among the others: exchanges `hello` with neighbours, hands their frames to its parts, and decides who is present. */
+/** One member among the others: hands its neighbours' frames to its parts, and decides who is present. */
 export class Mesh {
   readonly roster = new Roster((visitor) => this.broadcast.forget(visitor));
   readonly broadcast: Broadcast;
   readonly unicast: Unicast;
   readonly dialler: Dialler;
+  readonly admission: Admission;
+  readonly #entrance: Entrance;
   readonly #records: Records;
   readonly #parts: MeshParts;
   readonly #allowances = new WeakMap<Visitor, TokenBucket>();
@@ -83,12 +89,33 @@ export class Mesh {
     this.dialler = new Dialler({
       ...parts,
       roster,
-      onOpen: (connection) => this.#open(connection),
+      onOpen: (connection) => this.#entrance.open(connection),
       relay: (to, message) => {
         const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(message)) });
         // The dial has its own time limit.
         this.unicast.send(to.id, frame).catch(() => undefined);
       },
+    });
+    this.admission = new Admission({
+      ...parts,
+      roster,
+      onDecided: (visitor) => {
+        this.#entrance.resume(visitor);
+        this.#catchUp(visitor);
+      },
+      onReplaced: (visitor) => this.#dismiss(visitor),
+    });
+    this.#entrance = new Entrance({
+      ...parts,
+      roster,
+      admission: this.admission,
+      dialler: this.dialler,
+      signed: () => this.#records.signed,
+      onNeighbour: ({ visitor, channel }) => this.#connect(visitor, channel),
+      onFrame: (arrival, frame) => this.#receive(arrival, frame),
+      onWaited: (visitor) => this.#catchUp(visitor),
+      onDrain: (channel) => this.broadcast.fill(channel),
+      onEnd: (channel, visitor, fault) => this.#disconnect(channel, visitor, fault),
     });
     this.#stopTicks = parts.startTimer(() => this.#tick(), TICK_MS);
   }
@@ -123,71 +150,41 @@ export class Mesh {
     this.broadcast.feeds.evict(Number.POSITIVE_INFINITY);
   }
 
-  #open(connection: SecureConnection): Channel {
-    const { keys, now, joinedAt } = this.#parts;
-    let neighbour: Visitor | undefined;
-    const channel: Channel = new Channel(
-      connection,
-      {
-        onFrame: async (frame) => {
-          if (neighbour) return this.#receive(neighbour, channel, frame);
-          const [visitor] = await Promise.all([this.#identify(connection, frame), helloSent]);
-          if (!visitor || !this.#admits(visitor, channel) || !this.dialler.settled(connection))
-            return channel.close();
-          neighbour = visitor;
-          this.#connect(visitor, channel);
-        },
-        onDrain: () => this.broadcast.fill(channel),
-        onEnd: (fault) => {
-          this.dialler.settled(connection);
-          this.broadcast.disconnect(channel);
-          if (!neighbour || this.roster.neighbours.get(neighbour) !== channel) return;
-          if (fault) this.roster.ban(neighbour);
-          this.roster.disconnect(neighbour);
-          this.#neighboursChanged();
-        },
-      },
-      now,
-    );
-    const { publicKeys } = keys.self;
-    const helloSent = Promise.all([
-      keys.sign(helloBytes(publicKeys, connection.fingerprints)),
-      this.#records.signed,
-    ]).then(([signature]) =>
-      channel.send({ type: "hello", signature, ageMs: now() - joinedAt, keys: publicKeys }),
-    );
-    return channel;
-  }
-
-  async #identify({ peer, fingerprints }: SecureConnection, hello: Frame): Promise<Visitor | undefined> {
-    if (hello.type !== "hello") throw violation("no hello");
-    const joinedAt = this.#parts.now() - hello.ageMs;
-    const keys = await this.#parts.keys.importMember(hello.keys);
-    if (!keys || !(await keys.verify(helloBytes(hello.keys, fingerprints.reverse()), hello.signature)))
-      throw violation("a wrong signature");
-    return keys.id === this.#parts.keys.self.id ? undefined : this.roster.add({ keys, peer, joinedAt });
-  }
-
-  #admits(visitor: Visitor, channel: Channel): boolean {
-    const { maxMembers, joinedAt } = this.#parts;
-    // Who was here before may come back.
-    const isNewcomer = !visitor.record && visitor.joinedAt >= joinedAt;
-    const isFull = isNewcomer && this.roster.routes.size + 1 >= maxMembers;
-    if (isFull) channel.send({ type: "full" });
-    return !isFull && !visitor.isBanned;
-  }
-
   #connect(visitor: Visitor, channel: Channel): void {
     const before = this.roster.neighbours.get(visitor);
     this.roster.connect(visitor, channel);
     before?.close();
+    // Before the visitor is told of the earlier visit that it replaces.
+    this.admission.seat(visitor);
     this.#records.tell(visitor, channel);
     this.broadcast.connect(channel, visitor);
     this.#neighboursChanged();
     if (this.roster.neighbours.size === 1) void this.#gossip();
   }
 
-  async #receive(neighbour: Visitor, channel: Channel, frame: Frame): Promise<void> {
+  #disconnect(channel: Channel, visitor: Visitor | undefined, fault: boolean): void {
+    this.broadcast.disconnect(channel);
+    if (!visitor || this.roster.neighbours.get(visitor) !== channel) return;
+    if (fault) this.roster.ban(visitor);
+    this.roster.disconnect(visitor);
+    this.#neighboursChanged();
+  }
+
+  /** Ends a visit as its own `bye` would. If it is alive, it comes back. */
+  #dismiss(visitor: Visitor): void {
+    this.roster.dismiss(visitor);
+    this.dialler.unlist(visitor.peer);
+    this.roster.neighbours.get(visitor)?.close();
+    this.#update();
+  }
+
+  #catchUp(visitor: Visitor): void {
+    this.#update();
+    this.broadcast.refollow(visitor);
+  }
+
+  async #receive(arrival: Arrival, frame: Frame): Promise<void> {
+    const { visitor: neighbour, channel } = arrival;
     switch (frame.type) {
       case "card":
       case "entry":
@@ -210,10 +207,22 @@ export class Mesh {
       case "bye":
         return this.#takeBye(neighbour, channel, frame);
       case "full":
-        return this.#parts.onProblem(roomFull());
+        return this.#takeRefusal(arrival, frame);
       default:
       // A ping has done its work by arriving.
     }
+  }
+
+  #takeRefusal({ visitor, channel }: Arrival, { reason }: Frame<"full">): void {
+    const { joinedAt, onProblem, onRefusal } = this.#parts;
+    const askedAt = this.#entrance.askedAt(visitor);
+    if (reason.length === 0) return onRefusal(roomFull(), askedAt);
+    // It would refuse again.
+    this.roster.ban(visitor);
+    channel.close();
+    // A newcomer cannot send away those who were here.
+    if (visitor.joinedAt < joinedAt) onRefusal(notAdmitted(), askedAt);
+    else onProblem(notAdmitted());
   }
 
   #takeBye(neighbour: Visitor, channel: Channel, bye: Frame<"bye">): void {
@@ -274,19 +283,20 @@ export class Mesh {
     const { now, startTimer } = this.#parts;
     this.#stopTicks = startTimer(() => this.#tick(), TICK_MS);
     const isPingDue = ++this.#ticks % TICKS_PER_PING === 0;
-    const silent = [...this.roster.neighbours.values()].filter(({ heardAt }) => now() - heardAt > SILENCE_MS);
+    const channels = [...this.roster.neighbours.values(), ...this.#entrance.channels];
+    const silent = channels.filter(({ heardAt }) => now() - heardAt > SILENCE_MS);
     for (const channel of silent) channel.close();
     if (silent.length > 0) this.dialler.check();
-    if (isPingDue) for (const channel of this.roster.neighbours.values()) channel.send({ type: "ping" });
+    if (isPingDue) for (const channel of channels) channel.send({ type: "ping" });
     this.broadcast.tick();
     this.dialler.tick();
     this.#update();
   }
 
-  /** A visitor is present from when a path leads to it and its state is here, until there has been no path for a while. */
+  /** A visitor is present from when a path leads to it and it is admitted, until there has been no path for a while. */
   #update(): void {
     if (this.#isClosed) return;
-    const { now, onJoin, onLeave, onChange } = this.#parts;
+    const { now, isAlive, onJoin, onLeave, onChange } = this.#parts;
     const { visitors, present, neighbours, routes } = this.roster;
     for (const visitor of visitors.values()) {
       const feed = this.broadcast.feeds.byAuthor.get(visitor.id);
@@ -296,12 +306,14 @@ export class Mesh {
       }
       if (routes.has(visitor)) {
         visitor.lostAt = undefined;
-        if (present.has(visitor) || !feed?.cards.has(0)) continue;
+        const state = feed?.cards.get(0);
+        if (present.has(visitor) || !feed || !state) continue;
+        if (this.admission.verdict(visitor, state.body) !== "admitted") continue;
         present.add(visitor);
         onJoin(visitor, feed.cards);
         this.unicast.joined();
       } else if (present.has(visitor)) {
-        visitor.lostAt ??= now();
+        if (visitor.lostAt === undefined || (!visitor.bye && isAlive(visitor))) visitor.lostAt = now();
         const hasSaidAll = visitor.bye && feed && feed.next >= visitor.bye.next;
         if (!hasSaidAll && !visitor.isBanned && now() - visitor.lostAt < GRACE_MS) continue;
         present.delete(visitor);
@@ -315,17 +327,8 @@ export class Mesh {
   }
 }
 
-/** With the certificates of this connection, the signer's first: a hello cannot be shown on another. */
-function helloBytes(keys: Uint8Array, fingerprints: readonly Uint8Array[]): Uint8Array {
-  return concatBytes([writeFrame({ type: "hello", signature: NOTHING, ageMs: 0, keys }), ...fingerprints]);
-}
-
 function isSignalingMessage(value: unknown): value is SignalingMessage {
   return (
     isRecord(value) && typeof value.dial === "string" && value.dial.length <= 16 && isRecord(value.signal)
   );
-}
-
-export function roomFull(): RivuletError {
-  return new RivuletError("room-full", "The room is full. Try again when somebody has left.");
 }

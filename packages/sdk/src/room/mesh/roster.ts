@@ -86,6 +86,12 @@ export class Roster {
     this.#routes = undefined;
   }
 
+  dismiss(visitor: Visitor): void {
+    const { id: author, record } = visitor;
+    visitor.bye = { type: "bye", author, version: record?.version ?? 0, next: 0, isOwn: true };
+    this.#routes = undefined;
+  }
+
   ban(visitor: Visitor): void {
     visitor.isBanned = true;
     this.#routes = undefined;

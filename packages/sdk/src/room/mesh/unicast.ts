@@ -54,7 +54,7 @@ export class Unicast {
   send(id: MemberId, body: Uint8Array): Promise<void> {
     const { roster, now } = this.#parts;
     const to = roster.visitors.get(id);
-    if (!to || !roster.present.has(to)) return Promise.reject(memberLeft());
+    if (!to || !roster.present.has(to)) return Promise.reject(memberLeft(id));
     const pair = this.#pairWith(to);
     if (pair.unacked.size === 0) Object.assign(pair, { route: roster.routes.get(to), waitingSince: now() });
     this.#packets++;
@@ -93,7 +93,7 @@ export class Unicast {
 
   left(visitor: Visitor): void {
     const { unacked } = this.#pairWith(visitor);
-    for (const { reject } of unacked.values()) reject(memberLeft());
+    for (const { reject } of unacked.values()) reject(memberLeft(visitor.id));
     unacked.clear();
   }
 
@@ -154,6 +154,9 @@ export class Unicast {
   }
 }
 
-export function memberLeft(): RivuletError {
-  return new RivuletError("member-left", "That member is not in the room. Use an id from `room.members`.");
+export function memberLeft(id: MemberId): RivuletError {
+  return new RivuletError(
+    "member-left",
+    `The member ${id} is not in the room. Use an id from \`room.members\`.`,
+  );
 }
