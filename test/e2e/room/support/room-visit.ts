@@ -36,7 +36,7 @@ export async function allConnected(...visitors: Visitor[]): Promise<void> {
 /** Waits for the last of the values; then they must be all that came from the speaker, in order. */
 export async function assertHeard(
   listener: RoomPage,
-  speaker: Visitor,
+  speaker: Pick<Visitor, "id">,
   values: readonly string[],
 ): Promise<void> {
   const heard = await waitFor(

@@ -17,6 +17,7 @@ describe("a call's connection", () => {
       isPolite: true,
       configuration: () => ({}),
       signal: () => {},
+      isSignaling: () => false,
       receivesStereo: () => false,
       changed: () => {},
       source: () => assert.fail("There is no slot"),

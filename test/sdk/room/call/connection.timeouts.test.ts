@@ -24,6 +24,7 @@ function stuckIn(t: TestContext, connectionState: RTCPeerConnectionState, isPoli
     isPolite,
     configuration: () => ({}),
     signal: () => {},
+    isSignaling: () => false,
     receivesStereo: () => false,
     changed: () => connection.check(now),
     source: () => assert.fail("There is no slot"),
@@ -56,3 +57,37 @@ for (const isPolite of [true, false]) {
     });
   });
 }
+
+describe("an offer on a connected call", () => {
+  /** Checks at these seconds, and gives the first at which the connection is given up. */
+  function givenUpAt(t: TestContext, seconds: readonly number[], deliveredAt: number): number | undefined {
+    class Offering {
+      connectionState = "connected";
+      signalingState = "have-local-offer";
+    }
+    Object.assign(globalThis, { RTCPeerConnection: Offering });
+    t.after(() => Reflect.deleteProperty(globalThis, "RTCPeerConnection"));
+    let [now, hasFailed] = [0, false];
+    const connection = new Connection(1, {
+      configuration: () => ({}),
+      isSignaling: () => now < deliveredAt,
+      failed: () => {
+        hasFailed = true;
+      },
+    } as never);
+    return seconds.find((at) => {
+      now = at;
+      connection.check(at * second);
+      return hasFailed;
+    });
+  }
+  const everySecond = Array.from({ length: 100 }, (_, at) => at);
+
+  it("has 15 s for its answer from when it reaches a page that was paused", (t) => {
+    assert.equal(givenUpAt(t, everySecond, 60), 75);
+  });
+
+  it("does not time out while this page is paused", (t) => {
+    assert.equal(givenUpAt(t, [0, 1, ...everySecond.slice(60)], 0), 71);
+  });
+});

@@ -54,6 +54,7 @@ interface Contact {
   readonly backoff: Backoff;
   hasViolated: boolean;
   hasMissedSignal: boolean;
+  signalsInFlight: number;
 }
 
 /** Methods and signals only note what is wanted; `#update` makes pairs and elements follow. */
@@ -83,6 +84,8 @@ class RoomCall implements Call {
         this.#contacts.delete(id);
         this.#part(id);
       }),
+      // The room of 0.2.0 has no `keepAlive`.
+      room.keepAlive?.((id) => this.#pairs.get(id)?.isConnected ?? false),
       room.on("status", (status) => status === "left" && this.leave()),
     ];
     const { signal } = this.#left;
@@ -194,7 +197,12 @@ class RoomCall implements Call {
   #meet(id: MemberId): Contact {
     const known = this.#contacts.get(id);
     if (known) return known;
-    const contact = { backoff: new Backoff(), hasViolated: false, hasMissedSignal: false };
+    const contact = {
+      backoff: new Backoff(),
+      hasViolated: false,
+      hasMissedSignal: false,
+      signalsInFlight: 0,
+    };
     this.#contacts.set(id, contact);
     this.#signal(id, { type: "hello" });
     return contact;
@@ -202,9 +210,14 @@ class RoomCall implements Call {
 
   #signal(to: MemberId, signal: Signal): void {
     const contact = this.#contacts.get(to);
-    this.#topic.send(signal, { to }).catch(() => {
-      if (contact) contact.hasMissedSignal = true;
-    });
+    const sending = this.#topic.send(signal, { to });
+    if (!contact) return void sending.catch(() => {});
+    contact.signalsInFlight++;
+    sending
+      .catch(() => {
+        contact.hasMissedSignal = true;
+      })
+      .finally(() => contact.signalsInFlight--);
   }
 
   #receive(from: MemberId, value: unknown): void {
@@ -222,12 +235,13 @@ class RoomCall implements Call {
     void this.#changed();
   }
 
-  #pair(member: MemberId, { backoff }: Contact): Pair {
+  #pair(member: MemberId, contact: Contact): Pair {
     const pair = new Pair(member, {
       isPolite: this.#room.self.id < member,
-      backoff,
+      backoff: contact.backoff,
       configuration: () => this.#room.rtcConfiguration,
       signal: (signal) => this.#signal(member, signal),
+      isSignaling: () => contact.signalsInFlight > 0,
       outgoing: () => this.#outgoing().filter(({ to }) => to === undefined || to === member),
       changed: () => void this.#changed(),
       emit: (name, stream) => this.#events.emit(name, stream),

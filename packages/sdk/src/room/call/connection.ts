@@ -7,6 +7,8 @@ import { withStereo } from "./stereo.ts";
 
 const RESTART_AFTER_MS = 3 * second;
 const GIVE_UP_AFTER_MS = 15 * second;
+/** Of a longer time between two checks, this page was paused: the answer may be waiting to be handled. */
+const MAX_CHECK_GAP_MS = 3 * second;
 const MAX_WAITING_STEPS = 256;
 /** After each description. The browser sends packets to every address that it is given. */
 const MAX_CANDIDATES = 100;
@@ -16,6 +18,8 @@ export interface ConnectionOwner {
   readonly isPolite: boolean;
   configuration(): RTCConfiguration;
   signal(signal: Negotiation): void;
+  /** True while a signal has not arrived, as when the other page is paused. */
+  isSignaling(): boolean;
   /** What a slot is to send now. */
   source(slot: number, kind: MediaKind): Source;
   receivesStereo(): boolean;
@@ -51,6 +55,7 @@ export class Connection {
   /** This side's descriptions ask for stereo. That lasts: Chromium copies it into its later ones. */
   #isStereo = false;
   #candidates = 0;
+  #checkedAt = 0;
   /** While it is not connected, or is negotiating. `since` is unset from an SDP exchange until the next `check`. */
   #trouble: { since?: number | undefined; hasRestarted: boolean } | undefined;
 
@@ -102,12 +107,15 @@ export class Connection {
   /** Restarts or gives up a connection that carries nothing, or whose offer gets no answer. */
   check(now: number): void {
     const { connectionState, signalingState } = this.#rtc;
-    if (this.isConnected && signalingState === "stable" && !this.#unappliedOffer) {
+    const pausedMs = Math.max(0, now - this.#checkedAt - MAX_CHECK_GAP_MS);
+    const awaitsAnswer = signalingState !== "stable" || this.#unappliedOffer;
+    this.#checkedAt = now;
+    if (this.isConnected && (!awaitsAnswer || this.#owner.isSignaling())) {
       this.#trouble = undefined;
       return;
     }
     this.#trouble ??= { hasRestarted: false };
-    this.#trouble.since ??= now;
+    this.#trouble.since = this.#trouble.since === undefined ? now : this.#trouble.since + pausedMs;
     const troubleMs = now - this.#trouble.since;
     const isDisconnected = connectionState === "disconnected" || connectionState === "failed";
     // Browsers may close the connections of a page that sleeps or is offline.

@@ -13,6 +13,7 @@ export interface PairOwner {
   readonly backoff: Backoff;
   configuration(): RTCConfiguration;
   signal(signal: Signal): void;
+  isSignaling(): boolean;
   /** The streams that this member is to get. */
   outgoing(): readonly Outgoing[];
   /** Asks for an `update`. */
@@ -45,6 +46,11 @@ export class Pair {
   /** The streams of both directions. */
   get entries(): StreamEntry[] {
     return [...this.#owner.outgoing(), ...this.incoming.values()].map(({ entry }) => entry);
+  }
+
+  /** The browser checks this itself, also while the scripts of either page are paused. */
+  get isConnected(): boolean {
+    return this.#connection?.isConnected ?? false;
   }
 
   /** How many videos are encoded for this member. */
