@@ -169,6 +169,8 @@ const BUNDLED = {
     "@noble/curves": "LICENSE",
     "@noble/hashes": "LICENSE",
     "idb-keyval": "LICENCE",
+    // No package: the word list of short codes is in the source.
+    mnemonicode: `../../${SDK}/share/code/words.LICENSE`,
     multiformats: "LICENSE",
     "simple-peer": "LICENSE",
   },

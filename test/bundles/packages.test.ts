@@ -31,6 +31,7 @@ const SERVER_PARTS = [
 ];
 const USED = [
   ...SERVER_PARTS,
+  "@noble/curves",
   "@noble/hashes",
   "hls.js",
   "cli-progress",

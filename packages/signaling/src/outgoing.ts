@@ -1,4 +1,5 @@
 import {
+  type CodeServerMessage,
   type ErrorSubject,
   encodeServerMessage,
   type ServerMessage,
@@ -16,7 +17,7 @@ export type Outgoing =
   | { readonly type: "close"; readonly to: ConnectionId; readonly reason: SignalCloseReason };
 
 /** A message of Rivulet's own protocol. */
-export function send(to: ConnectionId, message: ServerMessage): Outgoing[] {
+export function send(to: ConnectionId, message: ServerMessage | CodeServerMessage): Outgoing[] {
   return [{ type: "send", to, text: wireText(encodeServerMessage(message)) }];
 }
 

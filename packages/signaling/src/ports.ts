@@ -50,6 +50,10 @@ export interface ClusterPort {
   gone(swarm: string, peer: string): void;
   /** Sends a payload to another process; false when that process is not known to be alive. */
   carry(home: ProcessId, payload: Entry): boolean;
+  /** Sends a payload to all other processes. */
+  broadcast(payload: Entry): void;
+  /** How many other processes are within reach. */
+  others(): number;
 }
 
 /** For a server that is the only process. */
@@ -59,6 +63,8 @@ export const NO_CLUSTER: ClusterPort = {
   put: () => {},
   gone: () => {},
   carry: () => false,
+  broadcast: () => {},
+  others: () => 0,
 };
 
 /** What the server takes from the process in which it runs. Tests replace parts of it. */

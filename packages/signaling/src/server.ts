@@ -32,6 +32,7 @@ import type { Outgoing } from "./outgoing.ts";
 import { Policies } from "./policy/policies.ts";
 import type { SitePolicies } from "./policy/policy-table.ts";
 import { type ClusterPort, NO_CLUSTER, nodeRuntime, type Runtime } from "./ports.ts";
+import { Codes } from "./rivulet/codes.ts";
 import { Directory } from "./rivulet/directory.ts";
 import { GuardedSwarms } from "./rivulet/guarded-swarms.ts";
 import { RivuletHandler } from "./rivulet/handler.ts";
@@ -221,6 +222,7 @@ function createParts({ options, runtime, tokens, policies, siteGroups, manifests
     directory: rivulet.directory,
     introductions: rivulet.introductions,
     guarded: rivulet.guarded,
+    codes: rivulet.codes,
     handler: rivulet.handler,
     remoteMembers: webTorrent.remoteMembers,
   });
@@ -253,7 +255,7 @@ function createParts({ options, runtime, tokens, policies, siteGroups, manifests
     audience,
     runtime,
     prefix: options.redisPrefix,
-    others: () => (cluster?.stats().isUp ? cluster.stats().processes : 0),
+    others: () => cluster?.others() ?? 0,
   });
   const status = (selection: Selection = { period: "hour" }) => exchange.status(selection);
   const condition = (): Condition => ({
@@ -387,6 +389,7 @@ export function createRivulet(
   const enforcer = new PolicyEnforcer({ options, policies, siteGroups, directory, now: runtime.now });
   const introductions = new Introductions({ directory, sessions, enforcer, cluster, counts });
   const guardedSwarms = new GuardedSwarms({ directory, sessions, cluster, epochNow: runtime.epochNow });
+  const codes = new Codes({ options, cluster, counts, random, scaleOf: siteGroups.scaleOf });
   const ice = new IceServerIssuer({ options, runtime, counts, ownStun, altStun });
   const manifests = serviceInfoOf(options);
   const audience = new Audience({
@@ -402,6 +405,7 @@ export function createRivulet(
     sessions,
     introductions,
     guarded: guardedSwarms,
+    codes,
     enforcer,
     siteGroups,
     ice,
@@ -416,6 +420,7 @@ export function createRivulet(
     introductions,
     enforcer,
     guarded: guardedSwarms,
+    codes,
     handler: new RivuletHandler(parts),
   };
 }

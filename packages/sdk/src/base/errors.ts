@@ -48,6 +48,14 @@ export type ErrorCode =
   | "peer-untrusted"
   | "share-open-elsewhere"
   | "share-malformed"
+  // short codes
+  | "bad-code"
+  | "code-unknown"
+  | "code-wrong"
+  | "code-expired"
+  | "code-interrupted"
+  | "code-rate-limited"
+  | "codes-unavailable"
   // rooms
   | "room-full"
   | "not-admitted"

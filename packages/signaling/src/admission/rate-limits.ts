@@ -1,5 +1,6 @@
-import { type SignalErrorCode, second } from "@rivulet/sdk/protocol";
+import { minute, type SignalErrorCode, second } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
+import type { Caller } from "./permissions.ts";
 
 interface Rate {
   /** Tokens that come back in a second. */
@@ -316,5 +317,28 @@ export class FetchAllowance {
     if (now - this.#sweptAt >= second) this.sweep(now);
     const [oldest] = this.#buckets.keys();
     if (this.#buckets.size >= MAX_ADDRESSES && oldest !== undefined) this.#buckets.delete(oldest);
+  }
+}
+
+/** So many times a minute, or in one burst, for each address and for each token holder. */
+export class MinuteAllowance {
+  readonly #addresses: FetchAllowance;
+  readonly #holders: FetchAllowance;
+
+  constructor(perMinute: number, scaleOf: LimitScale) {
+    const rate = { perSecond: perMinute / (minute / second), burst: perMinute };
+    this.#addresses = new FetchAllowance(rate, scaleOf);
+    this.#holders = new FetchAllowance(rate);
+  }
+
+  take({ address, permissions: { holder } }: Caller, now: number): boolean {
+    return (
+      this.#addresses.take(address, 1, now) && (holder === undefined || this.#holders.take(holder, 1, now))
+    );
+  }
+
+  sweep(now: number): void {
+    this.#addresses.sweep(now);
+    this.#holders.sweep(now);
   }
 }

@@ -100,6 +100,14 @@ export class Cluster implements ClusterPort {
     return true;
   }
 
+  broadcast(payload: Entry): void {
+    this.#send(this.#channels.all, { type: "broadcast", payload });
+  }
+
+  others(): number {
+    return this.#isUp ? this.#processes.count : 0;
+  }
+
   /** To be called when the backplane is connected and all subscriptions are active. Messages may have been lost before. */
   backplaneUp(): void {
     if (this.#isUp || this.#hasLeft) return;
@@ -236,6 +244,7 @@ export class Cluster implements ClusterPort {
       case "again":
         this.#repeat(message.members, now);
         return [];
+      case "broadcast":
       case "carry":
         return this.#swarms.carried(process.id, message.payload, now);
       default:

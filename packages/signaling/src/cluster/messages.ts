@@ -45,7 +45,10 @@ export interface Snapshot {
 /** Sent to all processes. */
 type ToAll =
   /** `epoch`: how many times the sender has connected to the backplane. */
-  { readonly type: "beat"; readonly epoch: number } | { readonly type: "goodbye" };
+  | { readonly type: "beat"; readonly epoch: number }
+  | { readonly type: "goodbye" }
+  /** Something for the protocols. Releases up to 0.2.0 ignore it. */
+  | { readonly type: "broadcast"; readonly payload: unknown };
 
 /** Sent to the processes that have members in one swarm. */
 type ToSwarm =
@@ -123,6 +126,7 @@ function read(reader: MessageReader, scope: Scope): ClusterMessage | undefined {
 function readToAll(reader: MessageReader): ToAll | undefined {
   const epoch = reader.integer("epoch", 0);
   if (reader.raw("type") === "goodbye") return { type: "goodbye" };
+  if (reader.raw("type") === "broadcast") return { type: "broadcast", payload: reader.raw("payload") };
   return reader.raw("type") === "beat" && epoch !== undefined ? { type: "beat", epoch } : undefined;
 }
 

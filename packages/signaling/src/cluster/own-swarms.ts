@@ -12,7 +12,7 @@ export interface ClusterSwarms {
   gone(process: ProcessId, swarm: string, peer: string): void;
   /** Removes all members at that process. */
   lost(process: ProcessId): void;
-  /** Handles what another process passed to `carry`. Unchecked. */
+  /** Handles what another process passed to `carry` or `broadcast`. Unchecked. */
   carried(process: ProcessId, payload: unknown, now: number): Outgoing[];
 }
 

@@ -1,6 +1,7 @@
 import { type ContentId, parseContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
 import type { Outgoing } from "../outgoing.ts";
 import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
+import type { Codes } from "../rivulet/codes.ts";
 import type { Directory, DirectoryNews } from "../rivulet/directory.ts";
 import type { GuardedSwarms } from "../rivulet/guarded-swarms.ts";
 import type { RivuletHandler } from "../rivulet/handler.ts";
@@ -30,6 +31,7 @@ interface SharedSwarmsParts {
   readonly directory: Directory;
   readonly introductions: Introductions;
   readonly guarded: GuardedSwarms;
+  readonly codes: Codes;
   readonly handler: RivuletHandler;
   readonly remoteMembers: RemoteMembers;
 }
@@ -77,6 +79,8 @@ export class SharedSwarms implements ClusterSwarms {
   carried(process: ProcessId, payload: unknown, now: number): Outgoing[] {
     if (typeof payload !== "object" || payload === null) return [];
     const entry: Entry = { ...payload };
+    if (typeof entry.kind === "string" && entry.kind.startsWith("code-"))
+      return this.#parts.codes.carried(process, entry, now);
     if (entry.kind === "vouch" || entry.kind === "vouched")
       return ignoreInvalid(() => this.#parts.guarded.carried(process, entry)) ?? [];
     const outgoing = ignoreInvalid(() =>

@@ -290,6 +290,23 @@ const OPTION_TABLE = {
   /** Announce interval sent to peers, ms. */
   announceIntervalMs: { ...duration, default: 2 * minute, help: "announce interval sent to peers" },
 
+  /** New short codes per minute, or in a burst, from one address and from one token holder. 0 turns codes off. */
+  codesPerMinute: {
+    heading: "Short codes",
+    ...count,
+    default: 20,
+    min: 0,
+    help: "new codes per minute per address, and per token holder; 0 turns codes off",
+  },
+  /** Codes that one address, and one token holder, may try per minute or in a burst. */
+  codeGuessesPerMinute: {
+    ...count,
+    default: 10,
+    help: "codes tried per minute per address, and per token holder",
+  },
+  /** Milliseconds until a code expires. Senders end theirs after 10 minutes in any case. */
+  codeLifetimeMs: { ...duration, default: 10 * minute, max: 10 * minute, help: "time until a code expires" },
+
   /** Whether the WebTorrent tracker protocol is served at `/announce`. */
   webTorrent: {
     heading: "WebTorrent tracker",

@@ -83,6 +83,9 @@ export class Counts {
   messagesSent = 0;
   /** TURN credentials that were made. */
   iceCredentials = 0;
+  /** Short codes that got a number, and those that were paired with a guess. */
+  codesOpened = 0;
+  codesPaired = 0;
   readonly stunRequests = new Tally<StunResult>();
   /** Clients that reported that they reach no peer. */
   readonly unreachable = new Tally<UnreachableCause>();

@@ -135,6 +135,13 @@ export const METRIC_TABLE: readonly Metric[] = [
     "TURN credentials issued.",
     (f) => f.counts.iceCredentials,
   ),
+  single("counter", "rivulet_codes_opened_total", "Short codes given a number.", (f) => f.counts.codesOpened),
+  single(
+    "counter",
+    "rivulet_codes_paired_total",
+    "Short codes paired with a guess.",
+    (f) => f.counts.codesPaired,
+  ),
   countedBy(
     "rivulet_peers_unreachable_total",
     "Pages that reached none of their peers.",

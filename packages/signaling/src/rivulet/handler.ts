@@ -20,6 +20,7 @@ import type { Counts } from "../monitoring/counts.ts";
 import { type ConnectionId, type Outgoing, type Refusal, refuse, send } from "../outgoing.ts";
 import type { Incoming, ProtocolHandler, Runtime } from "../ports.ts";
 import { kindOf, type SiteGroups } from "../site-groups/site-groups.ts";
+import type { Codes } from "./codes.ts";
 import type { Directory } from "./directory.ts";
 import type { GuardedSwarms } from "./guarded-swarms.ts";
 import type { IceServerIssuer } from "./ice-servers.ts";
@@ -33,6 +34,7 @@ interface RivuletParts {
   readonly sessions: Sessions;
   readonly introductions: Introductions;
   readonly guarded: GuardedSwarms;
+  readonly codes: Codes;
   readonly enforcer: PolicyEnforcer;
   readonly siteGroups: Pick<SiteGroups, "groupOf">;
   readonly ice: IceServerIssuer;
@@ -113,6 +115,10 @@ export class RivuletHandler implements ProtocolHandler {
         return this.#introduce(connection, peer, message);
       case "vouch":
         return this.#parts.guarded.vouch(peer, message.peer);
+      case "code-open":
+      case "code-guess":
+      case "code-data":
+        return this.#parts.codes.receive({ ...sender, peer }, message);
       case "report": {
         const { caller, bytes, now } = sender;
         this.#parts.audience.receive(connection, { caller, report: message, bytes }, now);
@@ -167,6 +173,7 @@ export class RivuletHandler implements ProtocolHandler {
       ...(manifests && { manifests }),
       ...(policy && { policy }),
       ...(reportMs && { reportMs }),
+      ...(this.#parts.codes.isOn && { codes: true }),
     });
     return [...farewell, ...welcome];
   }
@@ -237,6 +244,7 @@ export class RivuletHandler implements ProtocolHandler {
     this.#forget(peer);
     this.#parts.ice.forget(connection);
     this.#parts.audience.close(connection);
+    this.#parts.codes.forget(connection);
     const message = "The same peer has connected again.";
     return [
       ...refuse(connection, { code: "replaced", message }),
@@ -251,13 +259,14 @@ export class RivuletHandler implements ProtocolHandler {
   /** No member expires: it stays until it sends `leave` or its connection closes. */
   sweep(now: number): Outgoing[] {
     this.#parts.audience.sweep(now);
-    return this.#parts.ice.renew(now);
+    return [...this.#parts.ice.renew(now), ...this.#parts.codes.sweep(now)];
   }
 
   close(connection: ConnectionId): void {
     this.#reported.delete(connection);
     this.#parts.audience.close(connection);
     this.#parts.ice.forget(connection);
+    this.#parts.codes.forget(connection);
     const peer = this.#parts.sessions.close(connection)?.peer;
     if (peer !== undefined) this.#forget(peer);
   }

@@ -1,5 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import { type AnnounceMessage, decodeAnnounceMessage } from "./announce.ts";
+import { type CodeClientMessage, decodeCodeClientMessage } from "./code.ts";
 import { Fields } from "./fields.ts";
 import { decodeHelloMessage, type HelloMessage } from "./hello.ts";
 import { checkSignalSize, decodeIntroduceMessage, type IntroduceMessage } from "./introduce.ts";
@@ -17,7 +18,8 @@ export type ClientMessage =
   | IntroduceMessage
   | PingMessage
   | ReportMessage
-  | VouchMessage;
+  | VouchMessage
+  | CodeClientMessage;
 
 /** @throws RivuletError `message-too-large` for an `introduce` whose signal no server would accept. */
 export function encodeClientMessage(message: ClientMessage): string {
@@ -47,6 +49,10 @@ export function decodeClientMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
       return decodeReportMessage(fields);
     case "vouch":
       return decodeVouchMessage(fields);
+    case "code-open":
+    case "code-guess":
+    case "code-data":
+      return decodeCodeClientMessage(type, fields);
     default:
       throw new RivuletError("message-unknown-type", `Unknown message type "${type}".`);
   }

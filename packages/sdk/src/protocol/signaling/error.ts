@@ -55,12 +55,16 @@ export const SIGNAL_ERROR_CODES = [
   "not-a-member",
   "room-full",
   "too-many-rooms",
+  "unknown-code",
+  "code-taken",
   // limits
   "rate-limited",
   "too-many-connections",
   "too-many-connections-from-address",
   "too-many-connections-with-token",
   "connecting-too-fast",
+  "too-many-codes",
+  "too-many-guesses",
   "origin-not-allowed",
   // the server's own state
   "draining",

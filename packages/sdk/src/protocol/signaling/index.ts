@@ -10,6 +10,7 @@ export { savedText } from "../../base/saved-text.ts";
 export { minute, second } from "../../base/time.ts";
 export { type AnnounceMessage, decodePlaying, type Playing } from "./announce.ts";
 export { type ClientMessage, decodeClientMessage, encodeClientMessage } from "./client-message.ts";
+export type { CodeClientMessage, CodeServerMessage } from "./code.ts";
 export {
   type ErrorMessage,
   type ErrorSubject,
@@ -23,6 +24,7 @@ export type { IceHandout, IceMessage, IceServer } from "./ice.ts";
 export type { IntroducedMessage, IntroduceMessage, SignalData } from "./introduce.ts";
 export type { LeaveMessage } from "./leave.ts";
 export {
+  MAX_CODE_NUMBER,
   MAX_DURATION_MS,
   MAX_FREE_CONNECTIONS,
   MAX_ICE_SERVERS,

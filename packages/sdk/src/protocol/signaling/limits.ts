@@ -25,6 +25,10 @@ export const MAX_SERVICE_TEXT_LENGTH = 512;
 export const MAX_TITLE_URL_LENGTH = 2048;
 /** Swarms in a `vouched` message. */
 export const MAX_VOUCHED_SWARMS = 256;
+/** The highest number of a short code. */
+export const MAX_CODE_NUMBER = 999_999_999;
+/** Characters of the `data` in a code's key exchange. */
+export const MAX_CODE_DATA_LENGTH = 4096;
 /** The highest `free` of an announce. */
 export const MAX_FREE_CONNECTIONS = 255;
 /** The longest duration in a message. Browsers fire timers beyond 2^31 - 1 ms immediately, so a client would spin. */

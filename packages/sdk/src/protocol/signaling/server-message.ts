@@ -1,4 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { CodeServerMessage } from "./code.ts";
 import { decodeErrorMessage, type ErrorMessage } from "./error.ts";
 import { Fields } from "./fields.ts";
 import { decodeIceMessage, type IceMessage } from "./ice.ts";
@@ -10,7 +11,7 @@ import { decodePolicyMessage, type PolicyMessage } from "./policy.ts";
 import { decodeVouchedMessage, type VouchedMessage } from "./vouch.ts";
 import { decodeWelcomeMessage, type WelcomeMessage } from "./welcome.ts";
 
-/** Everything that a signaling server sends to a peer. */
+/** Everything that a signaling server sends to a peer, unless that peer uses short codes. */
 export type ServerMessage =
   | WelcomeMessage
   | PeersMessage
@@ -21,7 +22,7 @@ export type ServerMessage =
   | VouchedMessage
   | ErrorMessage;
 
-export function encodeServerMessage(message: ServerMessage): string {
+export function encodeServerMessage(message: ServerMessage | CodeServerMessage): string {
   return JSON.stringify(message);
 }
 

@@ -7,7 +7,7 @@ import { decodeSitePolicy, type SitePolicy } from "./policy.ts";
  * server -> peer, the response to hello
  *
  *   { "type": "welcome", "version": 1, "heartbeatMs": 25000, "ice"?: { … }, "guard"?: { "expiresInMs": 3600000 },
- *     "policy"?: { … }, "reportMs"?: 15000,
+ *     "policy"?: { … }, "reportMs"?: 15000, "codes"?: true,
  *     "manifests"?: { "origins": ["https://cdn.example"], "ignoreQuery": ["auth"], "ignorePath": ["/s-[^/]+"] } }
  */
 export interface WelcomeMessage {
@@ -25,6 +25,8 @@ export interface WelcomeMessage {
   readonly policy?: SitePolicy;
   /** How often a page sends a `ReportMessage`, in milliseconds. Left out: the server takes none. */
   readonly reportMs?: number;
+  /** The server pairs short codes. `decodeServerMessage` leaves it out. */
+  readonly codes?: true;
 }
 
 export interface GuardInfo {

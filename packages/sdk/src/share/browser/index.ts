@@ -3,7 +3,11 @@ import { minute } from "../../base/time.ts";
 import { checkRules } from "../../platform/option-rules.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { browserPlatform } from "../../platform/peer-platform.ts";
+import { startTimer } from "../../platform/tracker/connection.ts";
 import { pageUrl } from "../../platform/urls.ts";
+import type { CodePlatform } from "../code/code-connection.ts";
+import { offerLink, type ShareCode } from "../code/offer.ts";
+import { redeemLink } from "../code/redeem.ts";
 import { readShareLink } from "../format/link.ts";
 import { receiveShare } from "../transfer/receive.ts";
 import { sendShare } from "../transfer/send.ts";
@@ -23,6 +27,8 @@ import { selectFiles } from "./selected-files.ts";
 import { ShareWorker } from "./worker-client.ts";
 
 export { type ErrorCode, RivuletError } from "../../base/errors.ts";
+export { readShareCode } from "../code/code-text.ts";
+export type { ShareCode } from "../code/offer.ts";
 export type { SharedFile } from "../format/file-stream.ts";
 export { readShareLink, type ShareLink } from "../format/link.ts";
 export type { ShareEvents, SharePeer, ShareProgress, ShareState } from "../transfer/share.ts";
@@ -112,6 +118,33 @@ export async function receive(link: string, options: ReceiveOptions): Promise<Re
     worker.close();
     throw error;
   }
+}
+
+/**
+ * Opens a one-time code for a share's link: a number and two words, which one receiver passes to `redeemCode`. It takes the
+ * options of `share`, and uses `signal` and `token`.
+ * @throws RivuletError `bad-link`, `bad-option`, `codes-unavailable`, `code-rate-limited`, `connection-failed`,
+ * `signaling-refused`, `insecure-context`, `unsupported-browser`.
+ */
+export async function offerCode(link: string, options: SendOptions): Promise<ShareCode> {
+  return offerLink(link, checkOptions(options, ["page", "workerUrl"]), codePlatform());
+}
+
+/**
+ * Trades a typed code for the share's link, which uses the code up. The sender chooses the link: pass it to `receive`, and do
+ * not navigate to it. It takes the options of `receive`, and uses `signal` and `token`.
+ * @throws RivuletError `bad-code`, `code-unknown`, `code-wrong`, `code-interrupted`, and those of `offerCode`.
+ */
+export async function redeemCode(code: string, options: ReceiveOptions): Promise<string> {
+  return redeemLink(code, checkOptions(options, ["seed", "workerUrl"]), codePlatform());
+}
+
+function codePlatform(): CodePlatform {
+  const { WebSocket } = globalThis;
+  if (!WebSocket)
+    throw new RivuletError("unsupported-browser", "WebSocket is not available in this environment.");
+  const randomBytes = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
+  return { WebSocket, startTimer, epochNow: Date.now, randomBytes };
 }
 
 function checkOptions(options: ShareOptions, others: readonly string[]): ShareSettings {
