@@ -3,7 +3,9 @@ import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { openNodePlatform } from "../platform/node/peer-platform.ts";
-import { readShareLink } from "../share/format/link.ts";
+import type { Token } from "../platform/tracker/connection.ts";
+import { readShareCode, resemblesCode } from "../share/code/code-text.ts";
+import { readShareLink, type ShareLink } from "../share/format/link.ts";
 import { FileSink } from "../share/terminal/file-sink.ts";
 import { StreamSink } from "../share/terminal/stream-sink.ts";
 import type { ShareSink } from "../share/transfer/ports.ts";
@@ -11,14 +13,16 @@ import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts"
 import type { RunningShare } from "../share/transfer/share.ts";
 import { type Command, readArguments, type Terminal } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
-import { checkLinkIsFor } from "./links.ts";
+import { checkLinkIsFor, commandFor, parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
+import { linkOfCode } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { EXIT_CODES, untilSignal } from "./signals.ts";
 import { byteWriter, isBrokenPipe } from "./standard-streams.ts";
 
 const USAGE = `Usage: rivulet get LINK [--out DIR] [--password TEXT] [--seed] [OPTIONS]
+       rivulet get CODE (--signal URL | --page URL) [OPTIONS]
        rivulet get LINK --stdout [OPTIONS] | COMMAND
 
 Downloads and verifies a share, from its sender and from other receivers. Run the same command again to resume a download
@@ -26,18 +30,21 @@ or to fetch only the missing files. Existing files in DIR are never overwritten.
 
   --out DIR         the destination; the current folder by default
   --stdout          write a share of one file to standard output, verified and in order; messages go to stderr
+  --page URL        the share page, for a code or a token, which do not name one
   --password TEXT   the share's password; also RIVULET_PASSWORD. In a terminal, the default is to prompt for it
   --seed            keep seeding after the download, until Ctrl-C
   --json            print events as JSON, one object per line
 ${SWARM_USAGE}  --help            print this help
 
-LINK is the share URL, or the token after its #. Without --signal, the server is read from share.json next to the page.
+LINK is the share URL, or the token after its #. CODE is a one-time code, such as 412-amber-tiger. Without --signal, the
+server is read from share.json next to the page.
 `;
 
 const ARGUMENTS = {
   ...SWARM_ARGUMENTS,
   out: { type: "string" },
   stdout: { type: "boolean" },
+  page: { type: "string" },
   password: { type: "string" },
   seed: { type: "boolean" },
   json: { type: "boolean" },
@@ -74,8 +81,8 @@ interface GetContext {
 interface Destination<Sink extends ShareSink> {
   openSink(id: string): Promise<Sink>;
   readonly inOrder: boolean;
-  /** What to do after an interruption. */
-  readonly advice: string;
+  /** What to do after an interruption. `command` names the one that can resume. */
+  advice(command: string): string;
   reportDone(share: ReceivingShare<Sink>, output: Output): void;
 }
 
@@ -83,7 +90,7 @@ function intoFolder(folder: string): Destination<FileSink> {
   return {
     openSink: (id) => FileSink.open(folder, id),
     inOrder: false,
-    advice: "Run the same command to resume.",
+    advice: (command) => `Run ${command} to resume.`,
     reportDone({ sink, files, progress: { totalBytes } }, output) {
       const names = sink.names();
       output.result({ type: "done", folder, files: names, totalBytes }, names);
@@ -96,7 +103,7 @@ function intoStdout(stdout: Terminal["stdout"]): Destination<StreamSink> {
   return {
     openSink: async () => new StreamSink(byteWriter(stdout)),
     inOrder: true,
-    advice: "The output is incomplete.",
+    advice: () => "The output is incomplete.",
     reportDone({ files, progress: { totalBytes } }, output) {
       output.report(
         { type: "done", files: files.map(({ path }) => path), totalBytes },
@@ -128,18 +135,52 @@ async function getToStdout(positionals: readonly string[], context: GetContext):
   }
 }
 
-async function get<Sink extends ShareSink>(
-  [text, surplus]: readonly string[],
-  destination: Destination<Sink>,
-  { values, terminal, output }: GetContext,
-): Promise<number> {
-  if (text === undefined) throw new RivuletError("bad-option", "Missing link: rivulet get LINK.");
+interface FoundShare {
+  readonly link: ShareLink;
+  readonly signal: string;
+  /** The command that finds it again, as a part of a sentence. */
+  readonly command: string;
+}
+
+/** By its link, or by a code, which may be several arguments. */
+async function findShare(
+  positionals: readonly string[],
+  token: Token,
+  { values, output }: GetContext,
+): Promise<FoundShare> {
+  const [text, surplus] = positionals;
+  if (text === undefined)
+    throw new RivuletError("bad-option", "Missing link or code: rivulet get LINK, or rivulet get CODE.");
+  const page = values.page === undefined ? undefined : parsePage(values.page);
+  const typed = positionals.join(" ");
+  if (commandFor(typed) === undefined && resemblesCode(typed)) {
+    const code = readShareCode(typed);
+    if (values.signal === undefined && page === undefined && !process.env.RIVULET_SIGNAL)
+      throw new RivuletError(
+        "bad-option",
+        "A code names no server. Pass the sender's --page URL or --signal URL, or set RIVULET_SIGNAL.",
+      );
+    const signal = await findSignal({ given: values.signal, page });
+    // The sender chose the link's page, so that is not contacted.
+    const link = readShareLink(await linkOfCode(code, { signal, token }, output));
+    return { link, signal, command: "the command above" };
+  }
   if (surplus !== undefined)
     throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one link.`);
   checkLinkIsFor("get", text);
   const link = readShareLink(text);
+  const signal = await findSignal({ given: values.signal, page: page ?? link.page });
+  return { link, signal, command: "the same command" };
+}
+
+async function get<Sink extends ShareSink>(
+  positionals: readonly string[],
+  destination: Destination<Sink>,
+  context: GetContext,
+): Promise<number> {
+  const { values, terminal, output } = context;
   const options = swarmOptions(values);
-  const signal = await findSignal({ given: values.signal, page: link.page });
+  const { link, signal, command } = await findShare(positionals, options.token, context);
   const password = await passwordFor({ given: values.password, ask: link.needsPassword }, terminal);
   const platform = await openNodePlatform();
   try {
@@ -154,7 +195,7 @@ async function get<Sink extends ShareSink>(
     });
     const endWarnings = warnOfBadConnection(share, { signal, platform, output });
     try {
-      return await receive(share, { destination, seed: values.seed === true, output });
+      return await receive(share, { destination, command, seed: values.seed === true, output });
     } finally {
       endWarnings();
       await share.stop();
@@ -170,9 +211,14 @@ export const LINGER_MS = 400;
 /** Waits until everything is received, and with `seed` until a signal ends the program. Resolves with the exit code. */
 async function receive<Sink extends ShareSink>(
   share: ReceivingShare<Sink>,
-  options: { readonly destination: Destination<Sink>; readonly seed: boolean; readonly output: Output },
+  options: {
+    readonly destination: Destination<Sink>;
+    readonly command: string;
+    readonly seed: boolean;
+    readonly output: Output;
+  },
 ): Promise<number> {
-  const { destination, seed, output } = options;
+  const { destination, command, seed, output } = options;
   const ended = new AbortController();
   const failed = reportReceiving(share, output);
   const interrupted = untilSignal(ended.signal);
@@ -183,7 +229,10 @@ async function receive<Sink extends ShareSink>(
     if (signal) {
       const received =
         share.files.length === 0 ? "" : ` ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)} are there.`;
-      output.report({ type: "stopped", doneBytes, totalBytes }, `Stopped.${received} ${destination.advice}`);
+      output.report(
+        { type: "stopped", doneBytes, totalBytes },
+        `Stopped.${received} ${destination.advice(command)}`,
+      );
       return EXIT_CODES[signal];
     }
     destination.reportDone(share, output);

@@ -22,6 +22,7 @@ export interface Output {
 interface OutputEvent {
   readonly type:
     | ("link" | "files" | "received" | "done")
+    | ("code" | "code-accepted")
     | ("checked" | "stream" | "track" | "listening" | "signaling" | "viewers")
     | ("problem" | "stopped" | "error");
   readonly [name: string]: unknown;

@@ -12,17 +12,19 @@ import { warnOfBadConnection } from "./connection-warnings.ts";
 import { parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
 import { type Output, problemEvent, withOutput } from "./output.ts";
+import { openCode, showCodes } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
 import { untilSignal } from "./signals.ts";
 import { standardInput } from "./standard-streams.ts";
 
-const USAGE = `Usage: rivulet send FILE... [--page URL] [--password TEXT | --ask-password] [--once] [OPTIONS]
+const USAGE = `Usage: rivulet send FILE... [--page URL] [--code] [--password TEXT | --ask-password] [--once] [OPTIONS]
        COMMAND | rivulet send - [--name NAME] [OPTIONS]
 
 Shares files and folders, prints their link, and seeds until Ctrl-C. Receivers also download from each other. The transfer
 starts while the files are still being hashed. With -, standard input is buffered in TMPDIR and shared as one file.
 
   --page URL        print a share URL on this page; without it, print a \`rivulet get\` command
+  --code            also print a one-time code to read aloud: a number and two words
   --password TEXT   require this password in addition to the link; also RIVULET_PASSWORD
   --ask-password    prompt for the password, without echo
   --once            exit when one receiver has everything; the exit code is 1 if a file could not be sent
@@ -38,6 +40,7 @@ and symbolic links that point outside their folder are skipped.
 const ARGUMENTS = {
   ...SWARM_ARGUMENTS,
   page: { type: "string" },
+  code: { type: "boolean" },
   password: { type: "string" },
   "ask-password": { type: "boolean" },
   once: { type: "boolean" },
@@ -83,9 +86,16 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
   try {
     const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
     const link = page === undefined ? share.token : `${Object.assign(new URL(page), { hash: share.token })}`;
+    const newCode = () => openCode(link, { signal, token: options.token });
+    // Before the link is printed: a server without codes ends the command.
+    const code = values.code
+      ? await newCode().catch((error: unknown) => share.stop().then(() => Promise.reject(error)))
+      : undefined;
     output.result({ type: "link", link, signal }, [
       page === undefined ? `rivulet get ${share.token} --signal ${signal}` : link,
     ]);
+    const renew = code && inputName === undefined && process.stdin.isTTY ? newCode : undefined;
+    const endCodes = code && showCodes(code, { page, signal, output, renew });
     const leftOut = leftOutSentence(source);
     if (leftOut) output.print(leftOut);
     const endWarnings = warnOfBadConnection(share, { signal, platform, output });
@@ -93,6 +103,7 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
       const isAll = source.leftOut.length === 0;
       return await serve(share, { once: values.once === true, isAll, output });
     } finally {
+      endCodes?.();
       endWarnings();
       await share.stop();
     }
