@@ -107,13 +107,16 @@ export function fakeSharing(opened: (share: FakeShare, password: string | undefi
       opened(share, password);
       return share;
     },
+    offerCode: () => Promise.reject(new RivuletError("codes-unavailable", "This server has no short codes.")),
+    redeemCode: () =>
+      Promise.reject(new RivuletError("codes-unavailable", "This server has no short codes.")),
     async droppedFiles({ files }) {
       return [...files];
     },
     readShareLink(text) {
       const token = text.split("#")[1] ?? "";
       if (token.length < 10) throw new RivuletError("bad-link", "The link is not complete.");
-      return { needsPassword: token.startsWith("P") };
+      return { token, needsPassword: token.startsWith("P") };
     },
   };
 }

@@ -2,7 +2,7 @@ import { html } from "../../panel/element.ts";
 
 const STEPS = [
   ["Choose", "Files, or whole folders of any size."],
-  ["Send the link", "By chat, by mail, or as a QR code."],
+  ["Send the link", "By chat, by mail, as a QR code, or read out a short code."],
   ["Keep the page open", "Until everyone has the files. Receivers share them, too."],
 ] as const;
 

@@ -12,6 +12,8 @@ export interface LinkViewOptions {
   /** What the link leads to, for the program that it is handed to. */
   readonly title: string;
   readonly announcer: Announcer;
+  /** Where a short code for it is shown. */
+  readonly code: HTMLElement;
 }
 
 /** The link, and every way to hand it over. */
@@ -23,7 +25,7 @@ export class LinkView {
   readonly #announcer: Announcer;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor({ link, hasPassword, title, announcer }: LinkViewOptions) {
+  constructor({ link, hasPassword, title, announcer, code }: LinkViewOptions) {
     this.#announcer = announcer;
     this.#field = html("input", { class: "field", id: "link", type: "text", readonly: "", value: link });
     this.#field.addEventListener("focus", () => this.#field.select());
@@ -46,6 +48,7 @@ export class LinkView {
       : "Anyone with the link can receive the files.";
     this.element.append(
       html("p", { class: "hint" }, ...(hasPassword ? [icon("lock")] : []), note),
+      code,
       html(
         "figure",
         {},

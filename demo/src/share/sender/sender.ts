@@ -6,6 +6,7 @@ import { DrawPace } from "../parts/draw-pace.ts";
 import { TroubleList, troubleCard } from "../parts/trouble-list.ts";
 import { SERVER_DOWN, troubleHere, troubleOf } from "../parts/trouble-words.ts";
 import { UnloadWarning } from "../parts/unload-warning.ts";
+import { codeForm } from "../receiver/code-form.ts";
 import { loadSettings } from "../settings.ts";
 import { shareTitle } from "../share-title.ts";
 import type { SentShare, Shareable, Sharing } from "../sharing.ts";
@@ -70,7 +71,13 @@ export class Sender {
     document.title = TITLE;
     this.#staging.setBusy(false);
     this.#staging.show(items);
-    const card = html("div", { class: "staging-column" }, this.#troubles.element, this.#staging.element);
+    const card = html(
+      "div",
+      { class: "staging-column" },
+      this.#troubles.element,
+      this.#staging.element,
+      codeForm(this.#parts.sharing),
+    );
     this.#parts.root.replaceChildren(html("div", { class: "share-start" }, intro(), card));
   }
 
@@ -114,12 +121,13 @@ export class Sender {
   }
 
   #show(share: SentShare, hasPassword: boolean): void {
-    const { root, announcer } = this.#parts;
+    const { root, announcer, sharing } = this.#parts;
     const troubles = new TroubleList();
     const items = this.#items;
     const leaveTo = (next: readonly StagedItem[]) => async (): Promise<void> => {
       if (!(await this.#mayStop(share))) return;
       pace.stop();
+      view.close();
       await this.#stop(share);
       this.#choose(next);
       this.#staging.focusFirst();
@@ -129,6 +137,7 @@ export class Sender {
       hasPassword,
       announcer,
       troubles,
+      offerCode: async () => sharing.offerCode(share.link, await loadSettings()),
       stop: async () => {
         if (!(await this.#mayStop(share))) return;
         await this.#stop(share);

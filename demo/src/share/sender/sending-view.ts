@@ -8,7 +8,8 @@ import { StateView } from "../parts/state-view.ts";
 import { failedWords } from "../parts/state-words.ts";
 import type { TroubleList } from "../parts/trouble-list.ts";
 import { shareTitle } from "../share-title.ts";
-import type { SentShare, ShareProgress } from "../sharing.ts";
+import type { SentShare, ShareCode, ShareProgress } from "../sharing.ts";
+import { CodeView } from "./code-view.ts";
 import { LinkView } from "./link-view.ts";
 import { senderWords } from "./sender-words.ts";
 
@@ -17,6 +18,7 @@ export interface SendingViewOptions {
   readonly hasPassword: boolean;
   readonly announcer: Announcer;
   readonly troubles: TroubleList;
+  readonly offerCode: () => Promise<ShareCode>;
   readonly stop: () => void;
   /** Back to the same files, to make a new link for them. */
   readonly sendAgain: () => void;
@@ -30,6 +32,7 @@ export class SendingView {
   readonly #side: HTMLElement;
   readonly #state: StateView;
   readonly #link: LinkView;
+  readonly #code: CodeView;
   readonly #people = new PeopleView({
     title: "Receivers",
     called: "Receiver",
@@ -43,7 +46,14 @@ export class SendingView {
   constructor(options: SendingViewOptions) {
     const { share, hasPassword, announcer, troubles } = options;
     this.#state = new StateView(announcer, "Reading the files");
-    this.#link = new LinkView({ link: share.link, hasPassword, title: shareTitle(share.files), announcer });
+    this.#code = new CodeView(options.offerCode, announcer);
+    this.#link = new LinkView({
+      link: share.link,
+      hasPassword,
+      title: shareTitle(share.files),
+      announcer,
+      code: this.#code.element,
+    });
     this.#files = new FilesView(share.files, { doing: "Reading", marksWhole: false });
     this.#stop = button("Stop", { icon: "cross" }, options.stop);
     this.#again = button("Send again", { kind: "primary" }, options.sendAgain);
@@ -75,6 +85,11 @@ export class SendingView {
     this.#again.focus();
   }
 
+  /** Ends the code, if one is open. */
+  close(): void {
+    this.#code.close();
+  }
+
   show(progress: ShareProgress): void {
     const isHashing = progress.state === "hashing";
     const isOver = progress.state === "stopped" || progress.state === "failed";
@@ -88,6 +103,7 @@ export class SendingView {
     this.#keepOpen.hidden = isOver;
     // A link that leads nowhere should not be handed on.
     this.#side.hidden = isOver;
+    if (isOver) this.#code.close();
     this.#people.element.hidden = isOver;
   }
 }
