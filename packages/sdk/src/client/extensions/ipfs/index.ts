@@ -1,6 +1,7 @@
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { RivuletError } from "../../../base/errors.ts";
 import { mediaTypeOf } from "../../../base/http.ts";
+import { isInstance } from "../../../base/realms.ts";
 import { HASH_BYTES } from "../../../content/limits.ts";
 import { formatManifest, type Resource } from "../../../content/manifest.ts";
 import { matchesPieceHash } from "../../../content/piece-hash.ts";
@@ -102,7 +103,7 @@ export class Ipfs {
   async fetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
     const { url, method, headers, integrity } = new Request(input, init);
     // The new Request's own signal may stop following once the Request is collected.
-    const signal = init?.signal ?? (input instanceof Request ? input.signal : undefined);
+    const signal = init?.signal ?? (isInstance(input, Request) ? input.signal : undefined);
     signal?.throwIfAborted();
     if (integrity || (method !== "GET" && method !== "HEAD"))
       throw new RivuletError(
