@@ -55,6 +55,8 @@ function closing(source: ShareSource, worker: ShareWorker, then?: () => Promise<
     watch: (onLost) => source.watch(onLost),
     hashes: (stream, signal) => source.hashes(stream, signal),
     read: (...asked) => source.read(...asked),
+    readSpan: (...asked) => source.readSpan(...asked),
+    spanHash: (span) => source.spanHash(span),
     close: async () => {
       await source.close();
       worker.close();

@@ -151,6 +151,15 @@ export function describeShareSource(
       }
     });
 
+    it("reads a file's part of a piece in which another file has changed", async (open) => {
+      const lab = await open(CROSSING);
+      await lab.change?.("trip/one.jpg");
+      const stream = streamOf(CROSSING, 1000);
+      const [one, two] = stream.spansOf(2);
+      same(two && (await lab.source.readSpan(stream, two)), CROSSING[2]?.bytes);
+      if (lab.change) same(one && (await lab.source.readSpan(stream, one)), undefined);
+    });
+
     it("reports once that a file has changed", async (open) => {
       const lab = await open(CROSSING);
       if (!lab.change) return;

@@ -1,6 +1,12 @@
 import { createHash } from "node:crypto";
 import { RivuletError } from "#sdk/base/errors.ts";
-import { type FileStream, NO_HASH, type OnLost, type SharedFile } from "#sdk/share/format/file-stream.ts";
+import {
+  type FileSpan,
+  type FileStream,
+  NO_HASH,
+  type OnLost,
+  type SharedFile,
+} from "#sdk/share/format/file-stream.ts";
 import type { ShareSink, ShareSource } from "#sdk/share/transfer/ports.ts";
 
 /** A sender's files, in memory. */
@@ -14,12 +20,14 @@ export class MemorySource implements ShareSource {
   readonly gone = new Set<number>();
   /** Indexes of files that count as changed, but still have the same bytes. */
   readonly changed = new Set<number>();
+  readonly #original: readonly Uint8Array[];
   readonly #reported = new Set<number>();
   #onLost: OnLost = async () => undefined;
 
   constructor(files: Readonly<Record<string, Uint8Array>>) {
     this.files = Object.entries(files).map(([path, bytes]) => ({ path, sizeBytes: bytes.byteLength }));
     this.contents = Object.values(files);
+    this.#original = Object.values(files);
   }
 
   watch(onLost: OnLost): void {
@@ -47,16 +55,32 @@ export class MemorySource implements ShareSource {
     const { end } = stream.bytesOf(endPiece - 1);
     const spans = stream.spans(start, end);
     for (const { file } of spans) {
-      const why = new RivuletError("file-changed", `"${this.files[file]?.path}" was changed.`);
-      const isLost = this.gone.has(file) || this.changed.has(file);
-      if (isLost && !this.#reported.has(file)) {
-        this.#reported.add(file);
-        await this.#onLost([file], why);
-      }
-      if (this.gone.has(file)) throw why;
+      const why = await this.#check(file);
+      if (why) throw why;
     }
     const parts = spans.map(({ file, from, to }) => (this.contents[file] as Uint8Array).subarray(from, to));
     return new Uint8Array(Buffer.concat(parts));
+  }
+
+  async readSpan(_: FileStream, { file, from, to }: FileSpan): Promise<Uint8Array | undefined> {
+    return (await this.#check(file)) ? undefined : this.contents[file]?.slice(from, to);
+  }
+
+  spanHash({ file, from, to }: FileSpan): Uint8Array {
+    return createHash("sha256")
+      .update((this.#original[file] as Uint8Array).subarray(from, to))
+      .digest();
+  }
+
+  /** Reports a lost file once. Returns the error of one that cannot be read. */
+  async #check(file: number): Promise<RivuletError | undefined> {
+    const why = new RivuletError("file-changed", `"${this.files[file]?.path}" was changed.`);
+    const isLost = this.gone.has(file) || this.changed.has(file);
+    if (isLost && !this.#reported.has(file)) {
+      this.#reported.add(file);
+      await this.#onLost([file], why);
+    }
+    return this.gone.has(file) ? why : undefined;
   }
 
   async close(): Promise<void> {}

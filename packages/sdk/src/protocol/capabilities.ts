@@ -17,3 +17,5 @@ export const CAN_SHARE_FILES = 16;
 export const CAN_GZIP = 32;
 /** Word of video segments that are on their way. */
 export const CAN_EXPECT = 64;
+/** What is left of a share's pieces without the files that the sender has lost. */
+export const CAN_REMAINDERS = 128;

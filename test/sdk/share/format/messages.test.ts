@@ -25,6 +25,12 @@ const VECTORS: readonly (readonly [string, ShareMessage])[] = [
   ],
   ["8601000000037b7d", { type: "stripe", from: "dialler", stripe: 3, signal: {} }],
   ["8602000000007b2261223a317d", { type: "stripe", from: "answerer", stripe: 0, signal: { a: 1 } }],
+  ["87000000090000c000", { type: "ask-remainder", piece: 9, offset: 49_152 }],
+  [
+    "88000000090000000500000003aabb",
+    { type: "remainder", piece: 9, length: 5, offset: 3, bytes: fromHex("aabb") },
+  ],
+  ["89", { type: "settled" }],
 ];
 
 test("messages are written and read in their documented layout", () => {
@@ -59,6 +65,10 @@ test("a message with a wrong length, over a limit, or of an unknown type is refu
     "8601000000006e756c6c",
     `8601000000007b${"20".repeat(16_383)}7d`,
     "87",
+    "88000000090000000500000004aabb",
+    "88000000090100000000000000aa",
+    "8900",
+    "8a",
     "ff00",
   ];
   for (const hex of bad)

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -172,6 +173,15 @@ test("a file that is deleted while it is sent is an error that names it", async 
   const root = plant(context, { "a.txt": "a" });
   const source = await openFileSource([join(root, "a.txt")]);
   rmSync(join(root, "a.txt"));
+  await assert.rejects(source.read(new FileStream(source.files), 0), { code: "file-unreadable" });
+  await source.close();
+});
+
+test("a file that a named pipe has replaced is lost, and blocks nothing", async (context) => {
+  const location = join(plant(context, { "a.txt": "a" }), "a.txt");
+  const source = await openFileSource([location]);
+  rmSync(location);
+  execFileSync("mkfifo", [location]);
   await assert.rejects(source.read(new FileStream(source.files), 0), { code: "file-unreadable" });
   await source.close();
 });

@@ -4,11 +4,18 @@ import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { webCryptoSha256 } from "../../platform/crypto.ts";
 import { leftOutProblems } from "../format/file-list.ts";
-import { type FileStream, NO_HASH, type OnLost, type SharedFile } from "../format/file-stream.ts";
+import {
+  type FileSpan,
+  type FileStream,
+  NO_HASH,
+  type OnLost,
+  type SharedFile,
+} from "../format/file-stream.ts";
+import { SpanHashes } from "../format/span-hashes.ts";
 import { readProblem } from "./disk-errors.ts";
 import type { SelectedFile, SelectedFiles } from "./selected-files.ts";
 import type { ShareWorker } from "./worker-client.ts";
-import type { HashedBlock } from "./worker-messages.ts";
+import type { HashedBlock, HashedSpans } from "./worker-messages.ts";
 
 /** Bytes [start, end) of the stream. */
 interface StreamRange {
@@ -31,6 +38,7 @@ export class BrowserShareSource {
   readonly #worker: Pick<ShareWorker, "hash">;
   /** A small share, with the start and end of each cached block. */
   #cache: { readonly bytes: Uint8Array; readonly blocks: Map<number, number> } | undefined;
+  readonly #spanHashes: SpanHashes;
   readonly #lost = new Set<number>();
   #onLost: OnLost = async () => undefined;
 
@@ -43,6 +51,7 @@ export class BrowserShareSource {
     this.folders = selected.folders ?? [];
     this.leftOut = leftOutProblems(selected.leftOut ?? []);
     this.#worker = worker;
+    this.#spanHashes = new SpanHashes(selected.length);
     this.files = selected.map(({ file, path }) => ({
       path,
       sizeBytes: file.size,
@@ -59,8 +68,9 @@ export class BrowserShareSource {
     const withBytes = totalBytes <= MAX_CACHED_BYTES;
     if (withBytes) this.#cache = { bytes: new Uint8Array(totalBytes), blocks: new Map() };
     const batches = this.#worker.hash(
-      { files: this.#selected, pieceBytes, withBytes },
-      { signal, onBlock: (block) => this.#addToCache(block) },
+      // A cached piece cannot change.
+      { files: this.#selected, pieceBytes, withBytes, withSpans: !withBytes },
+      { signal, onPart: (part) => ("spans" in part ? this.#addSpanHashes(part) : this.#addToCache(part)) },
     );
     let piece = 0;
     for await (const hashes of batches) {
@@ -84,16 +94,38 @@ export class BrowserShareSource {
     }
   }
 
+  async readSpan(stream: FileStream, { file, from, to }: FileSpan): Promise<Uint8Array | undefined> {
+    const start = stream.startOf(file);
+    try {
+      return await readRange(this.#selected, stream, { start: start + from, end: start + to });
+    } catch (cause) {
+      const { path } = this.#selected[file] as SelectedFile;
+      await this.#report(file, cause instanceof RivuletError ? cause : readProblem(path, cause));
+      return undefined;
+    }
+  }
+
+  spanHash(span: FileSpan): Uint8Array | undefined {
+    return this.#spanHashes.get(span);
+  }
+
   async close(): Promise<void> {
     this.#cache = undefined;
   }
 
   async #reportLost(stream: FileStream, range: StreamRange): Promise<void> {
-    for (const { file, error } of await findLost(this.#selected, stream, range)) {
-      if (this.#lost.has(file)) continue;
-      this.#lost.add(file);
-      await this.#onLost([file], error);
-    }
+    for (const { file, error } of await findLost(this.#selected, stream, range))
+      await this.#report(file, error);
+  }
+
+  async #report(file: number, error: RivuletError): Promise<void> {
+    if (this.#lost.has(file)) return;
+    this.#lost.add(file);
+    await this.#onLost([file], error);
+  }
+
+  #addSpanHashes({ spans }: HashedSpans): void {
+    for (const span of spans) this.#spanHashes.set(span, span.hash);
   }
 
   #addToCache({ start, bytes }: HashedBlock): void {
@@ -191,6 +223,8 @@ interface HashingOptions {
   readonly signal: AbortSignal;
   /** Is given each block that was read, and its start in the stream. Blocks may come out of order. */
   readonly onBlock?: ((bytes: Uint8Array<ArrayBuffer>, start: number) => void) | undefined;
+  /** Is called for each piece that contains several files, before its hash is returned. */
+  readonly onSpans?: ((hashed: HashedSpans) => void) | undefined;
 }
 
 const BATCH_INTERVAL_MS = 0.2 * second;
@@ -226,7 +260,7 @@ const PARALLEL_BLOCKS = 2;
 async function* hashBlocks(
   files: readonly SelectedFile[],
   stream: FileStream,
-  { signal, onBlock }: HashingOptions,
+  { signal, onBlock, onSpans }: HashingOptions,
 ): AsyncGenerator<Uint8Array[], void, undefined> {
   const { pieceBytes, pieceCount } = stream;
   const sha256 = webCryptoSha256();
@@ -234,11 +268,23 @@ async function* hashBlocks(
   const buffers: (ArrayBuffer | undefined)[] = [];
   let turn = 0;
 
+  const hashBytes = async (piece: number, bytes: Uint8Array): Promise<Uint8Array> => {
+    const spans = onSpans ? stream.spansOf(piece) : [];
+    if (spans.length > 1) {
+      const hashing = spans.map(async ({ offset, ...span }) => ({
+        ...span,
+        hash: await sha256(bytes.subarray(offset, offset + span.to - span.from)),
+      }));
+      onSpans?.({ spans: await Promise.all(hashing) });
+    }
+    return sha256(bytes);
+  };
+
   const hashPiece = async (piece: number): Promise<Uint8Array> => {
     const range = stream.bytesOf(piece);
     const bytes = await readRange(files, stream, range).catch(() => undefined);
     if (!bytes) return NO_HASH;
-    const hash = await sha256(bytes);
+    const hash = await hashBytes(piece, bytes);
     onBlock?.(bytes, range.start);
     return hash;
   };
@@ -259,7 +305,7 @@ async function* hashBlocks(
     }
     const hashes = await Promise.all(
       Array.from({ length: end - first }, (_, at) =>
-        sha256(block.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
+        hashBytes(first + at, block.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
       ),
     );
     buffers[slot] = block.buffer;

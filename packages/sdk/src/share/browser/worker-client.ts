@@ -9,6 +9,7 @@ import {
   type CallResult,
   type FromShareWorker,
   type HashedBlock,
+  type HashedSpans,
   type ToShareWorker,
 } from "./worker-messages.ts";
 
@@ -42,7 +43,10 @@ export class ShareWorker {
   /** Returns the hashes of the pieces in batches. The worker stops when the caller stops iterating. */
   async *hash(
     args: CallArgs<"hash">,
-    { signal, onBlock }: { readonly signal: AbortSignal; readonly onBlock: (block: HashedBlock) => void },
+    {
+      signal,
+      onPart,
+    }: { readonly signal: AbortSignal; readonly onPart: (part: HashedBlock | HashedSpans) => void },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const batches: Uint8Array[] = [];
     let wake: () => void = () => undefined;
@@ -54,7 +58,7 @@ export class ShareWorker {
     });
     this.#partListeners.set(id, (part) => {
       if (part instanceof Uint8Array) batches.push(part);
-      else onBlock(part as HashedBlock);
+      else onPart(part as HashedBlock | HashedSpans);
       wake();
     });
     const ended = result.finally(() => {

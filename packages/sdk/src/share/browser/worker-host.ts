@@ -10,6 +10,7 @@ import {
   type CallName,
   type CallResult,
   type FromShareWorker,
+  type HashedSpans,
   type ToShareWorker,
 } from "./worker-messages.ts";
 
@@ -59,7 +60,7 @@ export class ShareWorkerHost {
     }
   }
 
-  async #hash(id: number, { files, pieceBytes, withBytes }: CallArgs<"hash">): Promise<void> {
+  async #hash(id: number, { files, pieceBytes, withBytes, withSpans }: CallArgs<"hash">): Promise<void> {
     const abort = new AbortController();
     this.#hashing.set(id, abort);
     try {
@@ -69,7 +70,12 @@ export class ShareWorkerHost {
       );
       const onBlock = (bytes: Uint8Array<ArrayBuffer>, start: number) =>
         this.#send({ id, part: { start, bytes } }, [bytes.buffer]);
-      const options = { signal: abort.signal, onBlock: withBytes ? onBlock : undefined };
+      const onSpans = (part: HashedSpans) => this.#send({ id, part });
+      const options = {
+        signal: abort.signal,
+        onBlock: withBytes ? onBlock : undefined,
+        onSpans: withSpans ? onSpans : undefined,
+      };
       for await (const hashes of hashPieces(files, stream, options))
         this.#send({ id, part: hashes }, buffersOf(hashes));
     } finally {

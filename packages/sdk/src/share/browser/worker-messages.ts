@@ -1,4 +1,5 @@
 import type { PlainError } from "../../base/errors.ts";
+import type { FileSpan } from "../format/file-stream.ts";
 import type { SelectedFile } from "./selected-files.ts";
 
 /*
@@ -8,8 +9,16 @@ import type { SelectedFile } from "./selected-files.ts";
 
 /** The worker's methods. `share` is the id of a share that `claim` has opened. */
 export interface ShareCalls {
-  /** Sends the piece hashes as parts, in order. With `withBytes`, also a `HashedBlock` for each block that it reads. */
-  hash(args: { files: readonly SelectedFile[]; pieceBytes: number; withBytes: boolean }): void;
+  /**
+   * Sends the piece hashes as parts, in order. With `withBytes`, also a `HashedBlock` for each block that it reads;
+   * with `withSpans`, `HashedSpans` for each piece that contains several files.
+   */
+  hash(args: {
+    files: readonly SelectedFile[];
+    pieceBytes: number;
+    withBytes: boolean;
+    withSpans?: boolean;
+  }): void;
   /** The CRC-32 of each blob. */
   crc(args: { blobs: readonly Blob[] }): readonly number[];
   claim(args: { share: string }): void;
@@ -56,6 +65,11 @@ export type FromShareWorker =
 export interface HashedBlock {
   readonly start: number;
   readonly bytes: Uint8Array;
+}
+
+/** The SHA-256 of each file's part of one piece. */
+export interface HashedSpans {
+  readonly spans: readonly (FileSpan & { readonly hash: Uint8Array })[];
 }
 
 /** A share on this browser's disk. */

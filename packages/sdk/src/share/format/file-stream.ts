@@ -23,6 +23,12 @@ export interface FileSpan {
   readonly to: number;
 }
 
+/** A file's part of one piece. */
+export interface PieceSpan extends FileSpan {
+  /** Where it begins in the piece. */
+  readonly offset: number;
+}
+
 /**
  * All files of a share as one stream of bytes, in the order of the list. Pieces are cut from the stream and may contain several
  * files, so ten thousand small files cost no more than one large file.
@@ -94,6 +100,14 @@ export class FileStream {
       if (to > from) spans.push({ file, from, to });
     }
     return spans;
+  }
+
+  spansOf(piece: number): PieceSpan[] {
+    const { start, end } = this.bytesOf(piece);
+    return this.spans(start, end).map((span) => ({
+      ...span,
+      offset: this.startOf(span.file) + span.from - start,
+    }));
   }
 
   /** The first file that ends after this position. */

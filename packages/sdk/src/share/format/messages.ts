@@ -1,6 +1,6 @@
 import { concatBytes, KIB, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { HASH_BYTES } from "../../content/limits.ts";
+import { HASH_BYTES, MAX_PIECE_BYTES } from "../../content/limits.ts";
 import {
   type HandshakeMessage,
   readHandshakeMessage,
@@ -19,6 +19,13 @@ import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
  *                 With 2³¹ as its first piece: lost files (see `LOST_FILES`)
  *   86 stripe     from (1): 1 its dialler, 2 its answerer | stripe (4) | a signal as JSON, up to 16,384 bytes.
  *                 Only to peers that announced `CAN_STRIPE`
+ *
+ * Only to peers that announced `CAN_REMAINDERS`:
+ *
+ *   87 ask-remainder   piece (4) | offset (4)
+ *   88 remainder       piece (4) | length of the whole (4) | offset (4) | up to 49,152 bytes; of length 0: not available.
+ *                      The whole is a signature (64) and a remainder (remainder.ts)
+ *   89 settled         the receiver has everything that it can get
  */
 export type ShareMessage =
   | HandshakeMessage
@@ -35,7 +42,19 @@ export type ShareMessage =
       readonly bytes: Uint8Array;
     }
   | { readonly type: "hashes"; readonly signed: SignedHashes }
-  | StripeMessage;
+  | StripeMessage
+  | RemainderMessage;
+
+export type RemainderMessage =
+  | { readonly type: "ask-remainder"; readonly piece: number; readonly offset: number }
+  | {
+      readonly type: "remainder";
+      readonly piece: number;
+      readonly length: number;
+      readonly offset: number;
+      readonly bytes: Uint8Array;
+    }
+  | { readonly type: "settled" };
 
 /** An offer, answer or ICE candidate of a further connection between the two ends. */
 export interface StripeMessage {
@@ -65,11 +84,17 @@ export const MAX_LISTING_PART_BYTES = 48 * KIB;
 export const MAX_LISTING_BYTES = 32 * MIB;
 /** How many hashes are signed together and sent in one message. */
 export const MAX_HASHES_PER_MESSAGE = 1024;
+export const MAX_REMAINDER_PART_BYTES = 48 * KIB;
+/** A piece, with room for the signature and the indexes of all files. */
+const MAX_REMAINDER_BYTES = MAX_PIECE_BYTES + MIB / 2;
 
 const ASK = 0x83;
 const LISTING = 0x84;
 const HASHES = 0x85;
 const STRIPE = 0x86;
+const ASK_REMAINDER = 0x87;
+const REMAINDER = 0x88;
+const SETTLED = 0x89;
 
 const NOT_AT_ALL = 2 ** 32 - 1;
 
@@ -103,6 +128,14 @@ export function writeShareMessage(message: ShareMessage): Uint8Array {
         uint32(message.stripe),
         new TextEncoder().encode(JSON.stringify(message.signal)),
       ]);
+    case "ask-remainder":
+      return concatBytes([Uint8Array.of(ASK_REMAINDER), uint32(message.piece), uint32(message.offset)]);
+    case "remainder": {
+      const { piece, length, offset, bytes } = message;
+      return concatBytes([Uint8Array.of(REMAINDER), uint32(piece), uint32(length), uint32(offset), bytes]);
+    }
+    case "settled":
+      return Uint8Array.of(SETTLED);
     default:
       return writeHandshakeMessage(message);
   }
@@ -149,6 +182,18 @@ export function readShareMessage(bytes: Uint8Array): ShareMessage {
       if (!from) throw malformed("stripe");
       return { type: "stripe", from, stripe: view.getUint32(2), signal: readSignal(body.subarray(5)) };
     }
+    case ASK_REMAINDER:
+      checkLength(body, 8);
+      return { type: "ask-remainder", piece: view.getUint32(1), offset: view.getUint32(5) };
+    case REMAINDER: {
+      checkLength(body, 12, 12 + MAX_REMAINDER_PART_BYTES);
+      const [length, offset, part] = [view.getUint32(5), view.getUint32(9), body.subarray(12)];
+      if (length > MAX_REMAINDER_BYTES || offset + part.byteLength > length) throw malformed("remainder");
+      return { type: "remainder", piece: view.getUint32(1), length, offset, bytes: part };
+    }
+    case SETTLED:
+      checkLength(body, 0);
+      return { type: "settled" };
     default:
       throw new RivuletError("message-unknown-type", `There is no share message ${bytes[0]}.`);
   }

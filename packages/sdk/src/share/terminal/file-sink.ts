@@ -4,6 +4,7 @@ import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileSpan, FileStream } from "../format/file-stream.ts";
+import type { Remainder } from "../format/remainder.ts";
 import type { ShareSink } from "../transfer/ports.ts";
 import { platformOf } from "./local-paths.ts";
 import { OpenFiles, readFully } from "./open-files.ts";
@@ -76,7 +77,13 @@ export class FileSink implements ShareSink {
   async store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean> {
     const bytes = concatBytes(parts);
     if (!equalBytes(createHash("sha256").update(bytes).digest(), hash)) return false;
+    await this.storeRemainder(piece, { bytes, omitted: new Set() });
+    return true;
+  }
+
+  async storeRemainder(piece: number, { bytes, omitted }: Remainder): Promise<void> {
     await this.#eachSpan(piece, bytes, async ({ file, from }, span) => {
+      if (omitted.has(file)) return;
       // A file that was here before is only compared. If it differs, it stays, and the received one gets a free name.
       if (this.#files().isReadOnly(file)) {
         const found = new Uint8Array(span.byteLength);
@@ -86,7 +93,6 @@ export class FileSink implements ShareSink {
       }
       await this.#handles.use(file, (handle) => writeFully(handle, span, from));
     });
-    return true;
   }
 
   async finish(isComplete: (file: number) => boolean = () => true): Promise<void> {
@@ -127,11 +133,9 @@ export class FileSink implements ShareSink {
     action: (span: FileSpan, bytes: Uint8Array) => Promise<void>,
   ): Promise<void> {
     const { stream, paths } = this.#files();
-    const { start, end } = stream.bytesOf(piece);
-    await forEachConcurrently(stream.spans(start, end), PARALLEL_FILES, async (span) => {
-      const offset = stream.startOf(span.file) + span.from - start;
+    await forEachConcurrently(stream.spansOf(piece), PARALLEL_FILES, async (span) => {
       try {
-        await action(span, bytes.subarray(offset, offset + span.to - span.from));
+        await action(span, bytes.subarray(span.offset, span.offset + span.to - span.from));
       } catch (cause) {
         throw writeError(paths[span.file] as string, cause);
       }

@@ -1,12 +1,20 @@
 import { createHash } from "node:crypto";
-import { type FileHandle, open } from "node:fs/promises";
+import { constants, type FileHandle, open } from "node:fs/promises";
 import { concatBytes, MIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { fingerprint } from "../../platform/node/listed-file.ts";
 import { leftOutProblems } from "../format/file-list.ts";
-import { type FileStream, type Modes, NO_HASH, type OnLost, type SharedFile } from "../format/file-stream.ts";
+import {
+  type FileSpan,
+  type FileStream,
+  type Modes,
+  NO_HASH,
+  type OnLost,
+  type SharedFile,
+} from "../format/file-stream.ts";
+import { SpanHashes } from "../format/span-hashes.ts";
 import type { ShareSource } from "../transfer/ports.ts";
 import { OpenFiles, readAhead, readFully } from "./open-files.ts";
 import { type FileToShare, type FolderToShare, listShared } from "./shared-files.ts";
@@ -42,9 +50,10 @@ export class FileSource implements ShareSource {
   readonly #handles: OpenFiles;
   /** Files that were reported as lost. */
   readonly #lost = new Set<number>();
-  /** Pieces that contain several files. If one of the files changes, the others can still be sent. */
+  /** Pieces that contain several files. If one of the files changes, the piece can still be sent, also to 0.2.0. */
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
+  readonly #spanHashes: SpanHashes;
   #onLost: OnLost = async () => undefined;
 
   constructor({ files, folders, modes, hiddenCount, skippedLinks, leftOut }: FolderToShare) {
@@ -60,9 +69,11 @@ export class FileSource implements ShareSource {
       ...(executable && { executable }),
     }));
     this.#listed = files;
+    this.#spanHashes = new SpanHashes(files.length);
     this.#handles = new OpenFiles(async (file) => {
       const { location } = files[file] as FileToShare;
-      return isHandle(location) ? location : open(location);
+      // A named pipe that has replaced the file would otherwise block until somebody writes to it.
+      return isHandle(location) ? location : open(location, constants.O_RDONLY | constants.O_NONBLOCK);
     });
   }
 
@@ -112,16 +123,31 @@ export class FileSource implements ShareSource {
     return bytes;
   }
 
+  async readSpan(stream: FileStream, { file, from, to }: FileSpan): Promise<Uint8Array | undefined> {
+    const bytes = new Uint8Array(to - from);
+    const lost = await this.#readSpans(stream, stream.startOf(file) + from, bytes);
+    return lost.length === 0 ? bytes : undefined;
+  }
+
+  spanHash(span: FileSpan): Uint8Array | undefined {
+    return this.#spanHashes.get(span);
+  }
+
   async close(): Promise<void> {
     this.#kept.clear();
     await this.#handles.close();
     for (const { location } of this.#listed) if (isHandle(location)) await location.close();
   }
 
-  /** Keeps a copy, because the buffer is reused. */
+  /** Keeps the hashes of a piece's files and, while there is room, a copy: the buffer is reused. */
   #keepIfShared(stream: FileStream, piece: number, bytes: Uint8Array): void {
-    const { start, end } = stream.bytesOf(piece);
-    if (this.#keptBytes + bytes.byteLength > MAX_KEPT_BYTES || stream.spans(start, end).length < 2) return;
+    const spans = stream.spansOf(piece);
+    if (spans.length < 2) return;
+    for (const span of spans) {
+      const part = bytes.subarray(span.offset, span.offset + span.to - span.from);
+      this.#spanHashes.set(span, createHash("sha256").update(part).digest());
+    }
+    if (this.#keptBytes + bytes.byteLength > MAX_KEPT_BYTES) return;
     this.#kept.set(piece, new Uint8Array(bytes));
     this.#keptBytes += bytes.byteLength;
   }

@@ -31,7 +31,7 @@ interface ExchangeEvents {
  * A peer that asks for more while this much waits for it is not receiving anything. An honest one never has more waiting than
  * the responses to two requests, about 500 kB.
  */
-const MAX_UNSENT_BYTES = 2 * MIB;
+export const MAX_UNSENT_BYTES = 2 * MIB;
 
 /** Sends what is known of a share's manifest to the peers, and gets the rest from them. */
 export class ManifestExchange {

@@ -1,9 +1,11 @@
 import { ByteCache } from "../../base/byte-cache.ts";
 import { equalBytes, MIB } from "../../base/bytes.ts";
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import type { Payload } from "../../protocol/payload.ts";
-import type { FileStream, OnLost } from "../format/file-stream.ts";
+import { type FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
+import type { Remainder } from "../format/remainder.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";
 import type { ShareSink, ShareSource } from "./ports.ts";
 import type { ShareManifest } from "./share-manifest.ts";
@@ -29,6 +31,8 @@ const SENDER_CACHE_BYTES = 16 * MIB;
  * its bytes.
  */
 export const RUN_PIECES = 4;
+/** A piece can contain hundreds of small files. */
+const PARALLEL_FILES = 8;
 
 /** Reads the sender's pieces from its files. A piece that has changed since it was hashed is not sent. */
 export class SenderPieces {
@@ -52,6 +56,23 @@ export class SenderPieces {
       this.#reading.set(first, reading);
     }
     return (await reading).get(piece) ?? this.#readAlone(piece);
+  }
+
+  /** The piece cannot be sent. Receivers stop waiting for it only if one of its files is reported as lost. */
+  async giveUp(piece: number): Promise<void> {
+    const { stream, manifest, onUnreadable } = this.#options;
+    onUnreadable(piece);
+    const files = stream.spansOf(piece).map(({ file }) => file);
+    if (files.some((file) => manifest.lostFiles.has(file))) return;
+    if (files.length > 1 && (await this.#readFiles(piece)).hasFoundLoss) return;
+    await this.#reportChanged(files);
+  }
+
+  /** The unchanged files of a piece that cannot be sent; undefined when there are none. */
+  async remainder(piece: number): Promise<Remainder | undefined> {
+    const { bytes, omitted } = await this.#readFiles(piece);
+    const { length } = this.#options.stream.spansOf(piece);
+    return omitted.size > 0 && omitted.size < length ? { bytes, omitted } : undefined;
   }
 
   /** A sender requests no pieces. */
@@ -83,21 +104,34 @@ export class SenderPieces {
 
   /** For a piece that its run did not bring: another file in the run may be the one that is lost. */
   async #readAlone(piece: number): Promise<Uint8Array | undefined> {
-    const { source, stream, manifest, hasher, onUnreadable } = this.#options;
+    const { source, stream, manifest, hasher } = this.#options;
     const bytes = await source.read(stream, piece).catch(() => undefined);
     if (bytes && (await hasHash(bytes, manifest.hash(piece), hasher))) return bytes;
-    // When reading fails, the source itself reports the lost files.
-    if (bytes) await this.#reportChange(piece);
-    onUnreadable(piece);
+    await this.giveUp(piece);
     return undefined;
   }
 
-  /** Reports all files of a changed piece as lost, as its hash does not show which of them changed. */
-  async #reportChange(piece: number): Promise<void> {
-    const { stream, manifest, onLost } = this.#options;
-    const { start, end } = stream.bytesOf(piece);
-    const files = stream.spans(start, end).map(({ file }) => file);
-    if (files.some((file) => manifest.lostFiles.has(file))) return;
+  /** Reads a piece file by file, and leaves out each that is not as it was hashed. */
+  async #readFiles(piece: number): Promise<Remainder & { readonly hasFoundLoss: boolean }> {
+    const { source, stream, manifest, hasher } = this.#options;
+    const wasHashed = !equalBytes(manifest.hash(piece) ?? NO_HASH, NO_HASH);
+    const bytes = new Uint8Array(stream.lengthOf(piece));
+    const omitted = new Set<number>();
+    let hasFoundLoss = false;
+    await forEachConcurrently(stream.spansOf(piece), PARALLEL_FILES, async (span) => {
+      const part = manifest.lostFiles.has(span.file) ? undefined : await source.readSpan(stream, span);
+      const hash = source.spanHash(span);
+      if (part && (!wasHashed || (await hasHash(part, hash, hasher)))) return bytes.set(part, span.offset);
+      omitted.add(span.file);
+      if (!part || hash) hasFoundLoss = true;
+      if (part && hash) await this.#reportChanged([span.file]);
+    });
+    return { bytes, omitted, hasFoundLoss };
+  }
+
+  /** For files that seem unchanged to their source. Of several, at least one has changed. */
+  async #reportChanged(files: readonly number[]): Promise<void> {
+    const { stream, onLost } = this.#options;
     const first = `"${stream.files[files[0] as number]?.path}"`;
     const what = files.length === 1 ? first : `One of ${files.length} files, the first of them ${first},`;
     const message = `${what} was changed since it was shared, and is not sent any more. Share it again.`;
@@ -130,6 +164,9 @@ export class ReceiverPieces {
   readonly #options: ReceiverPiecesOptions;
   readonly #cache = new ByteCache<number>(RECEIVER_CACHE_BYTES);
   readonly #reading = new Map<number, Promise<Uint8Array | undefined>>();
+  /** Pieces that are on disk or being written. The zeros of a remainder must never replace their bytes. */
+  readonly #whole = new Set<number>();
+  readonly #remainderWrites = new Map<number, Promise<unknown>>();
 
   constructor(options: ReceiverPiecesOptions) {
     this.#options = options;
@@ -151,6 +188,18 @@ export class ReceiverPieces {
   }
 
   keep(): void {}
+
+  /**
+   * Writes a verified remainder; false when the whole piece has come meanwhile. Not before `checkStored` has ended.
+   * @throws RivuletError `storage-full`, `file-unwritable`.
+   */
+  async storeRemainder(piece: number, remainder: Remainder): Promise<boolean> {
+    if (this.#whole.has(piece)) return false;
+    const writing = this.#writeRemainder(piece, remainder);
+    this.#remainderWrites.set(piece, writing);
+    await writing.finally(() => this.#remainderWrites.delete(piece));
+    return true;
+  }
 
   /** For uploads. Undefined when the piece is not on disk any more, or is damaged. */
   async read(piece: number): Promise<Uint8Array | undefined> {
@@ -174,7 +223,9 @@ export class ReceiverPieces {
     const check = async () => {
       for (let piece = next++; piece < end && isActive(); piece = next++) {
         const bytes = await this.#readDisk(piece);
-        if (bytes && (await this.#isValid(piece, bytes))) onValid(piece);
+        if (!bytes || !(await this.#isValid(piece, bytes))) continue;
+        this.#whole.add(piece);
+        onValid(piece);
       }
     };
     await Promise.all(Array.from({ length: PARALLEL_CHECKS }, check));
@@ -183,7 +234,19 @@ export class ReceiverPieces {
   async #store(piece: number, parts: readonly Uint8Array[]): Promise<boolean> {
     const sink = await this.#options.sink;
     const hash = await this.#hashOf(piece);
-    return hash !== undefined && sink.store(piece, parts, hash);
+    if (!hash) return false;
+    const wasWhole = this.#whole.has(piece);
+    this.#whole.add(piece);
+    await this.#remainderWrites.get(piece);
+    const isStored = await sink.store(piece, parts, hash);
+    if (!isStored && !wasWhole) this.#whole.delete(piece);
+    return isStored;
+  }
+
+  async #writeRemainder(piece: number, remainder: Remainder): Promise<void> {
+    const sink = await this.#options.sink;
+    if (sink.storeRemainder) await sink.storeRemainder(piece, remainder);
+    else await sink.store(piece, [remainder.bytes], await this.#options.hasher(remainder.bytes));
   }
 
   async #readVerified(piece: number): Promise<Uint8Array | undefined> {

@@ -1,5 +1,6 @@
 import type { RivuletError } from "../../base/errors.ts";
-import type { FileStream, Modes, OnLost, SharedFile } from "../format/file-stream.ts";
+import type { FileSpan, FileStream, Modes, OnLost, SharedFile } from "../format/file-stream.ts";
+import type { Remainder } from "../format/remainder.ts";
 
 /*
  * What a share needs from the disk. Both ports see the files as one stream of bytes (`FileStream`), cut into pieces.
@@ -31,6 +32,10 @@ export interface ShareSource {
    * @throws RivuletError `file-unreadable`, `file-changed`.
    */
   read(stream: FileStream, first: number, end?: number): Promise<Uint8Array>;
+  /** Reads a part of one file as it is now. Undefined when that file is lost. */
+  readSpan(stream: FileStream, span: FileSpan): Promise<Uint8Array | undefined>;
+  /** The SHA-256 that a file's part of a piece with several files had when the piece was hashed, if it is known. */
+  spanHash(span: FileSpan): Uint8Array | undefined;
   close(): Promise<void>;
 }
 
@@ -54,6 +59,8 @@ export interface ShareSink {
    * @throws RivuletError `storage-full`, `file-unwritable`. Earlier pieces are not lost.
    */
   store(piece: number, parts: readonly Uint8Array[], hash: Uint8Array): Promise<boolean>;
+  /** Writes a verified remainder without touching its omitted files. A sink that lacks this gets it as a piece, zeros included. */
+  storeRemainder?(piece: number, remainder: Remainder): Promise<void>;
   /**
    * No more pieces will come: gives the files their names and dates, except those that `isComplete` denies. May be called again.
    */

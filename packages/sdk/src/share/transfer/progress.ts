@@ -5,12 +5,23 @@ import { RateMeter } from "../../base/rates.ts";
 import { second } from "../../base/time.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
-import type { FileStream } from "../format/file-stream.ts";
+import type { FileSpan, FileStream } from "../format/file-stream.ts";
 import type { RunningShare, ShareEvents, ShareProgress, ShareState } from "./share.ts";
 import type { ShareManifest } from "./share-manifest.ts";
 
 const PROGRESS_INTERVAL_MS = second / 4;
 const MAX_EARLY_PROBLEMS = 16;
+
+/** What is known of a peer besides its pieces. */
+interface PeerFacts {
+  /** It was sent the whole list of files. */
+  hasListing(peer: PeerId): boolean;
+  /** It has everything that it can get; undefined for a release without remainders. */
+  isSettled(peer: PeerId): boolean | undefined;
+}
+
+/** `complete` of a peer that has all available pieces, but perhaps not the remainders of the others. */
+const ALMOST_COMPLETE = 0.99;
 
 /** The state and progress of a share, and the events that report them, at the sender and at receivers. */
 export class ShareStatus {
@@ -19,7 +30,7 @@ export class ShareStatus {
   #state: ShareState;
   #error: RivuletError | undefined;
   #swarm: SwarmSession | undefined;
-  #hasListing: (peer: PeerId) => boolean = () => false;
+  #peerFacts: PeerFacts | undefined;
   #stream: FileStream | undefined;
   #fileProgress: FileProgress | undefined;
   /** Pieces that a sender cannot read any more. */
@@ -105,15 +116,22 @@ export class ShareStatus {
     return this.#fileProgress?.hasPiece(piece) ?? false;
   }
 
+  hasRemainder(piece: number): boolean {
+    return this.#fileProgress?.hasRemainder(piece) ?? false;
+  }
+
+  isUnreadable(piece: number): boolean {
+    return this.#unreadable.has(piece);
+  }
+
   /** How many connected peers have the piece. */
   copies(piece: number): number {
     return this.#swarm?.copies(this.#content, piece) ?? 0;
   }
 
-  /** @param hasListing whether a peer was sent the whole list of files */
-  setSwarm(swarm: SwarmSession, hasListing: (peer: PeerId) => boolean): void {
+  setSwarm(swarm: SwarmSession, peerFacts: PeerFacts): void {
     this.#swarm = swarm;
-    this.#hasListing = hasListing;
+    this.#peerFacts = peerFacts;
   }
 
   setFiles(stream: FileStream): void {
@@ -130,7 +148,7 @@ export class ShareStatus {
   setState(state: ShareState): void {
     if (this.#state === state || this.#state === "stopped") return;
     this.#state = state;
-    this.#emitProgress();
+    this.emitProgress();
   }
 
   fail(error: RivuletError): void {
@@ -153,6 +171,12 @@ export class ShareStatus {
     this.scheduleProgress();
   }
 
+  /** The piece is done for all its files but these. */
+  addRemainder(piece: number, omitted: ReadonlySet<number>): void {
+    for (const file of this.#fileProgress?.add(piece, omitted) ?? []) this.#emitter.emit("file", { file });
+    this.scheduleProgress();
+  }
+
   readonly addUnreadable = (piece: number): void => void this.#unreadable.add(piece);
 
   onEngineEvent(event: EngineEvent): void {
@@ -165,7 +189,7 @@ export class ShareStatus {
   }
 
   readonly scheduleProgress = (): void => {
-    this.#progressTimer ??= setTimeout(() => this.#emitProgress(), PROGRESS_INTERVAL_MS);
+    this.#progressTimer ??= setTimeout(this.emitProgress, PROGRESS_INTERVAL_MS);
   };
 
   /** Emits the last state; no event follows. */
@@ -175,7 +199,7 @@ export class ShareStatus {
     this.#emitter.clear();
   }
 
-  #emitProgress(): void {
+  readonly emitProgress = (): void => {
     clearTimeout(this.#progressTimer);
     this.#progressTimer = undefined;
     if (!this.#emitter.has("progress")) return;
@@ -183,21 +207,26 @@ export class ShareStatus {
     this.#emitter.emit("progress", progress);
     // The speed falls to 0 while nothing happens.
     if (progress.bytesPerSecond > 0 && this.#state !== "stopped") this.scheduleProgress();
-  }
+  };
 
   #peers(): ShareProgress["peers"] {
     const swarm = this.#swarm;
     if (!swarm) return [];
-    const availablePieces = Math.max(1, (this.#stream?.pieceCount ?? 1) - this.#unreadable.size);
     return swarm.peers().map(({ peer, ...stats }) => ({
       id: peer,
       ...stats,
-      // Without pieces, a peer that has the list has everything.
-      complete:
-        this.#stream?.pieceCount === 0
-          ? Number(this.#hasListing(peer))
-          : Math.min(1, swarm.pieceCountOf(peer, this.#content) / availablePieces),
+      complete: this.#completeOf(peer, swarm.pieceCountOf(peer, this.#content)),
     }));
+  }
+
+  #completeOf(peer: PeerId, pieces: number): number {
+    const pieceCount = this.#stream?.pieceCount ?? 1;
+    // Without pieces, a peer that has the list has everything.
+    if (pieceCount === 0) return Number(this.#peerFacts?.hasListing(peer));
+    const isSettled = this.#peerFacts?.isSettled(peer);
+    if (isSettled || pieces >= pieceCount) return 1;
+    const fraction = pieces / Math.max(1, pieceCount - this.#unreadable.size);
+    return fraction < 1 ? fraction : isSettled === undefined ? 1 : ALMOST_COMPLETE;
   }
 
   #missingBytes(): number {
@@ -205,7 +234,8 @@ export class ShareStatus {
     if (!stream || this.#state !== "receiving") return 0;
     let bytes = 0;
     for (let piece = 0; piece < stream.pieceCount; piece++)
-      if (!this.hasPiece(piece) && this.copies(piece) === 0) bytes += stream.lengthOf(piece);
+      if (!this.hasPiece(piece) && this.copies(piece) === 0)
+        bytes += this.#fileProgress?.missingBytesOf(piece) ?? 0;
     return bytes;
   }
 }
@@ -243,6 +273,8 @@ class FileProgress {
   readonly #stream: FileStream;
   readonly #pieces: Uint8Array;
   readonly #fileDoneBytes: Float64Array;
+  /** The files that are missing in pieces of which only a remainder is done. */
+  readonly #omitted = new Map<number, ReadonlySet<number>>();
   #doneBytes = 0;
 
   constructor(stream: FileStream) {
@@ -267,17 +299,32 @@ class FileProgress {
     return this.#fileDoneBytes[file] === this.#stream.files[file]?.sizeBytes;
   }
 
-  /** Returns the files that this piece completes. */
-  add(piece: number): number[] {
+  hasRemainder(piece: number): boolean {
+    return this.#omitted.has(piece);
+  }
+
+  /** For a piece that is not done. */
+  missingBytesOf(piece: number): number {
+    if (!this.hasRemainder(piece)) return this.#stream.lengthOf(piece);
+    return this.#missingSpans(piece).reduce((sum, { from, to }) => sum + to - from, 0);
+  }
+
+  /** Adds a piece, or with `omitted` its one remainder. Returns the files that it completes. */
+  add(piece: number, omitted?: ReadonlySet<number>): number[] {
     if (this.hasPiece(piece)) return [];
-    this.#pieces[piece] = 1;
-    const { start, end } = this.#stream.bytesOf(piece);
-    this.#doneBytes += end - start;
-    const files = this.#stream.spans(start, end).map(({ file, from, to }) => {
+    const spans = this.#missingSpans(piece).filter(({ file }) => !omitted?.has(file));
+    if (omitted) this.#omitted.set(piece, omitted);
+    else this.#pieces[piece] = 1;
+    for (const { file, from, to } of spans) {
+      this.#doneBytes += to - from;
       this.#fileDoneBytes[file] = (this.#fileDoneBytes[file] ?? 0) + to - from;
-      return file;
-    });
-    return files.filter((file) => this.hasFile(file));
+    }
+    return spans.map(({ file }) => file).filter((file) => this.hasFile(file));
+  }
+
+  #missingSpans(piece: number): FileSpan[] {
+    const omitted = this.#omitted.get(piece);
+    return this.#stream.spansOf(piece).filter(({ file }) => omitted?.has(file) ?? true);
   }
 }
 

@@ -1,17 +1,19 @@
 import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { second } from "../../base/time.ts";
-import type { EngineEvent } from "../../engine/io.ts";
+import type { EngineEvent, WantId } from "../../engine/io.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
-import { within } from "../../platform/timers.ts";
+import { deferred, sleep, within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import { readShareToken } from "../format/link.ts";
 import { deriveShareKeys, type ShareKeys } from "./keys.ts";
+import { LossRecovery } from "./loss-recovery.ts";
 import { ManifestExchange } from "./manifest-exchange.ts";
 import { ReceiverPieces } from "./pieces.ts";
 import type { ShareSink } from "./ports.ts";
 import { runningShare, ShareStatus } from "./progress.ts";
+import { RemainderExchange } from "./remainder-exchange.ts";
 import type { RunningShare, ShareSettings } from "./share.ts";
 import { encodeManifest, ShareManifest } from "./share-manifest.ts";
 import { findPeers, openShareSwarm, openStream } from "./swarm.ts";
@@ -50,9 +52,8 @@ const STORE_INTERVAL_MS = second / 2;
 const HASHES_TIMEOUT_MS = 2 * second;
 /** Stored pieces are verified in this many steps. What one step finds missing is fetched during the next. */
 const CHECK_STEPS = 64;
-/** A lost file is given up after this many checks, because a peer that has it may be about to connect. */
-const LOSS_CHECKS = 3;
-const LOSS_CHECK_INTERVAL_MS = second;
+/** By then the sender knows that this receiver has all that it can get. */
+const SETTLE_MS = 400;
 
 /**
  * Receives one share: finds peers, gets the list of files from them, verifies what is on disk, and fetches the rest.
@@ -66,6 +67,7 @@ class Receiver<Sink extends ShareSink> {
   readonly #status: ShareStatus;
   readonly #sink: Promise<Sink>;
   readonly #exchange: ManifestExchange;
+  readonly #remainders: RemainderExchange;
   readonly #pieces: ReceiverPieces;
   readonly #done: Promise<void>;
   #settleDone!: { readonly resolve: () => void; readonly reject: (error: unknown) => void };
@@ -74,7 +76,8 @@ class Receiver<Sink extends ShareSink> {
   readonly #connected: Promise<SwarmSession>;
   #swarm: SwarmSession | undefined;
   #storeTimer: ReturnType<typeof setTimeout> | undefined;
-  #lossTimer: ReturnType<typeof setInterval> | undefined;
+  /** Settles when the sender has lost a file. */
+  readonly #firstLoss = deferred();
 
   constructor(options: ReceiveOptions<Sink>, keys: ShareKeys, keyPrint: Uint8Array) {
     const { platform, openSink } = options;
@@ -94,6 +97,8 @@ class Receiver<Sink extends ShareSink> {
       onHashes: () => this.#onHashes(),
       onForged: status.reportProblem,
     });
+    const { uploadBytesPerSecond } = options.settings;
+    this.#remainders = new RemainderExchange({ manifest, now: platform.now, uploadBytesPerSecond });
     this.#pieces = new ReceiverPieces({
       sink: this.#sink,
       manifest,
@@ -136,6 +141,7 @@ class Receiver<Sink extends ShareSink> {
       platform,
       keys: this.#keys,
       exchange: this.#exchange,
+      remainders: this.#remainders,
       pieces: this.#pieces,
       status: this.#status,
       inOrder,
@@ -162,8 +168,9 @@ class Receiver<Sink extends ShareSink> {
       if (storedPieces > 0) await this.#checkStored(swarm, stream, storedPieces);
       if (this.#isOver) return;
       this.#status.setState("receiving");
-      if (this.#manifest.lostFiles.size > 0) this.#watchLostFiles();
       await this.#finishIfComplete();
+      if (this.#manifest.lostFiles.size === 0) await this.#firstLoss.promise;
+      await this.#recoverFromLosses(swarm, stream);
     } catch (error) {
       this.#fail(error);
     }
@@ -195,8 +202,8 @@ class Receiver<Sink extends ShareSink> {
     }
   }
 
-  #want(swarm: SwarmSession, start: number, end: number): void {
-    swarm.want(this.#keys.content, 0, { start, end });
+  #want(swarm: SwarmSession, start: number, end: number): WantId {
+    return swarm.want(this.#keys.content, 0, { start, end });
   }
 
   #onEngineEvent(event: EngineEvent): void {
@@ -221,10 +228,10 @@ class Receiver<Sink extends ShareSink> {
 
   #onHashes(): void {
     // Without its manifest, what is on disk would be worth nothing at the next visit.
-    if (this.#manifest.isComplete) void this.#storeManifest();
+    if (this.#manifest.isComplete && this.#manifest.lostFiles.size === 0) void this.#storeManifest();
     else this.#storeTimer ??= setTimeout(() => this.#storeManifest(), STORE_INTERVAL_MS);
     this.#reportOutdated();
-    if (this.#manifest.lostFiles.size > 0) this.#watchLostFiles();
+    if (this.#manifest.lostFiles.size > 0) this.#firstLoss.resolve();
   }
 
   async #storeManifest(): Promise<void> {
@@ -243,28 +250,26 @@ class Receiver<Sink extends ShareSink> {
   }
 
   /** Ends without the files that the sender has lost, once nothing else is missing. */
-  #watchLostFiles(): void {
-    const { stream, lostFiles } = this.#manifest;
-    if (!stream || this.#lossTimer) return;
-    let checks = 0;
-    this.#lossTimer = setInterval(() => {
-      const { state } = this.#status;
-      if (this.#isOver || state === "seeding") return clearInterval(this.#lossTimer);
-      if (state !== "receiving") return;
-      const missing = missingFiles(stream, lostFiles, this.#status, this.#options.inOrder);
-      checks = missing ? checks + 1 : 0;
-      if (missing && checks >= LOSS_CHECKS) void this.#finishWithout(stream, missing);
-    }, LOSS_CHECK_INTERVAL_MS);
-  }
-
-  async #finishWithout(stream: FileStream, missing: ReadonlySet<number>): Promise<void> {
-    clearInterval(this.#lossTimer);
-    try {
-      await (await this.#sink).finish((file) => !missing.has(file));
-      this.#fail(incomplete(stream, [...missing]));
-    } catch (error) {
-      this.#fail(error);
-    }
+  async #recoverFromLosses(swarm: SwarmSession, stream: FileStream): Promise<void> {
+    let skipping: WantId | undefined;
+    const recovery = new LossRecovery({
+      stream,
+      manifest: this.#manifest,
+      status: this.#status,
+      pieces: this.#pieces,
+      remainders: this.#remainders,
+      inOrder: this.#options.inOrder ?? false,
+      skipTo: (piece) => {
+        const earlier = skipping;
+        skipping = this.#want(swarm, stream.bytesOf(piece).start, stream.totalBytes);
+        if (earlier !== undefined) swarm.input({ type: "want-cancelled", want: earlier });
+      },
+    });
+    if (!(await recovery.run())) return;
+    const missing = new Set([...stream.files.keys()].filter((file) => !this.#status.hasFile(file)));
+    this.#remainders.settle();
+    await Promise.all([(await this.#sink).finish((file) => !missing.has(file)), sleep(SETTLE_MS)]);
+    throw incomplete(stream, [...missing], this.#manifest.lostFiles);
   }
 
   get #isOver(): boolean {
@@ -289,40 +294,22 @@ class Receiver<Sink extends ShareSink> {
 
   #disconnect(): void {
     this.#status.stop();
-    clearInterval(this.#lossTimer);
     this.#exchange.stop();
     this.#swarm?.close();
     this.#settleDone.reject(new RivuletError("aborted", "The share was stopped."));
   }
 }
 
-/**
- * The files that cannot be completed: those with a missing piece that belongs to a lost file and that no connected peer has.
- * Undefined while another piece is missing.
- */
-function missingFiles(
-  stream: FileStream,
+function incomplete(
+  { files }: FileStream,
+  missing: readonly number[],
   lostFiles: ReadonlyMap<number, unknown>,
-  status: Pick<ShareStatus, "hasPiece" | "copies">,
-  inOrder = false,
-): ReadonlySet<number> | undefined {
-  const missing = new Set<number>();
-  for (let piece = 0; piece < stream.pieceCount; piece++) {
-    if (status.hasPiece(piece)) continue;
-    const { start, end } = stream.bytesOf(piece);
-    const files = stream.spans(start, end).map(({ file }) => file);
-    if (status.copies(piece) > 0 || !files.some((file) => lostFiles.has(file))) return undefined;
-    for (const file of files) missing.add(file);
-    if (inOrder) break;
-  }
-  return missing;
-}
-
-function incomplete({ files }: FileStream, missing: readonly number[]): RivuletError {
+): RivuletError {
   const count = `${missing.length} of ${files.length} files`;
+  const which = missing.every((file) => lostFiles.has(file)) ? "them" : "them or an adjacent file";
   return new RivuletError(
     "files-missing",
-    `${count} did not arrive, because the sender changed or removed them or an adjacent file: ${pathsOf(files, missing)}. Ask for a new link.`,
+    `${count} did not arrive, because the sender changed or removed ${which}: ${pathsOf(files, missing)}. Ask for a new link.`,
   );
 }
 

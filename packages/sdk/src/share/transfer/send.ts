@@ -13,6 +13,7 @@ import { ManifestExchange } from "./manifest-exchange.ts";
 import { SenderPieces } from "./pieces.ts";
 import type { ShareSource } from "./ports.ts";
 import { runningShare, ShareStatus } from "./progress.ts";
+import { RemainderExchange } from "./remainder-exchange.ts";
 import type { RunningShare, ShareSettings } from "./share.ts";
 import { ShareManifest } from "./share-manifest.ts";
 import { openShareSwarm, openStream } from "./swarm.ts";
@@ -68,7 +69,18 @@ export async function sendShare({
     onLost,
     onUnreadable: status.addUnreadable,
   });
-  const swarm = await openShareSwarm({ settings, platform, keys, exchange, pieces, status });
+  const remainders = new RemainderExchange({
+    manifest,
+    now: platform.now,
+    uploadBytesPerSecond: settings.uploadBytesPerSecond,
+    make: async (piece) => {
+      const remainder = status.isUnreadable(piece) ? await pieces.remainder(piece) : undefined;
+      return remainder && manifest.signRemainder(piece, remainder, signer);
+    },
+    // The receiver is about to leave.
+    onSettled: status.emitProgress,
+  });
+  const swarm = await openShareSwarm({ settings, platform, keys, exchange, remainders, pieces, status });
   status.setFiles(stream);
   openStream(swarm, keys, stream);
 
@@ -80,7 +92,7 @@ export async function sendShare({
       // Peers must have the hash of a piece before the engine announces the piece.
       exchange.sendNewHashes();
       for (let piece = first; piece < first + hashes.byteLength / HASH_BYTES; piece++) {
-        if (equalBytes(manifest.hash(piece) ?? NO_HASH, NO_HASH)) status.addUnreadable(piece);
+        if (equalBytes(manifest.hash(piece) ?? NO_HASH, NO_HASH)) await pieces.giveUp(piece);
         else swarm.input({ type: "found", content, piece });
         status.addPiece(piece, stream.lengthOf(piece));
       }

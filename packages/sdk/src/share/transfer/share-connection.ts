@@ -1,15 +1,20 @@
 import { SecureConnection, type SecureConnectionOptions } from "../../platform/secure/connection.ts";
+import { CAN_REMAINDERS } from "../../protocol/capabilities.ts";
+import { encodeFrame } from "../../protocol/frame.ts";
+import { type HelloFrame, hello } from "../../protocol/frames/hello.ts";
 import type { HandshakeMessage } from "../../protocol/handshake.ts";
 import {
   isShareMessage,
+  type RemainderMessage,
   readShareMessage,
   type ShareMessage,
   type StripeMessage,
   writeShareMessage,
 } from "../format/messages.ts";
+import { tryDecode } from "./stripes/stripe.ts";
 
 /** Messages about the manifest; only allowed after the handshake. */
-export type ManifestMessage = Exclude<ShareMessage, HandshakeMessage | StripeMessage>;
+export type ManifestMessage = Exclude<ShareMessage, HandshakeMessage | StripeMessage | RemainderMessage>;
 
 interface ShareConnectionOptions extends SecureConnectionOptions {
   /** Gets the messages about the manifest, once the handshake has succeeded. */
@@ -19,16 +24,25 @@ interface ShareConnectionOptions extends SecureConnectionOptions {
     receive(connection: ShareConnection, message: ManifestMessage): void;
     leave(connection: ShareConnection): void;
   };
+  /** Gets the messages about remainders, from the peer's `hello` on. */
+  readonly remainders?: {
+    join(connection: ShareConnection, isCapable: boolean): void;
+    receive(connection: ShareConnection, message: RemainderMessage): void;
+    leave(connection: ShareConnection): void;
+  };
   /** Gets the signals of stripes, once the handshake has succeeded. */
   readonly onStripe: (message: StripeMessage) => void;
 }
 
-/** Carries the messages about a share's manifest and its stripes beside the frames of the engine. */
+/** Carries the messages about a share's manifest, remainders and stripes beside the frames of the engine. */
 export class ShareConnection extends SecureConnection {
-  constructor({ exchange, onStripe, events, ...options }: ShareConnectionOptions) {
+  constructor({ exchange, remainders, onStripe, events, ...options }: ShareConnectionOptions) {
     super({
       ...options,
-      onTrustedEnd: () => exchange.leave(this),
+      onTrustedEnd: () => {
+        exchange.leave(this);
+        remainders?.leave(this);
+      },
       events: {
         ...events,
         onOpen: () => {
@@ -36,23 +50,43 @@ export class ShareConnection extends SecureConnection {
           events.onOpen(this);
         },
         onFrame: (_, bytes) => {
+          const frame = asHello(bytes);
+          if (frame) remainders?.join(this, (frame.request & CAN_REMAINDERS) !== 0);
           if (!isShareMessage(bytes)) return events.onFrame(this, bytes);
-          let message: ManifestMessage | StripeMessage;
+          let message: Exclude<ShareMessage, HandshakeMessage>;
           try {
             // Those of the handshake do not come this far.
-            message = readShareMessage(bytes) as ManifestMessage | StripeMessage;
+            message = readShareMessage(bytes) as typeof message;
           } catch (error) {
             return this.disconnect(error);
           }
-          if (message.type === "stripe") onStripe(message);
-          else exchange.receive(this, message);
+          switch (message.type) {
+            case "stripe":
+              return onStripe(message);
+            case "ask-remainder":
+            case "remainder":
+            case "settled":
+              return remainders?.receive(this, message);
+            default:
+              return exchange.receive(this, message);
+          }
         },
       },
     });
+  }
+
+  override send(bytes: Uint8Array): boolean {
+    const frame = asHello(bytes);
+    return super.send(frame ? encodeFrame({ ...frame, request: frame.request | CAN_REMAINDERS }) : bytes);
   }
 
   /** Sends a message ahead of the frames that the engine has queued. */
   sendMessage(message: ShareMessage): void {
     this.send(writeShareMessage(message));
   }
+}
+
+function asHello(bytes: Uint8Array): HelloFrame | undefined {
+  const frame = bytes[0] === hello.code ? tryDecode(bytes) : undefined;
+  return frame?.type === "hello" ? frame : undefined;
 }

@@ -19,6 +19,7 @@ import {
   writeLostFiles,
   writeShareMessage,
 } from "../format/messages.ts";
+import { type Remainder, readRemainder, writeRemainder } from "../format/remainder.ts";
 import { importShareKey } from "./keys.ts";
 
 /** What a listing has before the list itself. */
@@ -117,6 +118,24 @@ export class ShareManifest {
     }
   }
 
+  /** For the sender: the remainder of a piece as it is sent, with its signature in front. */
+  async signRemainder(piece: number, remainder: Remainder, signer: Signer): Promise<Uint8Array> {
+    const body = writeRemainder(this.#stream as FileStream, piece, remainder);
+    return concatBytes([await signer.sign(this.#signedBytes("remainder", uint32(piece), body)), body]);
+  }
+
+  /** Undefined when the sender did not sign it for this piece. */
+  async acceptRemainder(piece: number, signed: Uint8Array): Promise<Remainder | undefined> {
+    const [signature, body] = [signed.subarray(0, SIGNATURE_BYTES), signed.subarray(SIGNATURE_BYTES)];
+    const remainder = this.#stream && readRemainder(this.#stream, piece, body);
+    if (!remainder) return undefined;
+    const isSigned = await this.#checkSignature?.(
+      this.#signedBytes("remainder", uint32(piece), body),
+      signature,
+    );
+    return isSigned ? remainder : undefined;
+  }
+
   /**
    * Takes a listing from a peer or from disk. Later ones are ignored, even with the right signature.
    * @throws RivuletError `share-malformed`; `peer-untrusted` when the sender did not sign it.
@@ -184,7 +203,7 @@ export class ShareManifest {
   }
 
   /** What a signature covers. The content id keeps it from being used for another share. */
-  #signedBytes(kind: "listing" | "hashes", ...parts: readonly Uint8Array[]): Uint8Array {
+  #signedBytes(kind: "listing" | "hashes" | "remainder", ...parts: readonly Uint8Array[]): Uint8Array {
     const context = new TextEncoder().encode(`rivulet share ${kind} 1\n`);
     return concatBytes([context, fromHex(this.#content), ...parts]);
   }

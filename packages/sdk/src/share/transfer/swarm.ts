@@ -16,6 +16,7 @@ import type { ShareKeys } from "./keys.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";
 import { RUN_PIECES } from "./pieces.ts";
 import type { ShareStatus } from "./progress.ts";
+import type { RemainderExchange } from "./remainder-exchange.ts";
 import type { ShareSettings } from "./share.ts";
 import { ShareConnection } from "./share-connection.ts";
 import { StripedConnection } from "./stripes/striped-connection.ts";
@@ -61,6 +62,7 @@ interface ShareSwarmOptions {
   readonly platform: PeerPlatform;
   readonly keys: ShareKeys;
   readonly exchange: ManifestExchange;
+  readonly remainders: RemainderExchange;
   readonly pieces: SwarmSessionParts["pieces"];
   readonly status: ShareStatus;
   /** See `ReceiveOptions`. */
@@ -70,7 +72,7 @@ interface ShareSwarmOptions {
 
 /** Starts an engine that exchanges data only with peers that have proved that they know the share URL. */
 export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmSession> {
-  const { settings, platform, keys, exchange, pieces, status, inOrder, onEvent } = options;
+  const { settings, platform, keys, exchange, remainders, pieces, status, inOrder, onEvent } = options;
   const { signal: url, token, iceServers, iceTransportPolicy, uploadBytesPerSecond } = settings;
   const { now, random, randomBytes } = platform;
   const transport = platform.transport({ iceServers, iceTransportPolicy });
@@ -109,6 +111,7 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
               nonce: randomBytes(NONCE_BYTES),
               prove: keys.prove,
               exchange,
+              remainders,
               onUnreachable: () => status.reportProblem(unreachable()),
               onUntrusted: (reason, by) =>
                 status.reportProblem(
@@ -126,7 +129,10 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
     onTracker: status.scheduleProgress,
     onRefused: status.reportProblem,
   });
-  status.setSwarm(swarm, (peer) => exchange.hasListing(peer));
+  status.setSwarm(swarm, {
+    hasListing: (peer) => exchange.hasListing(peer),
+    isSettled: (peer) => remainders.isSettled(peer),
+  });
   return swarm;
 }
 
