@@ -67,7 +67,7 @@ test("binary data passes from pipe to pipe, and no file is written on the way", 
   assert.equal((await sender.ended).status, 0);
 });
 
-test("empty input is an empty file named stdin", UNLESS_STUCK, async (t) => {
+fullTest("empty input is an empty file named stdin", async (t) => {
   const env = await signalOf(t);
   const { link } = await sendInput(t, env, "");
   const out = plant(t);

@@ -130,6 +130,12 @@ test("names that are not UTF-8, or have control characters, are changed so that 
   await source.close();
 });
 
+test("a name with the replacement character stays as it is", async (context) => {
+  const source = await openFileSource([join(plant(context, { "a/é\ufffd": "1" }), "a")]);
+  assert.equal(source.files[0]?.path, "a/é\ufffd");
+  await source.close();
+});
+
 test("empty folders and executable files are listed, and what is no file is reported", async (context) => {
   const root = plant(context, { "project/install.sh": "1", "project/read.me": "2" });
   chmodSync(join(root, "project/install.sh"), 0o755);

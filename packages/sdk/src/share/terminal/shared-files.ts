@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { Dirent } from "node:fs";
 import { access, constants, type FileHandle, readdir, realpath, stat } from "node:fs/promises";
 import { basename, resolve, sep } from "node:path";
@@ -226,8 +227,7 @@ const UNDECODABLE = "\ufffd";
 /** Old names that are not UTF-8 are mostly in the Western European encoding. */
 function decodeName(name: string | Buffer): string {
   if (typeof name === "string") return name;
-  const text = name.toString();
-  return text.includes(UNDECODABLE) ? new TextDecoder("windows-1252").decode(name) : text;
+  return isUtf8(name) ? name.toString() : new TextDecoder("windows-1252").decode(name);
 }
 
 function joinLocation(folder: Location, name: string | Buffer): Location {
