@@ -80,3 +80,43 @@ it("published files are found by name, come from several members, and stay when 
   await seesHolders(latecomer, [ben, cay]);
   await fetchAndCheck(latecomer);
 });
+
+it("an entry can be fetched again, also in the page's next room, and a File of a removed frame can be sent", async (t) => {
+  const stage = await openRoomStage(["#sdk/share/browser/index.ts"]);
+  t.after(() => stage.close());
+  const giver = await enter(await stage.open());
+  const taker = await enter(await stage.open(), giver.link);
+  await allConnected(giver, taker);
+  const options = { signal: stage.signalUrl, workerUrl: "/sdk/rivulet-share-worker.js" };
+  await giver.page.evaluate(async (options) => {
+    window.room.library.publish(await window.share([new File(["snow"], "alps.txt")], options));
+  }, options);
+  const take = async () => {
+    await seesHolders(taker, [giver]);
+    return taker.page.evaluate(async (options) => {
+      const [entry] = window.room.library.find();
+      const open = () => window.room.library.fetch(entry as never, (link) => window.receive(link, options));
+      await (await open()).done;
+      return (await (await open()).file(0))?.text();
+    }, options);
+  };
+  assert.equal(await take(), "snow");
+  await taker.page.evaluate(() => window.room.leave());
+  const again = await enter(taker, giver.link);
+  assert.equal(await take(), "snow");
+
+  await allConnected(giver, again);
+  await giver.page.evaluate(async (to) => {
+    const frame = document.body.appendChild(document.createElement("iframe"));
+    const file = new (frame.contentWindow as unknown as typeof globalThis).File(["ice"], "a.txt");
+    frame.remove();
+    await window.room.topic("files").send(file, { to });
+  }, again.id);
+  const received = await taker.page.evaluate(
+    () =>
+      new Promise((resolve) =>
+        window.room.topic<File>("files").on("message", (file) => resolve(file.text())),
+      ),
+  );
+  assert.equal(received, "ice");
+});

@@ -72,6 +72,7 @@ test("a card with a URL or with fields of another type is not listed", () => {
     self: { id: "" },
     servers: {} as never,
     setCard() {},
+    now: () => 0,
     onChange() {},
     onProblem() {},
   });
@@ -125,7 +126,6 @@ test("an entry is opened once however often it is fetched, and again after its s
   const [first, ...others] = await Promise.all(Array.from({ length: 70 }, fetch));
   assert.ok(first && others.every((other) => other === first));
   assert.equal(await room.library.fetch(entry, () => assert.fail("opened twice")), first);
-  assert.equal(await world.join().room.library.fetch(entry, receive), first);
   room.library.publish(under("A", shareOf("own")));
   first.emit("progress", { state: "stopped" });
   const next = await fetch();
@@ -147,4 +147,17 @@ test("a download whose last holder has left is reported, once", async () => {
   void giver.room.leave();
   await world.run(5 * second);
   assert.deepEqual(taker.problems, ["member-left"]);
+});
+
+test("a newcomer finds the version of the member that joined last first, whomever it meets first", async () => {
+  for (let seed = 1; seed <= 6; seed++) {
+    const world = new SimRoom({ seed });
+    for (const [at, { room }] of (await world.gather(2, 2 * second)).entries())
+      room.library.publish(under("AB"[at] as string, shareOf("alps.jpg")));
+    await world.gather(1);
+    assert.deepEqual(
+      world.members[2]?.room.library.find().map(({ link }) => link[0]),
+      ["B", "A"],
+    );
+  }
 });

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { openAsBlob, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { MIB } from "#sdk/base/bytes.ts";
@@ -6,6 +8,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import type { MessageInfo } from "#sdk/room/api.ts";
 import { Backlog } from "#sdk/room/backlog.ts";
 import { type SimMember, SimRoom } from "#test/simulator/room/world.ts";
+import { plant } from "#test/support/cli/run-cli.ts";
 
 function listen({ room }: SimMember, topic: string) {
   const values: unknown[] = [];
@@ -97,11 +100,13 @@ test("Blobs keep their place among other messages, and metadata stays with its o
   ]);
 });
 
-test("a Blob that is too large or unreadable, and metadata that is no JSON, get one error each", async () => {
+test("a Blob that is too large or unreadable, and metadata that is no JSON, get one error each", async (context) => {
   const world = new SimRoom();
   const [one, other] = await world.gather(2);
   const chat = one.room.topic("chat");
-  const gone = Object.assign(new Blob(["a"]), { arrayBuffer: () => Promise.reject(new Error("gone")) });
+  const path = join(plant(context, { a: "before" }), "a");
+  const gone = await openAsBlob(path);
+  writeFileSync(path, "changed since");
   await assert.rejects(chat.send(gone), { code: "file-unreadable" });
   await assert.rejects(chat.send(new Blob([new Uint8Array(16 * MIB + 1)])), { code: "message-too-large" });
   await assert.rejects(chat.send(1, { metadata: "x".repeat(33_000) }), { code: "message-too-large" });
@@ -126,4 +131,14 @@ test("several recipients get a message once each, also when one of them has left
     message: new RegExp(`${gone?.id}`),
   });
   assert.deepEqual([a.values, b.values, c.values, done], [["ab", "a"], ["ab"], [], [2, 4]]);
+});
+
+test("a late `join` listener is called before a late message listener that was added first", async () => {
+  const world = new SimRoom();
+  const [one, other] = await world.gather(2);
+  await world.settle(one.room.topic("a").send("message", { to: other.id }));
+  const { values } = listen(other, "a");
+  other.room.on("join", () => values.push("join"));
+  await world.run(1);
+  assert.deepEqual(values, ["join", "message"]);
 });

@@ -7,25 +7,23 @@ interface Opened {
   state: "open" | "failed" | "stopped";
 }
 
-/** By `receive` function and share token. A share stays open, and locked, after the room that fetched it was left. */
-const ofEarlierRooms = new WeakMap<object, Map<string, Promise<Opened | undefined>>>();
+/** By share token; undefined where opening has failed. */
+type Latest = Map<string, Promise<Opened | undefined>>;
+
+/** A share stays open in a page, and locked, after the room that fetched it was left. */
+const ofThisPage: Latest = new Map();
 
 /** The shares that a member has fetched. A share can be open only once, so a second fetch gets the same one. */
 export class Downloads {
-  /** By share token; undefined where opening has failed. */
-  readonly #latest = new Map<string, Promise<Opened | undefined>>();
+  /** In Node.js, each room may store its files elsewhere. */
+  readonly #latest: Latest = globalThis.document ? ofThisPage : new Map();
 
-  /** `receiver` identifies where `open` stores the files. */
-  async open<Share extends Download>(
-    link: string,
-    receiver: object,
-    open: () => Promise<Share>,
-  ): Promise<Share> {
-    const shared = ofEarlierRooms.get(receiver) ?? new Map<string, Promise<Opened | undefined>>();
-    const opening = reuseOrOpen(this.#latest.get(link) ?? shared.get(link), open);
-    const latest = opening.catch(() => undefined);
-    this.#latest.set(link, latest);
-    ofEarlierRooms.set(receiver, shared.set(link, latest));
+  async open<Share extends Download>(link: string, open: () => Promise<Share>): Promise<Share> {
+    const opening = reuseOrOpen(this.#latest.get(link), open);
+    this.#latest.set(
+      link,
+      opening.catch(() => undefined),
+    );
     return (await opening).share as Share;
   }
 }

@@ -15,14 +15,15 @@ interface LibraryParts {
   readonly self: { readonly id: MemberId };
   readonly servers: RoomServers;
   setCard(slot: number, body: Uint8Array): void;
+  now(): number;
   onChange(): void;
   onProblem(error: RivuletError): void;
 }
 
-/** A listing on a shelf. `order` counts them as this member learns of them. */
+/** A listing on a shelf. `at` is when it was published, or when its holder joined if that was before this member came. */
 interface Offer {
   readonly listing: Listing;
-  readonly order: number;
+  readonly at: number;
 }
 
 type Candidate = LibraryEntry & { readonly holders: MemberId[] };
@@ -41,7 +42,6 @@ export class RoomLibrary implements Library {
   readonly #fetched = new WeakSet<Download>();
   /** The entries that are being downloaded and still have a seeder. */
   readonly #unfinished = new Set<LibraryEntry>();
-  #offers = 0;
 
   constructor(parts: LibraryParts) {
     this.#parts = parts;
@@ -61,9 +61,7 @@ export class RoomLibrary implements Library {
       ["entry", isListing, "an entry from `find`"],
       ["receive", (given) => typeof given === "function", "the `receive` function of @rivulet/sdk/share"],
     ]);
-    const share = await this.#downloads.open(entry.link, receive, () =>
-      receive(entry.link, this.#parts.servers),
-    );
+    const share = await this.#downloads.open(entry.link, () => receive(entry.link, this.#parts.servers));
     if (this.#fetched.has(share)) return share;
     this.#fetched.add(share);
     this.#unfinished.add(entry);
@@ -82,15 +80,15 @@ export class RoomLibrary implements Library {
     return [...entries.filter(hasHolders), ...entries.filter((entry) => !hasHolders(entry))];
   }
 
-  joined(id: MemberId, cards: Iterable<Frame<"card">>): void {
+  joined(id: MemberId, cards: Iterable<Frame<"card">>, joinedAt: number): void {
     this.#shelves.delete(id);
-    for (const card of cards) if (card.slot > 0) this.take(card);
+    for (const card of cards) if (card.slot > 0) this.take(card, joinedAt);
   }
 
-  take({ author, slot, body }: Frame<"card">): void {
+  take({ author, slot, body }: Frame<"card">, at = this.#parts.now()): void {
     const offers = this.#shelves.get(author)?.offers ?? new Map<number, Offer>();
     const listing = readJson(body);
-    if (isListing(listing)) offers.set(slot, { listing, order: ++this.#offers });
+    if (isListing(listing)) offers.set(slot, { listing, at });
     else offers.delete(slot);
     this.#shelves.set(author, { offers });
     this.#parts.onChange();
@@ -114,26 +112,29 @@ export class RoomLibrary implements Library {
 
   /** The entries that have the same title and paths, the latest first. */
   #versions(): Candidate[][] {
-    const found = new Map<string, { readonly entry: Candidate; readonly order: number }>();
+    const found = new Map<string, { readonly entry: Candidate; readonly at: number }>();
     const own = [this.#parts.self.id, { offers: this.#own, leftAt: undefined }] as const;
     for (const [id, { offers, leftAt }] of [own, ...this.#shelves]) {
-      for (const { listing, order } of offers.values()) {
+      for (const { listing, at } of offers.values()) {
         const { link, title, paths, fileCount, sizeBytes } = listing;
         // Not by the link alone, or one member could rename what another has published.
         const key = JSON.stringify([link, title, paths, fileCount, sizeBytes]);
         const before = found.get(key);
         const entry = before?.entry ?? { link, title, paths, fileCount, sizeBytes, holders: [] };
-        found.set(key, { entry, order: Math.min(order, before?.order ?? order) });
+        found.set(key, { entry, at: Math.max(at, before?.at ?? at) });
         if (leftAt === undefined && !entry.holders.includes(id)) entry.holders.push(id);
       }
     }
-    const byName = new Map<string, { readonly entry: Candidate; readonly order: number }[]>();
+    const byName = new Map<string, { readonly entry: Candidate; readonly at: number }[]>();
     for (const one of found.values()) {
       const name = JSON.stringify([one.entry.title, one.entry.paths]);
       byName.set(name, [...(byName.get(name) ?? []), one]);
     }
     return Array.from(byName.values(), (all) =>
-      all.sort((one, other) => other.order - one.order).map(({ entry }) => entry),
+      all
+        .reverse()
+        .sort((one, other) => other.at - one.at)
+        .map(({ entry }) => entry),
     );
   }
 
@@ -168,7 +169,7 @@ export class RoomLibrary implements Library {
       "progress",
       ({ state }) => (state === "stopped" || state === "failed") && withdraw(),
     );
-    this.#own.set(slot, { listing, order: ++this.#offers });
+    this.#own.set(slot, { listing, at: this.#parts.now() });
     setCard(slot, writeJson(listing));
     onChange();
     return withdraw;

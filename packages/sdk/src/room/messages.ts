@@ -188,11 +188,18 @@ export class Messages {
     { signal, onProgress }: MessageOptions,
   ): Promise<void> {
     let sum = 0;
-    const sending = recipients.map((to) => {
+    // Node.js warns of more than ten listeners on one signal.
+    const controllers = recipients.map(() => new AbortController());
+    const abort = () => {
+      for (const controller of controllers) controller.abort(signal?.reason);
+    };
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    const sending = recipients.map((to, at) => {
       let counted = 0;
       return this.#send(message, {
         to,
-        signal,
+        signal: controllers[at]?.signal,
         onProgress: ({ doneBytes, totalBytes }) => {
           sum += doneBytes - counted;
           counted = doneBytes;
@@ -200,8 +207,9 @@ export class Messages {
         },
       });
     });
-    for (const result of await Promise.allSettled(sending))
-      if (result.status === "rejected") throw result.reason;
+    const results = await Promise.allSettled(sending);
+    signal?.removeEventListener("abort", abort);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
   #send(message: Message, options: Delivery): Promise<void> {

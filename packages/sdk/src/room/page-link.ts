@@ -46,7 +46,7 @@ function leaveFragment(): void {
     const target = find();
     target?.scrollIntoView();
     if (target || !LIKE_A_TOKEN.test(hash)) return;
-    const message = "The invite URL is incomplete or mistyped, so this is another room. Copy all of the URL.";
+    const message = "The invite URL is incomplete or mistyped, and was ignored. Copy all of it.";
     warnInConsole(new RivuletError("bad-link", message));
   };
   if (hash === "") return;

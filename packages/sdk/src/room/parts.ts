@@ -93,7 +93,7 @@ export class Outbox {
   ): Promise<Promise<void>[]> {
     const { sizeBytes: total } = message;
     const sending: Promise<void>[] = [];
-    for (const part of partsOf(message, await message.read())) {
+    for (const part of partsOf(message, await abortable(message.read(), signal))) {
       for (const oldest of lane.inFlight) {
         if (lane.bytes < WINDOW_BYTES) break;
         await oldest;

@@ -34,8 +34,10 @@ const MAX_HEADER_BYTES = 32 * KIB;
 export function writePayload(value: unknown, metadata?: unknown): Payload {
   const header = writeHeader({ metadata, ...describeBlob(value) });
   if (isInstance(value, Blob)) {
+    // A Blob of a frame cannot be read once that frame is removed.
+    const blob = new Blob([value]);
     let reading: Promise<Uint8Array> | undefined;
-    return { isJson: 0, sizeBytes: checkSize(value.size), header, read: () => (reading ??= readBlob(value)) };
+    return { isJson: 0, sizeBytes: checkSize(blob.size), header, read: () => (reading ??= readBlob(blob)) };
   }
   const view = isInstance(value, ArrayBuffer) ? new Uint8Array(value) : value;
   const isBytes = ArrayBuffer.isView(view);

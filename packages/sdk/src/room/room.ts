@@ -118,6 +118,7 @@ class OpenRoom implements Room {
         // With the state as its last card, a member's whole shelf is there when it joins.
         this.setState({});
       },
+      now: () => this.#now(),
       onChange: () => this.#events.emit("library", undefined),
       onProblem: (error) => this.#report(error),
     });
@@ -211,6 +212,7 @@ class OpenRoom implements Room {
       maxMembers,
       admit: admit && ((visitor, state) => this.#admit(visitor, state)),
       state: () => this.#state,
+      isJoining: () => this.#joining !== undefined,
       isAlive: ({ id }) => [...this.#keepAlives].some((isAlive) => isAlive(id)),
       peer: identity.peer,
       startTimer: this.#startTimer,
@@ -258,8 +260,8 @@ class OpenRoom implements Room {
     const { id, key, since } = this.#memberOf(visitor);
     const { admit } = this.#settings;
     try {
-      // Not in the middle of the mesh's work: the hook may call the room.
-      await undefined;
+      // The hook may open a dialog, so `wait` is sent first.
+      await new Promise<void>((resolve) => this.#startTimer(resolve, 0));
       return (await admit?.({ id, key, since, state: readState(state) })) === true;
     } catch (error) {
       reportListenerError(error);
@@ -272,11 +274,11 @@ class OpenRoom implements Room {
     member.state = readState((cards.get(0) as Frame<"card">).body);
     member.direct = this.#mesh?.roster.neighbours.has(visitor) ?? false;
     this.members.set(member.id, member);
-    this.library.joined(member.id, cards.values());
+    this.library.joined(member.id, cards.values(), visitor.joinedAt);
     this.#events.emit("join", member);
   }
 
-  #update({ roster, dialler, admission }: Mesh): void {
+  #update({ roster, dialler, admission, isWaiting }: Mesh): void {
     if (this.status === "left") return;
     if (admission.isReplaced) return this.#fail(replaced());
     const now = this.#now();
@@ -296,7 +298,7 @@ class OpenRoom implements Room {
         joining.metAt === undefined
           ? dialler.server === "up" && !dialler.isDialling && roster.routes.size === 0
           : roster.present.size >= roster.routes.size || now - joining.metAt > MEETING_MS;
-      if (hasMet) {
+      if (hasMet && !isWaiting) {
         this.#joining = undefined;
         joining.resolve();
         this.#startTimer(() => this.#messages.release(), 0);

@@ -21,8 +21,8 @@ export class Topics {
   on(event: string, topic: string, listener: (value: never, about: never) => void): () => void {
     if (event === "message") {
       this.#subscribed.add(topic);
-      // Not during this call, after which the page may add further listeners.
-      queueMicrotask(() => this.#backlog.drain(topic, () => this.#hasListener(topic)));
+      // The page may add further listeners now, and those of `join` are called in the next microtask.
+      queueMicrotask(() => queueMicrotask(() => this.#backlog.drain(topic, () => this.#hasListener(topic))));
     }
     return this.#listeners.on(`${event} ${topic}`, ([value, about]) =>
       listener(value as never, about as never),

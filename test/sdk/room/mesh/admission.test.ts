@@ -4,6 +4,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { type Applicant, newMemberKey } from "#sdk/room/index.ts";
 import { SimRoom } from "#test/simulator/room/world.ts";
+import { fullTest } from "#test/support/full.ts";
 
 const ids = (members: readonly { id: string }[]) => members.map(({ id }) => id);
 
@@ -57,7 +58,7 @@ test("with room to spare a crashed visit leaves soon after the next has come, an
   assert.deepEqual([ids(others[0]?.leaves ?? []), first.room.status], [[tab.id], "joined"]);
 });
 
-test("a refused newcomer is told, gets nothing but pings, and is seen by nobody", async (context) => {
+test("a refused newcomer is told, gets nothing of the room, and is seen by nobody", async (context) => {
   const reported = context.mock.method(console, "error", () => {});
   const world = new SimRoom();
   const asked: Applicant[] = [];
@@ -77,7 +78,7 @@ test("a refused newcomer is told, gets nothing but pings, and is seen by nobody"
     void members[0]?.say("secret");
     await assert.rejects(world.settle(stranger.room.ready), { code: "not-admitted" });
     await world.run(10 * second);
-    assert.deepEqual([[...types], stranger.room.status], [["hello", "full"], "left"]);
+    assert.deepEqual([[...types], stranger.room.status], [["hello", "wait", "full"], "left"]);
     assert.deepEqual([asked.at(-1)?.id, asked.at(-1)?.key], [stranger.id, stranger.room.self.key]);
   }
   for (const { joins, values, problems } of members)
@@ -100,10 +101,12 @@ for (const isAdmitted of [true, false])
     const said = guest.say("first words").catch(({ code }) => code);
     await world.run(30 * second);
     guest.room.setState({ name: "Ada" });
+    void host.say("Shall we let her in?");
     await world.run(30 * second);
     assert.deepEqual([guest.room.status, host.joins, guest.connectionsMade], ["joining", [], 1]);
     resolve();
     await world.run(1 * second);
+    assert.deepEqual(guest.values, []);
     assert.deepEqual(
       [await said, host.values, host.room.members.get(guest.id)?.state, guest.problems, calls],
       isAdmitted
@@ -169,4 +172,61 @@ test("a member that does not respond stays while `keepAlive` says so, and gets i
   await world.run(1 * minute);
   isAlive = false;
   await world.until(() => other.leaves.length === 1, 7 * second);
+});
+
+test("newcomers that wait form no room of their own, and keep no invited member out", async () => {
+  const world = new SimRoom();
+  const { promise, resolve } = deferred();
+  const asked = new Set<string>();
+  const admit = ({ id, state }: Applicant) =>
+    asked.add(id) && (state.isInvited === true || promise.then(() => false));
+  const host = world.join({ admit, maxMembers: 2 });
+  const waiting = [];
+  for (let count = 0; count < 18; count++) {
+    await world.run(3 * second);
+    waiting.push(world.join({ maxMembers: 2 }));
+  }
+  await world.run(10 * second);
+  assert.deepEqual([asked.size, ids(waiting.filter(({ room }) => room.status !== "joining"))], [18, []]);
+  const friend = world.join({ admit: ({ id }) => id === host.id, maxMembers: 2, state: { isInvited: true } });
+  await world.settle(friend.room.ready, 10 * second);
+  resolve();
+  for (const { room } of waiting) await assert.rejects(world.settle(room.ready));
+  assert.deepEqual([host.joins, friend.joins, friend.room.status], [[friend.id], [host.id], "joined"]);
+});
+
+test("a newcomer keeps waiting while a dialog in the hook pauses the member's page", async () => {
+  const world = new SimRoom();
+  const { promise, resolve } = deferred();
+  const host = world.join({ admit: () => promise.then(() => false) });
+  await world.gather(0);
+  const guest = world.join();
+  await world.run(3 * second);
+  host.sleep();
+  await world.run(40 * second);
+  assert.equal(guest.room.status, "joining");
+  resolve();
+  host.wake();
+  await assert.rejects(world.settle(guest.room.ready), { code: "not-admitted" });
+});
+
+fullTest("in a room too large for a full mesh, a refusal and a second tab still arrive", async () => {
+  for (let seed = 1; seed <= 4; seed++) {
+    const world = new SimRoom({ seed, hasRealKeys: true });
+    const key = await newMemberKey();
+    const first = world.join({ key, maxMembers: 16, admit: ({ state }) => state.name !== "Eve" });
+    for (let count = 0; count < 14; count++) world.join({ maxMembers: 16 });
+    await world.gather(0);
+    const eve = world.join({ state: { name: "Eve" } });
+    await world.until(() => eve.room.status === "left", 15 * second);
+    await world.run(10 * second);
+    await world.settle(world.join({ maxMembers: 16 }).room.ready);
+    await world.run(5 * second);
+    const tab = world.join({ key, maxMembers: 16 });
+    await world.run(30 * second);
+    assert.deepEqual(
+      [eve.problems, first.room.status, tab.room.status, tab.room.members.size],
+      [["not-admitted"], "left", "joined", 15],
+    );
+  }
 });

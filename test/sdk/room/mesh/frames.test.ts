@@ -49,6 +49,7 @@ const VECTORS: [Frame, string][] = [
     `9c 0019 02 01 ${ONE} ${TWO} ${THREE} 02c3a4 beef`,
   ],
   [{ type: "introduction", body }, "9d 0002 beef"],
+  [{ type: "wait" }, "9e 0000"],
 ];
 
 for (const [frame, spaced] of VECTORS)

@@ -184,12 +184,14 @@ export class RoomFiles {
 
   #choose(which: string): LibraryEntry {
     const { library } = this.#parts.room;
-    const [entry, another] = /^\d+$/.test(which)
+    const [entry, ...others] = /^\d+$/.test(which)
       ? library.find().filter((one) => this.#numbers.get(keyOf(one)) === Number(which))
       : library.find(which);
     if (!entry) throw noMatch(which);
-    // Those without a seeder come last.
-    if (!another || (entry.holders.length > 0 && another.holders.length === 0)) return entry;
+    // The first is the latest version, and has a seeder if any has.
+    const isRival = (other: LibraryEntry) =>
+      describe(other) !== describe(entry) && (other.holders.length > 0 || entry.holders.length === 0);
+    if (!others.some(isRival)) return entry;
     this.list(which);
     throw new RivuletError("bad-option", "Several shares match: use /get NUMBER.");
   }

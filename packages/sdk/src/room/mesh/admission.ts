@@ -10,7 +10,7 @@ export interface AdmissionOptions {
   readonly admit: ((visitor: Visitor, state: Uint8Array) => Promise<boolean>) | undefined;
 }
 
-interface AdmissionParts extends AdmissionOptions, Pick<Network, "keys" | "startTimer"> {
+interface AdmissionParts extends AdmissionOptions, Pick<Network, "keys" | "now" | "startTimer"> {
   readonly roster: Roster;
   onDecided(visitor: Visitor): void;
   /** A later visit with the same key has taken its place. */
@@ -35,13 +35,14 @@ export class Admission {
 
   /** Calls the hook once for each visitor. It is no less needed for one that claims to have joined earlier. */
   verdict(visitor: Visitor, state?: Uint8Array): Verdict {
-    const { admit, roster, onDecided } = this.#parts;
+    const { admit, roster, now, onDecided } = this.#parts;
     const known = admit ? this.#verdicts.get(visitor) : "admitted";
     if (known || !admit || !state?.length) return known ?? "unasked";
     this.#verdicts.set(visitor, "pending");
     void admit(visitor, state).then((isAdmitted) => {
       this.#verdicts.set(visitor, isAdmitted ? "admitted" : "refused");
-      if (!isAdmitted) roster.ban(visitor);
+      if (isAdmitted) visitor.admittedAt = now();
+      else roster.ban(visitor);
       onDecided(visitor);
     });
     return "pending";

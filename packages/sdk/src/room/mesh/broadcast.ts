@@ -104,7 +104,7 @@ export class Broadcast {
     }
     // A newcomer would ask for just this, a round trip later.
     const author = this.#parts.keys.self.id;
-    const from = this.feeds.firstSince(author, visitor.joinedAt);
+    const from = this.feeds.firstSince(author, visitor.admittedAt ?? visitor.joinedAt);
     this.note(channel, { type: "follow", author, from, version: 0, repair: 0 });
   }
 

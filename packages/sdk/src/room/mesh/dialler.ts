@@ -29,6 +29,8 @@ interface DiallerParts extends Network {
   relay(to: Visitor, message: SignalingMessage): void;
   /** Both ends have proved that they have the invite. The attempt lasts until `settled`. */
   onOpen(connection: SecureConnection): Channel;
+  /** While this member waits to be admitted, it lets nobody in: newcomers would form a room of their own. */
+  isWaiting(): boolean;
   /** `server` or `isDialling` may have changed. */
   onChange(): void;
   onProblem(error: RivuletError): void;
@@ -145,23 +147,40 @@ export class Dialler {
       for (const signal of attempt.signals) this.#signal(peer, attempt, signal);
       return;
     }
+    const isWaiting = !attempt && this.#parts.isWaiting();
     this.#drop(peer);
     const others = [...roster.neighbours.keys()].filter((one) => one.peer !== peer);
-    if (others.length + this.#attempts.size >= MAX_NEIGHBOURS)
+    if (isWaiting || others.length + this.#connecting >= MAX_NEIGHBOURS)
       this.#signal(peer, { dial, inRoom }, { type: "refuse" });
     else this.#connect(peer, { dial, inRoom, initiator: false }).signal(signal);
   }
 
-  /** A connection has given a neighbour, or has ended. False when its attempt was over already. */
+  /** A connection has given a neighbour, or has ended. False when its attempt was over already, or its slot is taken. */
   settled(connection: SecureConnection): boolean {
     const { peer } = connection;
-    return this.#attempts.get(peer)?.connection === connection && this.#attempts.delete(peer);
+    const attempt = this.#attempts.get(peer);
+    if (attempt?.connection !== connection) return false;
+    this.#attempts.delete(peer);
+    return !isProlonged(attempt) || this.#parts.roster.neighbours.size < MAX_NEIGHBOURS;
   }
 
   /** An open connection waits for the `admit` hook, which may ask a person. */
   prolong(connection: SecureConnection): void {
     const attempt = this.#attempts.get(connection.peer);
     if (attempt?.connection === connection) attempt.deadline = Number.POSITIVE_INFINITY;
+  }
+
+  /** For a member that must be met directly, however many neighbours there are. */
+  dial({ peer }: Visitor): void {
+    if (this.#isClosed || this.#attempts.has(peer) || peersOf(this.#parts.roster.neighbours.keys()).has(peer))
+      return;
+    // Not a first try, whose failure would be reported.
+    this.#tries.set(peer, { count: 2, at: this.#parts.now() });
+    this.#dial(peer, undefined);
+  }
+
+  isListed(peer: PeerId): boolean {
+    return this.#listed.has(peer);
   }
 
   /** The server lists a peer for a moment after its `bye`. */
@@ -191,6 +210,11 @@ export class Dialler {
     for (const peer of this.#attempts.keys()) this.#drop(peer);
   }
 
+  /** Those that wait for the `admit` hook do not count, or they would keep everybody else out. */
+  get #connecting(): number {
+    return [...this.#attempts.values()].filter((attempt) => !isProlonged(attempt)).length;
+  }
+
   /** A member whose route has just broken is likely to get another, so its case waits until it has one or has left. */
   #dueDoubts(): PeerId[] {
     if (this.#doubts.size === 0) return [];
@@ -206,7 +230,7 @@ export class Dialler {
 
   #dialMore(): void {
     if (this.#isClosed) return;
-    const { roster, now, random, randomBytes } = this.#parts;
+    const { roster, now, random } = this.#parts;
     const connected = peersOf(roster.neighbours.keys());
     const reached = peersOf(roster.routes.keys());
     const known = [...roster.present].filter(({ joinedAt, bye }) => !bye && now() - joinedAt > NEWCOMER_MS);
@@ -214,11 +238,13 @@ export class Dialler {
     for (const { peer, isBanned } of roster.visitors.values()) if (isBanned) candidates.delete(peer);
     const others = new Set([...candidates, ...reached.keys()]).size;
     const wanted = this.#hasHeadStart ? 1 : others < FULL_MESH_MEMBERS ? others : FEW_NEIGHBOURS;
-    for (const peer of shuffle([...candidates], random)) {
+    const untriedFirst = (one: PeerId, other: PeerId) => +this.#tries.has(one) - +this.#tries.has(other);
+    for (const peer of shuffle([...candidates], random).sort(untriedFirst)) {
       const member = reached.get(peer);
-      const busy = connected.size + this.#attempts.size;
+      const connecting = this.#connecting;
+      const busy = connected.size + connecting;
       // Somebody whom no path reaches may be in the other half of a room that has split.
-      const isApart = !member && this.#attempts.size === 0 && now() - this.#announcedAt > NEWCOMER_MS;
+      const isApart = !member && connecting === 0 && now() - this.#announcedAt > NEWCOMER_MS;
       if (connected.has(peer) || this.#attempts.has(peer) || busy >= (isApart ? MAX_NEIGHBOURS : wanted))
         continue;
       const { count, at } = this.#tries.get(peer) ?? { count: 0, at: now() };
@@ -231,8 +257,13 @@ export class Dialler {
           : undefined;
       if (now() < at + pauseMs || (!inRoom && this.server !== "up")) continue;
       this.#tries.set(peer, { count: count + 1, at: now() });
-      this.#connect(peer, { dial: parseDialId(toHex(randomBytes(DIAL_ID_BYTES))), inRoom, initiator: true });
+      this.#dial(peer, inRoom);
     }
+  }
+
+  #dial(peer: PeerId, inRoom: Visitor | undefined): void {
+    const dial = parseDialId(toHex(this.#parts.randomBytes(DIAL_ID_BYTES)));
+    this.#connect(peer, { dial, inRoom, initiator: true });
   }
 
   #connect(peer: PeerId, how: Pick<Attempt, "dial" | "inRoom" | "initiator">): SecureConnection {
@@ -294,6 +325,10 @@ export class Dialler {
     this.#attempts.delete(peer);
     attempt?.connection.close();
   }
+}
+
+function isProlonged({ deadline }: Attempt): boolean {
+  return deadline === Number.POSITIVE_INFINITY;
 }
 
 function peersOf(visitors: Iterable<Visitor>): Map<PeerId, Visitor> {

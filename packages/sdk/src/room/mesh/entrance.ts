@@ -23,7 +23,7 @@ interface EntranceParts extends Pick<Network, "keys" | "now"> {
   signed(): Promise<void>;
   state(): Uint8Array;
   onNeighbour(arrival: Arrival): void;
-  /** Of a neighbour; `full` also of one that waits. */
+  /** Of a neighbour; `full` and `wait` also of one that waits. */
   onFrame(arrival: Arrival, frame: Frame): Promise<void>;
   /** A neighbour's cards and entries were dropped while it waited. */
   onWaited(visitor: Visitor): void;
@@ -34,7 +34,10 @@ interface EntranceParts extends Pick<Network, "keys" | "now"> {
 /** The latest of each type and author. Cards, entries and packets are not kept, since they can be had again. */
 type EarlyFrames = Map<string, Frame>;
 
-/** Turns a connection into a neighbour: exchanges `hello`, and sends nothing but pings until the visitor is admitted. */
+/** Beyond this, the connection that has waited longest is closed. Its visitor dials again. */
+const MAX_WAITING = 32;
+
+/** Turns a connection into a neighbour: exchanges `hello`, and sends nothing but `wait` and pings until the visitor is admitted. */
 export class Entrance {
   readonly #parts: EntranceParts;
   readonly #waiting = new Map<Arrival, EarlyFrames>();
@@ -54,6 +57,10 @@ export class Entrance {
     return this.#askedAt.get(visitor) ?? this.#parts.now();
   }
 
+  isWaiting(visitor: Visitor): boolean {
+    return [...this.#waiting.keys()].some((arrival) => arrival.visitor === visitor);
+  }
+
   open(connection: SecureConnection): Channel {
     const { keys, now, joinedAt, dialler, signed, state, onFrame, onDrain, onEnd } = this.#parts;
     let arrival: Arrival | undefined;
@@ -63,7 +70,8 @@ export class Entrance {
         onFrame: async (frame) => {
           if (arrival) {
             if (frame.type === "record") this.#askedAt.delete(arrival.visitor);
-            const early = frame.type === "full" ? undefined : this.#waiting.get(arrival);
+            const early =
+              frame.type === "full" || frame.type === "wait" ? undefined : this.#waiting.get(arrival);
             return early ? this.#keep(arrival, early, frame) : onFrame(arrival, frame);
           }
           if (frame.type !== "hello") throw violation("no hello");
@@ -129,7 +137,8 @@ export class Entrance {
       channel.send({ type: "full", reason: isFull ? NOTHING : Uint8Array.of(1) });
     if (isFull || visitor.isBanned) channel.close();
     else if (verdict !== "admitted") {
-      if (!this.#waiting.has(arrival)) this.#waiting.set(arrival, new Map());
+      if (state?.length) channel.send({ type: "wait" });
+      if (this.#waiting.set(arrival, new Map()).size > MAX_WAITING) this.channels[0]?.close();
       if (verdict === "pending") dialler.prolong(connection);
     } else if (dialler.settled(connection)) onNeighbour(arrival);
     else channel.close();

@@ -47,6 +47,8 @@ const LAYOUTS = {
   },
   /** The body of a `packet`. */
   introduction: { body: "rest" },
+  /** Only to a member whose `hello` has a state. */
+  wait: {},
 } as const;
 
 /** Numbers are big-endian. A `text` is its length (1) and UTF-8; `ids` and `rest` are all that is left. */

@@ -16,6 +16,8 @@ import { Unicast } from "./unicast.ts";
 export interface MeshParts extends Network, AdmissionOptions {
   /** This member's. */
   state(): Uint8Array;
+  /** Until `ready`. */
+  isJoining(): boolean;
   /** Whether the page still has a connection of its own to a member that does not respond, such as a call. */
   isAlive(visitor: Visitor): boolean;
   /** With the visitor's cards so far, its state among them. */
@@ -57,6 +59,8 @@ export class Mesh {
   readonly #records: Records;
   readonly #parts: MeshParts;
   readonly #allowances = new WeakMap<Visitor, TokenBucket>();
+  /** Earlier members whose `admit` hook is deciding on this one. */
+  readonly #deciding = new Set<Visitor>();
   #stopTicks: () => void;
   #stopGossip: (() => void) | undefined;
   #ticks = 0;
@@ -89,6 +93,7 @@ export class Mesh {
     this.dialler = new Dialler({
       ...parts,
       roster,
+      isWaiting: () => this.isWaiting,
       onOpen: (connection) => this.#entrance.open(connection),
       relay: (to, message) => {
         const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(message)) });
@@ -100,6 +105,8 @@ export class Mesh {
       ...parts,
       roster,
       onDecided: (visitor) => {
+        // Only a connection can tell it.
+        if (visitor.isBanned && !this.#entrance.isWaiting(visitor)) this.dialler.dial(visitor);
         this.#entrance.resume(visitor);
         this.#catchUp(visitor);
       },
@@ -118,6 +125,12 @@ export class Mesh {
       onEnd: (channel, visitor, fault) => this.#disconnect(channel, visitor, fault),
     });
     this.#stopTicks = parts.startTimer(() => this.#tick(), TICK_MS);
+  }
+
+  /** Whether this newcomer waits to be admitted. A dialog in the hook silences a member, so the server's list counts too. */
+  get isWaiting(): boolean {
+    const isThere = (one: Visitor) => this.roster.neighbours.has(one) || this.dialler.isListed(one.peer);
+    return this.#parts.isJoining() && [...this.#deciding].some((one) => !one.isBanned && isThere(one));
   }
 
   /**
@@ -195,7 +208,11 @@ export class Mesh {
         return this.broadcast.note(channel, frame);
       case "sealed":
         return this.unicast.receive(frame);
+      case "wait":
+        if (neighbour.joinedAt < this.#parts.joinedAt) this.#deciding.add(neighbour);
+        return;
       case "record": {
+        this.#deciding.delete(neighbour);
         const author = await this.#records.receive(channel, frame);
         if (!author || !this.#allows(author)) return;
         // One with a single neighbour is new or back, and waits to be heard. Other changes can be passed on together.
@@ -217,12 +234,12 @@ export class Mesh {
     const { joinedAt, onProblem, onRefusal } = this.#parts;
     const askedAt = this.#entrance.askedAt(visitor);
     if (reason.length === 0) return onRefusal(roomFull(), askedAt);
-    // It would refuse again.
-    this.roster.ban(visitor);
-    channel.close();
     // A newcomer cannot send away those who were here.
     if (visitor.joinedAt < joinedAt) onRefusal(notAdmitted(), askedAt);
     else onProblem(notAdmitted());
+    // It would refuse again.
+    this.roster.ban(visitor);
+    channel.close();
   }
 
   #takeBye(neighbour: Visitor, channel: Channel, bye: Frame<"bye">): void {
@@ -296,7 +313,7 @@ export class Mesh {
   /** A visitor is present from when a path leads to it and it is admitted, until there has been no path for a while. */
   #update(): void {
     if (this.#isClosed) return;
-    const { now, isAlive, onJoin, onLeave, onChange } = this.#parts;
+    const { keys, joinedAt, now, isAlive, onJoin, onLeave, onChange } = this.#parts;
     const { visitors, present, neighbours, routes } = this.roster;
     for (const visitor of visitors.values()) {
       const feed = this.broadcast.feeds.byAuthor.get(visitor.id);
@@ -310,6 +327,8 @@ export class Mesh {
         if (present.has(visitor) || !feed || !state) continue;
         if (this.admission.verdict(visitor, state.body) !== "admitted") continue;
         present.add(visitor);
+        // Two visits with one key settle their places directly.
+        if (visitor.keys.print === keys.self.print && visitor.joinedAt > joinedAt) this.dialler.dial(visitor);
         onJoin(visitor, feed.cards);
         this.unicast.joined();
       } else if (present.has(visitor)) {

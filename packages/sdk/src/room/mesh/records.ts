@@ -58,7 +58,7 @@ export class Records {
       const { record, joinedAt } = visitor;
       if (!record || visitor === neighbour || record.version <= (told.get(visitor) ?? 0)) continue;
       told.set(visitor, record.version);
-      const start = broadcast.feeds.firstSince(record.author, neighbour.joinedAt);
+      const start = broadcast.feeds.firstSince(record.author, neighbour.admittedAt ?? neighbour.joinedAt);
       channel.send({ ...record, start, ageMs: now() - joinedAt });
     }
   }

@@ -11,6 +11,8 @@ export interface Visitor {
   readonly peer: PeerId;
   /** By this member's clock. */
   readonly joinedAt: number;
+  /** When the `admit` hook let it in. It is not sent what was said while it waited. */
+  admittedAt?: number;
   record?: Frame<"record">;
   /** As its record names them. */
   neighbours: ReadonlySet<MemberId>;
