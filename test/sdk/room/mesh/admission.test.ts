@@ -183,7 +183,7 @@ test("newcomers that wait form no room of their own, and keep no invited member 
   const host = world.join({ admit, maxMembers: 2 });
   const waiting = [];
   for (let count = 0; count < 18; count++) {
-    await world.run(3 * second);
+    await world.run(5 * second);
     waiting.push(world.join({ maxMembers: 2 }));
   }
   await world.run(10 * second);
@@ -207,7 +207,7 @@ test("a newcomer keeps waiting while a dialog in the hook pauses the member's pa
   assert.equal(guest.room.status, "joining");
   resolve();
   host.wake();
-  await assert.rejects(world.settle(guest.room.ready), { code: "not-admitted" });
+  await assert.rejects(world.settle(guest.room.ready, 10 * second), { code: "not-admitted" });
 });
 
 fullTest("in a room too large for a full mesh, a refusal and a second tab still arrive", async () => {

@@ -29,8 +29,8 @@ interface DiallerParts extends Network {
   relay(to: Visitor, message: SignalingMessage): void;
   /** Both ends have proved that they have the invite. The attempt lasts until `settled`. */
   onOpen(connection: SecureConnection): Channel;
-  /** While this member waits to be admitted, it lets nobody in: newcomers would form a room of their own. */
-  isWaiting(): boolean;
+  /** False for most while this member waits to be admitted: newcomers would form a room of their own. */
+  mayMeet(peer: PeerId): boolean;
   /** `server` or `isDialling` may have changed. */
   onChange(): void;
   onProblem(error: RivuletError): void;
@@ -141,16 +141,16 @@ export class Dialler {
     // A page that was paused answers offers that were given up long ago, and should dial without waiting.
     if (signal.type === "answer") this.#signal(peer, { dial, inRoom }, { type: "refuse" });
     if (signal.type !== "offer") return;
+    if (!this.#parts.mayMeet(peer)) return this.#signal(peer, { dial, inRoom }, { type: "refuse" });
     // On glare, the offer of the lower id wins. It is resent on the path that has just worked.
     if (attempt?.initiator && this.#parts.peer < peer) {
       attempt.inRoom = inRoom;
       for (const signal of attempt.signals) this.#signal(peer, attempt, signal);
       return;
     }
-    const isWaiting = !attempt && this.#parts.isWaiting();
     this.#drop(peer);
     const others = [...roster.neighbours.keys()].filter((one) => one.peer !== peer);
-    if (isWaiting || others.length + this.#connecting >= MAX_NEIGHBOURS)
+    if (others.length + this.#connecting >= MAX_NEIGHBOURS)
       this.#signal(peer, { dial, inRoom }, { type: "refuse" });
     else this.#connect(peer, { dial, inRoom, initiator: false }).signal(signal);
   }
@@ -255,7 +255,7 @@ export class Dialler {
         route && (this.server !== "up" || (count % 2 === 0 && now() - route.heardAt < QUIET_MS))
           ? member
           : undefined;
-      if (now() < at + pauseMs || (!inRoom && this.server !== "up")) continue;
+      if (now() < at + pauseMs || !this.#parts.mayMeet(peer) || (!inRoom && this.server !== "up")) continue;
       this.#tries.set(peer, { count: count + 1, at: now() });
       this.#dial(peer, inRoom);
     }

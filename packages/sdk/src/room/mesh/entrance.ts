@@ -57,8 +57,8 @@ export class Entrance {
     return this.#askedAt.get(visitor) ?? this.#parts.now();
   }
 
-  isWaiting(visitor: Visitor): boolean {
-    return [...this.#waiting.keys()].some((arrival) => arrival.visitor === visitor);
+  channelOf(visitor: Visitor): Channel | undefined {
+    return [...this.#waiting.keys()].find((arrival) => arrival.visitor === visitor)?.channel;
   }
 
   open(connection: SecureConnection): Channel {

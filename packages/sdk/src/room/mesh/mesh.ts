@@ -93,7 +93,7 @@ export class Mesh {
     this.dialler = new Dialler({
       ...parts,
       roster,
-      isWaiting: () => this.isWaiting,
+      mayMeet: (peer) => !this.isWaiting || [...this.#deciding].some((one) => one.peer === peer),
       onOpen: (connection) => this.#entrance.open(connection),
       relay: (to, message) => {
         const frame = writeFrame({ type: "introduction", body: utf8(JSON.stringify(message)) });
@@ -104,12 +104,7 @@ export class Mesh {
     this.admission = new Admission({
       ...parts,
       roster,
-      onDecided: (visitor) => {
-        // Only a connection can tell it.
-        if (visitor.isBanned && !this.#entrance.isWaiting(visitor)) this.dialler.dial(visitor);
-        this.#entrance.resume(visitor);
-        this.#catchUp(visitor);
-      },
+      onDecided: (visitor) => this.#takeVerdict(visitor),
       onReplaced: (visitor) => this.#dismiss(visitor),
     });
     this.#entrance = new Entrance({
@@ -189,6 +184,17 @@ export class Mesh {
     this.dialler.unlist(visitor.peer);
     this.roster.neighbours.get(visitor)?.close();
     this.#update();
+  }
+
+  #takeVerdict(visitor: Visitor): void {
+    const channel = this.#entrance.channelOf(visitor);
+    // A refusal needs a connection, which a dialog in the hook may have outlasted.
+    if (visitor.isBanned && (!channel || this.#parts.now() - channel.heardAt > SILENCE_MS / 2)) {
+      channel?.close();
+      this.dialler.dial(visitor);
+    }
+    this.#entrance.resume(visitor);
+    this.#catchUp(visitor);
   }
 
   #catchUp(visitor: Visitor): void {
