@@ -66,7 +66,7 @@ describe("zipFile", () => {
     const found = unzip(new Uint8Array(await archive.arrayBuffer()));
     equal(
       found.map(({ name, mode }) => `${name} ${mode.toString(8)}`).join("|"),
-      "p/run.sh 100755|p/read.me 100644|p/new/empty/ 40755",
+      "p/new/empty/ 40755|p/run.sh 100755|p/read.me 100644",
     );
   });
 
@@ -87,8 +87,24 @@ describe("zipFile", () => {
     const found = unzip(new Uint8Array(await archive.arrayBuffer()));
     equal(
       found.map(({ name, mode }) => `${name} ${mode.toString(8)}`).join("|"),
-      "p/key 100600|p/all 100644|p/ 40700",
+      "p/ 40700|p/key 100600|p/all 100644",
     );
+  });
+
+  it("lists a folder before its contents, because unzip sets the mode only of a folder that it creates", async () => {
+    const archive = await zipFile({
+      name: "p.zip",
+      files: [{ path: "p/q/key", sizeBytes: 0 }],
+      folders: ["p/empty"],
+      modes: new Map([
+        ["p/q", 0o700],
+        ["p", 0o750],
+      ]),
+      file: async () => new File([], "x"),
+      worker,
+    });
+    const found = unzip(new Uint8Array(await archive.arrayBuffer()));
+    equal(found.map(({ name }) => name).join("|"), "p/|p/empty/|p/q/|p/q/key");
   });
 
   it("can be empty", async () => {

@@ -50,6 +50,12 @@ export async function zipFile({
     offset += header.byteLength + entry.sizeBytes;
   };
 
+  // `unzip` ignores the mode of a folder that exists already, so each comes before its contents.
+  for (const path of [...new Set([...folders, ...privateFolders(files, modes)])].sort()) {
+    const name = new TextEncoder().encode(`${path}/`);
+    add({ name, sizeBytes: 0, crc: 0, modifiedAt: Date.now(), kind: "folder", mode: modes.get(path) });
+  }
+
   let batch: { readonly shared: SharedFile; readonly blob: Blob }[] = [];
   let batchBytes = 0;
   const addBatch = async () => {
@@ -72,17 +78,15 @@ export async function zipFile({
     if (batchBytes >= BATCH_BYTES || batch.length >= BATCH_FILES) await addBatch();
   }
   await addBatch();
-
-  // Other folders need no entry: the paths of their files imply them.
-  const privateFolders = new Set(
-    [...modes].flatMap(([path, mode]) => ((mode & 0o055) === 0o055 ? [] : [path])),
-  );
-  for (const { path } of files) privateFolders.delete(path);
-  for (const path of new Set([...folders, ...privateFolders])) {
-    const name = new TextEncoder().encode(`${path}/`);
-    add({ name, sizeBytes: 0, crc: 0, modifiedAt: Date.now(), kind: "folder", mode: modes.get(path) });
-  }
   return new File([...parts, ...directory(entries, offset)], name, { type: "application/zip" });
+}
+
+/** Other folders with files need no entry: the files' paths imply them. */
+function privateFolders(files: readonly SharedFile[], modes: Modes): string[] {
+  const filePaths = new Set(files.map(({ path }) => path));
+  return [...modes].flatMap(([path, mode]) =>
+    filePaths.has(path) || (mode & 0o055) === 0o055 ? [] : [path],
+  );
 }
 
 /*
