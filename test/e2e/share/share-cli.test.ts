@@ -38,6 +38,16 @@ describe("files sent from one command line to another", { timeout: 240_000 }, ()
 
   const sentBytes = (stderr: string) => Number(/Stopped: ([\d.]+) MiB sent/.exec(stderr)?.[1]) * MIB;
 
+  it("stay accessible to their owner under any umask", async (context) => {
+    const to = join(plant(context), "new");
+    const { link } = await send(context, join(plant(context, { "trip/a": "1" }), "trip"));
+    const env = { NODE_OPTIONS: "--import=data:text/javascript,process.umask(0o377)" };
+    const { status, stderr } = await startCli(context, ["get", link, "--out", to, ...signal()], env).ended;
+    assert.equal(status, 0, stderr);
+    const modes = ["", "trip", "trip/a"].map((path) => statSync(join(to, path)).mode & 0o777);
+    assert.deepEqual(modes, [0o700, 0o700, 0o600]);
+  });
+
   it("arrive with their folder, their dates and nothing else, and the sender ends when it is told", async (context) => {
     const files = Object.fromEntries(
       Array.from({ length: 300 }, (_, i) => [`trip/day ${i % 7}/${i}.txt`, `file ${i}`]),

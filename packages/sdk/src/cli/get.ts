@@ -7,6 +7,7 @@ import type { Token } from "../platform/tracker/connection.ts";
 import { readShareCode, resemblesCode } from "../share/code/code-text.ts";
 import { readShareLink, type ShareLink } from "../share/format/link.ts";
 import { FileSink } from "../share/terminal/file-sink.ts";
+import { keepOwnerPermissions } from "../share/terminal/permissions.ts";
 import { StreamSink } from "../share/terminal/stream-sink.ts";
 import type { ShareSink } from "../share/transfer/ports.ts";
 import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts";
@@ -88,7 +89,10 @@ interface Destination<Sink extends ShareSink> {
 
 function intoFolder(folder: string): Destination<FileSink> {
   return {
-    openSink: (id) => FileSink.open(folder, id),
+    openSink(id) {
+      keepOwnerPermissions();
+      return FileSink.open(folder, id);
+    },
     inOrder: false,
     advice: (command) => `Run ${command} to resume.`,
     reportDone({ sink, files, progress: { totalBytes } }, output) {

@@ -6,6 +6,12 @@ import type { FileStream, SharedFile } from "../format/file-stream.ts";
  * more readable than it will be in the end.
  */
 
+/** Limits this process's umask to group and others. With one such as 177, it could not write into its own new folders. */
+export function keepOwnerPermissions(): void {
+  // The umask can be read only by setting it.
+  process.umask(process.umask(0o077) & 0o077);
+}
+
 /** The mode of a finished file, before the umask. Its owner has to read it, to verify and upload it. */
 export function fileMode({ files, modes }: FileStream, file: number): number {
   const { path, executable } = files[file] as SharedFile;
