@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { chmodSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { type DemoPage, type DemoStage, openDemo } from "../../demo/support/demo-stage.ts";
@@ -94,7 +94,11 @@ describe("a short code", { timeout: 180_000 }, () => {
   it("is renewed by Enter in a terminal, and not by itself", async (context) => {
     const { url } = await runningServer(context);
     const file = join(plant(context, { "notes.txt": TEXT }), "notes.txt");
-    const env = { NODE_OPTIONS: "--import=data:text/javascript,process.stdin.isTTY=true" };
+    // Without `ps`, it does not matter whether the tests are a background job.
+    const env = {
+      NODE_OPTIONS: "--import=data:text/javascript,process.stdin.isTTY=true",
+      PATH: plant(context),
+    };
     const sender = startCli(context, ["send", file, "--code", "--json", "--signal", url], env);
     const [, first = ""] = await sender.said(/"type":"code","code":"(.+?)"/);
     await assert.rejects(redeem({ url }, misheard(first)), { code: "code-wrong" });
@@ -107,6 +111,17 @@ describe("a short code", { timeout: 180_000 }, () => {
     const { status, stdout } = await sender.stop("SIGTERM");
     assert.deepEqual([status, JSON.parse(stdout.split("\n")[0] ?? "").link], [0, link]);
     assert.equal(stdout.match(/"type":"code"/g)?.length, 2);
+  });
+
+  it("does not make a background job read the terminal, which would suspend it", async (context) => {
+    const { url } = await runningServer(context, { codeLifetimeMs: 1 });
+    // A process group, and the different one that has the terminal.
+    const folder = plant(context, { "notes.txt": TEXT, ps: "#!/bin/sh\necho '  200   100'\n" });
+    chmodSync(join(folder, "ps"), 0o755);
+    const env = { NODE_OPTIONS: "--import=data:text/javascript,process.stdin.isTTY=true", PATH: folder };
+    const sender = startCli(context, ["send", join(folder, "notes.txt"), "--code", "--signal", url], env);
+    const [, advice] = await sender.said(/The link still works\. (.*)\n/);
+    assert.equal(advice, "For a new code, run the command again.");
   });
 
   it("is not used up by a mistake on the command line", async (context) => {

@@ -10,6 +10,7 @@ import { offerLink, type ShareCode } from "../share/code/offer.ts";
 import { redeemLink } from "../share/code/redeem.ts";
 import { readShareLink } from "../share/format/link.ts";
 import { type Output, problemEvent } from "./output.ts";
+import { isBackgroundJob } from "./standard-streams.ts";
 
 /** Trades a code for its link, and reports that: the code is used up, so only the link can resume the download. */
 export async function linkOfCode(code: string, server: CodeServer, output: Output): Promise<string> {
@@ -58,11 +59,12 @@ export function showCodes(first: ShareCode, { page, signal, output, renew }: Sho
       } catch (error) {
         if (ended.signal.aborted) return;
         if (!(error instanceof RivuletError)) throw error;
-        const advice = renew ? "Press Enter for a new code." : "For a new code, run the command again.";
         output.report(problemEvent(error), error.message);
-        output.print(`The link still works. ${advice}`);
       }
-      if (!renew || !(await pressesEnter(ended.signal))) return;
+      if (!renew || (await isBackgroundJob()))
+        return output.print("The link still works. For a new code, run the command again.");
+      output.print("The link still works. Press Enter for a new code.");
+      if (!(await pressesEnter(ended.signal))) return;
     }
   };
   void showUntilAccepted();

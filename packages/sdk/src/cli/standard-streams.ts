@@ -1,3 +1,4 @@
+import { execFile } from "node:child_process";
 import { createReadStream, createWriteStream, fstatSync } from "node:fs";
 import type { Writable } from "node:stream";
 import { RivuletError } from "../base/errors.ts";
@@ -11,6 +12,18 @@ import { printable } from "./output.ts";
 export function standardInput(): AsyncIterable<Uint8Array> {
   const stats = fstatSync(0);
   return stats.isBlockDevice() || stats.isDirectory() ? createReadStream("", { fd: 0 }) : process.stdin;
+}
+
+/** True while a shell runs this process in the background, where reading the terminal suspends it. False without `ps`. */
+export function isBackgroundJob(): Promise<boolean> {
+  if (process.platform === "win32") return Promise.resolve(false);
+  // Node.js has no `tcgetpgrp`.
+  return new Promise((resolve) => {
+    execFile("ps", ["-o", "pgid=", "-o", "tpgid=", "-p", String(process.pid)], (error, stdout) => {
+      const [group, foregroundGroup = 0] = stdout.trim().split(/\s+/).map(Number);
+      resolve(!error && foregroundGroup > 0 && foregroundGroup !== group);
+    });
+  });
 }
 
 type Stdout = Writable & { readonly isTTY?: boolean; readonly fd?: number };
