@@ -171,9 +171,10 @@ async function serve(share: SendingShare, { once, isAll, output }: ServeOptions)
     for (const { id, complete } of peers) {
       if (complete < 1 || completeReceivers.has(id)) continue;
       completeReceivers.add(id);
+      const except = share.lost.length > 0 ? ` except ${share.lost.length} changed file(s)` : "";
       output.report(
         { type: "received", receivers: completeReceivers.size, uploadedBytes },
-        `${completeReceivers.size} receiver(s) have everything; ${formatBytes(uploadedBytes)} sent.`,
+        `${completeReceivers.size} receiver(s) have everything${except}; ${formatBytes(uploadedBytes)} sent.`,
       );
       if (once) ended.abort();
     }
