@@ -64,7 +64,8 @@ test("a query is split at any space, and its words are no patterns", () => {
 
 test("the device's locale changes nothing", () => {
   const words = ["Århus", "Tromsø", "IĞDIR", "Müller", "chata", "Łódź"];
-  const script = `import { fold } from ${JSON.stringify(import.meta.resolve("#sdk/base/text-search.ts"))};
+  const source = new URL("../../../packages/sdk/src/base/text-search.ts", import.meta.url);
+  const script = `import { fold } from ${JSON.stringify(source)};
     console.log(new Intl.Collator().resolvedOptions().locale, ${JSON.stringify(words)}.map(fold).join())`;
   for (const locale of ["da", "tr"]) {
     const printed = execFileSync(process.execPath, ["--import", "tsx", "--input-type=module", "-e", script], {
