@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StallDetector } from "#sdk/platform/node/ordered-messages.ts";
+import { StallDetector, withOrderedMessages } from "#sdk/platform/node/ordered-messages.ts";
+import { waitFor } from "#test/support/wait-for.ts";
 
 const FRAME = 65_552;
 
@@ -69,4 +70,20 @@ test("a new channel's time begins with the first check", () => {
   assert.equal(watch.isStalled(FRAME, 60_000), false);
   watch.received();
   assert.equal(watch.isStalled(FRAME, 70_000), true);
+});
+
+test("a channel that has closed before it was handed over reports its end", async () => {
+  const events: string[] = [];
+  const closed = { isOpen: () => false, onOpen: () => {} };
+  const native = {
+    onDataChannel: (handOver: (channel: object) => void) => handOver(closed),
+    close: () => {},
+  };
+  const connection = withOrderedMessages(native as never);
+  connection.onDataChannel((channel) => {
+    channel.onOpen(() => events.push("open"));
+    channel.onClosed(() => events.push("close"));
+  });
+  await waitFor(() => events.length === 2).finally(() => connection.close());
+  assert.deepEqual(events, ["open", "close"]);
 });

@@ -69,10 +69,13 @@ test("two connections in one Node: frames sent before the other side's close is 
   await dispose();
 });
 
-test("two connections in one Node: a connection that closed before this thread ran still reports that it opened", async () => {
+test("two connections in one Node: a connection that closed before this thread ran still reports that it opened", async (t) => {
   const { dialer, answerer, dispose } = await twoInOneNode();
+  const { mock } = t.mock.method(webRtc.wrtc.RTCPeerConnection.prototype, "dispatchEvent");
   await Promise.all([dialer.connect(), answerer.connect()]);
   await dialer.until("open");
+  // The binding drops the messages of a channel that closes before it is handed over.
+  while (!mock.calls.some((call) => call.arguments[0].type === "datachannel")) await setImmediate();
   await dialer.send({ first: 0, count: 1, bytes: 16 });
   await dialer.close();
   await setImmediate();

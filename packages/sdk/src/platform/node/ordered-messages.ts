@@ -21,15 +21,20 @@ export function withOrderedMessages(native: NativeConnection): NativeConnection 
     if (isEnding()) heldBack.push(report);
     else report();
   };
-  const orderedChannel = (channel: DataChannel): DataChannel => {
+  const orderedChannel = (channel: DataChannel, hasOpened = false): DataChannel => {
     const stall = new StallDetector();
     return withMethods(channel, {
       // The channel may have closed again before this thread runs the callback.
-      onOpen: (callback: () => void) =>
-        channel.onOpen(() => {
+      onOpen: (callback: () => void) => {
+        const report = (): void => {
+          if (open.has(channel)) return;
           open.add(channel);
           callback();
-        }),
+        };
+        channel.onOpen(report);
+        // The binding reports nothing of a channel that has closed before it was handed over, and drops its messages.
+        if (hasOpened && !channel.isOpen()) queueMicrotask(report);
+      },
       // The binding's own handler of errors uses a name that is not defined, which would end the program.
       onError: () => channel.onError(() => channel.close()),
       onMessage: (callback: (message: string | ArrayBuffer | Buffer) => void) =>
@@ -68,7 +73,7 @@ export function withOrderedMessages(native: NativeConnection): NativeConnection 
     createDataChannel: (...args: Parameters<NativeConnection["createDataChannel"]>) =>
       orderedChannel(native.createDataChannel(...args)),
     onDataChannel: (callback: (channel: DataChannel) => void) =>
-      native.onDataChannel((channel) => callback(orderedChannel(channel))),
+      native.onDataChannel((channel) => callback(orderedChannel(channel, true))),
     onStateChange: (callback: (state: string) => void) =>
       native.onStateChange((state) => afterChannels(() => callback(state))),
     onIceStateChange: (callback: (state: string) => void) =>
