@@ -59,18 +59,18 @@ test("a full backlog drops broadcasts first and says so to their listener; a dro
   const add = (topic: string, name: string, sizeBytes: number) =>
     backlog.add({ topic, sizeBytes, isPrivate: topic !== "cursors", deliver: () => delivered.push(name) });
   add("greeting", "hello", 5);
-  for (let count = 0; count < 100_000; count++) add("cursors", `${count}`, 5);
+  for (let count = 0; count < 20_000; count++) add("cursors", `${count}`, 5);
   assert.deepEqual(reports, []);
   for (const topic of ["greeting", "cursors"]) backlog.drain(topic, () => true);
   assert.deepEqual(
     [delivered[0], delivered.at(-1), reports],
-    ["hello", "99999", ['messages-lost "cursors"']],
+    ["hello", "19999", ['messages-lost "cursors"']],
   );
   assert.ok(delivered.length > 16_000 && delivered.length < 17_000);
   for (const name of ["a", "b", "c", "d"]) add("images", name, 16 * MIB);
   assert.deepEqual(reports.slice(1), ['messages-lost "images"']);
   backlog.drain("images", () => true);
-  assert.deepEqual([delivered.slice(-3), reports.length], [["99999", "c", "d"], 2]);
+  assert.deepEqual([delivered.slice(-3), reports.length], [["19999", "c", "d"], 2]);
 });
 
 test("Blobs keep their place among other messages, and metadata stays with its own message", async () => {

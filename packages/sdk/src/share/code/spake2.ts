@@ -1,4 +1,4 @@
-import { weierstrassN } from "@noble/curves/abstract/weierstrass";
+import { type WeierstrassPointCons, weierstrassN } from "@noble/curves/abstract/weierstrass";
 import { bytesToNumberBE, equalBytes, numberToBytesBE, numberToBytesLE } from "@noble/curves/utils";
 import { hkdf } from "@noble/hashes/hkdf";
 import { hmac } from "@noble/hashes/hmac";
@@ -54,8 +54,12 @@ export interface Spake2Keys {
   confirm(otherConfirmation: Uint8Array): Uint8Array | undefined;
 }
 
+/** Made on first use, and kept: its first multiplication computes tables. */
+let curve: WeierstrassPointCons<bigint> | undefined;
+
 export function startSpake2({ role, identities, w, scalar }: Spake2Inputs): Spake2 {
-  const Point = weierstrassN(P256);
+  curve ??= weierstrassN(P256);
+  const Point = curve;
   const ordered = <T>(own: T, other: T): [T, T] => (role === "A" ? [own, other] : [other, own]);
   const [ownMask, otherMask] = ordered(Point.fromBytes(fromHex(M)), Point.fromBytes(fromHex(N)));
   const share = Point.BASE.multiply(scalar).add(ownMask.multiply(w)).toBytes(false);
