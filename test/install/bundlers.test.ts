@@ -11,14 +11,13 @@ import { keepRunning, visit } from "./support/running.ts";
 
 const FILE_BYTES = 300_000;
 
-const SHARE = 'import { receive, share } from "@rivulet/sdk/share";';
+const STATIC = 'import { Rivulet } from "@rivulet/sdk"; import { receive, share } from "@rivulet/sdk/share";';
 /** As docs/install.md advises for Vite, which warns of large chunks. */
-const SHARE_ON_DEMAND =
-  'const [receive, share] = ["receive", "share"].map((name) => async (...args) => (await import("@rivulet/sdk/share"))[name](...args));';
+const ON_DEMAND =
+  'import { Rivulet } from "@rivulet/sdk/lazy"; const [receive, share] = ["receive", "share"].map((name) => async (...args) => (await import("@rivulet/sdk/share"))[name](...args));';
 
-const app = ({ signalUrl, origin }: Stage, importShare: string) => `
-  import { Rivulet } from "@rivulet/sdk";
-  ${importShare}
+const app = ({ signalUrl, origin }: Stage, imports: string) => `
+  ${imports}
   const signal = "${signalUrl}";
   export const create = () => new Rivulet({ signal, manifest: "${origin.url}/rivulet.json", patienceMs: 60000 });
   export const offer = (rivulet) => {
@@ -44,13 +43,13 @@ async function setUp(
   context: TestContext,
   packages: readonly string[],
   files: Record<string, string>,
-  importShare = SHARE,
+  imports = STATIC,
 ) {
   const stage = await openStage({ sizes: { "a.bin": FILE_BYTES } });
   context.after(() => stage.close());
   const { sdk } = await release();
   const folder = await projectWith(context, [sdk, ...packages], {
-    "app.js": app(stage, importShare),
+    "app.js": app(stage, imports),
     "main.js": MAIN,
     ...files,
   });
@@ -90,15 +89,15 @@ const CLASSIC = { "dist/index.html": html('src="/main.js"') };
 const WEBPACK = "webpack ./main.js --mode production --no-performance-hints";
 const ESBUILD = "esbuild main.js --bundle --outdir=dist";
 
-for (const [command, packages, files, importShare] of [
-  ["vite build", ["vite@8"], VITE, SHARE_ON_DEMAND],
+for (const [command, packages, files, imports] of [
+  ["vite build", ["vite@8"], VITE, ON_DEMAND],
   [WEBPACK, ["webpack@5", "webpack-cli@7"], CLASSIC],
   ["rollup main.js -p node-resolve -o dist/main.js", ["rollup@4", "@rollup/plugin-node-resolve"], MODULE],
   [`${ESBUILD} --format=esm`, ["esbuild"], MODULE],
   [ESBUILD, ["esbuild"], CLASSIC],
 ] as const)
   test(`what \`${command}\` makes fetches from peers and shares files`, async (t) => {
-    const { stage, folder } = await setUp(t, packages, files, importShare);
+    const { stage, folder } = await setUp(t, packages, files, imports);
     assert.doesNotMatch(await typeIn(folder, `npx ${command}`), /warning|\(!\)/i);
     await assertMainJob(t, stage, await serveBuilt(t, folder));
   });
