@@ -64,6 +64,7 @@ function banner(site: Site, { viewers, originMbit }: DemoOptions): void {
   terminal.line(`  Open       ${terminal.style("bold", terminal.style("teal", site.url))}`);
   terminal.line(`  Status     ${terminal.style("teal", site.statusUrl)}`);
   terminal.line(dim(`  Signaling  ${site.signalUrl}`));
+  terminal.line(dim(`             --origin-map ${site.originMap}`));
   terminal.line(dim(`  Policy     ${site.policyFile} (edit it, and open pages follow)`));
   if (site.network) terminal.line(dim(`  Super peer ${superPeerText(site.network.state)}`));
   terminal.line(

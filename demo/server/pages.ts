@@ -5,6 +5,8 @@ import type { ChannelClock } from "./live/channel.ts";
 export interface PageFacts {
   readonly signalUrl: string;
   readonly statusUrl: string;
+  /** The folder of the video page's playlist. */
+  readonly videoUrl: string;
   /** Of the gallery, seconds. */
   readonly patience: number | undefined;
   readonly originMbit: number;
@@ -37,11 +39,19 @@ function shareSettings({ signalUrl }: PageFacts): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ signal: signalUrl }));
 }
 
-function valuesOf({ signalUrl, statusUrl, patience, originMbit, clock }: PageFacts): Record<string, string> {
+function valuesOf({
+  signalUrl,
+  statusUrl,
+  videoUrl,
+  patience,
+  originMbit,
+  clock,
+}: PageFacts): Record<string, string> {
   const why = clock.kind === "none" ? clock.why : "";
   return {
     signal: signalUrl,
     status: statusUrl,
+    video: videoUrl,
     ...(patience !== undefined && {
       "patience-ms": String(patience * 1000),
       "patience-note": `Requests wait up to ${patience}\u00a0s for peers.`,

@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,19 +23,24 @@ const POLICY = `{
 }
 `;
 
-/** The demo's signaling server, with its status page and a policy file. */
-export async function startDemoSignaling(port: number): Promise<DemoSignaling> {
+/** The demo's signaling server, with its manifest service, its status page and a policy file. */
+export async function startDemoSignaling(port: number, originMap: string): Promise<DemoSignaling> {
   const folder = await mkdtemp(join(tmpdir(), "rivulet-demo-"));
   const removeFolder = () => rm(folder, { recursive: true, force: true });
   try {
     const policyFile = join(folder, "policy.json");
     await writeFile(policyFile, POLICY);
+    const manifestKeyFile = join(folder, "manifest-key.pem");
+    const { privateKey } = generateKeyPairSync("ed25519");
+    await writeFile(manifestKeyFile, privateKey.export({ format: "pem", type: "pkcs8" }));
     const server = await startSignalingServer({
       port,
       logLevel: "warn",
       metricsToken: TOKEN,
       reportMs: REPORT_MS,
       policyFile,
+      originMap: [originMap],
+      manifestKeyFile,
     });
     return {
       url: server.url,

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { RivuletError } from "../../packages/sdk/src/base/errors.ts";
 import { buildManifest } from "../../packages/sdk/src/cli/manifest-builder.ts";
@@ -18,7 +18,7 @@ const DEFAULT_SIGNAL_PORT = 8787;
 /** As strict as a careful site's: no inline script or style, nothing from elsewhere. hls.js brings its worker as a blob. */
 const CSP =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src 'self' blob:; " +
-  "connect-src 'self' blob: ws:; worker-src 'self' blob:; frame-src 'self'; base-uri 'none'; form-action 'none'; " +
+  "connect-src 'self' blob: ws: http://127.0.0.1:*; worker-src 'self' blob:; frame-src 'self'; base-uri 'none'; form-action 'none'; " +
   "frame-ancestors 'none'";
 
 export interface SiteOptions {
@@ -43,6 +43,8 @@ export interface Site {
   readonly signalUrl: string;
   readonly statusUrl: string;
   readonly policyFile: string;
+  /** The signaling server's `--origin-map`, for the video page. */
+  readonly originMap: string;
   /** URL paths of the folders that hold the files that each page's viewers share. */
   readonly folders: Readonly<Record<DemoPage, string>>;
   readonly channel: Channel | undefined;
@@ -65,6 +67,7 @@ export async function startSite({
   const files = new Map<string, Uint8Array>();
   const folders = { gallery: "/generated/gallery/", video: "/media/clip/", live: "/live/" };
   await addManifest(files, folders.gallery, []);
+  // For the page "Together". The video page has no manifest.
   await addManifest(files, folders.video, ["*.m3u8"]);
   // At the site's root, whose pages are then in its scope.
   files.set("/rivulet-sw.js", new Uint8Array(await readFile(join(sdkDir, "rivulet-sw.js"))));
@@ -73,9 +76,6 @@ export async function startSite({
     await Promise.all(closers.map((closer) => closer()));
   };
   try {
-    const signaling = await onPortOrFree(DEFAULT_SIGNAL_PORT, startDemoSignaling);
-    closers.push(() => signaling.close());
-    const { url: signalUrl, statusUrl, policyFile } = signaling;
     let showPages = async (): Promise<void> => {};
     const channel = wanted && (await openChannel({ ...wanted, onClock: () => void showPages(), tell }));
     if (channel) closers.push(() => channel.close());
@@ -88,9 +88,16 @@ export async function startSite({
       paceOf: pacePerViewer(originMbit),
     });
     closers.push(() => origin.close());
+    // Each viewer has a host name of its own, so the video is on the address, as on a CDN.
+    const videoUrl = origin.url + folders.video;
+    const originMap = `${videoUrl}=${relative("", join(publicDir, folders.video))}`;
+    const signaling = await onPortOrFree(DEFAULT_SIGNAL_PORT, (at) => startDemoSignaling(at, originMap));
+    closers.push(() => signaling.close());
+    const { url: signalUrl, statusUrl, policyFile } = signaling;
     showPages = async () => {
       const clock = channel?.clock ?? OFF_AIR;
-      const pages = await renderPages(publicDir, { signalUrl, statusUrl, patience, originMbit, clock });
+      const facts = { signalUrl, statusUrl, videoUrl, patience, originMbit, clock };
+      const pages = await renderPages(publicDir, facts);
       for (const [path, bytes] of pages) origin.files.set(path, bytes);
     };
     await showPages();
@@ -107,6 +114,7 @@ export async function startSite({
       signalUrl,
       statusUrl,
       policyFile,
+      originMap,
       folders,
       channel,
       network,

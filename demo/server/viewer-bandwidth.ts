@@ -12,7 +12,8 @@ const MAX_HOSTS = 1000;
  */
 export function pacePerViewer(mbit: number): (request: Pick<IncomingMessage, "headers">) => Pace {
   const paces = new Map<string | undefined, Pace>();
-  return ({ headers: { host } }) => {
+  return ({ headers }) => {
+    const host = headers.origin?.replace(/^.*\/\//, "") ?? headers.host;
     const pace = paces.get(host) ?? new Pace(ORIGIN_LATENCY_MS, mbit * BYTES_PER_MBIT);
     if (paces.size >= MAX_HOSTS) paces.clear();
     paces.set(host, pace);

@@ -53,6 +53,7 @@ test("a program's error output is text on the page, never markup", async () => {
   const pages = await renderPages(`${directory}/`, {
     signalUrl: "ws://x",
     statusUrl: "http://x/status",
+    videoUrl: "http://x/media/clip/",
     patience: 3,
     originMbit: 20,
     clock,
@@ -66,6 +67,7 @@ test("every page has the navigation, and has nothing inline that its CSP forbids
   const facts = {
     signalUrl: "ws://127.0.0.1:1",
     statusUrl: "http://127.0.0.1:1/status#token=a",
+    videoUrl: "http://x/media/clip/",
     patience: 3,
     originMbit: 20,
     clock: { kind: "burnt-in" },
@@ -87,6 +89,7 @@ test("the pages name the origin's bandwidth, and the gallery sets a patience onl
     const facts = {
       signalUrl: "ws://x",
       statusUrl: "http://x/status",
+      videoUrl: "http://x/media/clip/",
       patience,
       originMbit: 35,
       clock: { kind: "burnt-in" },
@@ -106,12 +109,14 @@ test("a viewer's requests share one bandwidth, and each viewer has its own", () 
   assert.equal(first.bytesPerSecond, 2_500_000);
   assert.notEqual(paceOf({ headers: { host: "viewer-2.localhost:8080" } }), first);
   assert.equal(paceOf({ headers: { host: "localhost:8080" } }), first);
+  assert.equal(paceOf({ headers: { host: "127.0.0.1:8080", origin: "http://localhost:8080" } }), first);
 });
 
 test("the share page is told where the signaling server is", async () => {
   const facts = {
     signalUrl: "ws://127.0.0.1:1/",
     statusUrl: "http://127.0.0.1:1/status",
+    videoUrl: "http://x/media/clip/",
     patience: 3,
     originMbit: 20,
     clock: { kind: "burnt-in" },

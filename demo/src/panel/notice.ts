@@ -54,7 +54,7 @@ interface Words {
 function wordsFor(notice: Notice): Words | undefined {
   switch (notice.kind) {
     case "starting":
-      return { title: "Starting", text: "Loading the manifest and discovering peers." };
+      return { title: "Starting", text: "Discovering peers." };
     case "error":
       return { title: "Something went wrong", text: notice.message };
     case "no-webrtc":

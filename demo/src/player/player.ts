@@ -34,19 +34,19 @@ export function failPage(panel: Panel, message: string): void {
 export function openPlayer(config: Partial<HlsConfig>): Player | undefined {
   const video = pageElement<HTMLVideoElement>("video");
   const panel = new Panel(pageElement<HTMLElement>("#panel"));
-  const { signal = "", manifest = "", playlist = "" } = video.dataset;
+  const { signal = "", manifest, playlist = "" } = video.dataset;
   markDemo("loading");
   if (!Hls.isSupported()) {
     video.src = playlist;
     failPage(panel, "This browser uses native HLS, so segments load from the origin.");
     return undefined;
   }
-  const rivulet = new Rivulet({ signal, manifest });
+  const rivulet = new Rivulet({ signal, ...(manifest && { manifest }) });
   exposeStats(rivulet);
   panel.attach(rivulet);
   const hls = new Hls({ ...rivuletHls(rivulet), ...config });
 
-  const timeline = new SegmentTimeline(new URL(manifest, location.href).href);
+  const timeline = new SegmentTimeline(new URL(manifest ?? playlist, location.href).href);
   const strip = new SegmentStrip(pageElement<HTMLElement>("#strip"), (ratio) => {
     video.currentTime = timeline.secondsAt(ratio);
   });

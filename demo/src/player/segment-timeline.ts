@@ -33,7 +33,7 @@ export class SegmentTimeline {
   #listed: readonly ListedSegment[] = [];
   readonly #loaded = new Map<number, LoadedSegment>();
 
-  /** `manifestUrl` is absolute; resources are named relative to it. */
+  /** `manifestUrl` is absolute; resources are named relative to it, or by their URLs. */
   constructor(manifestUrl: string) {
     this.#folder = new URL(".", manifestUrl).href;
   }
@@ -83,7 +83,7 @@ export class SegmentTimeline {
         };
       }
       // What no manifest lists is the page's own fetch: the origin's.
-      const resource = byPath.get(this.#pathOf(loaded.url)) ?? fromOrigin(loaded);
+      const resource = byPath.get(this.#pathOf(loaded.url)) ?? byPath.get(loaded.url) ?? fromOrigin(loaded);
       const rendition = loaded.rendition === before ? "" : loaded.rendition;
       before = loaded.rendition;
       const name = loaded.rendition === "" ? "" : ` in ${loaded.rendition}`;

@@ -168,16 +168,16 @@ async function manifestEndpoint(
   logger: Logger,
   access: { readonly tokens: TokenVerifier; readonly scaleOf: LimitScale },
 ): Promise<ManifestEndpoint> {
-  const { origins, allowOrigins } = options;
-  if (origins.length === 0) return NO_MANIFESTS;
+  const { origins, originMap, allowOrigins: pageOrigins } = options;
+  if (origins.length + originMap.length === 0) return NO_MANIFESTS;
   const warn = (line: string) => logger.warn({}, line);
   if (!serviceInfoOf(options))
     warn(
-      "--origins, --manifest-ignore-query and --manifest-ignore-path are too long to be sent to pages, " +
+      "--origins, --manifest-exclude, --manifest-ignore-query and --manifest-ignore-path are too long to be sent to pages, " +
         "so players do not find the manifest service by themselves. Shorten these lists.",
     );
   const storeFolder = defaultStoreFolder(process);
-  return ManifestService.open({ origins, storeFolder, pageOrigins: allowOrigins, options, warn, ...access });
+  return ManifestService.open({ origins, originMap, storeFolder, pageOrigins, options, warn, ...access });
 }
 
 /** Loading the Redis client takes half of the server's start. */
@@ -296,7 +296,11 @@ function createParts({ options, runtime, tokens, policies, siteGroups, manifests
         ? publicAudienceMetrics(() => audience.counters(), now)
         : () => audienceMetrics(audience.counters(), false),
     ),
-    status: new StatusEndpoint({ status, policyError: () => policies.problem }),
+    status: new StatusEndpoint({
+      status,
+      policyError: () => policies.problem,
+      service: () => manifests.status(),
+    }),
     operatorToken: new OperatorToken(options.metricsToken, now),
     manifests,
     addressOf: ({ socket, headers }) => admission.arrivalOf(socket.remoteAddress, headers).address,

@@ -11,6 +11,7 @@ export type ErrorCode =
   | "manifest-untrusted"
   | "too-many-manifests"
   | "segments-unlisted"
+  | "segments-differ"
   // content delivery
   | "unknown-resource"
   | "stale-manifest"

@@ -23,6 +23,7 @@ import type { CheckedOptions } from "./options.ts";
 import { type PolicyStorage, storedPolicy } from "./policy/stored-policy.ts";
 import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
+import { type StoredSegments, storedSegments } from "./streams/stored-segments.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
 export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
@@ -45,6 +46,7 @@ export interface Environment {
   readonly unusedPrefetches?: UnusedStorage | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;
   readonly recentParts?: RecentParts | undefined;
+  readonly storedSegments?: StoredSegments | undefined;
   readonly policyStorage?: PolicyStorage | undefined;
   readonly natStorage?: NatStorage | undefined;
   /** Undefined: the kind of NAT stays unknown. */
@@ -83,6 +85,7 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     bandwidthHistory: browserBandwidthHistory,
     unusedPrefetches: storedUnused,
     recentParts: storedRecentParts,
+    storedSegments,
     policyStorage: storedPolicy,
     natStorage: storedNat,
     probeNat,

@@ -80,7 +80,9 @@ export class OpenManifest {
     this.engine = engine;
     const statistics = parts.statistics.of(manifest);
     this.#statistics = statistics;
-    statistics.onDelivered = ({ resource, bytes, source }) => {
+    statistics.onDelivered = (delivered) => {
+      const { resource, bytes, source } = delivered;
+      parts.onDelivered?.(delivered);
       if (source.from !== "origin" && !manifest.live)
         parts.prefetcher.onDelivered(manifest.listedUrl(resource), bytes);
     };
@@ -265,6 +267,7 @@ export class OpenManifest {
         const { error, resource } = event;
         this.#statistics.requested(resource, "not-listed");
         this.#responder.originChanged(resource, error);
+        if (this.#parts.onStale) return this.#parts.onStale(resource);
         if (this.origin.isMismatchExpected(resource)) return;
         if (!this.#reportedProblems.has(error.message)) problem(error);
         this.#reportedProblems.add(error.message);

@@ -1,3 +1,5 @@
+import type { NamedSegment } from "../content/segment-query.ts";
+
 /** What a player knows about the media that it requests. */
 export interface Playback {
   /** When playback will need the first byte, ms from now; 0: it has stalled and waits for it. */
@@ -10,6 +12,13 @@ export interface Playback {
   readonly playlist?: string | undefined;
   /** Whether that is a live stream, if the player knows. */
   readonly live?: boolean | undefined;
+  /**
+   * The kind of media, then what tells a programme from its adverts: `video 0`, `audio 0`, `video 1`. The first segment of each
+   * group comes from the origin, and is compared with the manifest service's hashes. Default: one group for each host.
+   */
+  readonly group?: string | undefined;
+  /** This segment and the next ones of its playlist, as that names them. They are prefetched from peers. */
+  readonly segments?: readonly NamedSegment[] | undefined;
   /** The player's own bandwidth estimate, used until Rivulet has one. */
   readonly line?: Line;
   /** Request headers that do not affect the response, such as CMCD. Origin requests for this media carry them too. */
@@ -22,6 +31,8 @@ export interface SegmentDetails {
   /** For a byte range: its first byte. */
   readonly offset?: number | undefined;
   readonly timing?: SegmentTiming | undefined;
+  /** Those of the response. A later page does not reuse one that they mark as private. */
+  readonly headers?: [name: string, value: string][] | undefined;
   /** How the player requested it. With the option `authHeaders`, manifests on its origin get the same login. */
   readonly request?: SentRequest | undefined;
 }

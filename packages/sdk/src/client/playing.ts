@@ -41,7 +41,7 @@ export class PlayedTrack {
     const isRecent = main && (request < main.request + RECENT_REQUESTS || now < main.at + RECENT_MS);
     if (isRecent && main.name !== name && bytes <= main.bytes) return undefined;
     this.#main = { name, bytes, request, at: now };
-    const hasPosition = !this.#geometry.live && Number.isSafeInteger(position);
+    const hasPosition = !this.#geometry.isBroadcast && Number.isSafeInteger(position);
     return { track: hashOf(name), ...(hasPosition && { segment: position }) };
   }
 

@@ -154,7 +154,6 @@ export class Session {
       mayDownload: () => parts.conditions.sharingLimit !== "no-peers" && parts.policy.announces,
       mayUpload: () => maySeed(parts, this.#statistics.uploadedBytes),
       peerCount: () => engine.peers().length,
-      exchangedBytes: () => this.#statistics.exchangedBytes,
     });
     this.prefetcher = startPrefetcher(parts, new ManifestsSource(this.manifests, engine));
     const perform = performInPage({

@@ -109,11 +109,6 @@ export class Statistics {
     this.#total.uploadedBytes += bytes;
   }
 
-  /** Downloaded from peers and uploaded to them. */
-  get exchangedBytes(): number {
-    return this.#total.peerBytes + this.#total.uploadedBytes;
-  }
-
   /** A player has loaded a segment without hashes from the origin. */
   unlisted(bytes: number, cause: Cause): void {
     this.#ledger.addReported(bytes, cause, () => {

@@ -16,6 +16,8 @@ export class Geometry {
   readonly isIdOnly: boolean;
   /** True if no other peer has this content or its piece numbers, so that only its files can be shared. */
   readonly isPrivate: boolean;
+  /** True for the segments of a live stream, in a live or a private content. */
+  readonly isBroadcast: boolean;
   readonly #resources: Resource[] = [];
   /** The first piece of each of these resources. */
   readonly #firstPiece: number[] = [];
@@ -26,16 +28,17 @@ export class Geometry {
   #found = 0;
 
   /** Without a manifest, the geometry is id-only. */
-  constructor(manifest?: Manifest, isPrivate = false) {
+  constructor(manifest?: Manifest, isPrivate = false, isBroadcast = false) {
     this.isIdOnly = !manifest;
     this.isPrivate = isPrivate;
     this.live = manifest?.live !== undefined;
+    this.isBroadcast = this.live || isBroadcast;
     this.#append(manifest?.resources ?? []);
   }
 
   /** An empty private content, to which `add` appends. */
-  static growing(): Geometry {
-    return new Geometry({ base: undefined, resources: [] }, true);
+  static growing(isBroadcast = false): Geometry {
+    return new Geometry({ base: undefined, resources: [] }, true, isBroadcast);
   }
 
   /** True for a live or private content: it gains resources, forgets the oldest, and is never complete. */

@@ -21,8 +21,23 @@ export {
 export { LiveListing } from "./live-listing.ts";
 export { formatManifest, isBelowBase, pieceBytesFor, type Resource } from "./manifest.ts";
 export { merkleRoot } from "./merkle.ts";
-export { formatSegmentList, type ListedSegment, MAX_LISTED_SEGMENTS } from "./segment-list.ts";
+export {
+  formatSegmentList,
+  type ListedSegment,
+  MAX_LISTED_SEGMENTS,
+  type SegmentList,
+} from "./segment-list.ts";
+export {
+  type CheckedSegment,
+  type LoadedFolder,
+  MAX_LOADED_FILES,
+  MAX_SEGMENT_QUERY_BYTES,
+  MAX_WANTED_SEGMENTS,
+  type NamedSegment,
+  placeOf,
+  type SegmentQuery,
+} from "./segment-query.ts";
 export { unsigned } from "./signed-urls.ts";
-export { canonicalUrl, type IgnoreRules, withoutPlayerParameters } from "./stream-urls.ts";
+export { canonicalUrl, type IgnoreRules, withoutPlayerParameters, withoutSession } from "./stream-urls.ts";
 export { normalizePath } from "./url-path.ts";
 export { withoutParameters } from "./url-query.ts";

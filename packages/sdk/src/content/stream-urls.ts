@@ -24,6 +24,16 @@ export function canonicalUrl(rules: IgnoreRules): (url: string) => string {
   return (url) => withoutIgnored(unsigned(withoutPlayerParameters(url)));
 }
 
+/** The names under which streaming servers and packagers put a viewer's session into each URL. */
+const SESSION = /^([\w.-]*sess(ion)?[_-]?(id)?|sid|hls_ctx)$/i;
+/** A shorter value is more likely the number of a programme. */
+const MIN_SESSION_LENGTH = 6;
+
+/** The URL without a session id in its query. That is a guess, so equal results do not prove equal bytes. */
+export function withoutSession(url: string): string {
+  return withoutParameters(url, (name, value) => SESSION.test(name) && value.length >= MIN_SESSION_LENGTH);
+}
+
 /** The URL as its playlist names it, with its signature. */
 export function withoutPlayerParameters(url: string): string {
   return withoutParameters(url, (name) => OF_PLAYER.test(name));

@@ -6,9 +6,9 @@ export function parameterNames(url: string): string[] {
 }
 
 /** The URL without its fragment and these query parameters. The others stay as they are written, in their order. */
-export function withoutParameters(url: string, isDropped: (name: string) => boolean): string {
+export function withoutParameters(url: string, isDropped: (name: string, value: string) => boolean): string {
   const { start, parameters } = split(url);
-  const kept = parameters.filter((one) => !isDropped(nameOf(one)));
+  const kept = parameters.filter((one) => !isDropped(nameOf(one), one.replace(/^[^=]*=?/, "")));
   return kept.length > 0 ? `${start}?${kept.join("&")}` : start;
 }
 

@@ -90,6 +90,7 @@ export interface DashFragmentRequest {
   /** Its start on the player's timeline, s; NaN for anything but a media segment. */
   readonly startTime: number;
   readonly isPartialSegmentRequest: boolean;
+  readonly representation?: { readonly adaptation?: { readonly period?: { readonly id: string } } } | null;
   startDate: Date;
   firstByteDate: Date;
   resourceTimingValues?: object | undefined;

@@ -122,7 +122,7 @@ class DashExtension {
       withCredentials: credentials === "include",
       authHeaders,
       dueMs: dashDueInMs(this.#player, request),
-      stream: streamOf(this.#player),
+      stream: { ...streamOf(this.#player), group: groupOf(request) },
     });
   }
 }
@@ -139,6 +139,11 @@ function isSegment({ customData: { request }, method, responseType }: DashReques
   // Manifests list no parts of segments, which players load at the live edge.
   if (!request?.type || request.isPartialSegmentRequest || !SEGMENTS.has(request.type)) return false;
   return method.toUpperCase() === "GET" && responseType === "arraybuffer";
+}
+
+function groupOf({ customData: { request } }: DashRequest): string {
+  if (request?.type !== "MediaSegment") return "init";
+  return `${request.mediaType} ${request.representation?.adaptation?.period?.id}`;
 }
 
 function streamOf(player: DashPlayer): PlayedStream {

@@ -5,7 +5,7 @@ import { bodyOf, lengthOf, ownCopy } from "../client/http.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
 import { loadTimes, type SegmentSource } from "./segment-source.ts";
 
-interface HlsLoadOptions {
+export interface HlsLoadOptions {
   readonly source: SegmentSource;
   readonly url: string;
   readonly init: RivuletRequestInit;

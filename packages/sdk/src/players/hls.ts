@@ -7,15 +7,15 @@ import type {
   LoaderConfiguration,
   LoaderStats,
 } from "hls.js";
-import { second } from "../base/time.ts";
+import { throughRivulet } from "./hls-custom-loader.ts";
 import { requestOf } from "./hls-fetch-setup.ts";
-import { HlsSegmentLoad } from "./hls-loader.ts";
+import type { HlsSegmentLoad } from "./hls-loader.ts";
 import { onBufferingPaused } from "./hls-pauses.ts";
 import { measureHls } from "./hls-quality.ts";
+import { never, plainChanges, type RequestChanges, sharedLoad, streamOf } from "./hls-request.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
-import { isSupported, leftToPlayer, sharedRequest } from "./segment-request.ts";
-import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
-import { watchChanges, type XhrChanges } from "./xhr-changes.ts";
+import { isSupported, leftToPlayer } from "./segment-request.ts";
+import type { SegmentSource } from "./segment-source.ts";
 
 export type { LazySegmentSource, SegmentSource };
 
@@ -43,8 +43,11 @@ export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
   const attach = (player: Hls): void => {
     const { version } = player.constructor as typeof Hls;
     players.set(player.config, player);
-    if (player.config.fLoader === FragmentLoader && !isSupported("hls.js", version))
-      delete player.config.fLoader;
+    const { fLoader } = player.config;
+    if (fLoader && !isSupported("hls.js", version)) {
+      if (fLoader === FragmentLoader) delete player.config.fLoader;
+    } else if (fLoader && !(fLoader.prototype instanceof HlsLoader))
+      player.config.fLoader = throughRivulet(fLoader, source, player);
     measureHls(player, source);
     onBufferingPaused(player, () => source.pausePrefetch?.(streamOf(player).playlist));
   };
@@ -172,14 +175,9 @@ class HlsLoader implements FragmentLoader {
 
   /** hls.js sends the request when the promise of `xhrSetup` settles. It never does where Rivulet loads the segment. */
   #watched(xhrSetup: XhrSetup): XhrSetup {
-    const never = new Promise<void>(() => undefined);
     const setUp = async (xhr: XMLHttpRequest, run: () => unknown): Promise<void> => {
-      if (!this.#arguments) return never;
-      const changes = await changesOf(xhr, run);
-      if (!this.#arguments) return never;
-      if (!changes.isGet || changes.hasListeners)
-        return leftToPlayer("has an xhrSetup that adds listeners, sets a user or changes the method");
-      return this.#loadShared(changes, xhr.withCredentials) ? never : undefined;
+      const changes = this.#arguments && (await plainChanges(xhr, run));
+      return !this.#arguments || (changes && this.#loadShared(changes)) ? never() : undefined;
     };
     return function (this: unknown, xhr, ...rest) {
       return setUp(xhr, () => Reflect.apply(xhrSetup, this, [xhr, ...rest]));
@@ -191,60 +189,35 @@ class HlsLoader implements FragmentLoader {
     const [context] = given;
     const request = await requestOf(fetchSetup, context).catch(() => undefined);
     if (this.#arguments !== given) return;
-    const changes = request && { url: request.url, headers: new Headers(request.headers), isComplete: true };
-    if (!changes || !this.#loadShared(changes, request.credentials === "include"))
-      this.#loadPlainly(...given);
+    const withCredentials = request?.credentials === "include";
+    const changes = request && {
+      url: request.url,
+      headers: new Headers(request.headers),
+      withCredentials,
+      isComplete: true,
+    };
+    if (!changes || !this.#loadShared(changes)) this.#loadPlainly(...given);
   }
 
   /** Returns false when the player's loader has to load the segment. */
-  #loadShared(
-    changes?: Pick<XhrChanges, "url" | "headers"> & { readonly isComplete?: boolean },
-    withCredentials = false,
-  ): boolean {
+  #loadShared(changes?: RequestChanges): boolean {
     if (!this.#arguments) return false;
     const [context, config, callbacks] = this.#arguments;
-    const { progressive } = this.#config;
-    if (!sendsXhr(this.#config) && !progressive) {
-      leftToPlayer("has a custom loader");
-      return false;
-    }
-    const headers = changes?.headers ?? new Headers();
-    if (!changes?.isComplete)
-      for (const [name, value] of Object.entries(context.headers ?? {})) headers.append(name, value);
-    if (context.rangeEnd) headers.set("Range", `bytes=${context.rangeStart ?? 0}-${context.rangeEnd - 1}`);
-    const url = changes?.url ?? context.url;
-    const player = this.#player();
-    const { frag, part } = context;
-    const dueMs = dueInMs(player?.media, (part ?? frag)?.start ?? 0);
-    const { authHeaders } = this.#source;
-    const init = sharedRequest({
-      url,
-      headers,
-      withCredentials,
-      authHeaders,
-      dueMs,
-      partMs: part ? part.duration * second : undefined,
-      stream: streamOf(player),
-    });
-    if (!init) return false;
-    this.#load = new HlsSegmentLoad({
+    const { progressive: isProgressive } = this.#config;
+    const load = {
       source: this.#source,
-      url,
-      init,
       context,
       config,
       callbacks,
       stats: this.#playersLoader.stats,
-      isProgressive: progressive,
-    });
-    return true;
+      isProgressive,
+    };
+    this.#load =
+      sendsXhr(this.#config) || isProgressive
+        ? sharedLoad(load, this.#player(), changes)
+        : leftToPlayer("has a custom loader");
+    return this.#load !== undefined;
   }
-}
-
-function streamOf(player: Hls | undefined): PlayedStream {
-  // hls.js 1.5 has no `latestLevelDetails`.
-  const details = player?.latestLevelDetails ?? player?.levels?.find((level) => level.details)?.details;
-  return playedStream(player?.url, details?.live);
 }
 
 /**
@@ -253,12 +226,4 @@ function streamOf(player: Hls | undefined): PlayedStream {
  */
 function sendsXhr({ loader }: HlsConfig): boolean {
   return Object.hasOwn(loader.prototype, "openAndSendXhr");
-}
-
-/** What a page's `xhrSetup` did to a request that is not sent yet. */
-async function changesOf(xhr: XMLHttpRequest, setUp: () => unknown): Promise<XhrChanges> {
-  const changes = watchChanges(xhr);
-  await setUp();
-  for (const name in xhr) if (name.startsWith("on") && Reflect.get(xhr, name)) changes.hasListeners = true;
-  return changes;
 }

@@ -6,7 +6,7 @@ import { loginOf } from "../client/http.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import { warnInConsole } from "../platform/console.ts";
-import { abortable, deferred, sleep, within } from "../platform/timers.ts";
+import { abortable, deferred, within } from "../platform/timers.ts";
 import { measureInPage } from "./measuring.ts";
 import { isShareable } from "./segment-request.ts";
 import type { SegmentSource } from "./segment-source.ts";
@@ -19,7 +19,7 @@ interface Starting extends SegmentSource, Partial<Pick<Rivulet, "ready" | "adopt
 
 /** At most this many segments are held for a Rivulet that does not run yet, and perhaps never will. */
 const MAX_HELD = 6;
-/** Hashing and storing a segment wait this long: the player needs the CPU for its first frame. */
+/** Hashing and storing a segment wait this long, or for one that peers could send: the first frame needs the CPU. */
 const HAND_OVER_AFTER_MS = second / 2;
 /** Smaller responses show round trips, not bandwidth. */
 const MIN_SAMPLE_BYTES = 64 * KIB;
@@ -77,10 +77,15 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
     // The response time is included: on a busy page the headers are seen late, and the body then seems to take no time.
     const bytesPerSecond = (bytes.byteLength * second) / Math.max(1, performance.now() - requestedAt);
     if (bytes.byteLength >= MIN_SAMPLE_BYTES) measured = { line: { bytesPerSecond, firstByteMs: 0 } };
-    await Promise.all([started, sleep(HAND_OVER_AFTER_MS)]);
+    await Promise.all([started, within(HAND_OVER_AFTER_MS, needed.promise)]);
     if (!isShareable(url, init, source?.authHeaders)) return source?.bypassed?.(bytes.byteLength);
     if (source?.keep)
-      return source.keep(url, bytes, { playback, ...(start !== undefined && { offset }), ...loginOf(init) });
+      return source.keep(url, bytes, {
+        playback,
+        ...(start !== undefined && { offset }),
+        ...loginOf(init),
+        headers: [...response.headers],
+      });
     source?.used?.(url, offset, offset + bytes.byteLength, "origin");
     return source?.adopt?.(url, bytes, offset);
   };
@@ -88,9 +93,10 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
     async fetch(url: string, init: RivuletRequestInit = {}): Promise<Response> {
       const { playback = { dueInMs: 0 }, signal } = init;
       const since = performance.now();
+      if (playback.dueInMs > 0) needed.resolve();
       if (startedAt === undefined) {
         firstAt ??= since;
-        if (playback.dueInMs > 0 || since >= firstAt + LAZY_START_MS) needed.resolve();
+        if (since >= firstAt + LAZY_START_MS) needed.resolve();
         if (playback.dueInMs > 0) {
           neededAt ??= since;
           const waitMs = setupWaitMs({ ...playback, dueInMs: playback.dueInMs * START_SHARE });

@@ -18,8 +18,8 @@ export interface SegmentSource {
   measure?(media: HTMLMediaElement, player?: PlayerState): void;
 }
 
-/** Which stream a segment belongs to. */
-export type PlayedStream = Pick<Playback, "playlist" | "live">;
+/** Which stream a segment belongs to, and its place there. */
+export type PlayedStream = Pick<Playback, "playlist" | "live" | "group" | "segments">;
 
 /** @param source what the player was given. Only an HTTP URL names a stream: no `blob:`, `data:` or parsed playlist. */
 export function playedStream(source: unknown, live: boolean | undefined): PlayedStream {

@@ -98,9 +98,15 @@ export interface ShakaRequest {
 export interface ShakaContext {
   /** Missing for an init segment and for an index. */
   readonly segment?: { getStartTime(): number; getEndTime(): number; isPartial(): boolean } | null;
-  readonly stream?: { readonly type: string };
+  readonly stream?: { readonly type: string; readonly segmentIndex?: ShakaSegmentIndex | null };
   /** The segment belongs to a stream that the player will load later, not to its current one. */
   readonly isPreload?: boolean;
+}
+
+export interface ShakaSegmentIndex {
+  /** The position of the segment at a time, s. */
+  find(time: number): number | null;
+  get(position: number): { getUris(): string[]; getStartByte(): number; getEndByte(): number | null } | null;
 }
 
 export interface ShakaResponse {

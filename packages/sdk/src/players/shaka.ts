@@ -1,5 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
+import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { isSupported, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
@@ -75,7 +76,7 @@ export function rivuletShaka(
       authHeaders: source.authHeaders,
       dueMs: shakaDueInMs(player, context),
       partMs: part && (part.getEndTime() - part.getStartTime()) * second,
-      stream: context?.isPreload ? {} : streamOf(player),
+      stream: context?.isPreload ? {} : { ...streamOf(player), ...placeOf(context) },
     });
     if (!init) return bypass();
     const load = new ShakaSegmentLoad({
@@ -190,6 +191,24 @@ class ShakaSchemePlugin {
 function streamOf(player: ShakaPlayer): PlayedStream {
   const live = player.getManifestType?.() ? player.isLive?.() || player.isInProgress?.() : undefined;
   return playedStream(player.getAssetUri?.(), live);
+}
+
+function placeOf({ segment, stream }: ShakaContext = {}): PlayedStream {
+  if (!segment) return { group: "init" };
+  const index = segment.isPartial() ? undefined : stream?.segmentIndex;
+  const at = index?.find((segment.getStartTime() + segment.getEndTime()) / 2) ?? Number.NaN;
+  const following = Array.from(
+    { length: at >= 0 ? NAMED_SEGMENTS : 0 },
+    (_, ahead) => index?.get(at + ahead) ?? [],
+  );
+  const segments = following.flat().map((one) => {
+    const [offset, last] = [one.getStartByte(), one.getEndByte()];
+    return {
+      url: one.getUris()[0] ?? "",
+      range: last ? { offset, sizeBytes: last + 1 - offset } : undefined,
+    };
+  });
+  return { group: stream?.type ?? "", segments };
 }
 
 /** When playback needs the first byte of a segment, ms from now. Init segments and indexes are due immediately. */

@@ -65,7 +65,17 @@ export interface VhsSegment {
   /** Set for a low-latency part. `duration`: s; a preload hint has none. */
   readonly part?: { readonly duration?: number } | null;
   readonly segment: { readonly map?: { readonly resolvedUri: string } };
-  readonly playlist: { readonly endList?: boolean };
+  /** Its index in the playlist's segments. */
+  readonly mediaIndex: number;
+  /** Changes at each discontinuity. */
+  readonly timeline: number;
+  readonly playlist: {
+    readonly endList?: boolean;
+    readonly segments?: readonly {
+      readonly resolvedUri: string;
+      readonly byterange?: { readonly offset: number | bigint; readonly length: number | bigint };
+    }[];
+  };
 }
 
 export interface VhsRequestOptions {

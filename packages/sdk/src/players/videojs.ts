@@ -1,10 +1,18 @@
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { segmentBudgetMs } from "../client/deadlines.ts";
+import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
 import { leftToPlayer, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
-import type { Vhs, VhsRequestOptions, VideojsLibrary, VideojsPlayer, VideojsTech } from "./videojs-api.ts";
+import type {
+  Vhs,
+  VhsRequestOptions,
+  VhsSegment,
+  VideojsLibrary,
+  VideojsPlayer,
+  VideojsTech,
+} from "./videojs-api.ts";
 import { VideojsSegmentLoad } from "./videojs-loader.ts";
 import { watchChanges } from "./xhr-changes.ts";
 
@@ -105,11 +113,23 @@ function segmentOf(
         { currentTime, playbackRate, buffered: loader.buffered_() },
         pending.startOfSegment || 0,
       ),
-      stream: playedStream(vhs.source_?.src, !pending.playlist.endList),
+      stream: {
+        ...playedStream(vhs.source_?.src, !pending.playlist.endList),
+        ...(uri === pending.uri ? placeOf(pending, loader === mainSegmentLoader_) : { group: "init" }),
+      },
       partMs: uri === pending.uri && pending.part ? (pending.part.duration ?? 0) * second : undefined,
     };
   }
   return undefined;
+}
+
+function placeOf({ playlist, mediaIndex, part, timeline }: VhsSegment, isMain: boolean): PlayedStream {
+  const following = part ? [] : playlist.segments?.slice(mediaIndex, mediaIndex + NAMED_SEGMENTS);
+  const segments = following?.map(({ resolvedUri: url, byterange }) => ({
+    url,
+    range: byterange && { offset: Number(byterange.offset), sizeBytes: Number(byterange.length) },
+  }));
+  return { group: `${isMain ? "main" : "audio"} ${timeline}`, segments };
 }
 
 /** Who loads a segment is decided when its request is sent: by then all of the page's hooks have changed it. */

@@ -19,3 +19,7 @@ export const CAN_GZIP = 32;
 export const CAN_EXPECT = 64;
 /** What is left of a share's pieces without the files that the sender has lost. */
 export const CAN_REMAINDERS = 128;
+/** `expecting` frames about a file list. */
+export const CAN_EXPECT_FILES = 256;
+/** No frame type: the sender is a seeder, which fetches each live segment that its peers play. */
+export const SEEDS_LIVE = 512;

@@ -14,7 +14,7 @@ export class PieceStores {
 
   /** Live streams stay in memory: their old segments are never requested again. */
   for(geometry: Geometry): Promise<PieceStore> {
-    if (!geometry.live) return this.#configured;
+    if (!geometry.isBroadcast) return this.#configured;
     this.#memory ??= this.#open("memory");
     return this.#memory;
   }

@@ -101,7 +101,7 @@ export class LocalEngine implements RunningEngine {
 
   async load(content: ContentId, geometry: Geometry): Promise<LocalContent> {
     const { stores, hasher } = this.#parts;
-    const maxHeldBytes = geometry.live ? 0 : this.#parts.maxHeldBytes;
+    const maxHeldBytes = geometry.isBroadcast ? 0 : this.#parts.maxHeldBytes;
     const pieces = new VerifiedPieces({ geometry, store: await stores.for(geometry), hasher, maxHeldBytes });
     const loaded = new LocalContent({
       content,

@@ -4,6 +4,7 @@ import { storedRecentParts } from "../client/manifest/recent-parts.ts";
 import { storedNat } from "../client/nat/stored-nat.ts";
 import { storedUnused } from "../client/next-page/ledger.ts";
 import { POLICY_ENTRIES, storedPolicy } from "../client/policy/stored-policy.ts";
+import { storedSegments } from "../client/streams/stored-segments.ts";
 import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
@@ -56,6 +57,7 @@ export async function forget(current: SharedRivulet | undefined): Promise<void> 
   browserBandwidthHistory.write(undefined);
   storedRecentParts.write([]);
   storedUnused.write([]);
+  storedSegments.write(undefined);
   // Where storage is forbidden there is nothing to remove.
   await clearAll().catch(() => undefined);
 }

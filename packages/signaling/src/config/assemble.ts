@@ -2,6 +2,7 @@ import { checkValue } from "./option-kinds.ts";
 import { AS_KEY, badOption, type Spelling, targetOf } from "./option-names.ts";
 import { OPTION_NAMES, type OptionName, rowOf, type SignalingOptions } from "./options.ts";
 import { readOriginCredentials } from "./origin-credentials.ts";
+import { servedOrigins } from "./origin-mapping.ts";
 
 export type { SignalingOptions } from "./options.ts";
 
@@ -80,7 +81,7 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
   if (!isSet(options.tokenJwks))
     needs("manifestRequireToken", "tokenSecret", ", or a JWKS, to verify tokens");
   for (const origin of readOriginCredentials(options.manifestCredentials ?? "")?.keys() ?? [])
-    if (!options.origins.includes(origin))
+    if (!servedOrigins(options).includes(origin))
       throw badOption(
         `${label("manifestCredentials")} names ${origin}, which is not in ${label("origins")}.`,
       );

@@ -40,6 +40,8 @@ interface ListRow extends ValueRow {
   readonly takes: string;
   /** Entries may contain commas, so only spaces separate them. */
   readonly hasCommas?: boolean;
+  /** Entries begin with a URL and may contain spaces, so only the next URL separates them. */
+  readonly hasSpaces?: boolean;
 }
 
 interface TextRow extends ValueRow {

@@ -24,16 +24,27 @@ import {
   webOrigin,
 } from "./option-kinds.ts";
 import { readOriginCredentials } from "./origin-credentials.ts";
+import { originMapping, urlPrefix } from "./origin-mapping.ts";
 import { pageOrigin } from "./page-origin.ts";
 import { plainPath } from "./request-target.ts";
 
 const KIB = 1024;
+const GIB = 1024 * MIB;
 const hour = 60 * minute;
 
 const count = { kind: "number", placeholder: "N", min: 1, max: 10_000_000 } as const;
 const duration = { kind: "number", placeholder: "MS", min: 1, max: MAX_DURATION_MS } as const;
 const size = { kind: "number", placeholder: "BYTES", min: 1, max: 1024 * 1024 * MIB } as const;
 const fetchDuration = { ...duration, max: 24 * hour } as const;
+const hourlyBytes = { ...size, max: 1024 * 1024 * GIB } as const;
+const urlPrefixes = {
+  kind: "list",
+  default: [],
+  hasCommas: true,
+  read: urlPrefix,
+  takes: "URL prefixes such as https://cdn.example/films/42/",
+  placeholder: "PREFIX",
+} as const;
 
 /** From the most to the least verbose. */
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal", "silent"] as const;
@@ -411,7 +422,7 @@ const OPTION_TABLE = {
     help: "lifetime of a TURN credential",
   },
 
-  /** Origins whose resources the manifest service may fetch. When empty, there is no manifest service. */
+  /** Origins whose resources the manifest service may fetch. Without these or `originMap`, there is no such service. */
   origins: {
     heading: "Manifest service",
     kind: "list",
@@ -419,7 +430,27 @@ const OPTION_TABLE = {
     read: webOrigin,
     takes: "origins such as https://www.example",
     placeholder: "LIST",
-    help: "origins that the service may fetch from; unset: disabled",
+    help: "origins that the service may fetch from",
+  },
+  /**
+   * `PREFIX=DIR` or `PREFIX=URL`: the service reads the URLs below a public prefix from a folder or an internal address,
+   * so that hashing costs no CDN egress. The prefix needs no entry in `origins`.
+   */
+  originMap: {
+    kind: "list",
+    default: [],
+    hasSpaces: true,
+    read: originMapping,
+    takes: "PREFIX=DIR or PREFIX=URL, such as https://cdn.example/video/=/srv/video",
+    placeholder: "PREFIX=TARGET",
+    help: "hash the URLs below a public prefix from a folder or an internal URL",
+  },
+  /** URL prefixes of playlists or segments that are never shared. Pages learn the list when they connect. */
+  manifestExclude: { ...urlPrefixes, help: "URL prefixes of playlists or segments that are never shared" },
+  /** URL prefixes whose segments are the same for all viewers, although `Cache-Control: private` or `Vary` denies it. */
+  manifestSharePrivate: {
+    ...urlPrefixes,
+    help: "URL prefixes whose segments are shared despite Cache-Control: private or Vary",
   },
   /** PEM file with the Ed25519 key (PKCS #8) that signs manifests. Without one, each process makes its own. */
   manifestKeyFile: {
@@ -500,8 +531,8 @@ const OPTION_TABLE = {
     max: 1_000,
     help: "media playlists per multivariant playlist",
   },
-  /** Live media playlists that are polled concurrently. */
-  manifestMaxPlaylists: { ...count, default: 64, help: "live media playlists polled concurrently" },
+  /** Live media playlists that have a manifest at a time. */
+  manifestMaxPlaylists: { ...count, default: 64, help: "live media playlists with a manifest" },
   /** Live media playlists in use that one address was the first to request. */
   manifestMaxPlaylistsPerAddress: {
     ...count,
@@ -515,11 +546,11 @@ const OPTION_TABLE = {
     max: 1_000,
     help: "newest segments listed per live playlist",
   },
-  /** Milliseconds for which a live playlist is polled after the last request for its manifest. */
+  /** Milliseconds for which a live stream counts towards these limits after the last request for its manifest. */
   manifestIdleMs: {
     ...fetchDuration,
     default: minute,
-    help: "how long a live playlist is polled after the last request",
+    help: "how long a live stream counts after its last request",
   },
   /** Milliseconds after which a resource is revalidated by ETag or Last-Modified. */
   manifestMaxAgeMs: {
@@ -553,10 +584,15 @@ const OPTION_TABLE = {
   },
   /** Bytes of disk for `manifestStore`; the least recently used hashes go first. With 0 nothing is stored. */
   manifestStoreBytes: { ...size, default: 512 * MIB, min: 0, help: "size of that folder; 0: store nothing" },
-  /** Concurrent origin fetches. */
-  manifestConcurrentFetches: { ...count, default: 8, max: 1_000, help: "concurrent origin fetches" },
-  /** Queued origin fetches; further ones are refused. */
-  manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "queued origin fetches" },
+  /** Concurrent downloads from each origin. */
+  manifestConcurrentFetches: {
+    ...count,
+    default: 8,
+    max: 1_000,
+    help: "concurrent downloads from each origin",
+  },
+  /** Queued fetches for each origin; further ones are refused. */
+  manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "queued fetches for each origin" },
   /** Milliseconds that one fetch may take in total. */
   manifestFetchTimeoutMs: { ...fetchDuration, default: 2 * minute, help: "total timeout of an origin fetch" },
   /** Milliseconds without a byte from the origin after which a fetch is given up. */
@@ -578,6 +614,19 @@ const OPTION_TABLE = {
   },
   /** Burst size for `manifestSegmentRate`. */
   manifestSegmentBurst: { ...count, default: 4000, help: "burst size for --manifest-segment-rate" },
+  /** Bytes that the service may read in an hour, in all. */
+  manifestBytesPerHour: {
+    ...hourlyBytes,
+    default: 256 * GIB,
+    help: "bytes that the service may read per hour",
+  },
+  /** The same for the requests of one address. */
+  manifestAddressBytesPerHour: {
+    ...hourlyBytes,
+    // More than `manifestMaxTotalBytes`, and than an hour of 4K video.
+    default: 16 * GIB,
+    help: "bytes that one address may have the service read per hour",
+  },
   /** Milliseconds that a request waits for its manifest before it gets 503 `manifest-preparing`. */
   manifestPatienceMs: {
     ...fetchDuration,
@@ -658,7 +707,7 @@ const OPTION_TABLE = {
 /** All options of a server, checked and complete. */
 export interface SignalingOptions extends OptionValues<typeof OPTION_TABLE> {}
 
-/** The options that bound the manifest service. Its allowlist is the option `origins`. */
+/** The options that bound the manifest service. Its allowlist is in the options `origins` and `originMap`. */
 export type ManifestOptions = Pick<SignalingOptions, Extract<keyof SignalingOptions, `manifest${string}`>>;
 
 export type OptionName = keyof SignalingOptions;

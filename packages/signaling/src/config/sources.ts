@@ -300,8 +300,9 @@ function fromTexts(name: OptionName, texts: readonly string[]): unknown {
     case "boolean":
       return SWITCH_WORDS.get(unquoted(last).toLowerCase()) ?? last;
     case "list": {
+      const separator = row.hasSpaces ? /[\s,]+(?=["']?https?:\/\/)/i : row.hasCommas ? /\s+/ : /[\s,]+/;
       const entries = texts
-        .flatMap((text) => unquoted(text).split(row.hasCommas ? /\s+/ : /[\s,]+/))
+        .flatMap((text) => unquoted(text).split(separator))
         .map(unquoted)
         .filter((entry) => entry !== "");
       // An empty list would let everybody in where the option is a list of those who may come in.

@@ -1,7 +1,7 @@
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from "node:http";
 import type { SignalingOptions } from "../config/options.ts";
 import { pathOf, queryOf, rawQueryOf } from "../config/request-target.ts";
-import type { ManifestStats, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
+import type { ManifestStats, Protocol, ServiceStatus, UpgradeRefusal } from "../monitoring/counts.ts";
 import { type Condition, liveness, readiness } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { Metrics } from "../monitoring/metrics.ts";
@@ -38,7 +38,8 @@ export class Routes {
     const { options, manifests, addressOf } = this.#parts;
     const path = pathOf(url, options.basePath);
     const address = addressOf(request);
-    const manifest = manifests.respond({ method, path, query: rawQueryOf(url), headers, address });
+    const readBody = (maxBytes: number) => textOf(request, maxBytes);
+    const manifest = manifests.respond({ method, path, query: rawQueryOf(url), headers, address, readBody });
     if (manifest) return manifest;
     const handler = this.#handlerFor(path);
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
@@ -155,6 +156,23 @@ interface ManifestRequest {
   readonly headers: IncomingMessage["headers"];
   /** The client's rate-limit key; see `addressKey`. */
   readonly address: string;
+  readonly readBody: (maxBytes: number) => Promise<string | undefined>;
+}
+
+/** A request's body. Undefined if it is longer, or breaks off. */
+function textOf(request: IncomingMessage, maxBytes: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    if (request.destroyed) return resolve(undefined);
+    request.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes > maxBytes) resolve(undefined);
+      else chunks.push(chunk);
+    });
+    request.on("end", () => resolve(Buffer.concat(chunks).toString()));
+    request.on("close", () => resolve(undefined));
+  });
 }
 
 /** The manifest service, as HTTP reaches it. */
@@ -162,6 +180,7 @@ export interface ManifestEndpoint {
   /** Undefined for paths that are not the manifest service's. */
   respond(request: ManifestRequest): Promise<HttpResponse> | undefined;
   stats(): ManifestStats | undefined;
+  status(): ServiceStatus | undefined;
   close(): Promise<void>;
 }
 
@@ -169,6 +188,7 @@ export interface ManifestEndpoint {
 export const NO_MANIFESTS: ManifestEndpoint = {
   respond: () => undefined,
   stats: () => undefined,
+  status: () => undefined,
   close: () => Promise.resolve(),
 };
 

@@ -1,13 +1,41 @@
 import { isBelowBase, MAX_PATH_LENGTH, normalizePath } from "@rivulet/sdk/content";
+import { mayLeaveFolder } from "../admission/url-prefixes.ts";
+import type { OriginMapping } from "../config/origin-mapping.ts";
 import { type Failure, failed } from "./failure.ts";
 
 /** The operator's allowlist against SSRF. Nothing else is ever fetched. */
 export class AllowedOrigins {
   readonly #origins: ReadonlySet<string>;
+  /** The longest prefix first. */
+  readonly #mappings: readonly OriginMapping[];
+  readonly #canonical: (url: string) => string;
 
-  /** `origins`: as `URL.origin` writes them. */
-  constructor(origins: readonly string[]) {
+  /** `origins`: as `URL.origin` writes them. `canonical`: see `canonicalizer`. */
+  constructor(
+    origins: readonly string[],
+    mappings: readonly OriginMapping[] = [],
+    canonical = (url: string) => url,
+  ) {
     this.#origins = new Set(origins);
+    this.#mappings = [...mappings].sort((a, b) => b.prefix.length - a.prefix.length);
+    this.#canonical = canonical;
+  }
+
+  /** The mapping that a public URL is below, and the rest of its canonical form. */
+  mapped(url: URL): { readonly mapping: OriginMapping; readonly rest: string } | undefined {
+    if (this.#mappings.length === 0 || mayLeaveFolder(url.pathname)) return undefined;
+    const name = this.#canonical(url.href);
+    for (const mapping of this.#mappings) {
+      const prefix = this.#canonical(mapping.prefix);
+      if (name.startsWith(prefix)) return { mapping, rest: name.slice(prefix.length) };
+    }
+    return undefined;
+  }
+
+  /** Whether the operator has named this place in a mapping, on either side. It may then have a private address. */
+  isNamedInMap(url: URL): boolean {
+    const isTarget = (one: OriginMapping) => one.type === "url" && url.href.startsWith(one.url);
+    return this.mapped(url) !== undefined || (this.#mappings.some(isTarget) && !mayLeaveFolder(url.pathname));
   }
 
   /** Reads a URL, absolute or relative to another, without its fragment. */
@@ -18,12 +46,14 @@ export class AllowedOrigins {
     url.hash = "";
     if (url.username !== "" || url.password !== "")
       return failed("url-malformed", "A URL must not contain a user name or a password.");
-    if (!this.#origins.has(url.origin))
-      return failed(
-        "resource-origin-not-allowed",
-        `${quoted(url.origin)} is not in the server's --origins: scheme, host and port must match.`,
-      );
-    return { type: "allowed", url };
+    if (this.#origins.has(url.origin) || this.mapped(url)) return { type: "allowed", url };
+    const hasOthers = this.#mappings.some(({ prefix }) => prefix.startsWith(`${url.origin}/`));
+    return failed(
+      "resource-origin-not-allowed",
+      hasOthers
+        ? `${quoted(url.origin)} is not in the server's --origins, and this path is below no prefix of --origin-map.`
+        : `${quoted(url.origin)} is not in the server's --origins: scheme, host and port must match.`,
+    );
   }
 }
 

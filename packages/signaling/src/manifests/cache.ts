@@ -24,3 +24,16 @@ export function byteCache<Value extends NonNullable<unknown>>(
 export function keyFor(...parts: readonly (string | number | boolean | undefined)[]): string {
   return createHash("sha256").update(JSON.stringify(parts)).digest("hex");
 }
+
+/** Concurrent calls with one key share the work. */
+export function shared<Result>(
+  running: Map<string, Promise<Result>>,
+  key: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const known = running.get(key);
+  if (known) return known;
+  const result = work().finally(() => running.delete(key));
+  running.set(key, result);
+  return result;
+}

@@ -3,15 +3,14 @@ import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "n
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { keyFor } from "./cache.ts";
-import type { Validators } from "./origin-client.ts";
 import type { Digested } from "./piece-digest.ts";
+import type { Validators } from "./response-head.ts";
 
 /** A digest, with what is needed to have the origin confirm it. */
 export interface StoredDigest {
   readonly outcome: Digested;
   readonly validators: Validators;
-  /** Of the request that it came from; see `SegmentSource`. */
-  readonly key: string;
+  /** A hash of the URL and range that it came from. */
   readonly via: string;
 }
 
@@ -69,11 +68,11 @@ export class DigestStore {
   }
 
   /** Writes in the background. */
-  put(id: string, { outcome, validators, key, via }: StoredDigest): void {
+  put(id: string, { outcome, validators, via }: StoredDigest): void {
     if (this.#pending >= MAX_PENDING) return;
     this.#pending++;
     this.#writing = this.#writing.then(async () => {
-      const json = JSON.stringify({ outcome, validators, key, via }, (_, value) =>
+      const json = JSON.stringify({ outcome, validators, via }, (_, value) =>
         value instanceof Uint8Array ? Buffer.from(value).toString("base64") : value,
       );
       await this.#write(id, `${keyFor(FORMAT, id, json)}\n${json}`).catch((error) => this.#report(error));

@@ -1,3 +1,8 @@
+import { second } from "@rivulet/sdk/protocol";
+
+/** Delay before a failed fetch is retried, unless the origin sends `Retry-After`. */
+export const RETRY_MS = 10 * second;
+
 /** The codes of failures, which are stable, and the HTTP status of each. */
 const STATUSES = {
   // invalid requests
@@ -10,6 +15,7 @@ const STATUSES = {
   "playlist-not-alone": 400,
   "playlist-unsupported": 400,
   "resource-origin-not-allowed": 403,
+  "resource-excluded": 403,
   "links-missing": 404,
   "query-malformed": 400,
   "segment-unknown": 404,
@@ -22,6 +28,8 @@ const STATUSES = {
   // limits on requests
   "too-many-fetches-from-address": 429,
   "too-many-playlists-from-address": 429,
+  "too-many-bytes-from-address": 429,
+  "too-many-bytes": 503,
   "too-many-fetches": 503,
   "too-many-playlists": 503,
   "manifest-preparing": 503,
@@ -34,6 +42,10 @@ const STATUSES = {
   // the origin's content
   "resource-missing": 404,
   "resource-too-large": 422,
+  "resource-private": 403,
+  "resource-not-media": 502,
+  "resource-unstable": 502,
+  "origin-map-mismatch": 502,
   "content-encoded": 502,
   "range-unsupported": 502,
   "content-too-large": 422,
@@ -50,6 +62,8 @@ export interface Failure {
   readonly type: "failed";
   readonly code: FailureCode;
   readonly message: string;
+  /** Of the origin's response. */
+  readonly status?: number;
   /** The origin's `Retry-After`. */
   readonly retryAfterMs?: number;
   /** Of a response that was refused as `content-encoded`: it may be a playlist, which can be decoded. */
@@ -72,6 +86,8 @@ export function statusOf(code: FailureCode): number {
 const OWN: ReadonlySet<FailureCode> = new Set([
   "too-many-fetches",
   "too-many-fetches-from-address",
+  "too-many-bytes",
+  "too-many-bytes-from-address",
   "too-many-segments",
   "internal",
 ]);
@@ -80,6 +96,12 @@ const TRANSIENT: ReadonlySet<FailureCode> = new Set([...OWN, "origin-failed", "o
 /** Whether the same request may succeed a little later. */
 export function isTransient({ code }: Failure): boolean {
   return TRANSIENT.has(code);
+}
+
+/** Whether nothing was learnt about the resource, nor about who may have it. What was known then stays valid. */
+export function isOutage(failure: Failure): boolean {
+  const { status = 500 } = failure;
+  return isTransient(failure) && (status >= 500 || status === 408 || status === 429);
 }
 
 /** Whether the cause is the origin, so that an immediate retry is useless. */

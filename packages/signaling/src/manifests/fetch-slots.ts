@@ -1,9 +1,18 @@
-/** Limits how many fetches run and wait at a time. Urgent ones go first, otherwise they run in order. */
+interface Waiting {
+  readonly lane: string;
+  readonly start: () => void;
+}
+
+/**
+ * Limits how many fetches run and wait at a time. Urgent ones go first, otherwise they run in order. One lane, such as a
+ * title, leaves a quarter of the slots to the others.
+ */
 export class FetchSlots {
   readonly #concurrent: number;
   readonly #queued: number;
-  readonly #urgent: (() => void)[] = [];
-  readonly #others: (() => void)[] = [];
+  readonly #urgent: Waiting[] = [];
+  readonly #others: Waiting[] = [];
+  readonly #byLane = new Map<string, number>();
   #running = 0;
 
   constructor(limits: { readonly concurrent: number; readonly queued: number }) {
@@ -20,23 +29,59 @@ export class FetchSlots {
   }
 
   /** Runs the work when there is a free slot; undefined when too much work is waiting. */
-  run<T>(work: () => Promise<T>, isUrgent = false): Promise<T> | undefined {
-    if (this.#running < this.#concurrent) return this.#start(work);
+  run<T>(work: () => Promise<T>, isUrgent = false, lane = ""): Promise<T> | undefined {
+    if (this.#hasRoom(lane)) return this.#start(work, lane);
     if (this.waiting >= this.#queued) return undefined;
     return new Promise((resolve, reject) => {
       const queue = isUrgent ? this.#urgent : this.#others;
-      queue.push(() => this.#start(work).then(resolve, reject));
+      queue.push({ lane, start: () => this.#start(work, lane).then(resolve, reject) });
     });
   }
 
-  async #start<T>(work: () => Promise<T>): Promise<T> {
-    this.#running++;
+  #hasRoom(lane: string): boolean {
+    const perLane = Math.ceil((this.#concurrent * 3) / 4);
+    return this.#running < this.#concurrent && (this.#byLane.get(lane) ?? 0) < perLane;
+  }
+
+  async #start<T>(work: () => Promise<T>, lane: string): Promise<T> {
+    this.#count(lane, 1);
     try {
       return await work();
     } finally {
-      this.#running--;
-      const next = this.#urgent.shift() ?? this.#others.shift();
-      next?.();
+      this.#count(lane, -1);
+      (this.#take(this.#urgent) ?? this.#take(this.#others))?.start();
     }
+  }
+
+  #take(queue: Waiting[]): Waiting | undefined {
+    const at = queue.findIndex(({ lane }) => this.#hasRoom(lane));
+    return at < 0 ? undefined : queue.splice(at, 1)[0];
+  }
+
+  #count(lane: string, change: number): void {
+    const count = (this.#byLane.get(lane) ?? 0) + change;
+    this.#running += change;
+    if (count > 0) this.#byLane.set(lane, count);
+    else this.#byLane.delete(lane);
+  }
+}
+
+/** Slots for each origin, so that a slow host holds up no other. The allowlist bounds their number. */
+export class OriginSlots {
+  readonly #limits: ConstructorParameters<typeof FetchSlots>[0];
+  readonly #byOrigin = new Map<string, FetchSlots>();
+
+  constructor(limits: ConstructorParameters<typeof FetchSlots>[0]) {
+    this.#limits = limits;
+  }
+
+  get all(): FetchSlots[] {
+    return [...this.#byOrigin.values()];
+  }
+
+  of({ origin }: URL): FetchSlots {
+    const slots = this.#byOrigin.get(origin) ?? new FetchSlots(this.#limits);
+    this.#byOrigin.set(origin, slots);
+    return slots;
   }
 }

@@ -8,8 +8,10 @@ import {
 } from "@rivulet/sdk/content";
 import type { ManifestOptions } from "../config/options.ts";
 import { type ByteCache, byteCache } from "./cache.ts";
+import type { Caller } from "./caller.ts";
+import type { DigestCache } from "./digest-cache.ts";
 import { type Failure, failed, isTransient } from "./failure.ts";
-import type { Digested, ResourceDigests } from "./hashing.ts";
+import type { Digested } from "./piece-digest.ts";
 import { playlistKind } from "./playlists.ts";
 import type { FileRequest } from "./request.ts";
 import type { ManifestSigner, SealedManifest } from "./signer.ts";
@@ -48,7 +50,7 @@ type DigestOf<File> = (file: File) => Promise<Digested | Failure>;
 const CONCURRENT_FETCHES = 4;
 
 interface FileManifestsParts {
-  readonly digests: ResourceDigests;
+  readonly digests: DigestCache;
   readonly signer: ManifestSigner;
   readonly options: ManifestOptions;
   readonly cacheBytes: number;
@@ -69,14 +71,22 @@ export class FileManifests {
   }
 
   /** How many fetches `manifestOf` would cause now. */
-  costOf({ files }: FileRequest, maxAgeMs: number): number {
-    return files.filter((file) => this.#parts.digests.wouldFetch(file, maxAgeMs)).length;
+  costOf({ files }: FileRequest, caller: Caller): number {
+    return files.filter((file) => this.#parts.digests.wouldFetch(...this.#lookUp(file, caller))).length;
   }
 
-  /** Requests files again that were last checked more than `maxAgeMs` ago. Never rejects. */
-  async manifestOf(request: FileRequest, maxAgeMs: number): Promise<Served | Failure> {
+  digestOf(file: Named, caller: Caller): Promise<Digested | Failure> {
+    return this.#parts.digests.required(...this.#lookUp(file, caller));
+  }
+
+  /** `only`: what `digestOf` has just found for the request's only file. Never rejects. */
+  async manifestOf(
+    request: FileRequest,
+    caller: Caller,
+    only?: Digested | Failure,
+  ): Promise<Served | Failure> {
     const { origin, files } = request;
-    const listed = await this.#list(files, (file) => this.#parts.digests.digestOf(file, { maxAgeMs }));
+    const listed = await this.#list(files, async (file) => only ?? this.digestOf(file, caller));
     if ("type" in listed) return listed;
     const leftOut = files.length - listed.length;
     const key = [origin, ...listed.map(({ path }) => path)].join(" ");
@@ -105,6 +115,11 @@ export class FileManifests {
       manifest: this.#parts.signer.seal(text),
       leftOut: request.files.length - listed.length,
     };
+  }
+
+  #lookUp({ url }: Named, caller: Caller): Parameters<DigestCache["required"]> {
+    const terms = { caller, maxAgeMs: this.#parts.options.manifestMaxAgeMs, isBulk: true };
+    return [{ url, name: url.href, kind: "file" }, terms];
   }
 
   /** Fails where a manifest without some of the files would only be right for a moment. */

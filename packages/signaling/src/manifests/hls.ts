@@ -2,15 +2,13 @@ import { type HlsSection, type HlsSegment, readHlsPlaylist, type Variables } fro
 import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
 import {
+  byPriority,
   fetchPlaylist,
   isRelativePath,
-  type PlaylistDocument,
-  type ReaderParts,
-} from "./playlist-document.ts";
-import {
-  byPriority,
   lazySegments,
+  type PlaylistDocument,
   type Presentation,
+  type ReaderParts,
   readingsOf,
   type Section,
   type Track,
@@ -20,14 +18,12 @@ import {
 
 type Attributes = Readonly<Record<string, string>>;
 
-/** Memory beside the playlist's text, about. */
-const SEGMENT_BYTES = 200;
-const TRACK_BYTES = 1024;
-
 /** Undefined if the document is not an HLS playlist. */
 export function openHls(document: PlaylistDocument, parts: ReaderParts): Presentation | Failure | undefined {
   const { url, foundAt, text } = document;
-  const { origins, omissions, options } = parts;
+  const { origins, problems, options } = parts;
+  if (!text.includes("#EXT-X-STREAM-INF") && !text.includes("#EXT-X-MEDIA:"))
+    return /^\s*#EXTM3U/.test(text) ? ofMediaPlaylist(document, parts) : undefined;
   const described = new Map<string, Attributes>();
   const playlist = (uri: string, attributes: Attributes) =>
     described.has(uri) || described.set(uri, attributes);
@@ -44,7 +40,6 @@ export function openHls(document: PlaylistDocument, parts: ReaderParts): Present
     if (read.type === "failed" || byUrl.has(read.url.href)) continue;
     const attributes = described.get(uri) ?? {};
     const kind = kindOf(attributes);
-    // Not BANDWIDTH, which live packagers update as they measure it.
     const name = [kind, attributes["GROUP-ID"], attributes.NAME, attributes.RESOLUTION]
       .filter(Boolean)
       .join("/");
@@ -63,15 +58,13 @@ export function openHls(document: PlaylistDocument, parts: ReaderParts): Present
   const tracks = [...byUrl.values()].filter((track) => !beyond.has(track));
   const surplus = [...beyond].map((track) => track.url.href);
   const limit = `a stream may have at most ${manifestMaxRenditions} renditions (manifestMaxRenditions)`;
-  omissions.report(url, surplus, limit);
-  omissions.report(url, foreign, "their origins are not in --origins");
+  problems.leftOut(url, surplus, limit);
+  problems.leftOut(url, foreign, "their origins are not in --origins");
   const { variables } = root;
   return {
     type: "presentation",
     format: "hls",
-    url,
     tracks,
-    sizeBytes: text.length + TRACK_BYTES * tracks.length,
     read: async (wanted) =>
       readingsOf(await Promise.all(wanted.map((track) => fetchTrack(track, parts, variables)))),
   };
@@ -84,28 +77,14 @@ function kindOf({ TYPE, CODECS }: Attributes): TrackKind {
 }
 
 /** A stream that is one media playlist. */
-function ofMediaPlaylist(first: PlaylistDocument, parts: ReaderParts): Presentation {
-  const { url } = first;
-  const { clock, origins } = parts;
-  const track: Track = { id: "video/0", kind: "video", bandwidth: undefined, url };
-  let last = { document: first, atMs: clock.now() };
+function ofMediaPlaylist(document: PlaylistDocument, { origins }: ReaderParts): Presentation {
+  const track: Track = { id: "video/0", kind: "video", bandwidth: undefined, url: document.url };
+  const read = () => readMediaPlaylist(document, { track, origins }) ?? malformed(document.url);
   return {
     type: "presentation",
     format: "hls",
-    url,
     tracks: [track],
-    get sizeBytes() {
-      return last.document.text.length + TRACK_BYTES;
-    },
-    async read(wanted, maxAgeMs = 0) {
-      if (wanted.length === 0) return [];
-      if (clock.now() - last.atMs >= maxAgeMs) {
-        const document = await fetchPlaylist(url, parts);
-        if (document.type === "failed") return document;
-        last = { document, atMs: clock.now() };
-      }
-      return readingsOf([readMediaPlaylist(last.document, { track, origins }) ?? malformed(url)]);
-    },
+    read: async (wanted) => readingsOf(wanted.map(read)),
   };
 }
 
@@ -124,8 +103,8 @@ function malformed({ href }: URL): Failure {
 }
 
 /** Undefined if the document is not an HLS playlist. */
-export function readMediaPlaylist(
-  { text, foundAt, version }: Pick<PlaylistDocument, "text" | "foundAt" | "version">,
+function readMediaPlaylist(
+  { text, foundAt }: PlaylistDocument,
   context: { readonly track: Track; readonly origins: AllowedOrigins; readonly variables?: Variables },
 ): TrackReading | undefined {
   const { track, origins, variables } = context;
@@ -164,22 +143,12 @@ export function readMediaPlaylist(
   );
   const segments = lazySegments(kept.length, (index) => {
     const { segment, map } = kept[index] as (typeof kept)[number];
-    const { uri, range, sequence, startMs, durationMs, isDiscontinuity } = segment;
+    const { uri, range, sequence, startMs, durationMs } = segment;
     const url = new URL(uri.replace(/#.*/, ""), foundAt);
-    return { url, range, sequence, startMs, durationMs, isDiscontinuity, init: initOfMap[map] };
+    return { url, range, sequence, startMs, durationMs, init: initOfMap[map] };
   });
-  const { isEnded, isVod, targetDurationMs, nextSequence } = playlist;
-  return {
-    track,
-    isEnded,
-    isVod,
-    targetDurationMs,
-    version,
-    nextSequence,
-    inits: [...inits.values()],
-    segments,
-    sizeBytes: text.length + SEGMENT_BYTES * kept.length + TRACK_BYTES * inits.size,
-  };
+  const { isEnded, isVod } = playlist;
+  return { track, isEnded, isVod, inits: [...inits.values()], segments };
 }
 
 function withoutQuery({ origin, pathname }: URL): string {

@@ -6,51 +6,39 @@ import {
   request as requestHttp,
 } from "node:http";
 import { request as requestHttps, Agent as SecureAgent } from "node:https";
-import { minute, second } from "@rivulet/sdk/protocol";
 import { mayLeaveFolder } from "../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../config/options.ts";
 import { type OriginCredentials, readOriginCredentials } from "../config/origin-credentials.ts";
 import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import type { Session } from "./caller.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { ByteRange } from "./presentation.ts";
+import { withoutQuery } from "./problems.ts";
 import { ADDRESS_REFUSED, isRefusedLiteral, pinnedLookup, type Resolve } from "./resolve.ts";
+import { headOf, type ResponseHead, retryAfterOf, tagOf, type Validators } from "./response-head.ts";
 
-/** By these an origin knows whether a resource has changed since. */
-export interface Validators {
-  /** Strong ones only, except with `codings`. */
-  readonly etag: string | undefined;
-  readonly lastModified: string | undefined;
-}
-
-/** The headers `Date` and `Age`. */
-export interface ResponseDate {
-  readonly timeMs: number;
-  readonly ageMs: number;
-}
-
-/** What comes before the bytes. */
-interface OriginHead {
-  /** Undefined when the origin does not announce it. */
-  readonly sizeBytes: number | undefined;
-  readonly mediaType: string | undefined;
-  readonly validators: Validators;
-  readonly date?: ResponseDate;
-  /** `Content-Encoding`, in lower case. */
-  readonly coding: string;
-}
-
-interface OriginRequest {
-  /** Of an allowed origin. */
+export interface OriginRequest {
+  /** Of an allowed origin, or the target of a mapping. */
   readonly url: URL;
   /** Given: the bytes are requested only if they have changed. */
   readonly validators?: Validators | undefined;
   /** Given: only these bytes are requested, and no others are accepted. */
   readonly range?: ByteRange | undefined;
+  /** Only the head is wanted: by this method, and with GET for the first byte alone. */
+  readonly probe?: "HEAD" | "GET" | undefined;
   /** The content codings that the caller decodes. By default none: hashes are of the decoded bytes. */
   readonly codings?: readonly string[];
   readonly maxBytes: number;
+  /** Called with the head of each successful response. A failure ends the fetch. */
+  readonly inspect?: ((head: ResponseHead) => Failure | undefined) | undefined;
   /** Called before the first byte. The function that it returns is called with each chunk. */
-  receive(head: OriginHead): (chunk: Uint8Array) => void;
+  receive?(head: ResponseHead): (chunk: Uint8Array) => void;
+  /** See `Caller`. */
+  readonly site?: string | undefined;
+  readonly session?: Session | undefined;
+  /** The session takes the response's cookies. */
+  readonly isPlaylist?: boolean;
+  readonly onBytes?: (bytes: number) => void;
 }
 
 interface SentRequest extends OriginRequest {
@@ -58,15 +46,14 @@ interface SentRequest extends OriginRequest {
   readonly login: Readonly<Record<string, string>> | undefined;
 }
 
-type OriginResponse =
+export type OriginResponse =
   | {
-      readonly type: "complete";
+      /** `probed`: the body was not read. `ignored`: the same, but the origin has begun to send all of it. */
+      readonly type: "complete" | "unchanged" | "probed" | "ignored";
       /** Where the resource was found, after redirects. */
       readonly url: URL;
-      readonly head: OriginHead;
-      readonly sizeBytes: number;
+      readonly head: ResponseHead;
     }
-  | { readonly type: "unchanged" }
   | Failure;
 
 const MAX_REDIRECTS = 3;
@@ -77,8 +64,9 @@ const GONE: ReadonlySet<number> = new Set([404, 410]);
 export class OriginClient {
   readonly #options: ManifestOptions;
   readonly #origins: AllowedOrigins;
-  readonly #keptConnections: Agents;
-  readonly #newConnections: Agents;
+  readonly #public: Connections;
+  /** These may lead to private addresses. */
+  readonly #trusted: Connections;
   readonly #credentials: OriginCredentials | undefined;
   readonly #running = new Set<AbortController>();
   #isClosed = false;
@@ -90,12 +78,13 @@ export class OriginClient {
     this.#options = options;
     this.#origins = origins;
     this.#credentials = readOriginCredentials(options.manifestCredentials ?? "");
-    const lookup = pinnedLookup({ resolve, allowPrivate: options.manifestAllowPrivate });
-    // Idle connections are closed before the origin, or a firewall on the way, forgets them.
-    const timeout = options.manifestSilenceMs;
-    const common = { maxSockets: options.manifestConcurrentFetches, lookup, timeout };
-    this.#keptConnections = agents({ ...common, keepAlive: true });
-    this.#newConnections = agents(common);
+    const connections = (allowPrivate: boolean): Connections => {
+      // Idle connections are closed before the origin, or a firewall on the way, forgets them.
+      const common = { lookup: pinnedLookup({ resolve, allowPrivate }), timeout: options.manifestSilenceMs };
+      return { kept: agents({ ...common, keepAlive: true }), fresh: agents(common) };
+    };
+    this.#public = connections(false);
+    this.#trusted = connections(true);
   }
 
   /** Requests since the start, including those after redirects. */
@@ -122,26 +111,28 @@ export class OriginClient {
     let login = this.#credentials?.get(url.origin);
     try {
       for (let redirects = 0; ; redirects++) {
-        if (isRefusedLiteral(url, this.#options.manifestAllowPrivate)) return addressRefused(url);
+        if (isRefusedLiteral(url, this.#isTrusted(url))) return addressRefused(url);
         const response = await this.#request(url, { ...request, login }, abort.signal);
         const { statusCode = 0, headers } = response;
+        if (request.isPlaylist) request.session?.receive(url, response);
         if (!REDIRECTS.has(statusCode) || headers.location === undefined)
           return await receive(response, {
             url,
             request,
             count: (bytes) => {
               this.#bytes += bytes;
+              request.onBytes?.(bytes);
             },
           });
         response.destroy();
         if (redirects === MAX_REDIRECTS)
           return failed(
             "too-many-redirects",
-            `${quoted(request.url.href)} is redirected more than ${MAX_REDIRECTS} times.`,
+            `${withoutQuery(request.url.href)} is redirected more than ${MAX_REDIRECTS} times.`,
           );
         const next = this.#origins.read(headers.location, url);
         if (next.type === "failed")
-          return failed("redirect-not-allowed", `${quoted(url.href)} is redirected: ${next.message}`);
+          return failed("redirect-not-allowed", `${withoutQuery(url.href)} is redirected: ${next.message}`);
         // A token allowed the requested URL, and an open redirect must not reach other private files.
         if (!isInFolderOf(request.url, next.url)) login = undefined;
         url = next.url;
@@ -149,8 +140,11 @@ export class OriginClient {
     } catch (error) {
       if (codeOf(error) === ADDRESS_REFUSED) return addressRefused(url);
       if (isOverdue || codeOf(error) === SILENCE)
-        return failed("origin-timeout", `${quoted(url.href)} timed out.`);
-      return failed("origin-failed", `${quoted(url.href)} cannot be fetched (${codeOf(error) ?? "error"}).`);
+        return failed("origin-timeout", `${withoutQuery(url.href)} timed out.`);
+      return failed(
+        "origin-failed",
+        `${withoutQuery(url.href)} cannot be fetched (${codeOf(error) ?? "error"}).`,
+      );
     } finally {
       clearTimeout(timer);
       this.#running.delete(abort);
@@ -161,15 +155,20 @@ export class OriginClient {
   close(): void {
     this.#isClosed = true;
     for (const abort of this.#running) abort.abort();
-    for (const { http, https } of [this.#keptConnections, this.#newConnections]) {
+    for (const { http, https } of [this.#public, this.#trusted].flatMap(({ kept, fresh }) => [kept, fresh])) {
       http.destroy();
       https.destroy();
     }
   }
 
+  #isTrusted(url: URL): boolean {
+    return this.#options.manifestAllowPrivate || this.#origins.isNamedInMap(url);
+  }
+
   /** Uses a kept connection if there is one. If the origin was just closing it, the GET is sent again over a new one. */
   async #request(url: URL, request: SentRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    const first = this.#send(url, request, { signal, agents: this.#keptConnections });
+    const { kept, fresh } = this.#isTrusted(url) ? this.#trusted : this.#public;
+    const first = this.#send(url, request, { signal, agents: kept });
     const isStale = (code: unknown) => first.reusedSocket && !signal.aborted && STALE.has(code);
     try {
       const response = await responseTo(first);
@@ -178,29 +177,37 @@ export class OriginClient {
     } catch (error) {
       if (!isStale(codeOf(error))) throw error;
     }
-    return responseTo(this.#send(url, request, { signal, agents: this.#newConnections }));
+    return responseTo(this.#send(url, request, { signal, agents: fresh }));
   }
 
   #send(
     url: URL,
-    { validators, range, login, codings }: SentRequest,
+    { validators, range, probe, login, codings, site, session }: SentRequest,
     { signal, agents }: { readonly signal: AbortSignal; readonly agents: Agents },
   ): ClientRequest {
-    const { etag, lastModified } = validators ?? {};
+    const tag = validators && tagOf(validators);
+    const date = tag === undefined ? validators?.lastModified : undefined;
+    const cookie = session?.cookieFor(url);
     const headers = {
+      ...(site !== undefined && { origin: site, referer: `${site}/` }),
+      ...(cookie && { cookie }),
       ...login,
       accept: "*/*",
       "accept-encoding": codings?.join(", ") ?? "identity",
       "user-agent": "rivulet-signal",
       ...(range && { range: `bytes=${range.offset}-${range.offset + range.sizeBytes - 1}` }),
-      ...(etag !== undefined && { "if-none-match": etag }),
-      ...(etag === undefined && lastModified !== undefined && { "if-modified-since": lastModified }),
+      ...(probe === "GET" && { range: "bytes=0-0" }),
+      ...(tag !== undefined && { "if-none-match": tag }),
+      ...(date !== undefined && { "if-modified-since": date }),
     };
     this.#fetches += 1;
-    const common = { headers, signal, timeout: this.#options.manifestSilenceMs };
-    return url.protocol === "https:"
-      ? requestHttps(url, { ...common, agent: agents.https })
-      : requestHttp(url, { ...common, agent: agents.http });
+    const common = { method: probe ?? "GET", headers, signal, timeout: this.#options.manifestSilenceMs };
+    const sent =
+      url.protocol === "https:"
+        ? requestHttps(url, { ...common, agent: agents.https })
+        : requestHttp(url, { ...common, agent: agents.http });
+    // Node shortens a kept socket's timeout to the origin's `Keep-Alive`, and does not restore it (nodejs/node#53458).
+    return sent.once("socket", (socket) => socket.setTimeout(common.timeout));
   }
 }
 
@@ -211,6 +218,11 @@ function isInFolderOf(requested: URL, { href, pathname }: URL): boolean {
 interface Agents {
   readonly http: Agent;
   readonly https: SecureAgent;
+}
+
+interface Connections {
+  readonly kept: Agents;
+  readonly fresh: Agents;
 }
 
 function agents(options: AgentOptions): Agents {
@@ -249,22 +261,33 @@ async function receive(
     return failure;
   };
   const { statusCode = 0 } = response;
-  const name = quoted(request.url.href);
-  if (statusCode === 304 && request.validators !== undefined) {
-    response.resume();
-    return { type: "unchanged" };
-  }
-  if (statusCode !== 200 && !(statusCode === 206 && request.range)) {
+  const name = withoutQuery(request.url.href);
+  const isUnchanged = statusCode === 304 && request.validators !== undefined;
+  if (!isUnchanged && statusCode !== 200 && !(statusCode === 206 && (request.range || request.probe))) {
     const code = GONE.has(statusCode) ? "resource-missing" : "origin-failed";
     const retryAfterMs = retryAfterOf(response);
     const advice = isInFolderOf(request.url, url)
-      ? " If it needs a login, set --manifest-credentials-file."
+      ? " If viewers can play it, it needs their login or refuses this server: see --manifest-credentials-file."
       : " It is redirected out of its folder, where no credentials are sent; use the final URL.";
-    const hint = statusCode === 401 ? advice : "";
+    const hint = statusCode === 401 || statusCode === 403 ? advice : "";
     return refuse({
       ...failed(code, `${name} responded with HTTP ${statusCode}.${hint}`),
+      status: statusCode,
       ...(retryAfterMs && { retryAfterMs }),
     });
+  }
+  const head = headOf(response);
+  const objection = request.inspect?.(head);
+  if (objection) return refuse(objection);
+  if (request.probe === "GET" && statusCode === 200) {
+    response.destroy();
+    // It may be in the socket's buffers already.
+    count(Math.min(head.sizeBytes ?? 0, request.maxBytes));
+    return { type: "ignored", url, head };
+  }
+  if (isUnchanged || request.probe) {
+    response.resume();
+    return { type: isUnchanged ? "unchanged" : "probed", url, head };
   }
   if (request.range && !hasRange(response, request.range))
     return refuse(
@@ -273,7 +296,6 @@ async function receive(
         `${name} did not respond with the requested byte range; enable Range requests there.`,
       ),
     );
-  const head = headOf(response, request);
   const { codings = ["identity"] } = request;
   if (head.coding !== "identity" && !codings.includes(head.coding))
     return refuse({
@@ -282,7 +304,7 @@ async function receive(
     });
   const tooLarge = () => refuse(failed("resource-too-large", `${name} exceeds ${request.maxBytes} bytes.`));
   if ((head.sizeBytes ?? 0) > request.maxBytes) return tooLarge();
-  const take = request.receive(head);
+  const take = request.receive?.(head);
   let received = 0;
   for await (const chunk of response) {
     if (!(chunk instanceof Uint8Array)) throw new TypeError("A response without an encoding gives bytes.");
@@ -290,9 +312,9 @@ async function receive(
     count(chunk.byteLength);
     // Content-Length may be missing or wrong.
     if (received > request.maxBytes) return tooLarge();
-    take(chunk);
+    take?.(chunk);
   }
-  return { type: "complete", url, head, sizeBytes: received };
+  return { type: "complete", url, head };
 }
 
 /** Whether the body is that range, or as much of it as the file has. */
@@ -303,64 +325,13 @@ function hasRange({ statusCode, headers }: IncomingMessage, { offset, sizeBytes 
   return Number(first) === offset && Number(last) === end - 1;
 }
 
-/** A mistaken header must not end sharing for days. */
-const MOST_RETRY_AFTER_MS = 10 * minute;
-
-/** `Retry-After` (RFC 9110 §10.2.3) as ms from now, a second at least. A date is read by the origin's own clock. */
-function retryAfterOf({ headers }: IncomingMessage): number | undefined {
-  const text = headers["retry-after"] ?? "";
-  const now = Date.parse(headers.date ?? "") || Date.now();
-  const ms = /^\d+$/.test(text) ? Number(text) * second : Date.parse(/[a-z]/i.test(text) ? text : "") - now;
-  return Number.isNaN(ms) ? undefined : Math.min(MOST_RETRY_AFTER_MS, Math.max(second, ms));
-}
-
-function headOf({ headers }: IncomingMessage, { codings }: OriginRequest): OriginHead {
-  const length = headers["content-length"];
-  const type = headers["content-type"];
-  // Servers weaken the tag of what they compress. It still shows that a playlist was written again.
-  const etag = codings ? headers.etag?.replace(/^W\//, "") : headers.etag;
-  const timeMs = Date.parse(headers.date ?? "");
-  return {
-    ...(timeMs >= 0 && { date: { timeMs, ageMs: (Number(headers.age) || 0) * second } }),
-    coding: (headers["content-encoding"] || "identity").toLowerCase().replace(/^x-gzip$/, "gzip"),
-    sizeBytes: length !== undefined && /^\d{1,15}$/.test(length) ? Number(length) : undefined,
-    mediaType: type !== undefined && /^[\x20-\x7e]{1,255}$/.test(type) ? type : undefined,
-    validators: {
-      // Weak ones stay the same when the meaning does, even if the bytes differ (RFC 9110 §8.8.1).
-      etag: etag?.startsWith('"') ? etag : undefined,
-      lastModified: headers["last-modified"],
-    },
-  };
-}
-
-export function hasValidator(validators: Validators | undefined): boolean {
-  return validators?.etag !== undefined || validators?.lastModified !== undefined;
-}
-
 function addressRefused(url: URL): Failure {
   return failed(
     "address-not-allowed",
-    `${quoted(url.host)} has a non-public address, which SSRF protection blocks; for an intranet, set --manifest-allow-private.`,
+    `${quoted(url.host)} has a non-public address, which SSRF protection blocks; use --origin-map, or for an intranet --manifest-allow-private.`,
   );
 }
 
 function codeOf(error: unknown): string | undefined {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
 }
-
-/** The manifest service's clock, which tests replace. */
-export interface Clock {
-  /** Milliseconds on a clock that never goes back. */
-  now(): number;
-  /** Returns a function that cancels the call. The timer does not keep the process alive. */
-  after(delayMs: number, callback: () => void): () => void;
-}
-
-export const nodeClock: Clock = {
-  now: () => performance.now(),
-  after(delayMs, callback) {
-    const timer = setTimeout(callback, delayMs);
-    timer.unref();
-    return () => clearTimeout(timer);
-  },
-};

@@ -1,9 +1,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { MIN_PIECE_BYTES, merkleRoot, pieceBytesFor, type Resource } from "@rivulet/sdk/content";
-import type { ManifestOptions } from "../config/options.ts";
-import { type Failure, failed } from "./failure.ts";
-import { hasValidator, type OriginClient, type Validators } from "./origin-client.ts";
-import type { Section } from "./presentation.ts";
+import type { Failure } from "./failure.ts";
+import type { Validators } from "./response-head.ts";
 
 /** A hashed resource. The same object always stands for the same bytes. */
 export interface Digested {
@@ -31,36 +29,8 @@ export function isSameDigest(one: Digested, other: Digested): boolean {
   return Buffer.from(one.digest.root).equals(other.digest.root);
 }
 
-/** Fetches and hashes a file or a byte range. It is `unchanged` if the origin confirms `expected`. Never rejects. */
-export async function hashResource(
-  { expected, ...wanted }: Section & { readonly expected: Hashed | undefined },
-  { client, options }: { readonly client: OriginClient; readonly options: ManifestOptions },
-): Promise<(Hashed & { readonly type: "hashed" | "unchanged" }) | Failure> {
-  let pieces = new PieceDigest(undefined);
-  const response = await client.get({
-    ...wanted,
-    validators: hasValidator(expected?.validators) ? expected?.validators : undefined,
-    maxBytes: Math.min(options.manifestMaxResourceBytes, wanted.range?.sizeBytes ?? Number.POSITIVE_INFINITY),
-    receive: (head) => {
-      pieces = new PieceDigest(head.sizeBytes ?? wanted.range?.sizeBytes);
-      return (chunk) => pieces.write(chunk);
-    },
-  });
-  if (response.type === "failed") return response;
-  if (response.type === "unchanged")
-    return expected
-      ? { type: "unchanged", outcome: expected.outcome, validators: expected.validators }
-      : failed("origin-failed", "The origin responded with 304 to an unconditional request.");
-  const { mediaType, validators } = response.head;
-  return {
-    type: "hashed",
-    outcome: { type: "digested", digest: await pieces.finish(), mediaType },
-    validators,
-  };
-}
-
 /** Hashes pieces as their bytes arrive, without keeping them. */
-class PieceDigest {
+export class PieceDigest {
   readonly #pieceBytes: number;
   readonly #hashes: Buffer[] = [];
   #sizeBytes = 0;

@@ -1,105 +1,105 @@
-import { listedPath, quoted } from "./allowed-origins.ts";
-import { DashPresentation } from "./dash/dash-presentation.ts";
-import { type Failure, failed } from "./failure.ts";
+import type { ManifestOptions } from "../config/options.ts";
+import { type AllowedOrigins, listedPath, quoted } from "./allowed-origins.ts";
+import { openDash } from "./dash/dash-presentation.ts";
+import { type Failure, failed, QUEUE_FULL } from "./failure.ts";
+import { OriginSlots } from "./fetch-slots.ts";
 import { openHls } from "./hls.ts";
-import { type NamingOptions, naming } from "./naming.ts";
-import { fetchPlaylist, type PlaylistDocument, type ReaderParts } from "./playlist-document.ts";
-import type { Presentation, Section, TrackReading } from "./presentation.ts";
+import { folderOf, naming } from "./naming.ts";
+import type { PlaylistDocuments, Reading } from "./playlist-documents.ts";
+import { fetchPlaylist, type Presentation, type Section, type TrackReading } from "./presentation.ts";
+import type { Problems } from "./problems.ts";
+import { exclusion } from "./segment-rules.ts";
 
-/** A stream, with all its tracks just read. */
-export interface StreamPlaylists {
-  readonly type: "stream";
-  readonly presentation: Presentation;
-  /** The tracks that could be read, without mirrors. */
-  readonly media: readonly TrackReading[];
+interface PlaylistReaderParts {
+  readonly documents: PlaylistDocuments;
+  readonly origins: AllowedOrigins;
+  readonly problems: Problems;
+  readonly options: ManifestOptions;
 }
 
 /** Reads playlists of allowed origins. */
 export class PlaylistReader {
-  readonly #parts: ReaderParts;
+  readonly #parts: PlaylistReaderParts;
+  /** A parsed playlist takes many times its size, so only a few exist at a time. */
+  readonly #slots: OriginSlots;
 
-  constructor(parts: ReaderParts) {
+  constructor(parts: PlaylistReaderParts) {
+    const { manifestConcurrentFetches: concurrent, manifestMaxQueuedFetches: queued } = parts.options;
     this.#parts = parts;
+    this.#slots = new OriginSlots({ concurrent, queued });
   }
 
-  /** Fetches one document: a multivariant playlist, a media playlist or an MPD. Its content tells which. */
-  async open(url: URL): Promise<Presentation | Failure> {
-    const document = await this.fetch(url);
-    return document.type === "failed" ? document : this.parse(document);
-  }
-
-  fetch(url: URL): Promise<PlaylistDocument | Failure> {
-    return fetchPlaylist(url, this.#parts);
-  }
-
-  async parse(document: PlaylistDocument): Promise<Presentation | Failure> {
-    const hls = openHls(document, this.#parts);
-    if (hls) return hls;
-    return /<(\w{1,32}:)?MPD[\s>]/.test(document.text)
-      ? DashPresentation.open(document, this.#parts)
-      : failed("playlist-malformed", `${quoted(document.url.href)} is not an HLS playlist or an MPD.`);
-  }
-
-  /** Opens a stream and reads all its tracks. */
-  async readStream(url: URL): Promise<StreamPlaylists | Failure> {
-    const presentation = await this.open(url);
-    return presentation.type === "failed"
-      ? presentation
-      : this.readAll(presentation, Number.POSITIVE_INFINITY);
-  }
-
-  /** Reads all tracks. Fails only when none can be read. `maxAgeMs`: see `Presentation.read`. */
-  async readAll(presentation: Presentation, maxAgeMs = 0): Promise<StreamPlaylists | Failure> {
-    const tracks = presentation.tracks.filter(({ isMirror }) => !isMirror);
-    const media = await presentation.read(tracks, maxAgeMs);
-    return "type" in media ? media : { type: "stream", presentation, media };
+  /** Opens a multivariant playlist, a media playlist or an MPD. The result of `work` must not keep it in memory. */
+  async use<Result>(
+    url: URL,
+    reading: Reading & { readonly maxRenditions?: number },
+    work: (presentation: Presentation) => Promise<Result>,
+  ): Promise<Result | Failure> {
+    const { documents, options } = this.#parts;
+    const { maxRenditions = options.manifestMaxRenditions, caller } = reading;
+    const parts = {
+      ...this.#parts,
+      options: { ...options, manifestMaxRenditions: maxRenditions },
+      fetch: documents.for(reading),
+    };
+    const read = async (): Promise<Result | Failure> => {
+      const document = await fetchPlaylist(url, parts);
+      if (document.type === "failed") return document;
+      const isMpd = /<(\w{1,32}:)?MPD[\s>]/.test(document.text);
+      const opened = openHls(document, parts) ?? (isMpd ? await openDash(document, parts) : undefined);
+      if (!opened)
+        return failed("playlist-malformed", `${quoted(url.href)} is not an HLS playlist or an MPD.`);
+      return opened.type === "failed" ? opened : work(opened);
+    };
+    // Those that are known need no fetch, and go before a flood of unknown ones.
+    return this.#slots.of(url).run(read, documents.has(url, caller), folderOf(url.href)) ?? QUEUE_FULL;
   }
 }
 
-/** A media segment, or an initialization section, as a playlist names it. */
+/** A media segment, or an initialization section, as a manifest lists it. */
 export interface Segment {
   /** Where it is fetched, with the query from the playlist. */
   readonly url: URL;
+  /** Its canonical URL. */
+  readonly name: string;
   /** Under which a manifest lists it, relative to its origin. */
   readonly path: string;
 }
 
-export interface NamedSegments {
+interface NamedSegments {
   /** Initialization sections, which all segments need. */
   readonly inits: readonly Segment[];
   /** From the oldest to the newest. */
   readonly segments: readonly Segment[];
 }
 
-interface SegmentRules {
-  readonly options: NamingOptions;
-}
-
-/** The whole files of a track, as a manifest lists them. A file that is named by byte ranges grows until the track ends. */
-export function segmentsOf(reading: TrackReading, { options }: SegmentRules): NamedSegments {
+/** The whole files of a track, or of its `newest` segments. A file that is named by byte ranges grows until the track ends. */
+export function segmentsOf(reading: TrackReading, options: ManifestOptions, newest?: number): NamedSegments {
   const urlsOf = (sections: Iterable<Section>): URL[] =>
     [...sections].flatMap(({ url, range }) => (range && !reading.isEnded ? [] : [url]));
   const inits = urlsOf(reading.inits);
-  const segments = urlsOf(reading.segments);
+  const segments = urlsOf(newest === undefined ? reading.segments : reading.segments.slice(-newest));
   const nameOf = naming(
     [...inits, ...segments].map((url) => ({ url })),
     options,
   );
   const toSegment = (url: URL): readonly Segment[] => {
-    const path = listedPath(new URL(nameOf({ url })));
-    return path === undefined ? [] : [{ url, path }];
+    const name = nameOf({ url });
+    const path = listedPath(new URL(name));
+    return path === undefined || exclusion([name], options) ? [] : [{ url, name, path }];
   };
   return { inits: unique(inits.flatMap(toSegment)), segments: unique(segments.flatMap(toSegment)) };
 }
 
 function unique(segments: readonly Segment[]): readonly Segment[] {
-  return [...new Map(segments.map((segment) => [segment.url.origin + segment.path, segment])).values()];
+  return [...new Map(segments.map((segment) => [segment.name, segment])).values()];
 }
 
-/** The origin of the first playlist's newest segment. A manifest has one origin; files of others are not listed. */
-export function mainOrigin(named: readonly NamedSegments[]): string | undefined {
-  const [first] = named.flatMap(({ inits, segments }) => [...segments.slice(-1), ...inits]);
-  return first?.url.origin;
+/** The most frequent of the segments' origins. A manifest has one, and adverts are mostly on another. */
+export function mainOrigin(origins: readonly string[]): string | undefined {
+  const counts = new Map<string, number>();
+  for (const origin of origins) counts.set(origin, (counts.get(origin) ?? 0) + 1);
+  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
 }
 
 /** Only the files of one origin. */

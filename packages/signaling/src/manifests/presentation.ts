@@ -1,31 +1,74 @@
+import type { ManifestOptions } from "../config/options.ts";
+import type { AllowedOrigins } from "./allowed-origins.ts";
 import type { Failure } from "./failure.ts";
+import type { Problems } from "./problems.ts";
 
 /**
- * A stream, whatever its format: an HLS playlist with the media playlists that it names, or an MPD.
- * `PlaylistReader.open` makes one. All its URLs are of allowed origins; what is on others is left out, and so are keys.
+ * A stream at one moment, whatever its format: an HLS playlist with the media playlists that it names, or an MPD. All its
+ * URLs are of allowed origins; what is on others is left out, and so are keys.
  */
 export interface Presentation {
   readonly type: "presentation";
   readonly format: "hls" | "dash";
+  /** By priority: audio and video before subtitles. */
+  readonly tracks: readonly Track[];
+  /** Tracks that cannot be read are missing from the result, which is a failure only when none can be read. */
+  read(tracks: readonly Track[]): Promise<readonly TrackReading[] | Failure>;
+}
+
+/** What reading a presentation takes. */
+export interface ReaderParts {
+  readonly fetch: FetchDocument;
+  readonly origins: AllowedOrigins;
+  readonly problems: Pick<Problems, "leftOut">;
+  readonly options: ManifestOptions;
+}
+
+export type FetchDocument = (request: Section & { readonly maxBytes: number }) => Promise<Fetched | Failure>;
+
+export interface Fetched {
+  readonly type: "fetched";
+  /** The URL after redirects, which its URIs are relative to. */
+  readonly foundAt: URL;
+  readonly bytes: Buffer;
+  /** The origin's wall clock, now. */
+  readonly originTimeMs: number;
+}
+
+/** An HLS playlist or an MPD. */
+export interface PlaylistDocument extends Omit<Fetched, "bytes"> {
   /** As it was requested. */
   readonly url: URL;
-  /** By priority: audio and video before subtitles. Reading a live MPD may change them. */
-  readonly tracks: readonly Track[];
-  /** Memory that it holds, about. Readings are not included. */
-  readonly sizeBytes: number;
-  /**
-   * Reads the segments of tracks: one fetch for each media playlist, or one of the MPD for all. Tracks that cannot be
-   * read are missing from the result, which is a failure only when none can be read.
-   * @param maxAgeMs the document at `url` is not fetched again while it is younger than this; default 0
-   */
-  read(tracks: readonly Track[], maxAgeMs?: number): Promise<readonly TrackReading[] | Failure>;
+  readonly text: string;
+}
+
+export async function fetchPlaylist(
+  url: URL,
+  { fetch, options }: ReaderParts,
+): Promise<PlaylistDocument | Failure> {
+  const found = await fetch({ url, maxBytes: options.manifestMaxPlaylistBytes });
+  if (found.type === "failed") return found;
+  const { bytes, ...rest } = found;
+  return { ...rest, url, text: decode(bytes) };
+}
+
+/** UTF-8, or UTF-16 by a byte order mark or the zero byte of the first character (XML 1.0, appendix F). */
+function decode(bytes: Buffer): string {
+  const [first, next] = bytes;
+  if (first === 0xff || next === 0) return new TextDecoder("utf-16le").decode(bytes);
+  return new TextDecoder(first === 0xfe || first === 0 ? "utf-16be" : "utf-8").decode(bytes);
+}
+
+/** Whether a URI surely stays on the origin of its base, which is much faster to tell than its URL. */
+export function isRelativePath(uri: string): boolean {
+  return /^\w[^:]*$/.test(uri);
 }
 
 export type TrackKind = "video" | "audio" | "text";
 
 /** An HLS rendition, or a DASH Representation through all periods that have its id. */
 export interface Track {
-  /** Unique in its presentation. Contains no URL, so it is the same for all viewers and after a reload. */
+  /** Unique in its presentation. */
   readonly id: string;
   /** `video` if the playlist does not say. */
   readonly kind: TrackKind;
@@ -44,18 +87,10 @@ export interface TrackReading {
   readonly isEnded: boolean;
   /** The playlist promises that it never changes. */
   readonly isVod: boolean;
-  /** The duration of the longest segment. */
-  readonly targetDurationMs: number | undefined;
-  /** The playlist's `ETag` and `Last-Modified`: they show that it was written again with the same names. */
-  readonly version: string | undefined;
-  /** The sequence number of the segment to come. Undefined if numbers do not run on from one reading to the next. */
-  readonly nextSequence: number | undefined;
   /** What a player loads before media segments: initialization sections, and the index of a `SegmentBase`. */
   readonly inits: readonly Section[];
   /** Complete ones only, in playback order. Gaps are left out. */
   readonly segments: Segments;
-  /** Memory that it holds, about. */
-  readonly sizeBytes: number;
 }
 
 export interface ByteRange {
@@ -78,8 +113,6 @@ export interface MediaSegment extends Section {
   readonly durationMs: number;
   /** One of the reading's `inits`. */
   readonly init: Section | undefined;
-  /** It is the first after `EXT-X-DISCONTINUITY`, or of a later period. */
-  readonly isDiscontinuity: boolean;
 }
 
 /** Like a read-only array. A segment is built on each access, so that a long video takes little memory. */

@@ -1,32 +1,19 @@
-import { createHash } from "node:crypto";
 import type { ManifestOptions } from "../config/options.ts";
+import { keyFor } from "./cache.ts";
 import { type Failure, failed } from "./failure.ts";
-import type { Opened } from "./live-newcomer.ts";
-import type { LiveStreams } from "./live-streams.ts";
-import { canonicalizer } from "./naming.ts";
-import type { Omissions } from "./omissions.ts";
-import { mainOrigin, onOrigin, segmentsOf } from "./playlists.ts";
+import { mainOrigin, onOrigin, type Segment, segmentsOf } from "./playlists.ts";
 import { byPriority, type TrackReading } from "./presentation.ts";
-import { type SegmentSource, scopeOf, segmentSource } from "./segment-source.ts";
-
-export interface RecordedFile extends SegmentSource {
-  /** In the manifest. */
-  readonly path: string;
-}
+import type { Problems } from "./problems.ts";
 
 /** What the manifest of a stream that has ended is to list. */
 export interface Recording {
   readonly type: "recording";
   readonly origin: string;
   readonly isVolatile: boolean;
-  /** By priority. Each file is in one of them, initialization sections last. */
-  readonly tracks: readonly { readonly reading: TrackReading; readonly files: readonly RecordedFile[] }[];
-}
-
-interface RecordingRules {
-  readonly live: Pick<LiveStreams, "earlierOf">;
-  readonly omissions: Omissions;
-  readonly options: ManifestOptions;
+  /** The files of each track, by priority. Each file is in one of them, initialization sections last. */
+  readonly tracks: readonly (readonly Segment[])[];
+  /** The same for all playlists that list the same files. */
+  readonly names: string;
 }
 
 /** For a track whose playlist does not say: that is audio, usually. */
@@ -36,13 +23,12 @@ const MAX_EXAMINED_SEGMENTS = 50_000;
 
 /** All files of the stream's first track by priority, and of each other one that fits into the manifest as a whole. */
 export function recordingOf(
-  { presentation, readings: media }: Opened,
-  rules: RecordingRules,
+  url: URL,
+  media: readonly TrackReading[],
+  { problems, options }: { readonly problems: Problems; readonly options: ManifestOptions },
 ): Recording | Failure {
-  const { omissions, options } = rules;
   const { manifestMaxSegments, manifestMaxTotalBytes } = options;
-  const canonical = canonicalizer(options);
-  const tracks: Recording["tracks"][number][] = [];
+  const tracks: Segment[][] = [];
   const leftOut: string[] = [];
   const paths = new Set<string>();
   let origin: string | undefined;
@@ -63,8 +49,8 @@ export function recordingOf(
       continue;
     }
     budget -= reading.segments.length;
-    const named = segmentsOf(reading, rules);
-    origin ??= mainOrigin([named]);
+    const named = segmentsOf(reading, options);
+    origin ??= mainOrigin([...named.segments, ...named.inits].map(({ url }) => url.origin));
     if (origin === undefined) continue;
     const { inits, segments } = onOrigin(named, origin);
     const more = new Map(
@@ -78,19 +64,14 @@ export function recordingOf(
       continue;
     }
     totalBytes += bytes;
-    const scope = scopeOf(presentation.url, reading.track, canonical);
-    const files = [...more.values()].map(({ url, path }) => ({
-      ...segmentSource({ url }, `${origin}/${path}`, scope),
-      earlier: rules.live.earlierOf({ name: `${origin}/${path}`, url }, reading),
-      path,
-    }));
-    for (const { path } of files) paths.add(path);
-    tracks.push({ reading, files });
+    for (const path of more.keys()) paths.add(path);
+    tracks.push([...more.values()]);
   }
   const limits = `${manifestMaxSegments} segments (manifestMaxSegments) and ${manifestMaxTotalBytes} bytes (manifestMaxTotalBytes)`;
-  omissions.report(presentation.url, leftOut, `a manifest may list at most ${limits}`);
+  problems.leftOut(url, leftOut, `a manifest may list at most ${limits}`);
   const isVolatile = media.some(({ isVod }) => !isVod);
-  return { type: "recording", origin: origin ?? presentation.url.origin, isVolatile, tracks };
+  const names = keyFor(origin, isVolatile, [...paths].join(" "));
+  return { type: "recording", origin: origin ?? url.origin, isVolatile, tracks, names };
 }
 
 /** Whether a track has more files than a manifest may list, without building them all. */
@@ -104,10 +85,4 @@ function estimatedBytes({ track, segments }: TrackReading): number {
   let bytes = 0;
   for (const { range, durationMs } of segments) bytes += range?.sizeBytes ?? durationMs * bytesPerMs;
   return bytes;
-}
-
-/** A hash of the paths that a track names. */
-export function namesOf(reading: TrackReading, rules: Pick<RecordingRules, "options">): string {
-  const paths = segmentsOf(reading, rules).segments.map(({ path }) => path);
-  return createHash("sha256").update(paths.join(" ")).digest("base64url");
 }

@@ -1,6 +1,5 @@
 import { type AllowedOrigins, listedPath, quoted } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
-import type { Source } from "./hashing.ts";
 
 /** What a manifest is requested for: a stream, by its playlist, or files. */
 type ManifestRequest = StreamRequest | FileRequest;
@@ -20,7 +19,8 @@ export interface FileRequest {
   readonly files: readonly ListedFile[];
 }
 
-interface ListedFile extends Source {
+interface ListedFile {
+  readonly url: URL;
   /** The file's path in the manifest, relative to its origin. */
   readonly path: string;
 }

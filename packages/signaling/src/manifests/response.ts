@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from "node:http";
 import { LINKS_TYPE } from "@rivulet/sdk/content";
 import { PageOriginList } from "../config/page-origin.ts";
 import { type Failure, type FailureCode, failed, statusOf } from "./failure.ts";
@@ -26,9 +27,12 @@ export class PageOrigins {
     this.#origins = new PageOriginList(origins);
   }
 
-  /** Why a page of this origin may not read anything. Undefined when it may, and for programs, which send no origin. */
-  refusal(origin: string | undefined): Failure | undefined {
-    if (origin === undefined || this.#origins.isEmpty || this.#origins.has(origin)) return undefined;
+  /** Why a request's page may not use the service. Undefined when it may, and for programs, which send no origin. */
+  refusal({ origin, "sec-fetch-site": relation }: IncomingHttpHeaders): Failure | undefined {
+    // Browsers send no `Origin` for an image or a frame.
+    const isAllowed =
+      origin === undefined ? !/^(cross|same)-site$/.test(`${relation}`) : this.#origins.has(origin);
+    if (isAllowed || this.#origins.isEmpty) return undefined;
     return failed("origin-not-allowed", "This page origin is not allowed; see --allow-origin.");
   }
 
@@ -66,7 +70,7 @@ export function listResponse({ bytes, signature }: SealedManifest): ManifestResp
   return { status: 200, headers: { ...JSON_HEADERS, [SIGNATURE_HEADER]: signature }, body: bytes };
 }
 
-export function wantsChain(accept: string | undefined): accept is string {
+function wantsChain(accept: string | undefined): accept is string {
   return accept?.startsWith(LINKS_TYPE) ?? false;
 }
 
@@ -102,7 +106,7 @@ export function failureResponse({ code, message }: Failure): ManifestResponse {
 
 export function preflightResponse(): ManifestResponse {
   const headers = {
-    "access-control-allow-methods": "GET, HEAD",
+    "access-control-allow-methods": "GET, HEAD, POST",
     "access-control-allow-headers": "authorization",
     "access-control-max-age": "86400",
   };

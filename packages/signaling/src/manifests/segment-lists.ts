@@ -1,284 +1,270 @@
-import { formatSegmentList, type ListedSegment, MAX_PATH_LENGTH, MIB } from "@rivulet/sdk/content";
+import { type ListedSegment, MAX_PATH_LENGTH, type SegmentList, withoutSession } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
-import { FetchAllowance, type LimitScale } from "../admission/rate-limits.ts";
+import { mayLeaveFolder } from "../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../config/options.ts";
-import { type ByteCache, byteCache, keyFor } from "./cache.ts";
-import { type Failure, failed, isOfOrigin } from "./failure.ts";
-import type { FetchSlots } from "./fetch-slots.ts";
-import { RETRY_MS } from "./hashing.ts";
-import type { LiveStreams, Watching } from "./live-streams.ts";
-import { canonicalizer } from "./naming.ts";
-import type { Clock } from "./origin-client.ts";
-import { Playheads } from "./playheads.ts";
+import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import type { Caller } from "./caller.ts";
+import { type Clock, within } from "./clock.ts";
+import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
+import type { Terms, Wanted } from "./digest-source.ts";
+import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
+import type { Ledger } from "./ledger.ts";
+import { canonicalizer, folderOf } from "./naming.ts";
+import type { Digested } from "./piece-digest.ts";
+import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
 import type { PlaylistReader } from "./playlists.ts";
 import type { Section } from "./presentation.ts";
-import { RECHECK_MS, SEGMENT_MAX_AGE_MS, type SegmentDigests } from "./segment-digests.ts";
-import type { SegmentRequest } from "./segment-request.ts";
-import { type SegmentSource, segmentSource } from "./segment-source.ts";
-import type { ManifestSigner, SealedManifest } from "./signer.ts";
-import type { Charge, Located } from "./title.ts";
-import { Titles } from "./titles.ts";
+import type { Problems } from "./problems.ts";
+import { type ListRequest, type NamedRequest, notAllowed } from "./segment-request.ts";
+import { exclusion } from "./segment-rules.ts";
+import { notInToken } from "./token-guard.ts";
 
-/** Segments after the requested one that are hashed. */
+/** Segments after the requested one that may be downloaded. */
 const READ_AHEAD = 3;
-const LIST_LENGTH = 16;
 /** For the playlist and the first segment. The player's buffer drains meanwhile. */
 const PATIENCE_MS = 2 * second;
 /** For the other segments. */
 const LINGER_MS = 100;
-/** A larger initialization section or index is hashed only on request. */
-const CHEAP_INIT_BYTES = MIB;
 
 interface SegmentListsParts {
-  readonly reader: Pick<PlaylistReader, "fetch" | "parse">;
-  readonly digests: SegmentDigests;
-  readonly live: Pick<LiveStreams, "watch" | "earlierOf">;
-  readonly slots: FetchSlots;
-  readonly signer: ManifestSigner;
+  readonly digests: DigestCache;
+  readonly ledger: Ledger;
+  readonly positions: PlaylistPositions;
+  readonly reader: PlaylistReader;
+  readonly origins: AllowedOrigins;
+  readonly problems: Problems;
   readonly clock: Clock;
   readonly options: ManifestOptions;
-  readonly cacheBytes: number;
-  readonly scaleOf?: LimitScale | undefined;
 }
 
-export interface SignedList {
-  readonly type: "list";
-  readonly list: SealedManifest;
+/** One segment of a response. */
+interface Item extends Wanted, Pick<Terms, "mayDownload" | "onBytes"> {
+  /** Its URL in the list. */
+  readonly listedAs: string;
 }
 
 /** One request while it is served. */
 interface Call {
-  readonly request: SegmentRequest;
-  readonly address: string;
-  readonly charge: Charge;
-  /** Resolves when the response is due. */
-  readonly overdue: Promise<undefined>;
+  readonly playlist: URL;
+  readonly caller: Caller;
+  /** What the response lists, as far as the origin has confirmed it by then. */
+  items: readonly Item[];
+  isLive: boolean;
 }
 
-/** What a list may have. */
-interface Plan {
-  /** In playback order. */
-  readonly sources: readonly SegmentSource[];
-  /** The first of them, if that is the initialization section of the others. */
-  readonly init?: SegmentSource | undefined;
-  /** Those of them that are worth a download, the most urgent first. */
-  readonly wanted: readonly SegmentSource[];
-  /** Digests that were last confirmed before this time are revalidated. */
-  readonly sinceMs: number;
-}
-
-/** Lists the segments of titles as they are watched: each from a viewer's playhead on. */
+/** Answers `/segments` from the digest cache. What is not hashed in time is left out. */
 export class SegmentLists {
   readonly #parts: SegmentListsParts;
   readonly #canonical: (url: string) => string;
-  readonly #titles: Titles;
-  readonly #playheads: Playheads;
-  /** `TrackIndex.fingerprint` as of the last check, by playlist and track. */
-  readonly #fingerprints: ByteCache<string>;
-  readonly #newTitles: FetchAllowance;
-  readonly #requests: FetchAllowance;
 
   constructor(parts: SegmentListsParts) {
-    const { options, cacheBytes } = parts;
     this.#parts = parts;
-    this.#canonical = canonicalizer(options);
-    this.#titles = new Titles({ ...parts, canonical: this.#canonical, cacheBytes: (cacheBytes * 7) / 8 });
-    this.#playheads = new Playheads(cacheBytes / 16);
-    this.#fingerprints = byteCache(cacheBytes / 16, ({ length }) => length);
-    this.#newTitles = new FetchAllowance(
-      {
-        perSecond: options.manifestFetchRate,
-        burst: options.manifestFetchBurst,
-      },
-      parts.scaleOf,
-    );
-    this.#requests = new FetchAllowance(
-      {
-        perSecond: options.manifestSegmentRate,
-        burst: options.manifestSegmentBurst,
-      },
-      parts.scaleOf,
-    );
+    this.#canonical = canonicalizer(parts.options);
   }
 
-  get cacheBytes(): number {
-    return this.#titles.cacheBytes + this.#playheads.cacheBytes + this.#fingerprints.calculatedSize;
-  }
-
-  /** What is not hashed in time is left out. The work continues, and later requests get its result. */
-  async listOf(request: SegmentRequest, address: string): Promise<SignedList | Failure> {
-    const charge = this.#charge(this.#requests, address, "--manifest-segment-rate");
-    const { elapsed, cancel } = this.#timer(Math.min(PATIENCE_MS, this.#parts.options.manifestPatienceMs));
-    try {
-      return charge(1) ?? (await this.#list({ request, address, charge, overdue: elapsed }));
-    } finally {
-      cancel();
-    }
-  }
-
-  async #list(call: Call): Promise<SignedList | Failure> {
-    const found = await Promise.race([this.#find(call), call.overdue]);
-    if (found?.type === "failed") return found;
-    const isLive = found?.type === "watching";
-    const listed = !found ? [] : isLive ? await this.#ofLive(found, call) : await this.#ofTitle(found, call);
-    if ("type" in listed) return listed;
-    return { type: "list", list: this.#parts.signer.seal(formatSegmentList({ isLive, segments: listed })) };
-  }
-
-  async #find({ request, address, charge }: Call): Promise<Located | Watching | Failure | undefined> {
-    const { live } = this.#parts;
-    const { playlist, segment, offset } = request;
-    const playhead = { playlist, segment, offset, address };
-    const watching = await live.watch(playhead);
-    if (watching) return watching;
-    const open = this.#charge(this.#newTitles, address, "--manifest-fetch-rate");
-    const found = await this.#titles.locate(request, { open, read: charge });
-    return found.type === "live" ? live.watch(playhead, found) : found;
-  }
-
-  async #ofLive({ unlisted }: Watching, call: Call): Promise<readonly ListedSegment[]> {
-    const sources = unlisted.slice(0, LIST_LENGTH).map(({ key, ...section }): SegmentSource => {
-      const { id } = segmentSource(section, section.name, key);
-      // The key changes when a name is used again, so it stands for the URL too.
-      const scoped = keyFor(id, key);
-      return { ...section, id, via: scoped, scoped, isLive: true };
+  async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
+    const { clock, options, digests } = this.#parts;
+    const call: Call = { playlist: request.playlist, caller, items: [], isLive: false };
+    const work = request.type === "named" ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
+    const failure = await within(clock, Math.min(PATIENCE_MS, options.manifestPatienceMs), work);
+    if (failure) return failure;
+    const maxAgeMs = options.manifestMaxAgeMs + PATIENCE_MS;
+    const segments = call.items.flatMap((item): ListedSegment[] => {
+      const { listedAs: url, range } = item;
+      const found = digests.known(item, { caller, maxAgeMs });
+      if (!found || found.digest.sizeBytes === 0 || url.length > 2 * MAX_PATH_LENGTH) return [];
+      return [{ url, offset: range?.offset, mediaType: found.mediaType, ...found.digest }];
     });
-    const { segment, offset, isForNext } = call.request;
-    const [first] = sources;
-    const isLoaded =
-      isForNext && first?.range?.offset === offset && first?.name === this.#canonical(segment.href);
-    const wanted = sources.slice(Number(isLoaded), 1 + READ_AHEAD);
-    const plan = { sources, wanted, sinceMs: this.#parts.clock.now() - SEGMENT_MAX_AGE_MS };
-    await this.#hash(plan, call);
-    return this.#listed(plan);
+    return { isLive: call.isLive, segments };
   }
 
-  async #ofTitle(located: Located, call: Call): Promise<readonly ListedSegment[] | Failure> {
-    const { digests } = this.#parts;
-    const { title } = located;
-    const plan = this.#planOf(located, call.request);
-    const changes = () => Math.max(0, ...plan.sources.map((source) => digests.changeOf(source)));
-    const changesBefore = changes();
-    const unhashed = await this.#hash(plan, call);
-    const checked = await Promise.race([this.#check(located, plan, call), call.overdue]);
-    const failure = typeof checked === "object" ? checked : unhashed;
-    // Its signatures may have expired, or another broadcast may have replaced it.
-    if (failure && isOfOrigin(failure)) title.expireAt(RETRY_MS);
-    if (changes() !== changesBefore) title.expireAt(RECHECK_MS);
-    if (checked === true && this.#sampleOf(plan)) return this.#listed(plan);
-    return failure && failure.code !== "too-many-fetches" ? failure : [];
-  }
-
-  #planOf({ track, position }: Located, { playlist, viewer, isForNext }: SegmentRequest): Plan {
-    const { clock, options } = this.#parts;
-    const { index, scope } = track;
-    const sourceOf = (section: Section): SegmentSource => {
-      const name = index.nameOf(section);
-      const earlier = section.range ? undefined : this.#parts.live.earlierOf({ name, url: section.url });
-      return { ...segmentSource(section, name, scope), earlier };
+  /** The page has named the segments, and the ledger decides which are worth a download. */
+  async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
+    const { ledger, digests, problems } = this.#parts;
+    const { viewer, check, connected, waiting, live } = request;
+    for (const loaded of request.loaded) ledger.reported(viewer, loaded);
+    const itemOf = ({ url, range }: Section, pays: (item: Wanted) => boolean): Item => {
+      const wanted = {
+        url,
+        range,
+        name: withoutSession(this.#canonical(url.href)),
+        kind: live ? "live" : "vod",
+      } as const;
+      const onBytes = ledger.counter(viewer, wanted);
+      return {
+        ...wanted,
+        listedAs: url.href,
+        onBytes,
+        mayDownload: () => connected === true && pays(wanted),
+      };
     };
-    const sinceMs = clock.now() - Math.max(RECHECK_MS, options.manifestMaxAgeMs);
-    const segments = position < 0 ? [] : index.segments(position, LIST_LENGTH);
-    const [first] = segments;
-    if (!first) {
-      const sources = index.inits.slice(position).slice(0, 1).map(sourceOf);
-      return { sources, wanted: isForNext ? [] : sources, sinceMs };
+    const refusals = await this.#refusals(request, call.caller);
+    for (const section of [check, waiting ? request.wanted[0] : undefined]) {
+      const refusal = section && refusals.get(section);
+      if (refusal) problems.failed(section.url.href, refusal);
+      if (refusal) return refusal;
     }
-    const media = segments.map(sourceOf);
-    const inits =
-      first.init && (first.init.range?.sizeBytes ?? 0) <= CHEAP_INIT_BYTES ? [sourceOf(first.init)] : [];
-    const title = keyFor(this.#canonical(playlist.href));
-    const isFarAhead = this.#playheads.advance(title, { viewer, positionMs: first.startMs }, clock.now());
-    const wanted = isFarAhead ? [] : media.slice(Number(isForNext), 1 + READ_AHEAD);
-    const [init] = inits;
-    return {
-      sources: [...inits, ...media],
-      init,
-      wanted: wanted.length > 0 ? [...wanted, ...inits] : [],
-      sinceMs,
+    const wanted = request.wanted
+      .filter((section) => !refusals.has(section))
+      .map((section, at) =>
+        itemOf(
+          section,
+          (item) => at <= READ_AHEAD && ledger.pays(viewer, item, waiting === true && at === 0),
+        ),
+      );
+    const [next] = wanted;
+    if (next && waiting) ledger.requested(viewer, next);
+    if (check) {
+      // Its download pays if it opens the way to the next segment.
+      const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
+      const item = itemOf(check, (own) => !check.optional && isUseful() && ledger.isSolvent(viewer, own));
+      call.items = [item];
+      const found = await this.#check(item, check.root, call);
+      if (found === false || (!check.optional && found !== true)) return found || undefined;
+    }
+    call.items = [...call.items, ...wanted];
+    return this.#obtain(wanted, call, waiting === true);
+  }
+
+  /** The named segments that this viewer may not have hashed. */
+  async #refusals(
+    { playlist, viewer, check, wanted }: NamedRequest,
+    caller: Caller,
+  ): Promise<Map<Section, Failure>> {
+    const { origins, positions, options } = this.#parts;
+    const refusals = new Map<Section, Failure>();
+    /** A token for a playlist also allows what that names. */
+    const inPlaylist = new Set<string>();
+    for (const section of [...(check ? [check] : []), ...wanted]) {
+      const { url, range } = section;
+      const name = this.#canonical(url.href);
+      const read = origins.read(url.href);
+      const refusal = read.type === "failed" ? notAllowed("segment", read) : exclusion([name], options);
+      if (refusal) refusals.set(section, refusal);
+      if (refusal || caller.allows?.(url.href) !== false) continue;
+      if (!inPlaylist.has(name) && origins.read(playlist.href).type === "allowed") {
+        const found = await positions.find({ playlist, viewer, segment: url, offset: range?.offset }, caller);
+        for (const one of found.type === "position" ? found.segments : [])
+          inPlaylist.add(this.#canonical(one.url.href));
+      }
+      if (!inPlaylist.has(name) || mayLeaveFolder(url.pathname)) refusals.set(section, notInToken(name));
+    }
+    return refusals;
+  }
+
+  /** Whether the service gets the bytes that the viewer got. Undefined if it has not hashed them. */
+  async #check(item: Item, root: string, call: Call): Promise<boolean | Failure | undefined> {
+    const isSame = ({ digest }: Digested) => Buffer.from(digest.root).toString("base64url") === root;
+    let found = await this.#first(item, call);
+    if (found?.type === "digested" && !isSame(found))
+      found = await this.#parts.digests.digestOf(item, { ...this.#termsOf(item, call), isDoubted: true });
+    if (found?.type !== "digested") return found;
+    if (!isSame(found))
+      this.#parts.problems.report(
+        `differs ${folderOf(item.name)}`,
+        `a viewer got other bytes from ${quoted(folderOf(item.name))} than this server, and stays with the origin. ` +
+          "Segments that differ by cookie, by region or with each request cannot be shared: make them the same for all, " +
+          "or name the folder in --manifest-exclude.",
+      );
+    return isSame(found);
+  }
+
+  /** Pages of release 0.2.0 report nothing, and decide themselves whether hashing pays. */
+  async #ofPlaylist(request: ListRequest, call: Call): Promise<Failure | undefined> {
+    const { positions, ledger, digests, problems, options } = this.#parts;
+    const position = await positions.find(request, call.caller);
+    if (position.type === "failed") {
+      problems.failed(request.playlist.href, position);
+      return position.code === "too-many-fetches" ? undefined : position;
+    }
+    const { isLive, init, segments } = position;
+    const { segment, isForNext } = request;
+    // A player may add the signature itself.
+    const query = segments[0]?.url.search === "" ? segment.search : "";
+    const itemOf = ({ url, range, name }: (typeof segments)[number], mayDownload: boolean): Item => {
+      const own = query && url.search === "" && url.origin === segment.origin ? new URL(query, url) : url;
+      return {
+        url: own,
+        range,
+        name,
+        listedAs: name,
+        kind: isLive ? "live" : "vod",
+        mayDownload: () => mayDownload,
+      };
     };
+    const media = segments
+      .slice(0, LIST_LENGTH)
+      .map((one, at) => itemOf(one, at <= READ_AHEAD && (at > 0 || !isForNext)));
+    const inits = init ? [itemOf(init, media.length > Number(isForNext))] : [];
+    const [played] = media;
+    const refusal = played && exclusion([played.name], options);
+    if (refusal) return refusal;
+    if (played) ledger.requested(undefined, played);
+    call.isLive = isLive;
+    call.items = [...inits, ...media].filter(({ name }) => !exclusion([name], options));
+    const isSkipped = isForNext && played && !digests.has(played);
+    const ordered = [...media.slice(isSkipped ? 1 : 0), ...inits].filter((one) => call.items.includes(one));
+    return this.#obtain(ordered, call, true);
   }
 
-  /** Hashes what is wanted, and revalidates the rest of what was hashed before. Returns why the first is missing. */
-  async #hash({ sources, wanted, sinceMs }: Plan, { charge, overdue }: Call): Promise<Failure | undefined> {
-    const { digests } = this.#parts;
-    await Promise.race([Promise.all(sources.map((source) => digests.load(source))), overdue]);
-    const others = sources.filter((source) => !wanted.includes(source) && digests.canRevalidate(source));
-    const [first, ...rest] = [...wanted, ...others].map(async (source, index) => {
-      const isNew = !digests.known(source, sinceMs) && digests.wouldFetch(source);
-      if (isNew && !this.#hasRoom(index === 0)) return undefined;
-      return (isNew ? charge(1) : undefined) ?? digests.digestOf(source, sinceMs, index === 0);
-    });
-    const found = await Promise.race([first, overdue]);
-    const { elapsed, cancel } = this.#timer(LINGER_MS);
-    await Promise.race([Promise.all(rest), elapsed, overdue]).finally(cancel);
-    return found?.type === "failed" ? found : undefined;
-  }
-
-  /** Reading ahead stops first, so that the queue stays short for what is needed now, and open for playlists. */
-  #hasRoom(isFirst: boolean): boolean {
-    const { slots, options } = this.#parts;
-    const half = options.manifestMaxQueuedFetches / 2;
-    return slots.waiting <= (isFirst ? half : Math.min(half, 8 * options.manifestConcurrentFetches));
-  }
-
-  /**
-   * Has the origin confirm one listed segment under this playlist's own URL for it. That shows a replaced title, and a
-   * signature that has expired or selects other bytes.
-   */
-  async #check({ title, track }: Located, plan: Plan, call: Call): Promise<true | Failure> {
-    const { digests, clock } = this.#parts;
-    const sample = this.#sampleOf(plan);
-    if (!sample || clock.now() - track.checkedAtMs < RECHECK_MS) return true;
-    const { id, isVod, fingerprint } = track.index;
-    const key = keyFor(call.request.playlist.href, id);
-    const isRewritten = (this.#fingerprints.get(key) ?? fingerprint) !== fingerprint;
-    const isCheap = digests.canRevalidate(sample);
-    // Then only the playlist can show a new broadcast.
-    if (!isCheap && !isVod) title.maxAgeForNewcomersMs = RECHECK_MS;
-    // This viewer's own digest says nothing about those of others.
-    const borrowed = plan.sources.find(
-      (source) => source !== plan.init && digests.known(source, plan.sinceMs) && digests.isBorrowed(source),
-    );
-    for (const source of isCheap || isRewritten ? new Set([sample, borrowed ?? sample]) : []) {
-      const found = await digests.check(source);
-      if (found.type === "failed") return found;
+  /** The first item shows whether the origin still accepts the viewer, and has the same broadcast. */
+  async #obtain(
+    [first, ...rest]: readonly Item[],
+    call: Call,
+    isAwaited: boolean,
+  ): Promise<Failure | undefined> {
+    const { digests, clock, options } = this.#parts;
+    const found = first && (await this.#first(first, call, isAwaited));
+    if (found?.type === "failed") {
+      call.items = [];
+      return isAwaited && found.code !== "too-many-fetches" ? found : undefined;
     }
-    track.checkedAtMs = clock.now();
-    this.#fingerprints.set(key, fingerprint);
-    return true;
+    const ahead = rest.map((item) =>
+      digests.digestOf(item, {
+        ...this.#termsOf(item, call),
+        maxAgeMs: options.manifestMaxAgeMs,
+        isUrgent: false,
+      }),
+    );
+    await within(clock, LINGER_MS, Promise.all(ahead));
+    return undefined;
   }
 
-  /** The first hashed media segment. Broadcasts may have the same initialization section. */
-  #sampleOf({ sources, init, sinceMs }: Plan): SegmentSource | undefined {
-    return sources.find((source) => source !== init && this.#parts.digests.known(source, sinceMs));
+  async #first(item: Item, call: Call, isReported = true): Promise<Digested | Failure | undefined> {
+    const { digests, problems } = this.#parts;
+    const terms = this.#termsOf(item, call);
+    let found = await digests.digestOf(item, terms);
+    const isRefused = found?.type === "failed" && (found.code === "resource-not-media" || isDenial(found));
+    if (isRefused && (await this.#renewSession(call))) {
+      digests.retry(item, terms);
+      found = await digests.digestOf(item, terms);
+    }
+    const isForOwner = found?.type === "failed" && (isOfOrigin(found) || found.code === "too-many-bytes");
+    if (found?.type === "failed" && isForOwner && isReported) problems.failed(item.name, found);
+    return found;
   }
 
-  #listed({ sources, sinceMs }: Plan): readonly ListedSegment[] {
-    return sources.flatMap((source) => {
-      const found = this.#parts.digests.known(source, sinceMs);
-      if (!found || found.digest.sizeBytes === 0 || source.name.length > 2 * MAX_PATH_LENGTH) return [];
-      return [
-        { url: source.name, offset: source.range?.offset, mediaType: found.mediaType, ...found.digest },
-      ];
-    });
+  #termsOf({ mayDownload, onBytes }: Item, { caller }: Call): Terms {
+    return { caller, mayDownload, onBytes, maxAgeMs: RECHECK_MS, isUrgent: true };
   }
 
-  #charge(allowance: FetchAllowance, address: string, flag: string): Charge {
-    return (fetches) =>
-      allowance.take(address, fetches, this.#parts.clock.now())
-        ? undefined
-        : failed(
-            "too-many-fetches-from-address",
-            `Requests from your address cause too many fetches; see ${flag}.`,
-          );
+  /** Some origins admit by a cookie that the playlist sets. True if the session has a new one. */
+  async #renewSession({ playlist, caller }: Call): Promise<boolean> {
+    const { reader, origins, clock } = this.#parts;
+    const { session } = caller;
+    if (!session || origins.read(playlist.href).type === "failed") return false;
+    const last = session.renewal;
+    const isDue = !last || clock.now() - last.atMs >= RETRY_MS;
+    const reading = { caller, reader: "", maxAgeMs: 0, liveMaxAgeMs: 0 };
+    const renew = () =>
+      reader.use(playlist, reading, ({ tracks, read }) => read(tracks.slice(0, 1)).then(Boolean));
+    if (isDue) session.renewal = { atMs: clock.now(), done: renew() };
+    const keyBefore = session.key;
+    await session.renewal?.done;
+    return session.key !== "" && (isDue || keyBefore === "");
   }
+}
 
-  #timer(delayMs: number): { readonly elapsed: Promise<undefined>; readonly cancel: () => void } {
-    let cancel = () => {};
-    const elapsed = new Promise<undefined>((resolve) => {
-      cancel = this.#parts.clock.after(delayMs, () => resolve(undefined));
-    });
-    return { elapsed, cancel };
-  }
+function isDenial({ status = 0 }: Failure): boolean {
+  return status === 400 || status === 401 || status === 403;
 }

@@ -1,13 +1,20 @@
-import { withoutPlayerParameters } from "@rivulet/sdk/content";
+import {
+  type CheckedSegment,
+  type LoadedFolder,
+  MAX_LOADED_FILES,
+  MAX_WANTED_SEGMENTS,
+  type SegmentQuery,
+  withoutPlayerParameters,
+} from "@rivulet/sdk/content";
 import type { AllowedOrigins } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
+import type { Section } from "./presentation.ts";
 
-/** A viewer's request for a segment list. */
-export interface SegmentRequest {
-  readonly type: "segments";
+/** `GET /segments`: the service finds the next segments in the playlist. */
+export interface ListRequest {
+  readonly type: "list";
   /** As the player was given it, and of an allowed origin. */
   readonly playlist: URL;
-  /** Only looked up in the playlist, never fetched. */
   readonly segment: URL;
   /** The first byte of a segment that is a byte range. */
   readonly offset: number | undefined;
@@ -17,40 +24,130 @@ export interface SegmentRequest {
   readonly viewer: string;
 }
 
+/** `POST /segments`: see `SegmentQuery`. */
+export interface NamedRequest extends Omit<SegmentQuery, "check" | "wanted"> {
+  readonly type: "named";
+  /** It may be on any origin. */
+  readonly playlist: URL;
+  readonly check: (Section & Pick<CheckedSegment, "root" | "optional">) | undefined;
+  readonly wanted: readonly Section[];
+}
+
 /** Longer ones are beyond what CDNs accept. */
 const MAX_URL_LENGTH = 8192;
 const MAX_VIEWER_LENGTH = 128;
+const MAX_FOLDERS = 64;
+/** Of one report. */
+const MAX_REPORTED_BYTES = 2 ** 40;
 
 /** Reads `playlist=URL&segment=URL[&range=START-END][&next=1]&viewer=ID`. */
-export function readSegmentRequest(query: string, origins: AllowedOrigins): SegmentRequest | Failure {
+export function readListRequest(query: string, origins: AllowedOrigins): ListRequest | Failure {
   const parameters = new URLSearchParams(query);
-  const urlOf = (name: string) => {
-    const text = parameters.get(name);
-    if (!text) return failed("url-missing", `The ${name} parameter is missing: add ${name}=URL.`);
-    if (text.length > MAX_URL_LENGTH)
-      return failed("url-malformed", `The ${name} URL has more than ${MAX_URL_LENGTH} characters.`);
-    const read = origins.read(withoutPlayerParameters(text));
-    return read.type === "failed" && read.code === "resource-origin-not-allowed"
-      ? failed(read.code, `The ${name}'s origin ${read.message} Add it there to share this ${name}.`)
-      : read;
-  };
-  const playlist = urlOf("playlist");
-  if (playlist.type === "failed") return playlist;
-  const segment = urlOf("segment");
-  if (segment.type === "failed") return segment;
+  const playlist = allowedUrl("playlist", parameters.get("playlist"), origins);
+  if ("type" in playlist) return playlist;
+  const segment = allowedUrl("segment", parameters.get("segment"), origins);
+  if ("type" in segment) return segment;
   const range = parameters.get("range");
   const [, first, last] = /^(\d{1,15})-(\d{1,15})$/.exec(range ?? "") ?? [];
   if (range !== null && !(Number(first) <= Number(last)))
     return failed("query-malformed", "The range parameter must be START-END: the first and the last byte.");
-  const viewer = parameters.get("viewer") ?? "";
-  if (viewer === "" || viewer.length > MAX_VIEWER_LENGTH)
+  const viewer = parameters.get("viewer");
+  if (!isText(viewer, MAX_VIEWER_LENGTH))
     return failed("query-malformed", `The viewer parameter must have 1 to ${MAX_VIEWER_LENGTH} characters.`);
-  return {
-    type: "segments",
-    playlist: playlist.url,
-    segment: segment.url,
-    offset: range === null ? undefined : Number(first),
-    isForNext: parameters.get("next") === "1",
-    viewer,
-  };
+  const offset = range === null ? undefined : Number(first);
+  return { type: "list", playlist, segment, offset, isForNext: parameters.get("next") === "1", viewer };
+}
+
+/** Reads `playlist=URL`, and a `SegmentQuery` as JSON. The segments are not checked against the allowlist. */
+export function readNamedRequest(query: string, body: string): NamedRequest | Failure {
+  const playlist = new URLSearchParams(query).get("playlist");
+  if (!playlist) return missing("playlist");
+  try {
+    const { viewer, live, connected, waiting, check, wanted, loaded, token } = JSON.parse(body);
+    expect(isText(viewer, MAX_VIEWER_LENGTH), `"viewer" must have 1 to ${MAX_VIEWER_LENGTH} characters`);
+    expect(check === undefined || isText(check.root, 64), '"check" needs a "root"');
+    const folders = listOf(loaded, "loaded", MAX_FOLDERS).map(folderOf);
+    listOf(
+      folders.flatMap(({ files }) => files),
+      "files",
+      MAX_LOADED_FILES,
+    );
+    return {
+      type: "named",
+      playlist: urlOf(playlist),
+      viewer,
+      live: live === true,
+      connected: connected === true,
+      waiting: waiting === true,
+      check: check && { ...sectionOf(check), root: check.root, optional: check.optional === true },
+      wanted: listOf(wanted, "wanted", MAX_WANTED_SEGMENTS).map(sectionOf),
+      loaded: folders,
+      token: typeof token === "string" && /^[\w-]{1,64}$/.test(token) ? token : undefined,
+    };
+  } catch (error) {
+    const why =
+      error instanceof RangeError ? error.message : "it must be a JSON object with the documented fields";
+    return failed("query-malformed", `The request is invalid: ${why}.`);
+  }
+}
+
+function allowedUrl(name: string, text: string | null, origins: AllowedOrigins): URL | Failure {
+  if (!text) return missing(name);
+  if (text.length > MAX_URL_LENGTH)
+    return failed("url-malformed", `The ${name} URL has more than ${MAX_URL_LENGTH} characters.`);
+  const read = origins.read(withoutPlayerParameters(text));
+  if (read.type === "allowed") return read.url;
+  return read.code === "resource-origin-not-allowed" ? notAllowed(name, read) : read;
+}
+
+export function notAllowed(what: string, { code, message }: Failure): Failure {
+  return failed(code, `The ${what}'s origin ${message} Add it there to share this ${what}.`);
+}
+
+function missing(name: string): Failure {
+  return failed("url-missing", `The ${name} parameter is missing: add ${name}=URL.`);
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function sectionOf({ url, range }: Fields): Section {
+  if (range === undefined) return { url: urlOf(url) };
+  const { offset, sizeBytes } = range as Fields;
+  expect(isCount(offset) && isCount(sizeBytes) && sizeBytes > 0, '"range" needs "offset" and "sizeBytes"');
+  return { url: urlOf(url), range: { offset, sizeBytes } };
+}
+
+function folderOf({ folder, files, originBytes, peerBytes }: Fields): LoadedFolder {
+  expect(isText(folder, MAX_URL_LENGTH), '"folder" must be a URL');
+  expect(Array.isArray(files) && files.every((file) => typeof file === "string"), '"files" must be strings');
+  expect(
+    isCount(originBytes) && isCount(peerBytes),
+    '"originBytes" and "peerBytes" must be numbers of bytes',
+  );
+  return { folder, files, originBytes, peerBytes };
+}
+
+function urlOf(text: unknown): URL {
+  expect(
+    isText(text, MAX_URL_LENGTH) && /^https?:/.test(text) && URL.canParse(text),
+    `a URL must be absolute, and have at most ${MAX_URL_LENGTH} characters`,
+  );
+  return new URL(withoutPlayerParameters(text));
+}
+
+function listOf(value: unknown, name: string, most: number): readonly Fields[] {
+  expect(Array.isArray(value) && value.length <= most, `"${name}" must be an array of at most ${most}`);
+  return value;
+}
+
+function isText(value: unknown, most: number): value is string {
+  return typeof value === "string" && value.length > 0 && value.length <= most;
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === "number" && Number.isInteger(value) && value >= 0 && value <= MAX_REPORTED_BYTES;
+}
+
+function expect(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new RangeError(message);
 }

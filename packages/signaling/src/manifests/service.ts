@@ -1,21 +1,21 @@
-import { randomBytes } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
+import { formatSegmentList, MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
 import { FetchAllowance, type LimitScale } from "../admission/rate-limits.ts";
 import type { TokenVerifier } from "../admission/tokens.ts";
 import type { ManifestOptions } from "../config/options.ts";
-import type { ManifestStats } from "../monitoring/counts.ts";
-import { AllowedOrigins } from "./allowed-origins.ts";
-import { DigestStore } from "./digest-store.ts";
+import { readOriginMapping } from "../config/origin-mapping.ts";
+import { siteOf } from "../config/page-origin.ts";
+import type { ManifestStats, ServiceStatus } from "../monitoring/counts.ts";
+import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
+import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type Caller, Session } from "./caller.ts";
+import { type Clock, nodeClock, within } from "./clock.ts";
 import { type Failure, failed } from "./failure.ts";
-import { FetchSlots } from "./fetch-slots.ts";
-import { FileManifests, type Served } from "./file-manifests.ts";
-import { ResourceDigests } from "./hashing.ts";
-import type { Viewer } from "./live-streams.ts";
-import { Omissions } from "./omissions.ts";
-import { type Clock, nodeClock, OriginClient } from "./origin-client.ts";
-import { PlaylistReader, playlistKind } from "./playlists.ts";
+import type { Served } from "./file-manifests.ts";
+import { canonicalizer } from "./naming.ts";
+import { checkFolder } from "./origin-folder.ts";
+import { playlistKind } from "./playlists.ts";
 import { type FileRequest, namedUrls, readManifestRequest } from "./request.ts";
-import { type Resolve, systemResolve } from "./resolve.ts";
 import {
   asPrivate,
   chainResponse,
@@ -26,30 +26,21 @@ import {
   manifestResponse,
   PageOrigins,
   preflightResponse,
-  wantsChain,
 } from "./response.ts";
-import { SegmentDigests } from "./segment-digests.ts";
-import { SegmentLists } from "./segment-lists.ts";
-import { readSegmentRequest } from "./segment-request.ts";
+import { readListRequest, readNamedRequest } from "./segment-request.ts";
+import { exclusion } from "./segment-rules.ts";
 import { ManifestSigner } from "./signer.ts";
-import { StreamManifests } from "./streams.ts";
-import { TokenGuard } from "./token-guard.ts";
+import { notInToken, TokenGuard } from "./token-guard.ts";
 
-interface ManifestServiceParts {
-  /** Origins whose resources may be fetched, as `URL.origin` writes them. */
-  readonly origins: readonly string[];
+interface ManifestServiceParts extends Omit<AssemblyParts, "signer" | "clock" | "mappings"> {
+  /** The option of that name. */
+  readonly originMap?: readonly string[];
   /** Origins whose pages may read manifests; empty: all. */
   readonly pageOrigins: readonly string[];
-  readonly options: ManifestOptions;
-  /** For the hashes of segments, unless the option `manifestStore` names one. */
-  readonly storeFolder?: string | undefined;
-  /** Logs one line. */
-  readonly warn: (line: string) => void;
   /** For the option `manifestRequireToken`. */
   readonly tokens?: TokenVerifier;
   readonly scaleOf?: LimitScale;
   readonly clock?: Clock;
-  readonly resolve?: Resolve;
 }
 
 /** What the service needs of an HTTP request. */
@@ -59,19 +50,21 @@ interface ManifestCall {
   readonly path: string;
   /** As it was sent, without its question mark. */
   readonly query: string;
-  readonly headers: Pick<IncomingHttpHeaders, "origin" | "accept" | "authorization" | "if-none-match">;
+  readonly headers: IncomingHttpHeaders;
   /** The client's rate-limit key; see `addressKey`. */
   readonly address: string;
+  /** Undefined if it is longer, or breaks off. */
+  readonly readBody?: (maxBytes: number) => Promise<string | undefined>;
 }
 
 const MANIFEST_PATH = "/manifest";
 const KEY_PATH = "/manifest-key";
 const SEGMENTS_PATH = "/segments";
-/** A segment list reads only the rendition that is watched, so a title may have many. */
-const MAX_TITLE_RENDITIONS = 1000;
+/** A report of this many segments counts as a further request. */
+const FILES_PER_REQUEST = 128;
 
 /**
- * Makes manifests of files and streams on allowed origins: fetches them, hashes their pieces and signs the result.
+ * Makes manifests and segment lists of what is on allowed origins: fetches it, hashes its pieces and signs the result.
  * The manifest of files depends on nothing but the files, so all processes serve the same bytes.
  */
 export class ManifestService {
@@ -81,96 +74,44 @@ export class ManifestService {
   readonly #signer: ManifestSigner;
   readonly #pages: PageOrigins;
   readonly #guard: TokenGuard | undefined;
-  readonly #allowance: FetchAllowance;
-  readonly #origins: AllowedOrigins;
-  readonly #client: OriginClient;
-  readonly #slots: FetchSlots;
-  readonly #digests: ResourceDigests;
-  readonly #files: FileManifests;
-  readonly #streams: StreamManifests;
-  readonly #store: DigestStore | undefined;
-  readonly #segments: SegmentDigests;
-  readonly #lists: SegmentLists;
+  /** For new files and playlists; and for requests about streams, with the fetches of segment lists. */
+  readonly #fetches: FetchAllowance;
+  readonly #requests: FetchAllowance;
+  /** Wrapped, because the cache measures only new values. */
+  readonly #sessions: ByteCache<{ readonly session: Session }>;
+  readonly #parts: Assembly;
   readonly #counts = { requests: 0, segmentRequests: 0, failures: 0 };
 
-  /** @throws RivuletError `file-unreadable` or `bad-option` when the key cannot be used. */
+  /** @throws RivuletError `file-unreadable` or `bad-option` when the key or a mapped folder cannot be used. */
   static async open(parts: ManifestServiceParts): Promise<ManifestService> {
     const { manifestKeyFile } = parts.options;
-    if (manifestKeyFile !== undefined)
-      return new ManifestService(parts, await ManifestSigner.fromFile(manifestKeyFile));
-    const signer = ManifestSigner.withFreshKey();
-    parts.warn(
-      `Manifests are signed with a temporary key, ${signer.publicKey.x}: ` +
-        "set --manifest-key-file to use one key across restarts and processes.",
-    );
-    return new ManifestService(parts, signer);
+    const mappings = (parts.originMap ?? []).flatMap((text) => readOriginMapping(text) ?? []);
+    for (const mapping of mappings) if (mapping.type === "folder") await checkFolder(mapping.path);
+    const signer =
+      manifestKeyFile === undefined
+        ? ManifestSigner.withFreshKey()
+        : await ManifestSigner.fromFile(manifestKeyFile);
+    if (manifestKeyFile === undefined)
+      parts.warn(
+        `Manifests are signed with a temporary key, ${signer.publicKey.x}: ` +
+          "set --manifest-key-file to use one key across restarts and processes.",
+      );
+    return new ManifestService({ ...parts, mappings, signer, clock: parts.clock ?? nodeClock });
   }
 
-  private constructor(parts: ManifestServiceParts, signer: ManifestSigner) {
-    const { options, clock = nodeClock, resolve = systemResolve, warn } = parts;
+  private constructor(parts: ManifestServiceParts & AssemblyParts) {
+    const { options, scaleOf } = parts;
     this.#options = options;
-    this.#clock = clock;
-    this.#warn = warn;
-    this.#signer = signer;
+    this.#clock = parts.clock;
+    this.#warn = parts.warn;
+    this.#signer = parts.signer;
     this.#guard = options.manifestRequireToken ? new TokenGuard(parts.tokens, options) : undefined;
     this.#pages = new PageOrigins(parts.pageOrigins);
-    this.#allowance = new FetchAllowance(
-      {
-        perSecond: options.manifestFetchRate,
-        burst: options.manifestFetchBurst,
-      },
-      parts.scaleOf,
-    );
-    const origins = new AllowedOrigins(parts.origins);
-    const client = new OriginClient({ options, origins, resolve });
-    const slots = new FetchSlots({
-      concurrent: options.manifestConcurrentFetches,
-      queued: options.manifestMaxQueuedFetches,
-    });
-    // Half of the cache is for hashes, the rest for manifests and playlists.
-    const cacheBytes = options.manifestCacheBytes / 4;
-    const ofTitles = { cacheBytes: options.manifestSegmentCacheBytes / 2 };
-    const { manifestStore: folder = parts.storeFolder, manifestStoreBytes: maxBytes } = options;
-    const store =
-      folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
-    const digests = new ResourceDigests({ client, slots, clock, options, cacheBytes: 2 * cacheBytes });
-    const segments = new SegmentDigests({
-      ofLive: digests,
-      client,
-      slots,
-      store,
-      clock,
-      warn,
-      options,
-      ...ofTitles,
-    });
-    const files = new FileManifests({ digests, signer, options, cacheBytes });
-    const omissions = new Omissions(warn);
-    const reading = { client, origins, slots, omissions, clock };
-    const reader = new PlaylistReader({ ...reading, options });
-    const live = { reader, digests, signer, origins, clock, randomBytes, warn, options };
-    this.#streams = new StreamManifests({ ...live, segments, files, omissions, cacheBytes });
-    this.#lists = new SegmentLists({
-      scaleOf: parts.scaleOf,
-      reader: new PlaylistReader({
-        ...reading,
-        options: { ...options, manifestMaxRenditions: MAX_TITLE_RENDITIONS },
-      }),
-      digests: segments,
-      live: this.#streams.live,
-      slots,
-      signer,
-      clock,
-      options,
-      ...ofTitles,
-    });
-    this.#store = store;
-    this.#segments = segments;
-    this.#origins = origins;
-    this.#client = client;
-    this.#slots = slots;
-    this.#digests = digests;
-    this.#files = files;
+    const allowance = (perSecond: number, burst: number) => new FetchAllowance({ perSecond, burst }, scaleOf);
+    this.#fetches = allowance(options.manifestFetchRate, options.manifestFetchBurst);
+    this.#requests = allowance(options.manifestSegmentRate, options.manifestSegmentBurst);
+    this.#sessions = byteCache(options.manifestSegmentCacheBytes / 16, ({ session }) => session.sizeBytes);
+    this.#parts = assemble(parts);
   }
 
   /** Undefined when the path is not one of this service. Never rejects. */
@@ -182,123 +123,164 @@ export class ManifestService {
   }
 
   stats(): ManifestStats {
-    const { fetches, bytes } = this.#client;
+    const { client, store, digests, ledger, problems } = this.#parts;
     return {
       ...this.#counts,
-      storeErrors: this.#store?.errors ?? 0,
-      originFetches: fetches,
-      cacheHits: this.#digests.hits + this.#segments.hits,
-      originBytes: bytes,
+      storeErrors: store?.errors ?? 0,
+      originFetches: client.fetches,
+      cacheHits: digests.hits,
+      originBytes: client.bytes,
+      savedBytes: ledger.totals.savedBytes,
+      problems: problems.current.length,
     };
+  }
+
+  status(): ServiceStatus {
+    const { ledger, problems } = this.#parts;
+    return { ...ledger.totals, problems: problems.current };
   }
 
   /** What is running and held in memory now. */
   load() {
-    const caches = [this.#digests, this.#files, this.#streams, this.#segments, this.#lists];
+    const { fetcher, streams, caches } = this.#parts;
     return {
-      fetchesRunning: this.#slots.running,
-      fetchesWaiting: this.#slots.waiting,
-      playlists: this.#streams.playlists,
-      cacheBytes: caches.reduce((sum, { cacheBytes }) => sum + cacheBytes, 0),
+      ...fetcher.load,
+      playlists: streams.playlists,
+      cacheBytes: caches.reduce((sum, { cacheBytes }) => sum + cacheBytes, this.#sessions.calculatedSize),
     };
   }
 
-  /** Ends all fetches, and follows no stream any more. Resolves when the hashes are on disk. */
+  /** Ends all fetches. Resolves when the hashes are on disk. */
   async close(): Promise<void> {
-    this.#streams.close();
-    this.#client.close();
-    await this.#store?.flush();
+    this.#parts.client.close();
+    await this.#parts.store?.flush();
   }
 
   async #respond(call: ManifestCall): Promise<ManifestResponse> {
-    const { status, headers, body } = await this.#respondToPage(call).then((response) =>
-      this.#guard ? asPrivate(response) : response,
-    );
+    const found = await this.#respondToPage(call).catch((error) => this.#internal(error));
+    const response = "type" in found ? failureResponse(found) : found;
+    const { status, headers, body } = this.#guard ? asPrivate(response) : response;
     if (status >= 400) this.#counts.failures += 1;
     return { status, headers: { ...this.#pages.headersFor(call.headers.origin), ...headers }, body };
   }
 
-  async #respondToPage(call: ManifestCall): Promise<ManifestResponse> {
-    const { method, path, headers } = call;
-    const refusal = this.#pages.refusal(headers.origin);
-    if (refusal) return failureResponse(refusal);
+  async #respondToPage(call: ManifestCall): Promise<ManifestResponse | Failure> {
+    const { method, path, headers, address } = call;
+    const refusal = this.#pages.refusal(headers);
+    if (refusal) return refusal;
     if (method === "OPTIONS") return preflightResponse();
-    if (method !== "GET" && method !== "HEAD")
-      return failureResponse(failed("method-not-allowed", "Request manifests with GET."));
+    if (method !== "GET" && method !== "HEAD" && !(method === "POST" && path === SEGMENTS_PATH))
+      return failed("method-not-allowed", "Request manifests with GET.");
     if (path === KEY_PATH) return keyResponse(this.#signer.publicKey);
-    if (path === SEGMENTS_PATH) return this.#listSegments(call);
-    const notAllowed =
-      this.#guard && (await this.#guard.refusal(headers.authorization, namedUrls(call.query)));
-    if (notAllowed) return failureResponse(notAllowed);
-    const found = await this.#find(call);
-    if (found.type === "failed") return failureResponse(found);
+    const allows = await this.#guard?.allowed(headers.authorization);
+    if (typeof allows === "object") return allows;
+    const caller: Caller = { address, allows, site: pageOf(headers), charge: () => undefined };
+    if (path === SEGMENTS_PATH) return this.#listSegments(call, caller);
+    const found = await this.#find(call.query, caller);
+    if (found.type === "failed") return found;
     return chainResponse(found, headers.accept) ?? manifestResponse(found, headers["if-none-match"]);
   }
 
-  async #listSegments({ query, address, headers }: ManifestCall): Promise<ManifestResponse> {
-    const request = readSegmentRequest(query, this.#origins);
-    if (request.type === "failed") return failureResponse(request);
-    const notAllowed = await this.#guard?.refusal(headers.authorization, [request.playlist.href]);
-    if (notAllowed) return failureResponse(notAllowed);
-    const found = await this.#lists.listOf(request, address).catch((error) => this.#internal(error));
-    return found.type === "failed" ? failureResponse(found) : listResponse(found.list);
+  async #listSegments(
+    { method, query, readBody }: ManifestCall,
+    page: Caller,
+  ): Promise<ManifestResponse | Failure> {
+    const { origins, documents, lists, problems } = this.#parts;
+    const charge = (count = 1) => this.#charge(this.#requests, page, count);
+    const tooMany = charge();
+    if (tooMany) return tooMany;
+    const request =
+      method === "POST"
+        ? readNamedRequest(query, (await readBody?.(MAX_SEGMENT_QUERY_BYTES)) ?? "")
+        : readListRequest(query, origins);
+    if (request.type === "failed") return request;
+    const { playlist } = request;
+    const files =
+      request.type === "named" ? request.loaded.reduce((sum, one) => sum + one.files.length, 0) : 0;
+    const isNew = request.type === "list" && !documents.has(playlist, page);
+    const refusal =
+      this.#refusal([playlist.href], page) ??
+      charge(Math.floor(files / FILES_PER_REQUEST)) ??
+      this.#charge(this.#fetches, page, Number(isNew));
+    if (refusal) return refusal;
+    if (request.type === "named" && request.token) problems.token(playlist, request.token);
+    const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
+    return "type" in found ? found : listResponse(this.#signer.seal(formatSegmentList(found)));
   }
 
-  async #find({ query, address, headers }: ManifestCall): Promise<Served | Failure> {
-    const wanted = wantsChain(headers.accept) ? "links" : "manifest";
-    const allowed = { origins: this.#origins, maxUrls: this.#options.manifestMaxUrls };
-    const request = readManifestRequest(query, allowed);
+  async #find(query: string, caller: Caller): Promise<Served | Failure> {
+    const refusal = this.#refusal(namedUrls(query), caller);
+    if (refusal) return refusal;
+    const request = readManifestRequest(query, {
+      origins: this.#parts.origins,
+      maxUrls: this.#options.manifestMaxUrls,
+    });
     if (request.type === "failed") return request;
-    const viewer = { address, wanted, isWatched: "isWatched" in request } as const;
-    return this.#withDeadline(
-      request.type === "stream" ? this.#ofStream(request.url, viewer) : this.#ofFiles(request, viewer),
+    const work =
+      request.type === "stream"
+        ? this.#ofStream(request.url, caller, "isWatched" in request)
+        : this.#ofFiles(request, caller);
+    const done = work.catch((error) => this.#internal(error));
+    const found = await within(this.#clock, this.#options.manifestPatienceMs, done);
+    return found ?? failed("manifest-preparing", "The manifest is being built; retry in a moment.");
+  }
+
+  async #ofStream(url: URL, page: Caller, isWatched = false): Promise<Served | Failure> {
+    const { streams, documents } = this.#parts;
+    return (
+      this.#charge(this.#requests, page, 1) ??
+      this.#charge(this.#fetches, page, documents.has(url, page) ? 0 : streams.costOf(url)) ??
+      streams.manifestOf(url, { ...page, session: this.#sessionOf(url, page) }, isWatched)
     );
   }
 
-  async #ofStream(url: URL, viewer: Viewer): Promise<Served | Failure> {
-    return this.#refusal(viewer.address, this.#streams.costOf(url)) ?? this.#streams.manifestOf(url, viewer);
-  }
-
-  async #ofFiles(request: FileRequest, viewer: Viewer): Promise<Served | Failure> {
-    const { manifestMaxAgeMs } = this.#options;
-    const [first, second] = request.files;
-    if (first && !second && this.#streams.live.has(first.url)) return this.#ofStream(first.url, viewer);
-    const refusal = this.#refusal(viewer.address, this.#files.costOf(request, manifestMaxAgeMs));
+  async #ofFiles(request: FileRequest, caller: Caller): Promise<Served | Failure> {
+    const { files } = this.#parts;
+    const refusal = this.#charge(this.#fetches, caller, files.costOf(request, caller));
     if (refusal) return refusal;
-    const found = await this.#files.manifestOf(request, manifestMaxAgeMs);
+    const [first, second] = request.files;
+    if (!first || second) return files.manifestOf(request, caller);
     // A single file may turn out to be a playlist, which its URL does not always show.
-    if (!first || second) return found;
-    const mediaType = this.#digests.mediaTypeOf(first);
-    if (playlistKind(first.url, mediaType)) return this.#ofStream(first.url, viewer);
+    const found = await files.digestOf(first, caller);
+    if (playlistKind(first.url, found.mediaType)) return this.#ofStream(first.url, caller);
     // An MPD may be served as any other XML.
-    if (!/^(text|application)\/xml\s*(;|$)/i.test(mediaType ?? "")) return found;
-    const stream = await this.#ofStream(first.url, viewer);
-    return stream.type === "failed" ? found : stream;
+    const isXml = /^(text|application)\/xml\s*(;|$)/i.test(found.mediaType ?? "");
+    const stream = isXml ? await this.#ofStream(first.url, caller) : undefined;
+    return stream?.type === "served" ? stream : files.manifestOf(request, caller, found);
   }
 
-  /** Counts fetches for an address; a failure when there are too many. */
-  #refusal(address: string, fetches: number): Failure | undefined {
-    if (this.#allowance.take(address, fetches, this.#clock.now())) return undefined;
-    return failed("too-many-fetches-from-address", "Requests from your address cause too many fetches.");
+  /** Why the token or the owner does not allow one of these URLs. */
+  #refusal(urls: readonly string[], { allows }: Caller): Failure | undefined {
+    const refused = allows && urls.find((url) => !allows(url));
+    if (refused !== undefined) return notInToken(refused);
+    return exclusion(urls.map(canonicalizer(this.#options)), this.#options);
   }
 
-  /** Limits how long a request waits. The work continues, and later requests get its result. */
-  async #withDeadline(work: Promise<Served | Failure>): Promise<Served | Failure> {
-    let cancel = () => {};
-    const overdue = new Promise<Failure>((resolve) => {
-      const late = failed("manifest-preparing", "The manifest is being built; retry in a moment.");
-      cancel = this.#clock.after(this.#options.manifestPatienceMs, () => resolve(late));
-    });
-    const done = work.catch((error) => this.#internal(error));
-    try {
-      return await Promise.race([done, overdue]);
-    } finally {
-      cancel();
-    }
+  #charge(allowance: FetchAllowance, { address }: Caller, count: number): Failure | undefined {
+    if (allowance.take(address, count, this.#clock.now())) return undefined;
+    const flag = allowance === this.#fetches ? "--manifest-fetch-rate" : "--manifest-segment-rate";
+    return failed(
+      "too-many-fetches-from-address",
+      `Requests from your address cause too many fetches; see ${flag}.`,
+    );
+  }
+
+  #sessionOf(playlist: URL, { site }: Caller): Session {
+    const id = keyFor(playlist.href, site);
+    const known = this.#sessions.get(id)?.session;
+    const session: Session = known ?? new Session(id, () => this.#sessions.set(id, { session }));
+    if (!known) this.#sessions.set(id, { session });
+    return session;
   }
 
   #internal(error: unknown): Failure {
     this.#warn(`manifest service: ${error instanceof Error ? error.stack : String(error)}`);
     return failed("internal", "The server failed to build this manifest.");
   }
+}
+
+/** The origin of the page that sent a request. One to its own origin has only a `Referer`. */
+function pageOf({ origin, referer }: IncomingHttpHeaders): string | undefined {
+  const site = siteOf(origin ?? /^https?:\/\/[^/]+/.exec(referer ?? "")?.[0]);
+  return site === "" || site === "null" ? undefined : site;
 }

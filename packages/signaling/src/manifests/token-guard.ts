@@ -18,19 +18,21 @@ export class TokenGuard {
     this.#canonical = canonicalizer(options);
   }
 
-  /** Undefined when the token in an Authorization header allows all of these URLs. */
-  async refusal(authorization: string | undefined, urls: readonly string[]): Promise<Failure | undefined> {
+  /** Returns which URLs the token in an Authorization header allows. */
+  async allowed(authorization: string | undefined): Promise<((url: string) => boolean) | Failure> {
     const [, token] = /^Bearer +(\S+)$/i.exec(authorization ?? "") ?? [];
     if (!token || !this.#tokens) return failed("token-missing", MISSING);
     const verified = await this.#tokens.verify(token);
     if ("refusal" in verified) return failed(verified.refusal.code, verified.refusal.message);
-    const refused = urls.find((text) => {
-      if (!URL.canParse(text)) return true;
+    return (text) => {
+      if (!URL.canParse(text)) return false;
       const { href, pathname } = new URL(text);
       // The origin gets the whole path, including the parts that the canonical URL omits.
-      return mayLeaveFolder(pathname) || !allowsUrl(verified.permissions, this.#canonical(href));
-    });
-    if (refused === undefined) return undefined;
-    return failed("content-not-allowed", `The token's "streams" claim does not allow ${quoted(refused)}.`);
+      return !mayLeaveFolder(pathname) && allowsUrl(verified.permissions, this.#canonical(href));
+    };
   }
+}
+
+export function notInToken(url: string): Failure {
+  return failed("content-not-allowed", `The token's "streams" claim does not allow ${quoted(url)}.`);
 }

@@ -138,6 +138,25 @@ export interface ManifestStats {
   readonly cacheHits: number;
   /** Bytes received from origins. */
   readonly originBytes: number;
+  /** Bytes that pages say they got from peers by the hashes of segment lists. */
+  readonly savedBytes: number;
+  /** How many causes keep streams from being shared. */
+  readonly problems: number;
+}
+
+/** The manifest service of one process, for the status page. */
+export interface ServiceStatus {
+  /** Bytes of segments that it has downloaded for pages since the start, and that those got from peers. */
+  readonly fetchedBytes: number;
+  readonly savedBytes: number;
+  /** Those of the last hour, the most frequent first. */
+  readonly problems: readonly ServiceProblem[];
+}
+
+export interface ServiceProblem {
+  /** The cause and the fix. It quotes URLs, which are untrusted text. */
+  readonly message: string;
+  readonly count: number;
 }
 
 /** The processes that share their swarms. */

@@ -177,6 +177,17 @@ export const METRIC_TABLE: readonly Metric[] = [
   ofManifests("rivulet_manifest_fetches_total", "Fetches from origins.", (m) => m.originFetches),
   ofManifests("rivulet_manifest_cache_hits_total", "Files whose hashes were cached.", (m) => m.cacheHits),
   ofManifests("rivulet_manifest_origin_bytes_total", "Bytes received from origins.", (m) => m.originBytes),
+  ofManifests(
+    "rivulet_manifest_saved_bytes_total",
+    "Bytes from peers by segment lists.",
+    (m) => m.savedBytes,
+  ),
+  single(
+    "gauge",
+    "rivulet_manifest_problems",
+    "Causes that kept streams from being shared in the last hour.",
+    ({ manifests }) => manifests?.problems,
+  ),
   ofCluster("gauge", "rivulet_cluster_processes", "Processes known to be alive.", (c) => c.processes),
   ofCluster("gauge", "rivulet_cluster_up", "1 while the backplane is connected.", (c) => Number(c.up)),
   ofCluster("counter", "rivulet_cluster_messages_in_total", "Messages from others.", (c) => c.messagesIn),

@@ -1,4 +1,5 @@
 import type { AudienceStatus, Selection } from "../audience/status.ts";
+import type { ServiceStatus } from "../monitoring/counts.ts";
 import type { StatusBody } from "./body.ts";
 import { type PageFile, readPageFile } from "./page-file.ts";
 import { selectionOf } from "./selection.ts";
@@ -6,6 +7,7 @@ import { selectionOf } from "./selection.ts";
 interface StatusParts {
   readonly status: (selection: Selection) => Promise<AudienceStatus>;
   readonly policyError: () => string | undefined;
+  readonly service: () => ServiceStatus | undefined;
 }
 
 const NO_SNIFFING = { "x-content-type-options": "nosniff" };
@@ -29,9 +31,11 @@ export class StatusEndpoint {
     if (typeof selection === "string")
       return { status: 400, body: { code: "bad-request", message: selection } };
     const policyError = this.#parts.policyError();
+    const service = this.#parts.service();
     const body: StatusBody = {
       ...(await this.#parts.status(selection)),
       ...(policyError && { policyError }),
+      ...(service && { service }),
     };
     return { status: 200, body: JSON.stringify(body), headers: NO_SNIFFING };
   }

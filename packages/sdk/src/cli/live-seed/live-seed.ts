@@ -27,6 +27,7 @@ const LIVE_ENGINE_OPTIONS: Partial<EngineOptions> = {
   maxDials: 16,
   // The seeder fetches every segment itself, so it waits for no assigned peer.
   gossip: false,
+  seedsLive: true,
 };
 
 /** Seeds a live stream until SIGINT or SIGTERM. @throws RivuletError `bad-option` when the URL is not of a live stream. */

@@ -12,8 +12,8 @@ import { ManifestPoll } from "./manifest-poll.ts";
 import { SeededStream } from "./seeded-stream.ts";
 import type { StreamFinder, StreamUrl } from "./stream-finder.ts";
 
-/** A viewer that learns of a segment sooner requests its chain entry from us. */
-const POLL_MS = second;
+/** A viewer that learns of a segment sooner waits for us, or requests its chain entry from us. */
+const POLL_MS = second / 2;
 /** Without viewers, only a new stream id matters: it is the swarm in which they will look for us. */
 const IDLE_POLL_MS = 5 * second;
 /** A problem of one kind is reported at most this often. */

@@ -109,7 +109,11 @@ class EngineHost implements EngineCalls {
   }
 
   async load(content: ContentId, resources: ResourceColumns, kind: ContentKind): Promise<readonly number[]> {
-    const geometry = new Geometry(manifestOf(resources, kind === "live"), kind === "private");
+    const geometry = new Geometry(
+      manifestOf(resources, kind === "live"),
+      kind.startsWith("private"),
+      kind === "private-live",
+    );
     const { stored = [] } = (await this.#engine?.load(content, geometry)) ?? {};
     this.#known.set(content, { have: new Set(stored), first: geometry.first });
     return stored;

@@ -20,7 +20,7 @@ export const MESSAGES_VERSION = `${VERSION}+6`;
  * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
  */
 
-export type ContentKind = "fixed" | "live" | "private";
+export type ContentKind = "fixed" | "live" | "private" | "private-live";
 
 /** The worker's methods that the page calls. */
 export interface EngineCalls {

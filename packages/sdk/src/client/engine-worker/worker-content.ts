@@ -41,7 +41,8 @@ export class WorkerContent implements RunningContent {
 
   async load(): Promise<void> {
     const { content, geometry, call } = this.#parts;
-    const kind = geometry.isPrivate ? "private" : geometry.live ? "live" : "fixed";
+    const { isPrivate, isBroadcast } = geometry;
+    const kind = isBroadcast ? (isPrivate ? "private-live" : "live") : isPrivate ? "private" : "fixed";
     this.#have = new Set(await call("load", [content, this.#newResources(), kind]));
   }
 

@@ -1,12 +1,12 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
-import type { IgnoreRules } from "../../content/stream-urls.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import type { Origin } from "../../platform/origin/port.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import type { Environment } from "../environment.ts";
 import type { Ipfs } from "../extensions/ipfs/index.ts";
+import type { Delivered } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Predictor } from "../prefetch.ts";
 import { loadManifestIndex, type ManifestIndex, servedResources } from "./manifest-index.ts";
@@ -21,6 +21,9 @@ export interface ManifestSource {
   readonly fetch?: Environment["fetch"];
   /** Default: by the numbers in the files' names. */
   readonly predictor?: Predictor;
+  readonly onDelivered?: (delivered: Delivered) => void;
+  /** The origin's bytes of a resource are not the listed ones. Default: a `stale-manifest` problem. */
+  readonly onStale?: (resource: number) => void;
 }
 
 interface ManifestSourcesParts {
@@ -51,17 +54,7 @@ export class ManifestSources {
     return this.#parts.hasher;
   }
 
-  /** For the manifest of one stream, to which `mirrors` then refer. `rules` apply in addition to the page's. */
-  ofStream({ ignoreQuery, ignorePath }: IgnoreRules = { ignoreQuery: [], ignorePath: [] }): ManifestSources {
-    const { options } = this.#parts;
-    const rules = {
-      ignoreQuery: [...ignoreQuery, ...options.ignoreQuery],
-      ignorePath: [...ignorePath, ...options.ignorePath],
-    };
-    return new ManifestSources({ ...this.#parts, options: { ...options, ...rules } });
-  }
-
-  /** As `ofStream`, for a manifest whose URL has its playlist's query. */
+  /** For the manifest of one stream, whose URL has its playlist's query. `mirrors` then refer to it. */
   besidePlaylist(): ManifestSources {
     return new ManifestSources({ ...this.#parts, isBesidePlaylist: true });
   }

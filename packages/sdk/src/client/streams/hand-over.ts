@@ -51,7 +51,14 @@ export async function handOver(
       return controller.enqueue(value);
     }
     const timing = { firstByteMs: respondedAt - requestedAt, bodyMs: performance.now() - respondedAt };
-    if (parts) keeper.keep(url, concatBytes(parts), { playback, offset, timing, ...loginOf(init) });
+    if (parts)
+      keeper.keep(url, concatBytes(parts), {
+        playback,
+        offset,
+        timing,
+        ...loginOf(init),
+        headers: [...response.headers],
+      });
     else keeper.bypassed(length);
     controller.close();
   };

@@ -5,6 +5,7 @@ import type { Hasher } from "../../engine/ports.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { Guard } from "../guard/guard.ts";
 import type { OpenManifest } from "../open-manifest.ts";
+import type { StreamParts } from "./stream-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
 /** Video, audio and text. */
@@ -12,14 +13,14 @@ const MAX_TRACKS = 3;
 /** How long after an announce its response may still be expected. */
 const ANNOUNCE_MS = second / 2;
 
-interface MeetingParts {
+interface MeetingParts extends Pick<StreamParts, "emitter" | "peerCount"> {
   /** The content whose peers are met. */
   readonly open: Promise<OpenManifest>;
   readonly guard?: Guard | undefined;
   readonly hasher: Hasher;
   readonly now: () => number;
-  /** The first peer was met, or the last has left. */
-  readonly onChange: () => void;
+  /** A peer may have come. `isForgotten`: it is the first, or the signaling server has come back. */
+  readonly onNews: (isForgotten: boolean) => void;
 }
 
 /**
@@ -32,7 +33,9 @@ export class Meeting {
   readonly #title: string;
   /** The least recently played first. */
   readonly #tracks = new Set<string>();
+  readonly #unlisten: readonly (() => void)[];
   #met = deferred();
+  #connected = deferred();
   #announcedAt = 0;
   #announcing = Promise.resolve();
 
@@ -45,10 +48,31 @@ export class Meeting {
         this.hasCompany = hasCompany;
         if (hasCompany) this.#met.resolve();
         else this.#met = deferred();
-        parts.onChange();
+        if (hasCompany) parts.onNews(true);
       };
     }, Boolean);
+    this.#unlisten = [
+      parts.emitter.on("tracker", ({ state }) => state === "up" && this.hasCompany && parts.onNews(true)),
+      parts.emitter.on("peer-connected", () => {
+        this.#connected.resolve();
+        this.#connected = deferred();
+        if (this.hasCompany) parts.onNews(false);
+      }),
+    ];
     this.#announce();
+  }
+
+  get isConnected(): boolean {
+    return this.hasCompany && this.#parts.peerCount() > 0;
+  }
+
+  /** Settles when the next peer connects; undefined while one is connected. */
+  get connected(): Promise<void> | undefined {
+    return this.isConnected ? undefined : this.#connected.promise;
+  }
+
+  close(): void {
+    for (const unlisten of this.#unlisten) unlisten();
   }
 
   played(track: string): void {

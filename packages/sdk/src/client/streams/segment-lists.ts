@@ -1,28 +1,23 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { parseSegmentList, type SegmentList } from "../../content/segment-list.ts";
-import { downloadManifest } from "../manifest/manifest-loader.ts";
-import type { ByteRange } from "../responses/response.ts";
+import type { SegmentQuery } from "../../content/segment-query.ts";
+import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import { downloadManifest, type ManifestFile } from "../manifest/manifest-loader.ts";
 import { Retries } from "./retries.ts";
 import type { StreamParts } from "./stream-parts.ts";
 
 const MAX_TRACKS = 16;
 
-/** A segment as a player requests it. */
-export interface PlayedSegment {
-  readonly url: string;
-  readonly range: ByteRange | undefined;
-  /** The same for the segments of one track, as far as their URLs show. */
-  readonly track: string;
-  /** False where `track` is only the folder, which other titles may have too. */
-  readonly isNamed: boolean;
-}
-
 interface Track {
   readonly retries: Retries;
   loading: Promise<void> | undefined;
-  requestedAt: number;
-  hasListed: boolean;
+}
+
+interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" | "sources"> {
+  readonly playlist: string;
+  readonly service: ManifestServiceInfo;
+  readonly onList: (list: SegmentList) => Promise<void>;
 }
 
 /** The URL of one of the manifest service's routes, on the signaling server's host. */
@@ -32,76 +27,72 @@ export function serviceUrl(signal: string, path: string, query: Record<string, s
   return url.href;
 }
 
-/** Requests one title's segment lists. Tracks back off separately, so that a refused advert does not hold up the film. */
+/** Requests one title's segment lists. Tracks back off separately, so that a refused advert does not hold up the video. */
 export class SegmentLists {
-  readonly #playlist: string;
-  readonly #parts: StreamParts;
-  readonly #onList: (list: SegmentList) => Promise<void>;
+  readonly #parts: SegmentListsParts;
   readonly #tracks = new Map<string, Track>();
 
-  constructor(playlist: string, parts: StreamParts, onList: (list: SegmentList) => Promise<void>) {
-    this.#playlist = playlist;
+  constructor(parts: SegmentListsParts) {
     this.#parts = parts;
-    this.#onList = onList;
   }
 
-  /** The request that is in flight for a segment's track. */
-  loading({ track }: PlayedSegment): Promise<void> | undefined {
+  /** The last request for a track, while it is in flight. */
+  loading(track: string): Promise<void> | undefined {
     return this.#tracks.get(track)?.loading;
   }
 
-  /** Why the last request for a segment's track failed, if it did. */
-  error({ track }: PlayedSegment): RivuletError | undefined {
+  /** Why the last request for a track failed, if it did. */
+  error(track: string): RivuletError | undefined {
     return this.#tracks.get(track)?.retries.error;
   }
 
-  /** Whether the last list for a segment's track had any segments. */
-  hasListed({ track }: PlayedSegment): boolean {
-    return this.#tracks.get(track)?.hasListed ?? false;
-  }
-
-  /** The time since the last request for a segment's track, ms. */
-  ageMs({ track }: PlayedSegment): number {
-    return this.#parts.environment.now() - (this.#tracks.get(track)?.requestedAt ?? Number.NEGATIVE_INFINITY);
-  }
-
-  /** Never rejects. `from`: `next` if the segment's own hashes are not needed. Undefined during a backoff. */
-  request(segment: PlayedSegment, from: "this" | "next"): Promise<void> | undefined {
-    const { environment } = this.#parts;
-    const track = this.#tracks.get(segment.track) ?? {
-      retries: new Retries(environment),
+  /** Never rejects. Undefined during a backoff, in which `queryOf` is not called. */
+  request(name: string, queryOf: () => Promise<SegmentQuery>): Promise<void> | undefined {
+    const track = this.#tracks.get(name) ?? {
+      retries: new Retries(this.#parts.environment),
       loading: undefined,
-      requestedAt: 0,
-      hasListed: false,
     };
-    this.#tracks.delete(segment.track);
-    dropOldest(this.#tracks.set(segment.track, track), MAX_TRACKS);
-    if (track.loading || !track.retries.mayTry) return track.loading;
-    track.requestedAt = environment.now();
-    track.loading = this.#load(segment, from, track)
+    this.#tracks.delete(name);
+    dropOldest(this.#tracks.set(name, track), MAX_TRACKS);
+    if (!track.retries.mayTry) return undefined;
+    const loading: Promise<void> = queryOf()
+      .then((query) => this.#load(query))
       .then(
         () => track.retries.succeeded(),
         (error: unknown) =>
           track.retries.failed(asRivuletError(error, "manifest-malformed", "The segment list is invalid.")),
       )
       .finally(() => {
-        track.loading = undefined;
+        if (track.loading === loading) track.loading = undefined;
       });
-    return track.loading;
+    track.loading = loading;
+    return loading;
   }
 
-  async #load({ url, range }: PlayedSegment, from: "this" | "next", track: Track): Promise<void> {
-    const { options, sources, peer } = this.#parts;
-    const query = {
-      playlist: this.#playlist,
-      segment: url,
-      ...(range && { range: `${range.start}-${range.end - 1}` }),
-      ...(from === "next" && { next: "1" }),
-      viewer: peer,
-    };
-    const { bytes } = await downloadManifest(sources.file(serviceUrl(options.signal, "/segments", query)));
-    const list = parseSegmentList(new TextDecoder().decode(bytes));
-    track.hasListed = list.segments.length > 0;
-    await this.#onList(list);
+  async #load(query: SegmentQuery): Promise<void> {
+    const file = this.#parts.service.named ? this.#posted(query) : this.#released(query);
+    if (!file) return;
+    const { bytes } = await downloadManifest(file);
+    await this.#parts.onList(parseSegmentList(new TextDecoder().decode(bytes)));
+  }
+
+  /** A string is sent as `text/plain`, which needs no CORS preflight. */
+  #posted(query: SegmentQuery): ManifestFile {
+    const file = this.#file({});
+    const body = JSON.stringify(query);
+    return { ...file, fetch: (url, init) => file.fetch(url, { ...init, method: "POST", body }) };
+  }
+
+  /** A server of release 0.2.0 finds the next segments itself. It would hash a live stream for a manifest instead. */
+  #released({ viewer, live, connected, check, wanted }: SegmentQuery): ManifestFile | undefined {
+    const { url, range } = (check?.optional ? undefined : check) ?? wanted[0] ?? {};
+    if (!url || live || !connected) return undefined;
+    const bytes = range && { range: `${range.offset}-${range.offset + range.sizeBytes - 1}` };
+    return this.#file({ segment: url, ...bytes, viewer });
+  }
+
+  #file(query: Record<string, string>): ManifestFile {
+    const { options, sources, playlist } = this.#parts;
+    return sources.file(serviceUrl(options.signal, "/segments", { playlist, ...query }));
   }
 }

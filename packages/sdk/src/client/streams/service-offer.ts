@@ -1,3 +1,4 @@
+import { canonicalUrl } from "../../content/stream-urls.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 
@@ -12,9 +13,17 @@ export class ServiceOffer {
     return this.#isPending ? this.#heard.promise : undefined;
   }
 
-  /** Undefined unless the service lists streams of this playlist's origin. */
-  for(playlist: string): ManifestServiceInfo | undefined {
-    return this.#info?.origins.includes(new URL(playlist).origin) ? this.#info : undefined;
+  /** Undefined unless the service reads from the origin of this playlist or segment. */
+  for(url: string): ManifestServiceInfo | undefined {
+    return this.#info?.origins.includes(new URL(url).origin) ? this.#info : undefined;
+  }
+
+  /** Whether the server's owner has excluded this playlist or segment. A prefix ends at a path segment. */
+  excludes(url: string): boolean {
+    const info = this.#info;
+    if (!info?.exclude) return false;
+    const below = `${canonicalUrl(info)(url).replace(/\?.*/s, "")}/`;
+    return info.exclude.some((prefix) => below.startsWith(canonicalUrl(info)(prefix).replace(/\/?$/, "/")));
   }
 
   welcomed(info: ManifestServiceInfo | undefined): void {

@@ -1,158 +1,274 @@
-import { second } from "../../base/time.ts";
-import type { SegmentList } from "../../content/segment-list.ts";
+import { equalBytes, toBase64Url } from "../../base/bytes.ts";
+import { minute, second } from "../../base/time.ts";
+import type { FileHashes } from "../../content/manifest.ts";
+import type { SegmentQuery } from "../../content/segment-query.ts";
+import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
-import type { OpenManifest } from "../open-manifest.ts";
-import type { LoadedSegment } from "../playback.ts";
+import type { LoadedSegment, Playback } from "../playback.ts";
 import type { ByteRange } from "../responses/response.ts";
 import { asRange, rangeOf, segmentUrl } from "./byte-ranges.ts";
-import { ListedSegments } from "./listed-segments.ts";
+import { hashFile, ListedSegments } from "./listed-segments.ts";
+import { LoadedReport } from "./loaded-report.ts";
 import { Meeting } from "./meeting.ts";
-import { Payoff } from "./payoff.ts";
+import { type OwnSegment, OwnSegments, PassedGroups } from "./own-segments.ts";
+import { asNamed, keyOfSegment, type PlayedSegment } from "./played-segment.ts";
 import { Playhead } from "./playhead.ts";
-import { type PlayedSegment, SegmentLists } from "./segment-lists.ts";
+import { isReusable, type RecentSegments } from "./recent-segments.ts";
+import { SegmentLists } from "./segment-lists.ts";
 import { StreamNames } from "./stream-names.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
-import { mustMatch, partsNotListed, refused } from "./unlisted.ts";
+import { mustMatch, otherBytes, refused } from "./unlisted.ts";
 import type { HashesWait } from "./wait.ts";
-import { WatchedLive } from "./watched-live.ts";
 
 /** With fewer listed segments ahead of the player, the next ones are requested. */
 const MIN_AHEAD = 2;
-/** The service hashes the tracks of a live stream for as long as viewers name them. */
-const LIVE_REPORT_MS = 30 * second;
-const LIVE_MISS_MS = 5 * second;
+/** How long a segment waits for the one before it to be handed over. */
+const HAND_OVER_MS = second / 4;
+/** And for a peer that is being dialled. */
+const CONNECT_MS = second;
+/** The service forgets what viewers have after twice this time without a request. */
+const REPEAT_REPORT_MS = 5 * minute;
+
+export interface ServedStream {
+  readonly playlist: string;
+  readonly isLive: boolean;
+  readonly service: ManifestServiceInfo;
+  /** Undefined where nothing may be kept for the next page. */
+  readonly recent: RecentSegments | undefined;
+}
 
 /**
- * A title whose hashes come from the manifest service. Hashing costs the origin a copy, so the service is used only while
- * another viewer is there. Until then the page seeds what it loads from the origin.
+ * A title whose hashes come from the manifest service. The page names the segments that its player requests, while another
+ * viewer is there. It uses the hashes only once they have described a segment that it got from the origin itself.
  */
 export class ServiceStream implements StreamHashes {
+  readonly #stream: ServedStream;
   readonly #parts: StreamParts;
   readonly #names: StreamNames;
   readonly #segments: ListedSegments;
   readonly #meeting: Meeting;
   readonly #lists: SegmentLists;
-  readonly #live: WatchedLive;
   readonly #playhead: Playhead;
-  readonly #payoff: Payoff;
+  readonly #report = new LoadedReport();
+  readonly #own = new OwnSegments();
+  /** By the service's hashes, and by those of an earlier page. */
+  readonly #passed = new PassedGroups();
+  #passedEarlier = new PassedGroups();
+  /** The groups that have had only segments too small for peers, as audio parts are. */
+  readonly #isSmall = new Map<string, boolean>();
+  /** The last segment that the service had no hashes for. */
+  #declined = "";
+  #requestedAt = Number.NEGATIVE_INFINITY;
+  #hasLeft = false;
 
-  constructor(playlist: string, service: ManifestServiceInfo, parts: StreamParts) {
+  constructor(stream: ServedStream, parts: StreamParts) {
+    const { playlist, service, isLive } = stream;
     const { options, environment, sources } = parts;
+    this.#stream = stream;
     this.#parts = parts;
     this.#names = new StreamNames(playlist, service, options);
     this.#playhead = new Playhead(this.#names, environment.now);
-    this.#payoff = new Payoff({ ...parts, now: environment.now });
-    this.#segments = new ListedSegments(playlist, parts);
-    this.#lists = new SegmentLists(playlist, parts, (list) => this.#onList(list));
-    this.#live = new WatchedLive(playlist, service, parts);
+    this.#segments = new ListedSegments({ playlist, isLive }, parts, {
+      onDelivered: (folder, from, bytes) =>
+        from !== "store" && this.#report.count(folder, from === "peer" ? "peerBytes" : "originBytes", bytes),
+      onStale: (url) => this.#leave(url),
+    });
+    this.#lists = new SegmentLists({
+      ...parts,
+      ...stream,
+      onList: async ({ segments }) => {
+        await this.#segments.list(segments);
+        await this.#compare();
+      },
+    });
     this.#meeting = new Meeting(this.#names.title, {
+      ...parts,
       open: this.#segments.open,
-      guard: parts.guard,
       hasher: sources.hasher,
       now: environment.now,
-      onChange: () => {
-        if (this.#meeting.hasCompany)
-          for (const one of this.#playhead.playing) this.#lists.request(one, "next");
-      },
+      onNews: (isForgotten) => this.#introduce(isForgotten),
     });
   }
 
   async fetch(wait: HashesWait): Promise<Response | undefined> {
     const { url, range: header, playback } = wait.request;
-    // The service reads playlists too seldom to list a part in time.
-    if (playback.partMs !== undefined) return undefined;
     const range = rangeOf(header);
-    if ((header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
-    const segment = this.#play(url, range);
+    if (this.#hasLeft || (header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
+    const segment = this.#play(url, range, playback);
     const { guard } = this.#parts;
     if (guard) this.#segments.open.then(({ manifest }) => guard.played(manifest.content), Boolean);
-    await this.#meeting.wait(wait);
-    const isUseful = this.#meeting.hasCompany && this.#payoff.played();
-    if (isUseful && !this.#live.isLive) await this.#list(segment, wait);
-    if (this.#live.isLive && this.#live.played(isUseful)) {
-      if (this.#lists.ageMs(segment) > LIVE_REPORT_MS) await wait.for(this.#lists.request(segment, "this"));
-      else await this.#list(segment, wait);
-    }
-    const resource = this.#find(segment);
-    if (resource === undefined) return this.#fetchLive(segment, wait);
-    const open = await this.#segments.open;
-    const response = await open.respond(resource, {
-      ...wait.request,
-      url: segmentUrl(url, range),
-      range: null,
-    });
+    const file = (await this.#fromEarlier(segment, wait)) ?? (await this.#fromService(segment, wait));
+    if (!file || this.#hasLeft) return undefined;
+    const place = this.#names.placeOf(segment);
+    this.#offer(segment, true);
+    const request = { ...wait.request, url: segmentUrl(url, range), range: null };
+    const response = await this.#segments.respond({ file, folder: place.folder }, request);
     return response && range ? asRange(response, url, range) : response;
   }
 
-  async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
-    const { url, bytes, offset, playback } = loaded;
-    if (playback?.partMs !== undefined) return partsNotListed();
-    const range = offset === undefined ? undefined : { start: offset, end: offset + bytes.byteLength };
+  async keep({ url, bytes, offset, playback, headers }: LoadedSegment): Promise<Unlisted | undefined> {
+    if (this.#hasLeft) return "not-listed";
     if (!this.#names.mayBeListed(url)) return mustMatch();
-    const segment = this.#playhead.segmentOf(url, range);
+    const range = offset === undefined ? undefined : { start: offset, end: offset + bytes.byteLength };
+    const segment = this.#playhead.segmentOf(url, range, playback);
     // It was requested before Rivulet ran.
-    if (!this.#playhead.hasPlayed(segment)) this.#play(url, range);
-    const error = this.#lists.error(segment);
-    const why = error ? refused(error) : this.#whyNotHashed;
-    if (!this.#meeting.hasCompany) this.#names.suggestRules(url);
-    if ((playback?.live || this.#live.isLive) && !this.#isForLists(segment))
-      return this.#live.manifest ? this.#live.manifest.keep(loaded) : why;
-    if (this.#parts.mayUpload() && bytes.byteLength > 0)
-      await this.#segments.seed(this.#names.pathOf(segment), bytes);
+    if (!this.#playhead.hasPlayed(segment)) this.#play(url, range, playback);
+    const why = this.#whyNotListed(segment);
+    const { hasCompany } = this.#meeting;
+    const token = hasCompany ? undefined : this.#names.suggestRules(url);
+    if (token) void this.#lists.request("", () => this.#query({ token }));
+    this.#report.count(this.#names.placeOf(segment).folder, "originBytes", bytes.byteLength);
+    const isSmall = bytes.byteLength <= ENGINE_DEFAULTS.smallResourceBytes;
+    if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
+    if (isSmall) return why === "too-early" ? "too-small" : why;
+    let hashing: Promise<FileHashes> | undefined;
+    const own = { segment, hashes: () => (hashing ??= hashFile(bytes, this.#parts.sources.hasher)) };
+    this.#own.add(own);
+    // Nobody will want the old segments of a live stream.
+    if (!this.#stream.isLive || hasCompany) await this.#seed(own, { bytes, headers });
     return why;
   }
 
-  renew(outdated: OpenManifest): void {
-    this.#live.manifest?.renew(outdated);
-  }
+  renew(): void {}
 
   close(): void {
-    this.#live.close();
+    this.#hasLeft = true;
+    this.#meeting.close();
     this.#segments.close();
   }
 
-  get #whyNotHashed(): Unlisted {
-    if (!this.#meeting.hasCompany) return "alone";
-    return this.#payoff.isPaused ? "not-on-peers" : "too-early";
-  }
-
-  #play(url: string, range: ByteRange | undefined): PlayedSegment {
-    const { segment, isRestart } = this.#playhead.play(url, range);
-    if (isRestart) this.#segments.forget();
+  #play(url: string, range: ByteRange | undefined, playback: Playback | undefined): PlayedSegment {
+    const { segment, isRestart } = this.#playhead.play(url, range, playback);
+    if (isRestart) {
+      this.#segments.forget();
+      this.#passedEarlier = new PassedGroups();
+    }
     if (segment.isNamed) this.#meeting.played(segment.track);
     return segment;
   }
 
-  #find(segment: PlayedSegment): number | undefined {
-    return this.#segments.find(this.#names.listedAs(segment));
+  #whyNotListed(segment: PlayedSegment): Unlisted {
+    const error = this.#lists.error(segment.track);
+    if (error) return refused(error);
+    if (!this.#meeting.hasCompany) return "alone";
+    return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
+  }
+
+  async #seed(own: OwnSegment, { bytes, headers }: Pick<LoadedSegment, "bytes" | "headers">): Promise<void> {
+    const { segment } = own;
+    await this.#compare();
+    if (!this.#parts.mayUpload() || this.#hasLeft) return;
+    const file = await own.hashes();
+    await this.#segments.seed(keyOfSegment(segment), file, bytes);
+    if (isReusable(new Headers(headers))) await this.#stream.recent?.add(keyOfSegment(segment), file);
+    this.#offer(segment, false);
+    if (this.#meeting.hasCompany && this.#report.hasNews) void this.#request(segment, false);
+  }
+
+  #offer(segment: PlayedSegment, isNamed: boolean): void {
+    if (this.#parts.mayUpload()) this.#report.offers(this.#names.placeOf(segment), isNamed);
+  }
+
+  /** What an earlier page got, if the origin still has the same for another segment of the group. */
+  async #fromEarlier(segment: PlayedSegment, wait: HashesWait): Promise<FileHashes | undefined> {
+    const { recent } = this.#stream;
+    const file = await recent?.find(keyOfSegment(segment));
+    if (!file || this.#passedEarlier.has(segment)) return file;
+    const own = await this.#ownOf(segment, wait);
+    const earlier = own && (await recent?.find(keyOfSegment(own.segment)));
+    if (!own || !earlier || !equalBytes(earlier.root, (await own.hashes()).root)) return undefined;
+    this.#passedEarlier.add(segment);
+    return file;
+  }
+
+  async #fromService(segment: PlayedSegment, wait: HashesWait): Promise<FileHashes | undefined> {
+    const meeting = this.#meeting;
+    await meeting.wait(wait);
+    if (meeting.hasCompany && !this.#isSmall.get(segment.group)) await this.#list(segment, wait);
+    const file = this.#listed(segment);
+    if (file) void this.#stream.recent?.add(keyOfSegment(segment), file);
+    return file;
   }
 
   /** Gets the hashes of a segment if it can wait for them, and those of the next ones. */
   async #list(segment: PlayedSegment, wait: HashesWait): Promise<void> {
-    if (this.#find(segment) === undefined) await wait.for(this.#lists.loading(segment));
-    const resource = this.#find(segment);
-    if (this.#live.isLive && !this.#isForLists(segment)) return;
-    if (resource === undefined)
-      await wait.for(this.#lists.request(segment, wait.leftMs > 0 ? "this" : "next"));
-    else if (this.#segments.ahead(resource, MIN_AHEAD) < MIN_AHEAD) void this.#lists.request(segment, "this");
+    if (!this.#passed.has(segment) && !(await this.#ownOf(segment, wait)) && !this.#passed.has(segment))
+      return;
+    if (!this.#listed(segment)) await wait.forList(this.#lists.loading(segment.track));
+    const file = this.#listed(segment);
+    if (file || wait.listMs <= 0) {
+      const ahead = file ? this.#segments.ahead(file, MIN_AHEAD) : 0;
+      if (ahead < Math.min(MIN_AHEAD, segment.next.length)) void this.#request(segment, false);
+      return;
+    }
+    const wasConnected = this.#meeting.isConnected;
+    await wait.forList(this.#request(segment, true));
+    // The service downloads only for a viewer who has a peer.
+    if (!wasConnected && !this.#listed(segment)) {
+      await wait.for(this.#meeting.connected, CONNECT_MS);
+      if (this.#meeting.isConnected && wait.listMs > 0) await wait.forList(this.#request(segment, true));
+    }
+    if (wait.listMs > 0) this.#declined = keyOfSegment(segment);
   }
 
-  /** Of a live stream, whose manifest lists only whole files of one host near the live edge. */
-  #isForLists(segment: PlayedSegment): boolean {
-    return segment.range !== undefined || this.#lists.hasListed(segment);
+  async #ownOf(segment: PlayedSegment, wait: HashesWait): Promise<OwnSegment | undefined> {
+    if (!this.#own.of(segment)) await wait.for(this.#own.added, HAND_OVER_MS);
+    return this.#own.of(segment);
   }
 
-  async #fetchLive(segment: PlayedSegment, wait: HashesWait): Promise<Response | undefined> {
-    const { manifest } = this.#live;
-    const response = await manifest?.fetch(wait);
-    // The player may have left the live edge, or the stream may have ended.
-    if (manifest && !response && this.#lists.ageMs(segment) > LIVE_MISS_MS)
-      void this.#lists.request(segment, "next");
-    return response;
+  #listed(segment: PlayedSegment): FileHashes | undefined {
+    return this.#passed.has(segment) ? this.#segments.find(this.#names.listedAs(segment)) : undefined;
   }
 
-  async #onList({ isLive, segments }: SegmentList): Promise<void> {
-    this.#live.set(isLive);
-    await this.#segments.list(segments);
+  #request(segment: PlayedSegment, waiting: boolean): Promise<void> | undefined {
+    return this.#lists.request(segment.track, async () => {
+      const own = this.#own.of(segment);
+      const optional = this.#passed.has(segment);
+      if (waiting) this.#offer(segment, true);
+      const check = own && {
+        ...asNamed(own.segment),
+        root: toBase64Url((await own.hashes()).root),
+        optional,
+      };
+      const wanted = waiting ? [asNamed(segment), ...segment.next] : optional || check ? segment.next : [];
+      return this.#query({ waiting, check, wanted });
+    });
+  }
+
+  async #query(fields: Partial<SegmentQuery>): Promise<SegmentQuery> {
+    const { peer: viewer, environment } = this.#parts;
+    this.#requestedAt = environment.now();
+    const connected = this.#meeting.isConnected;
+    return {
+      viewer,
+      live: this.#stream.isLive,
+      connected,
+      wanted: [],
+      loaded: this.#report.take(),
+      ...fields,
+    };
+  }
+
+  /** Tells the service what a new peer could get from this page. */
+  #introduce(isForgotten: boolean): void {
+    if (!isForgotten && this.#parts.environment.now() - this.#requestedAt < REPEAT_REPORT_MS) return;
+    this.#report.repeat();
+    if (this.#report.hasNews) void this.#lists.request("", () => this.#query({}));
+  }
+
+  async #compare(): Promise<void> {
+    for (const own of this.#own.all) {
+      const listed = this.#segments.find(this.#names.listedAs(own.segment));
+      if (!listed) continue;
+      if (!equalBytes(listed.root, (await own.hashes()).root)) return this.#leave(own.segment.url);
+      this.#passed.add(own.segment);
+      this.#own.compared(own);
+    }
+  }
+
+  /** The origin gives this viewer other bytes than the service. */
+  #leave(url: string): void {
+    if (!this.#hasLeft) this.#parts.problem(otherBytes(url));
+    this.close();
   }
 }

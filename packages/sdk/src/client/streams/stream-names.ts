@@ -1,8 +1,9 @@
-import { canonicalUrl, type IgnoreRules } from "../../content/stream-urls.ts";
+import { placeOf } from "../../content/segment-query.ts";
+import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
 import { segmentUrl } from "./byte-ranges.ts";
-import type { PlayedSegment } from "./segment-lists.ts";
+import { keyOfSegment, type PlayedSegment } from "./played-segment.ts";
 
 /** `name=value` in a path or query, where the value is long and has letters and digits, as a token does. */
 const TOKEN = /([/?&])([\w-]+)=(?=[^/?&]*\d)(?=[^/?&]*[a-z])[^/?&]{12,}/i;
@@ -17,8 +18,13 @@ export class StreamNames {
   readonly canonical: (url: string) => string;
   readonly #atService: (url: string) => string;
   readonly #byService: (url: string) => string;
+  readonly #isNamed: boolean;
 
-  constructor(playlist: string, service: IgnoreRules, options: CheckedOptions) {
+  constructor(
+    playlist: string,
+    service: IgnoreRules & { readonly named?: boolean },
+    options: CheckedOptions,
+  ) {
     const { mediaQuery, streamId } = options;
     const byService = canonicalUrl(service);
     const byPage = canonicalUrl({
@@ -29,11 +35,14 @@ export class StreamNames {
       ],
       ignorePath: [...service.ignorePath, ...options.ignorePath],
     });
-    this.canonical = byPage;
+    // A token's claim may name the session.
+    const loosely = options.authHeaders ? (url: string) => url : withoutSession;
+    this.canonical = (url) => loosely(byPage(url));
     this.#byService = byService;
+    this.#isNamed = service.named === true;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
-    this.title = ownName(streamId, playlist) ?? canonicalUrl(options)(byService(playlist));
+    this.title = ownName(streamId, playlist) ?? loosely(canonicalUrl(options)(byService(playlist)));
   }
 
   /** What identifies a segment in this page. */
@@ -41,9 +50,14 @@ export class StreamNames {
     return segmentUrl(this.#atService(url), range);
   }
 
-  /** The URLs under which the service may list a segment. It keeps a signature that alone tells two segments apart. */
+  /** The keys under which the service may list a segment. One of release 0.2.0 leaves the signature out. */
   listedAs(segment: PlayedSegment): string[] {
-    return [segmentUrl(keyOf(segment.url), segment.range), this.pathOf(segment)];
+    return [keyOfSegment(segment), ...(this.#isNamed ? [] : [this.pathOf(segment)])];
+  }
+
+  /** Where the service's ledger keeps a segment. */
+  placeOf({ url, range }: PlayedSegment): ReturnType<typeof placeOf> {
+    return placeOf(withoutSession(this.#byService(url)), range?.start);
   }
 
   /** False where `mediaQuery: "match"` demands a part of the URL that the service drops. */
@@ -51,16 +65,17 @@ export class StreamNames {
     return this.#atService(url) === this.#byService(url);
   }
 
-  /** Viewers whose playlist and segments all have their own token never meet. Only the owner knows if it is one. */
-  suggestRules(url: string): void {
+  /** Viewers whose playlist and segments all have their own token never meet. Returns its name, once. */
+  suggestRules(url: string): string | undefined {
     const [token, before, name] = TOKEN.exec(this.canonical(url)) ?? [];
-    if (hasSuggested || !token || !TOKEN.test(this.title)) return;
+    if (hasSuggested || !token || !TOKEN.test(this.title)) return undefined;
     hasSuggested = true;
     const rule =
       before === "/" ? `--manifest-ignore-path "/${name}=[^/]*"` : `--manifest-ignore-query ${name}`;
     console.info(
       `[rivulet] If "${name}" in this stream's URLs differs between viewers, they cannot find each other. Then start the signaling server with ${rule}.`,
     );
+    return name;
   }
 }
 

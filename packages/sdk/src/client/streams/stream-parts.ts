@@ -7,17 +7,18 @@ import type { SessionParts } from "../session-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
 export interface StreamParts
-  extends Pick<SessionParts, "options" | "environment" | "problem" | "debug" | "sources" | "peer" | "guard"> {
+  extends Pick<
+    SessionParts,
+    "options" | "environment" | "problem" | "debug" | "sources" | "peer" | "guard" | "emitter"
+  > {
   readonly contents: Pick<OpenContents, "open" | "drop">;
   /** Whether the page may upload now. */
   readonly mayUpload: () => boolean;
-  /** Bytes that the page has downloaded from peers and uploaded to them. */
-  readonly exchangedBytes: () => number;
   readonly peerCount: () => number;
 }
 
 /** Why a segment is not listed: a fault, or why no peer could have sent it, so that it was not hashed. */
-export type Unlisted = RivuletError | Extract<Cause, "alone" | "too-early" | "not-on-peers">;
+export type Unlisted = RivuletError | Cause;
 
 /** Where the hashes of one stream's segments come from. */
 export interface StreamHashes {

@@ -1,5 +1,6 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { placeOf } from "../../content/segment-query.ts";
 import { within } from "../../platform/timers.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { manifestTimeoutMs } from "../deadlines.ts";
@@ -9,6 +10,7 @@ import type { OpenManifest } from "../open-manifest.ts";
 import type { LoadedSegment, Playback } from "../playback.ts";
 import type { Statistics } from "../statistics.ts";
 import { FoundManifest } from "./found-manifest.ts";
+import { RecentSegments } from "./recent-segments.ts";
 import type { ServiceOffer } from "./service-offer.ts";
 import { ServiceStream } from "./service-stream.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
@@ -52,19 +54,24 @@ export class Streams {
   readonly #serves: Serves;
   /** By playlist, the least recently played first. */
   readonly #streams = new Map<string | undefined, Stream>();
+  /** By the option `exclude`, which may name a title by its playlist. */
+  readonly #servesTitle: Serves;
+  #recent: RecentSegments | undefined;
   #hasReported = false;
   #isClosed = false;
 
   constructor(parts: StreamsParts) {
     this.#parts = parts;
     this.#serves = servedResources(parts.options);
+    this.#servesTitle = servedResources({ ...parts.options, include: [], minBytes: 0 });
   }
 
   /** Undefined for what the player has to fetch itself. The page's manifests have had their time to load. */
   async fetch(request: SegmentRequest): Promise<Response | undefined> {
     const { manifests, environment, offer, debug, guard } = this.#parts;
     const { url, playback } = request;
-    const stream = this.#streamOf(playback);
+    if (this.#isExcluded(url, playback)) return void debug.toOrigin(url, "its title is excluded");
+    const stream = this.#streamOf(url, playback);
     const wait = new HashesWait(request, environment.now);
     const listing = manifests.listing(url, true);
     const open = listing ?? manifests.liveFor(url);
@@ -74,11 +81,11 @@ export class Streams {
     if (listing || response) this.#useNamed(stream, open);
     else if (this.#mayDiscover(stream, url)) {
       await wait.for(offer.pending);
-      if (!offer.pending) response = await this.#hashesOf(stream)?.fetch(wait);
+      if (!offer.pending) response = await this.#hashesOf(stream, request)?.fetch(wait);
     }
     if (response) stream.count.add(true);
     else if (stream.hashes instanceof ServiceStream)
-      debug.toOrigin(url, "it has no hashes yet; the manifest service is asked only while others watch");
+      debug.toOrigin(url, "it has no hashes; the manifest service hashes only what a peer could send");
     else if (!open) debug.toOrigin(url, "no manifest lists it");
     return response;
   }
@@ -87,7 +94,8 @@ export class Streams {
   async keep(segment: LoadedSegment): Promise<void> {
     const { manifests, options, offer, statistics } = this.#parts;
     const { url, bytes, playback } = segment;
-    const stream = this.#streamOf(playback);
+    if (this.#isExcluded(url, playback)) return;
+    const stream = this.#streamOf(url, playback);
     await manifests.need(url);
     const listing = manifests.listing(url, true);
     if (listing) this.#useNamed(stream, listing);
@@ -98,7 +106,8 @@ export class Streams {
       // A server that never responds must not keep a page from the manifest beside the playlist.
       if (offer.pending)
         await within(manifestTimeoutMs(options), offer.pending).then(() => offer.expectNone());
-      const hashes = this.#hashesOf(stream);
+      if (this.#isExcluded(url, playback)) return;
+      const hashes = this.#hashesOf(stream, segment);
       if (hashes) why = await hashes.keep(segment);
     }
     if (!why) return;
@@ -111,7 +120,7 @@ export class Streams {
 
   /** True for a stream that has hashes of its own, or may soon. A URL of the page's manifests then resembles it by chance. */
   isDiscovered(url: string, playback: Playback): boolean {
-    const stream = this.#streams.get(playlistOf(playback));
+    const stream = this.#streams.get(this.#playlistOf(url, playback));
     if (!stream || !this.#mayDiscover(stream, url)) return false;
     const { hashes } = stream;
     if (!hashes) return this.#parts.offer.pending !== undefined;
@@ -126,10 +135,30 @@ export class Streams {
     this.#isClosed = true;
     for (const { hashes } of this.#streams.values()) hashes?.close();
     this.#streams.clear();
+    this.#recent?.close();
   }
 
-  #streamOf(playback: Playback | undefined): Stream {
+  #isExcluded(url: string, playback: Playback | undefined): boolean {
+    const { offer } = this.#parts;
     const playlist = playlistOf(playback);
+    return (
+      offer.excludes(url) ||
+      (playlist !== undefined && (offer.excludes(playlist) || !this.#servesTitle(playlist)))
+    );
+  }
+
+  /** A playlist that the page has built has no URL. The service needs none, so the segment's folder stands for it. */
+  #playlistOf(url: string, playback: Playback | undefined): string | undefined {
+    const { offer } = this.#parts;
+    const isOfPlayer = playback?.group !== undefined;
+    return (
+      playlistOf(playback) ??
+      (isOfPlayer && (offer.pending || offer.for(url)) ? placeOf(url).folder : undefined)
+    );
+  }
+
+  #streamOf(url: string, playback: Playback | undefined): Stream {
+    const playlist = this.#playlistOf(url, playback);
     const stream = this.#streams.get(playlist) ?? {
       playlist,
       count: new UnlistedCount(playlist === undefined ? MIN_WITHOUT_PLAYLIST : undefined),
@@ -165,17 +194,23 @@ export class Streams {
     return !named || !manifests.all.includes(named) || namedCount.isMostlyUnlisted;
   }
 
-  /** The manifest service if it lists the playlist's origin, or else the manifest beside the playlist. */
-  #hashesOf(stream: Stream): StreamHashes | undefined {
+  /** The manifest service if it reads from the origin of the playlist or the segment, or else the manifest beside the playlist. */
+  #hashesOf(
+    stream: Stream,
+    { url, playback }: Pick<LoadedSegment, "url" | "playback">,
+  ): StreamHashes | undefined {
     const { offer, manifests, sources } = this.#parts;
     const { playlist, hashes } = stream;
     if (this.#isClosed || playlist === undefined || this.#streams.get(playlist) !== stream) return undefined;
-    const service = offer.for(playlist);
+    if (this.#isExcluded(url, playback)) return undefined;
+    const service = offer.for(playlist) ?? offer.for(url);
     // The server's welcome may have come after the search beside the playlist had failed.
     if (service && (!hashes || (hashes instanceof FoundManifest && !hashes.isOpen))) {
       hashes?.close();
-      stream.hashes = new ServiceStream(playlist, service, this.#parts);
-    } else if (!hashes) {
+      const isLive = playback?.live === true;
+      const recent = isLive ? undefined : this.#recentSegments();
+      stream.hashes = new ServiceStream({ playlist, isLive, service, recent }, this.#parts);
+    } else if (!hashes && playlistOf(playback)) {
       const beside = new URL("rivulet.json", playlist);
       if (manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
       // A token for the playlist mostly admits to its folder.
@@ -183,6 +218,13 @@ export class Streams {
       stream.hashes = new FoundManifest(beside.href, this.#parts, sources.besidePlaylist(), MAX_SEARCHES);
     }
     return stream.hashes;
+  }
+
+  #recentSegments(): RecentSegments | undefined {
+    const { options, environment, sources, guard } = this.#parts;
+    const storage = options.store === "indexeddb" && !guard ? environment.storedSegments : undefined;
+    this.#recent ??= storage && new RecentSegments(storage, sources.hasher);
+    return this.#recent;
   }
 
   #report(error: RivuletError): void {

@@ -2,6 +2,8 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 
 /** Of a URL's numbers, those nearest to its end are tried. */
 const MAX_NUMBERS = 8;
+/** Larger numbers are not exact. */
+const MAX_DIGITS = 15;
 const MAX_PATTERNS = 128;
 
 /**
@@ -9,14 +11,22 @@ const MAX_PATTERNS = 128;
  * Packagers put that number anywhere: `seg-4-v1-a1.ts`, `4/720p.m4s`, `segment.php?n=4`.
  */
 export class Tracks {
-  /** How many different numbers each pattern has had in a row, and the last of them. */
-  readonly #patterns = new Map<string, { readonly count: number; readonly digits: string }>();
+  /** How many different numbers each pattern has had in a row, the last of them, and by how much that rose. */
+  readonly #patterns = new Map<
+    string,
+    { readonly count: number; readonly digits: string; readonly step: number }
+  >();
 
   played(url: string): void {
     for (const { pattern, digits } of patternsOf(url)) {
-      const { count = 0, digits: before } = this.#patterns.get(pattern) ?? {};
+      const { count = 0, digits: before, step = 0 } = this.#patterns.get(pattern) ?? {};
       this.#patterns.delete(pattern);
-      this.#patterns.set(pattern, { count: digits === before ? count : count + 1, digits });
+      this.#patterns.set(
+        pattern,
+        digits === before
+          ? { count, digits, step }
+          : { count: count + 1, digits, step: Number(digits) - Number(before) },
+      );
     }
     dropOldest(this.#patterns, MAX_PATTERNS);
   }
@@ -27,6 +37,14 @@ export class Tracks {
       .map(({ pattern }) => ({ pattern, count: this.#patterns.get(pattern)?.count ?? 0 }))
       .sort((a, b) => b.count - a.count);
     return best && best.count > Math.max(1, second?.count ?? 0) ? best.pattern : undefined;
+  }
+
+  /** The URLs that probably follow the last one of a track, for a player that does not say. */
+  after(url: string, name: string): string[] {
+    const { digits = "", step = 0 } = this.#patterns.get(name) ?? {};
+    if (name.replace("*", digits) !== url || !(step > 0) || digits.length > MAX_DIGITS) return [];
+    const numberAt = (ahead: number) => String(Number(digits) + ahead * step).padStart(digits.length, "0");
+    return [1, 2, 3].map((ahead) => name.replace("*", numberAt(ahead)));
   }
 }
 

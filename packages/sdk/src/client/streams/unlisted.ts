@@ -63,9 +63,12 @@ export function notFound(url: string, error: RivuletError): RivuletError {
   );
 }
 
-export function partsNotListed(): RivuletError {
-  return unlisted(
-    "The manifest service lists no LL-HLS parts. Run `rivulet manifest --watch` next to the packager, and set `manifest` to its file.",
+/** The origin gives this viewer other bytes than those that are listed. */
+export function otherBytes(url: string): RivuletError {
+  return new RivuletError(
+    "segments-differ",
+    `The origin sent this viewer other bytes for ${shown(url)} than the manifest service got, so this stream comes from the origin. ` +
+      "Segments that differ by cookie, by region or with each request cannot be shared: make them the same for all, or exclude them.",
   );
 }
 

@@ -1,6 +1,6 @@
 import { second } from "../../base/time.ts";
 import { abortable, within } from "../../platform/timers.ts";
-import { later, setupWaitMs } from "../deadlines.ts";
+import { later, segmentBudgetMs, setupWaitMs } from "../deadlines.ts";
 import type { PlainGet } from "../http.ts";
 import type { Playback } from "../playback.ts";
 
@@ -26,14 +26,29 @@ export class HashesWait {
     return Math.min(playback.dueInMs, setupWaitMs(playback), MAX_WAIT_MS) - (this.#now() - this.#since);
   }
 
+  /** As `leftMs`, for a segment list. An LL-HLS part waits for nothing else, but needs its list each time. */
+  get listMs(): number {
+    const { playback } = this.#request;
+    if (playback.partMs === undefined) return this.leftMs;
+    return segmentBudgetMs(playback) / 2 - (this.#now() - this.#since);
+  }
+
   /** The request as it is after the wait so far. */
   get request(): SegmentRequest {
     return { ...this.#request, playback: later(this.#request.playback, this.#now() - this.#since) };
   }
 
   /** @throws the signal's reason. */
-  async for(promise: Promise<unknown> | undefined, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
-    const ms = Math.min(maxMs, this.leftMs);
+  for(promise: Promise<unknown> | undefined, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
+    return this.#within(Math.min(maxMs, this.leftMs), promise);
+  }
+
+  /** @throws the signal's reason. */
+  forList(promise: Promise<unknown> | undefined): Promise<void> {
+    return this.#within(this.listMs, promise);
+  }
+
+  async #within(ms: number, promise: Promise<unknown> | undefined): Promise<void> {
     if (promise && ms > 0) await within(ms, abortable(promise, this.#request.signal));
   }
 }

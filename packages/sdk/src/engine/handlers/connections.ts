@@ -1,7 +1,14 @@
 import { RivuletError, violation } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import { CAN_CHAIN, CAN_EXPECT, CAN_GZIP, CAN_SHARE_FILES } from "../../protocol/capabilities.ts";
+import {
+  CAN_CHAIN,
+  CAN_EXPECT,
+  CAN_EXPECT_FILES,
+  CAN_GZIP,
+  CAN_SHARE_FILES,
+  SEEDS_LIVE,
+} from "../../protocol/capabilities.ts";
 import type { ByeFrame, ByeReason } from "../../protocol/frames/bye.ts";
 import type { HelloFrame } from "../../protocol/frames/hello.ts";
 import { PROTOCOL_VERSION } from "../../protocol/limits.ts";
@@ -28,7 +35,11 @@ export function onConnected(state: EngineState, id: PeerId): void {
     type: "hello",
     handle: 0,
     request:
-      (state.options.gzip ? CAN_GZIP : 0) | (state.hash ? CAN_SHARE_FILES : 0) | CAN_CHAIN | CAN_EXPECT,
+      (state.options.gzip ? CAN_GZIP : 0) |
+      (state.hash ? CAN_SHARE_FILES | CAN_EXPECT_FILES : 0) |
+      (state.options.seedsLive ? SEEDS_LIVE : 0) |
+      CAN_CHAIN |
+      CAN_EXPECT,
     version: PROTOCOL_VERSION,
     peer: state.self,
   });

@@ -24,7 +24,7 @@ export function onContentAdded(
   const picker = new RarestFirst(state.random.below(2 ** 31), state.options.runPieces);
   const transfer = new ContentTransfer({ content, geometry, have, options: state.options, picker });
   const has = (piece: number) => transfer.pieces.have.has(piece);
-  const hasFiles = !geometry.isIdOnly && !geometry.live;
+  const hasFiles = !geometry.isIdOnly && (!geometry.live || state.options.seedsLive);
   state.contents.set(content, {
     transfer,
     files: hasFiles
@@ -75,7 +75,7 @@ export function onContentGrew(state: EngineState, content: ContentId): void {
   transfer.grew(haves.filter((have) => have !== undefined));
   state.replan = true;
   if (!files) return;
-  findStored(state, transfer, end);
+  if (transfer.geometry.isPrivate) findStored(state, transfer, end);
   const resources = files.grew();
   for (const peer of state.peers.values()) matchNewFiles(state, peer, { transfer, resources });
 }

@@ -62,7 +62,7 @@ function handle(state: EngineState, peer: Peer, frame: Frame, wireBytes?: number
     case "fetching":
       return (isAboutFiles ? onFileList : onFetching)(state, peer, frame);
     case "expecting":
-      return onExpecting(state, peer, frame);
+      return (isAboutFiles ? onFileList : onExpecting)(state, peer, frame);
     case "suggest":
       return onSuggest(state, peer, frame);
     // we download

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { CAN_EXPECT } from "../../protocol/capabilities.ts";
+import { CAN_EXPECT, CAN_EXPECT_FILES, SEEDS_LIVE } from "../../protocol/capabilities.ts";
 import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
@@ -21,7 +21,7 @@ export function withRelayLead(
   want: Want,
 ): Want {
   const received = viewing?.received.rate(now);
-  if (!received || !want.playing || !transfer.geometry.live) return want;
+  if (!received || !want.playing || !transfer.geometry.isBroadcast) return want;
   let sent = 0;
   for (const peer of peers.values()) sent += peer.sent.rate(now);
   const leadMs = Math.min(MAX_LEAD_MS, LEAD_PER_COPY_MS * Math.max(0, sent / received - 1));
@@ -39,6 +39,10 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
     const have = peer.remote(want.content)?.have;
     for (let piece = first; have && piece < first + count && peer.sourceAt !== state.now; piece++)
       if (have.has(piece)) peer.sourceAt = state.now;
+    // The seeder learns of the segment from the manifest service, perhaps a moment after us.
+    const isSeeder =
+      peer.capabilities & SEEDS_LIVE && open.meetingSwarms.some((one) => peer.meetingSwarms.has(one));
+    if (isSeeder && transfer.geometry.isBroadcast) transfer.expected.heard(first, peer.id, state.now);
   }
   transfer.expected.hasNews = true;
 }
@@ -95,7 +99,8 @@ export function sendExpectations(state: EngineState, { transfer }: OpenContent):
   for (const [piece, informed] of expected.news((first) => wants.coversOrPrefetches(first), state.now))
     for (const peer of state.peers.values()) {
       const handle = peer.handle(content);
-      if (handle === undefined || !(peer.capabilities & CAN_EXPECT) || informed.has(peer.id)) continue;
+      const capability = peer.isBridged(content) ? CAN_EXPECT_FILES : CAN_EXPECT;
+      if (handle === undefined || !(peer.capabilities & capability) || informed.has(peer.id)) continue;
       if (!peer.remote(content)?.have.has(piece))
         send(state, peer.id, { type: "expecting", handle, request: 0, piece });
     }

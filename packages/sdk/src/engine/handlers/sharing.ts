@@ -11,6 +11,7 @@ import type { Update } from "../peers/peer-file-list.ts";
 import { admits, cancelRequests, type EngineState, type OpenContent, send } from "../state.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { onClose, onOpen, openContent } from "./opening.ts";
+import { onExpecting } from "./segments.ts";
 import { onFetching, onHave, onInterested, sendFetching, sendInterest } from "./updates.ts";
 
 /*
@@ -225,6 +226,7 @@ function applyUpdates(state: EngineState, peer: Peer, updates: readonly Update[]
     }
     if (frame.type === "have") onHave(state, peer, frame);
     else if (frame.type === "interested") onInterested(state, peer, frame);
+    else if (frame.type === "expecting") onExpecting(state, peer, frame);
     else onFetching(state, peer, frame);
   }
 }

@@ -51,7 +51,7 @@ export function endViewing(state: EngineState, open: OpenContent): void {
   open.sentWantsVersion = -1;
   spareLink(state, false);
   // It stays a source of what it has stored, but gets no further live segments.
-  if (!open.transfer.geometry.live) return;
+  if (!open.transfer.geometry.isBroadcast) return;
   open.playing = undefined;
   for (const swarm of swarmsOf(open)) state.announcer.announceBy(swarm, state.now);
 }

@@ -141,6 +141,7 @@ export class OwnFileList {
       case "fetching":
         source.fetching = frame.runs;
         return [this.#fetching()];
+      case "expecting":
       case "request": {
         const runs = this.#runs(source, [{ first: frame.piece, count: 1 }], 1);
         return runs.map(({ first }) => ({ ...frame, handle: FILE_LIST, piece: first }));

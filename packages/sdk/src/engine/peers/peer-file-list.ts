@@ -1,4 +1,5 @@
 import { violation } from "../../base/errors.ts";
+import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
 import type { FetchingFrame } from "../../protocol/frames/fetching.ts";
 import { type FilesFrame, type ListedFile, splitListPiece } from "../../protocol/frames/files.ts";
 import type { HaveFrame } from "../../protocol/frames/have.ts";
@@ -9,8 +10,8 @@ import { MAX_LISTED_FILES } from "../../protocol/limits.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import { type LocalFiles, MAX_COPIES } from "./local-files.ts";
 
-/** What a peer has, wants or fetches: of its file list, or after translation of one of our contents. */
-export type Update = HaveFrame | InterestedFrame | FetchingFrame;
+/** What a peer has, wants, fetches or expects: of its file list, or after translation of one of our contents. */
+export type Update = HaveFrame | InterestedFrame | FetchingFrame | ExpectingFrame;
 
 /** One of our resources that is a listed file, and its pieces in our numbering. */
 interface Match extends PieceRun {
@@ -28,6 +29,9 @@ interface Entry extends ListedFile {
 /** This many such groups are remembered, for files that we learn of later: a full list of 128 pieces each. */
 const MAX_KEPT_GROUPS = 4 * MAX_LISTED_FILES;
 
+/** And this many `expecting` frames: a segment's hashes often come after word of it. */
+const MAX_EXPECTED = 8;
+
 /**
  * A peer's file list. It translates the peer's frames about the list into frames about our contents, by their bridge
  * handles. A file matches only with its proof, so nothing else can be requested.
@@ -42,6 +46,7 @@ export class PeerFileList {
   #keptGroups = 0;
   #interest: InterestedFrame | undefined;
   #fetching: FetchingFrame | undefined;
+  #expected: ExpectingFrame[] = [];
 
   constructor(scope: ProofScope) {
     this.#scope = scope;
@@ -75,7 +80,10 @@ export class PeerFileList {
     // A repeated `fetching` would count as progress.
     const isNews = ({ runs }: InterestedFrame | FetchingFrame) =>
       isFirst || runs.some(({ first }) => found.has(splitListPiece(first)[0]));
-    return [{ type: "have", handle, request: 0, pieces }, ...this.#repeat(handle, isNews)];
+    const expected = this.#expected
+      .filter(({ piece }) => found.has(splitListPiece(piece)[0]))
+      .flatMap((frame) => this.#translate(frame, [handle]));
+    return [{ type: "have", handle, request: 0, pieces }, ...this.#repeat(handle, isNews), ...expected];
   }
 
   remove(handle: number): void {
@@ -94,6 +102,7 @@ export class PeerFileList {
     this.#keptGroups = 0;
     this.#interest = undefined;
     this.#fetching = undefined;
+    this.#expected = [];
     return handles;
   }
 
@@ -102,6 +111,7 @@ export class PeerFileList {
     if (frame.type === "files") return this.#append(frame.files);
     if (frame.type === "interested") this.#interest = frame;
     else if (frame.type === "fetching") this.#fetching = frame;
+    else if (frame.type === "expecting") this.#expected = [...this.#expected, frame].slice(-MAX_EXPECTED);
     else for (const piece of frame.pieces) this.#keep(piece);
     return this.#translate(frame, [...this.#matched]);
   }
@@ -184,6 +194,10 @@ export class PeerFileList {
   }
 
   #translate(frame: Update, handles: readonly number[]): Update[] {
+    if (frame.type === "expecting")
+      return this.#locate({ first: frame.piece, count: 1 })
+        .filter(({ handle }) => handles.includes(handle))
+        .map(({ handle, first }) => ({ ...frame, handle, piece: first }));
     const runs = frame.type === "have" ? frame.pieces.map((first) => ({ first, count: 1 })) : frame.runs;
     const located = runs.map((run) => this.#locate(run));
     const within = (handle: number, end?: number) =>

@@ -199,7 +199,8 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }
     let end = piece;
     let bytes = 0;
     // Other live viewers are about to fetch the next blocks, so leave those to them unless playback is waiting.
-    const blocks = geometry.live && wants.playing && !wants.alone && dueAt > context.now ? 1 : RUN_BLOCKS;
+    const blocks =
+      geometry.isBroadcast && wants.playing && !wants.alone && dueAt > context.now ? 1 : RUN_BLOCKS;
     while (
       end <= last &&
       needs.has(end) &&

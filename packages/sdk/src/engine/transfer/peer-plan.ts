@@ -209,7 +209,12 @@ class UnrequestedPieces {
     // A window that ends before its want advances only when its front arrives.
     const weighted = availability.of(piece) * (windowed ? FRONT_SHARE + at / due.length : 1);
     const started = pieces.have.count >= RANDOM_FIRST_PIECES;
-    return picker.rank(one, { availability: weighted, started, live: geometry.live, now: context.now });
+    return picker.rank(one, {
+      availability: weighted,
+      started,
+      live: geometry.isBroadcast,
+      now: context.now,
+    });
   }
 
   /** The next piece of the origin request that includes this piece; undefined if there is none. */

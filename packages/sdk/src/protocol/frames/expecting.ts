@@ -7,7 +7,7 @@ import type { FrameCodec, FrameHeader } from "./wire.ts";
  *   +--------+--------+--------+--------+
  *
  * The segment is on its way to the sender, from the origin or through other peers. Viewers that want it too leave the
- * origin alone, and pass this on. Only for peers with `CAN_EXPECT`.
+ * origin alone, and pass this on. Only for peers with `CAN_EXPECT`, and about a file list with `CAN_EXPECT_FILES`.
  */
 export interface ExpectingFrame extends FrameHeader {
   readonly type: "expecting";

@@ -41,6 +41,10 @@ export interface ManifestServiceInfo {
   /** The rules of `canonicalUrl`. */
   readonly ignoreQuery: readonly string[];
   readonly ignorePath: readonly string[];
+  /** The service takes `POST /segments`. */
+  readonly named?: boolean;
+  /** URL prefixes of the playlists and segments that are not to be shared. */
+  readonly exclude?: readonly string[];
 }
 
 export function decodeWelcomeMessage(fields: Fields): WelcomeMessage {
@@ -64,5 +68,11 @@ function decodeServiceInfo(value: unknown): ManifestServiceInfo {
     fields.list(name, MAX_SERVICE_ENTRIES, (text) =>
       new Fields({ text }).text("text", MAX_SERVICE_TEXT_LENGTH),
     );
-  return { origins: list("origins"), ignoreQuery: list("ignoreQuery"), ignorePath: list("ignorePath") };
+  return {
+    origins: list("origins"),
+    ignoreQuery: list("ignoreQuery"),
+    ignorePath: list("ignorePath"),
+    ...fields.maybe("named", (named) => named === true),
+    ...fields.maybe("exclude", () => list("exclude")),
+  };
 }

@@ -11,6 +11,8 @@ export interface Stream {
 
 /** A media playlist, as it was last loaded. */
 export interface Track {
+  /** Its URL, without a player's directives. */
+  readonly id: string;
   readonly stream: Stream;
   readonly isLive: boolean;
   /** The player's response was opaque: it came from another site, without CORS. */
@@ -98,6 +100,7 @@ export class Playlists {
       return "multivariant";
     }
     const track: Track = {
+      id: key,
       stream: parent ?? this.#tracks.get(key)?.stream ?? { url: key, isAdaptive: false },
       isLive: !playlist.isEnded && !playlist.isVod,
       isOpaque: request.isOpaque,

@@ -1,5 +1,6 @@
 import { second } from "../../base/time.ts";
-import type { Line, RivuletRequestInit } from "../../client/playback.ts";
+import type { Line, Playback, RivuletRequestInit } from "../../client/playback.ts";
+import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 import { abortable, sleep } from "../../platform/timers.ts";
 import type { PageAccess, PlayingElement } from "./page-access.ts";
 import type { Segment, Stream, Track } from "./playlists.ts";
@@ -73,7 +74,7 @@ export class SegmentLoads {
     if (isOptional) this.#open.set(abort, track.segments.get(url)?.durationMs ?? 0);
     try {
       signal.throwIfAborted();
-      const playback = { dueInMs, playlist: this.#stream.url, live: track.isLive };
+      const playback = { dueInMs, playlist: this.#stream.url, live: track.isLive, ...placeIn(track, url) };
       const response = await abortable(this.#rivulet.fetch(url, { playback, credentials, signal }), signal);
       if (response.status !== 200) {
         void response.body?.cancel().catch(() => undefined);
@@ -109,6 +110,14 @@ export class SegmentLoads {
     element.addEventListener("seeking", onSeeking, { signal });
     element.addEventListener("emptied", onEmptied, { signal });
   }
+}
+
+/** A native player does not say which tracks are audio, so each is a group of its own. */
+function placeIn({ segments, id }: Track, url: string): Pick<Playback, "group" | "segments"> {
+  const all = [...segments.keys()];
+  const at = all.indexOf(url);
+  if (at < 0) return { group: "init" };
+  return { group: id, segments: all.slice(at, at + NAMED_SEGMENTS).map((one) => ({ url: one })) };
 }
 
 /** How long the element can play on. */

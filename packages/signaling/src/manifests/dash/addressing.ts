@@ -1,8 +1,7 @@
 import { MAX_PATH_LENGTH } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import type { AllowedOrigins } from "../allowed-origins.ts";
-import { isRelativePath } from "../playlist-document.ts";
-import type { ByteRange, MediaSegment, Section } from "../presentation.ts";
+import { type ByteRange, isRelativePath, type MediaSegment, type Section } from "../presentation.ts";
 import type { Representation } from "./mpd.ts";
 import { MpdError } from "./mpd-error.ts";
 import type { Subsegment } from "./segment-index.ts";
@@ -12,8 +11,7 @@ import { countWhile, Timeline } from "./timeline.ts";
 export interface Span {
   readonly inits: readonly Section[];
   readonly length: number;
-  readonly longestMs: number;
-  at(index: number): Omit<MediaSegment, "isDiscontinuity">;
+  at(index: number): MediaSegment;
 }
 
 /** A Representation under one of its base URLs. */
@@ -109,11 +107,10 @@ export function listedSpan(
   return {
     inits: init ? [init] : [],
     length: entries?.length ?? end - first,
-    longestMs: toMs(timeline.longestDuration),
     at(position) {
       const index = entries?.[position] ?? first + position;
       const { time, ...times } = timesAt(index);
-      const sequence = startNumber + index;
+      const sequence = timeline.at(index).number ?? startNumber + index;
       const entry = list?.[index]?.attributes;
       const uri = entry ? (entry.media ?? "") : fill(media ?? "", source, { Number: sequence, Time: time });
       const url = new URL(uri.replace(/#.*/s, ""), source.baseUrl);
@@ -132,14 +129,13 @@ export function singleFileSpan(
   if (!index) {
     const durationMs = Number.isFinite(endMs) ? endMs - startMs : 0;
     const whole = { url, sequence: 1, startMs, durationMs, init };
-    return { inits: init ? [init] : [], length: 1, longestMs: durationMs, at: () => whole };
+    return { inits: init ? [init] : [], length: 1, at: () => whole };
   }
   const { subsegments } = index;
   const offsetMs = ((addressing.presentationTimeOffset || 0) * second) / (addressing.timescale || 1);
   return {
     inits: [...(init ? [init] : []), { url, range: index.range }],
     length: subsegments.length,
-    longestMs: subsegments.reduce((longest, { durationMs }) => Math.max(longest, durationMs), 0),
     at(position) {
       const one = subsegments[position] as Subsegment;
       return { ...one, url, sequence: position + 1, startMs: startMs + one.startMs - offsetMs, init };

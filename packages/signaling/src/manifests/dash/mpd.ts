@@ -13,12 +13,8 @@ export interface Mpd {
   readonly live: { readonly startMs: number; readonly timeShiftMs: number } | undefined;
   /** It is static, and shows no sign of having been live. */
   readonly isVod: boolean;
-  /** Where it is to be reloaded from. */
-  readonly location: URL | undefined;
   readonly periods: readonly (readonly Representation[])[];
   readonly hasXlink: boolean;
-  /** Memory, about. */
-  readonly sizeBytes: number;
 }
 
 /** A Representation in one period, with all that it inherits. */
@@ -99,7 +95,6 @@ const mpdParser: MpdParser = untypedParser;
 /** Representations of all periods, counted once for each combination of `BaseURL`s. */
 const MAX_REPRESENTATIONS = 5000;
 const MAX_BASE_URL_CHARACTERS = 8 * MIB;
-const REPRESENTATION_BYTES = 1024;
 
 /**
  * mpd-parser resolves inheritance, `BaseURL`s, period starts, dates and durations. Its own segment lists are not used: it
@@ -108,7 +103,7 @@ const REPRESENTATION_BYTES = 1024;
  */
 export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   const { root, hasXlink } = await parseXml(text);
-  const urlCharacters = checkExpansion(root, foundAt);
+  checkExpansion(root, foundAt);
   const written = root.children.find(({ name }) => name === "Location")?.text;
   const location = written && URL.canParse(written, foundAt) ? new URL(written, foundAt) : undefined;
   const lifted = new Lifted();
@@ -135,10 +130,8 @@ export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   return {
     live,
     isVod: !live && availabilityStartTime === undefined,
-    location,
     periods: periodsOf(inherited, lifted).map((period) => period.filter((one) => hasFile(one, roots))),
     hasXlink,
-    sizeBytes: 2 * text.length + lifted.sizeBytes + urlCharacters + REPRESENTATION_BYTES * inherited.length,
   };
 }
 
@@ -165,8 +158,8 @@ function inherit(dom: DomElement, manifestUri: string): readonly Inherited[] {
 
 const LEVELS: readonly string[] = ["MPD", "Period", "AdaptationSet", "Representation"];
 
-/** The `BaseURL`s of each level multiply with those above it. Returns how many characters all results may have. */
-function checkExpansion(root: XmlElement, foundAt: URL): number {
+/** The `BaseURL`s of each level multiply with those above it. @throws MpdError */
+function checkExpansion(root: XmlElement, foundAt: URL): void {
   const counts = LEVELS.map(() => 0);
   let characters = 0;
   const visit = ({ children }: XmlElement, level: number, above: { count: number; length: number }): void => {
@@ -184,14 +177,12 @@ function checkExpansion(root: XmlElement, foundAt: URL): number {
       if (child.name === LEVELS[level + 1]) visit(child, level + 1, { count, length });
   };
   visit(root, 0, { count: 1, length: foundAt.href.length });
-  return characters;
 }
 
 /** Long lists stay out of the DOM. An attribute with their index is inherited in their place. */
 class Lifted {
   readonly timelines: Timeline[] = [];
   readonly lists: (readonly XmlElement[])[] = [];
-  sizeBytes = 0;
   #serial = 0;
 
   toDom({ name, attributes, children, text }: XmlElement): DomElement {
@@ -200,7 +191,6 @@ class Lifted {
     const list = children.filter((child) => child.name === "SegmentURL");
     if (timeline) refs.timelineRef = String(this.timelines.push(Timeline.of(timeline)) - 1);
     if (list.length > 0) refs.listRef = String(this.lists.push(list) - 1);
-    this.sizeBytes += 100 * (timeline?.children.length ?? 0) + 250 * list.length;
     if (name === "Representation") refs.representationRef = String(this.#serial++);
     const childNodes = children
       .filter((child) => child.name !== "SegmentTimeline" && child.name !== "SegmentURL")

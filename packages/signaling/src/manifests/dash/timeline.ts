@@ -6,6 +6,8 @@ interface Run {
   readonly firstIndex: number;
   readonly time: bigint;
   readonly duration: number;
+  /** The number of its first segment, if this or an earlier `S@n` has set it. */
+  readonly number?: number | undefined;
 }
 
 /** The times of a Representation's segments. Repeats are never expanded. */
@@ -13,12 +15,10 @@ export class Timeline {
   readonly #runs: readonly Run[];
   /** Infinite if the last run lasts until the period ends. */
   readonly length: number;
-  readonly longestDuration: number;
 
   private constructor(runs: readonly Run[], length: number) {
     this.#runs = runs;
     this.length = length;
-    this.longestDuration = runs.reduce((longest, { duration }) => Math.max(longest, duration), 0);
   }
 
   static regular(time: bigint, duration: number): Timeline {
@@ -31,26 +31,34 @@ export class Timeline {
     const runs: Run[] = [];
     let length = 0;
     let end = 0n;
+    let number: number | undefined;
     for (const [index, { attributes }] of entries.entries()) {
       const time = timeOf(attributes.t) ?? end;
       const duration = Number(attributes.d);
       const repeats = Number(attributes.r ?? 0);
       if (!Number.isSafeInteger(duration) || duration <= 0 || !Number.isSafeInteger(repeats))
         throw malformed();
-      runs.push({ firstIndex: length, time, duration });
+      if (attributes.n !== undefined) number = Number(timeOf(attributes.n));
+      runs.push({ firstIndex: length, time, duration, number });
       const next = repeats < 0 ? timeOf(entries[index + 1]?.attributes.t) : undefined;
       if (repeats < 0 && next === undefined) return new Timeline(runs, Number.POSITIVE_INFINITY);
       const count = next === undefined ? repeats + 1 : Math.max(0, Math.ceil(Number(next - time) / duration));
       length += count;
+      if (number !== undefined) number += count;
       end = time + BigInt(count) * BigInt(duration);
     }
     return new Timeline(runs, length);
   }
 
   /** `index`: below `length`. */
-  at(index: number): { readonly time: bigint; readonly duration: number } {
-    const { firstIndex, time, duration } = lastFrom(this.#runs, index);
-    return { time: time + BigInt(index - firstIndex) * BigInt(duration), duration };
+  at(index: number): Omit<Run, "firstIndex"> {
+    const { firstIndex, time, duration, number } = lastFrom(this.#runs, index);
+    const after = index - firstIndex;
+    return {
+      time: time + BigInt(after) * BigInt(duration),
+      duration,
+      number: number === undefined ? undefined : number + after,
+    };
   }
 }
 
@@ -61,7 +69,10 @@ function timeOf(text: string | undefined): bigint | undefined {
 }
 
 function malformed(): MpdError {
-  return new MpdError("playlist-malformed", "has a SegmentTimeline whose t, d or r is not a valid integer");
+  return new MpdError(
+    "playlist-malformed",
+    "has a SegmentTimeline whose t, d, r or n is not a valid integer",
+  );
 }
 
 /** Binary search: for how many indexes from 0 on a condition holds that, once false, stays false. */

@@ -1,7 +1,6 @@
 import { MIB } from "@rivulet/sdk/content";
 import { type Failure, isTransient } from "../failure.ts";
-import { fetchBytes, type ReaderParts } from "../playlist-document.ts";
-import { lazySegments, type Section, type TrackReading } from "../presentation.ts";
+import { lazySegments, type ReaderParts, type Section, type TrackReading } from "../presentation.ts";
 import {
   firstUrl,
   initOf,
@@ -26,14 +25,10 @@ const MAX_LIVE_SEGMENTS = 1024;
 const MAX_INDEXES = 100;
 /** A `sidx` has at most 65,535 entries of 12 bytes. */
 const MAX_INDEX_BYTES = MIB;
-/** Memory, about. */
-const SPAN_BYTES = 2048;
-const ENTRY_BYTES = 150;
 
 /** An MPD at one moment. */
 export interface MpdState {
   readonly mpd: Mpd;
-  readonly version: string | undefined;
   /** The origin's wall clock. */
   readonly nowMs: number;
 }
@@ -44,7 +39,7 @@ export async function readTrack(
   state: MpdState,
   parts: ReaderParts,
 ): Promise<TrackReading | Failure> {
-  const { mpd, version } = state;
+  const { mpd } = state;
   const { live } = mpd;
   if (sources.filter(({ representation }) => representation.addressing.indexRange).length > MAX_INDEXES)
     throw new MpdError("too-many-segments", `has more than ${MAX_INDEXES} periods with a SegmentBase`);
@@ -52,7 +47,6 @@ export async function readTrack(
   const window: Window | undefined = live && { nowMs, fromMs: nowMs - live.timeShiftMs };
   const spans: { readonly span: Span; readonly firstIndex: number }[] = [];
   let length = 0;
-  let sizeBytes = SPAN_BYTES;
   for (const source of sources) {
     const listed = listedSpan(source, parts.origins, window);
     // A live file grows until its period ends.
@@ -61,7 +55,6 @@ export async function readTrack(
     if ("type" in span) return span;
     spans.push({ span, firstIndex: length });
     length += span.length;
-    sizeBytes += SPAN_BYTES + (listed && !source.representation.list ? 0 : ENTRY_BYTES * span.length);
     if (length > (live ? Number.MAX_SAFE_INTEGER : MAX_SEGMENTS))
       throw new MpdError(
         "too-many-segments",
@@ -72,7 +65,7 @@ export async function readTrack(
   const segments = lazySegments(length - skipped, (position) => {
     const index = skipped + position;
     const { span, firstIndex } = lastFrom(spans, index);
-    return { ...span.at(index - firstIndex), isDiscontinuity: index > 0 && index === firstIndex };
+    return span.at(index - firstIndex);
   });
   const current = spans.filter(
     ({ span, firstIndex }) => span.length > 0 && firstIndex + span.length > skipped,
@@ -80,22 +73,7 @@ export async function readTrack(
   const inits = new Map<string, Section>();
   for (const init of current.flatMap(({ span }) => span.inits))
     inits.set(`${init.url} ${init.range?.offset} ${init.range?.sizeBytes}`, init);
-  const last = segments.at(-1);
-  // With `$Time$`, packagers need not count; and each period has numbers of its own.
-  const isNumbered =
-    mpd.periods.length === 1 && sources[0]?.representation.addressing.media?.includes("$Number");
-  return {
-    track,
-    isEnded: !live,
-    isVod: mpd.isVod,
-    targetDurationMs: spans.reduce((longest, { span }) => Math.max(longest, span.longestMs), 0) || undefined,
-    version,
-    nextSequence: isNumbered && last ? last.sequence + 1 : undefined,
-    inits: [...inits.values()],
-    segments,
-    // The segments keep the MPD in memory.
-    sizeBytes: sizeBytes + mpd.sizeBytes,
-  };
+  return { track, isEnded: !live, isVod: mpd.isVod, inits: [...inits.values()], segments };
 }
 
 async function readSingleFile(source: Source, parts: ReaderParts): Promise<Span | Failure> {
@@ -105,7 +83,7 @@ async function readSingleFile(source: Source, parts: ReaderParts): Promise<Span 
   const range = rangeOf(representation.addressing.indexRange);
   const whole = singleFileSpan(representation, file, undefined);
   if (!range) return whole;
-  const load = (section: Section) => fetchBytes({ ...section, maxBytes: MAX_INDEX_BYTES }, parts);
+  const load = (section: Section) => parts.fetch({ ...section, maxBytes: MAX_INDEX_BYTES });
   const index = await load({ url, range });
   if (index.type === "failed") return isTransient(index) ? index : whole;
   let subsegments = readSidx(index.bytes, range.offset);

@@ -1,5 +1,4 @@
-import type { ReaderParts } from "../playlist-document.ts";
-import { byPriority, type Track } from "../presentation.ts";
+import { byPriority, type ReaderParts, type Track } from "../presentation.ts";
 import { firstUrl, type Source } from "./addressing.ts";
 import type { Mpd, Representation } from "./mpd.ts";
 
@@ -15,7 +14,7 @@ const MAX_BASE_URLS = 4;
 
 /** Joins the Representations that have one id in several periods, and logs what is left out. By track id; period by period, mirrors last. */
 export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<string, DashTrack> {
-  const { origins, omissions, options } = parts;
+  const { origins, problems, options } = parts;
   const { manifestMaxRenditions } = options;
   const tracks = new Map<string, DashTrack>();
   const foreign = new Set<string>();
@@ -56,9 +55,9 @@ export function tracksOf(mpd: Mpd, url: URL, parts: ReaderParts): ReadonlyMap<st
   }
   if (mpd.live) for (const { sources } of tracks.values()) sources.reverse();
   const limit = `a period may have at most ${manifestMaxRenditions} renditions (manifestMaxRenditions), and an MPD ${MAX_TRACKS}`;
-  omissions.report(url, [...surplus], limit);
-  omissions.report(url, [...foreign], "their origins are not in --origins");
-  omissions.report(url, mpd.hasXlink ? ["xlink:href"] : [], "remote elements of an MPD are not fetched");
+  problems.leftOut(url, [...surplus], limit);
+  problems.leftOut(url, [...foreign], "their origins are not in --origins");
+  problems.leftOut(url, mpd.hasXlink ? ["xlink:href"] : [], "remote elements of an MPD are not fetched");
   const rank = ({ track }: DashTrack) => Number(track.isMirror ?? false);
   return new Map([...tracks].sort(([, a], [, b]) => rank(a) - rank(b)));
 }

@@ -22,7 +22,7 @@ const ATTRIBUTES: ReadonlySet<string> = new Set(
     "type mediaPresentationDuration availabilityStartTime timeShiftBufferDepth start duration",
     "id bandwidth contentType mimeType codecs availabilityTimeOffset availabilityTimeComplete",
     "timescale presentationTimeOffset startNumber endNumber media initialization",
-    "indexRange sourceURL range mediaRange t d r",
+    "indexRange sourceURL range mediaRange t d r n",
   ].flatMap((names) => names.split(" ")),
 );
 

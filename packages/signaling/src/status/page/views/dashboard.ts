@@ -7,6 +7,7 @@ import type { Actions, State } from "../state.ts";
 import { historyView } from "./history.ts";
 import { card, nameView, OTHER_SITES, OTHER_TITLES, selectionLink, type View } from "./parts.ts";
 import { reasonsView } from "./reasons.ts";
+import { serviceView } from "./service.ts";
 import { sitesView, titlesView } from "./tables.ts";
 import { qualityView, totalsView } from "./totals.ts";
 import { verdictView } from "./verdict.ts";
@@ -14,7 +15,7 @@ import { verdictView } from "./verdict.ts";
 const PERIODS = { hour: "Last hour", day: "Last day" } as const;
 
 export function dashboardView({ status, failure }: State & { type: "status" }, actions: Actions): View {
-  const { totals, processes, policyError } = status;
+  const { totals, processes, policyError, service } = status;
   const isEmpty = totals.viewers + sum(totals.visits) + deliveredBytes(totals) + totals.uploadedBytes === 0;
   return h(
     Fragment,
@@ -36,6 +37,7 @@ export function dashboardView({ status, failure }: State & { type: "status" }, a
           reasonsView(totals),
           qualityView(totals),
         ],
+    service && status.selection.site === undefined && serviceView(service),
     status.sites.length > 0 && sitesView(status, actions),
     status.titles.length > 0 && titlesView(status, actions),
     h(

@@ -1,0 +1,60 @@
+/*
+ * The body of `POST /segments`, in which a page names the segments whose hashes it needs. The response is a segment list.
+ *
+ *   { "viewer": "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
+ *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
+ *     "wanted": [ { "url": "https://cdn.example/film/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
+ *     "loaded": [ { "folder": "https://cdn.example/film/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
+ */
+export interface SegmentQuery {
+  /** Tells viewers apart. It proves nothing. */
+  readonly viewer: string;
+  readonly live?: boolean | undefined;
+  /** The page has a connected peer. */
+  readonly connected?: boolean | undefined;
+  /** The player waits for the first of `wanted`. */
+  readonly waiting?: boolean | undefined;
+  readonly check?: CheckedSegment | undefined;
+  /** In playback order. */
+  readonly wanted: readonly NamedSegment[];
+  /** What the viewer has loaded since its last request. */
+  readonly loaded: readonly LoadedFolder[];
+  /** The name of a parameter that seems to keep viewers apart, for the server's log. */
+  readonly token?: string | undefined;
+}
+
+/** A segment as a player requests it. */
+export interface NamedSegment {
+  readonly url: string;
+  /** Set for a byte range of a file. */
+  readonly range?: { readonly offset: number; readonly sizeBytes: number } | undefined;
+}
+
+/** A segment that the viewer has from the origin. The service lists no others unless it gets the same bytes. */
+export interface CheckedSegment extends NamedSegment {
+  /** The Merkle root of the viewer's bytes. */
+  readonly root: string;
+  /** Another segment of the track has passed, so this one is compared only if it is hashed already. */
+  readonly optional?: boolean | undefined;
+}
+
+export interface LoadedFolder {
+  /** See `placeOf`. */
+  readonly folder: string;
+  /** The segments that the viewer offers to peers. */
+  readonly files: readonly string[];
+  readonly originBytes: number;
+  readonly peerBytes: number;
+}
+
+/** How many segments a player's integration names in `Playback.segments`. */
+export const NAMED_SEGMENTS = 6;
+export const MAX_WANTED_SEGMENTS = 8;
+export const MAX_LOADED_FILES = 1024;
+export const MAX_SEGMENT_QUERY_BYTES = 256 * 1024;
+
+/** Where the service's ledger keeps a segment. `name`: its canonical URL. */
+export function placeOf(name: string, offset?: number): { readonly folder: string; readonly file: string } {
+  const end = name.replace(/\?.*/s, "").lastIndexOf("/") + 1;
+  return { folder: name.slice(0, end), file: name.slice(end) + (offset === undefined ? "" : `#${offset}`) };
+}

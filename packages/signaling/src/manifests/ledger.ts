@@ -1,0 +1,158 @@
+import { type LoadedFolder, placeOf } from "@rivulet/sdk/content";
+import { minute } from "@rivulet/sdk/protocol";
+import { quoted } from "./allowed-origins.ts";
+import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import type { Clock } from "./clock.ts";
+import type { Wanted } from "./digest-source.ts";
+import type { Problems } from "./problems.ts";
+
+/** What hashing may cost beyond what it has saved: this many segments, or this share of what viewers have played. */
+const MAX_LOSS_SEGMENTS = 3;
+const MAX_LOSS_SHARE = 0.05;
+/** After this long without a request, the viewers of an account have left. */
+const IDLE_MS = 10 * minute;
+/** For this long a viewer of a live track counts as still playing it. */
+const WATCH_MS = 1.5 * minute;
+
+/** The bytes of one folder of segments, or of one viewer. */
+class Account {
+  fetchedBytes = 0;
+  savedBytes = 0;
+  playedBytes = 0;
+  largestBytes = 0;
+  /** Until then it has a viewer who does not say what it has: a page of release 0.2.0, or a seeder. */
+  silentUntilMs = Number.NEGATIVE_INFINITY;
+  readonly openedAtMs: number;
+  usedAtMs: number;
+
+  constructor(nowMs: number) {
+    this.openedAtMs = nowMs;
+    this.usedAtMs = nowMs;
+  }
+
+  /** It can afford a download that may turn out useless. */
+  get hasProfit(): boolean {
+    return this.savedBytes - this.fetchedBytes > this.largestBytes;
+  }
+
+  get isOverdrawn(): boolean {
+    const limit = Math.max(MAX_LOSS_SEGMENTS * this.largestBytes, MAX_LOSS_SHARE * this.playedBytes);
+    return this.fetchedBytes - this.savedBytes + this.largestBytes > limit;
+  }
+}
+
+interface Naming {
+  /** Undefined once a second viewer has named it. */
+  readonly viewer: string | undefined;
+  readonly atMs: number;
+}
+
+type Segment = Pick<Wanted, "name" | "range">;
+
+/**
+ * Decides which downloads pay. One costs the origin as much as one viewer, so a segment is hashed when a second viewer
+ * waits for it. Reading ahead is paid from earlier savings. Viewers report those, so byte budgets limit what lies can cost.
+ */
+export class Ledger {
+  /** Since the start. */
+  readonly totals = { fetchedBytes: 0, savedBytes: 0 };
+  readonly #clock: Clock;
+  readonly #problems: Problems;
+  readonly #accounts: ByteCache<Account>;
+  readonly #named: ByteCache<Naming>;
+
+  constructor(parts: { readonly clock: Clock; readonly problems: Problems; readonly cacheBytes: number }) {
+    this.#clock = parts.clock;
+    this.#problems = parts.problems;
+    this.#accounts = byteCache(parts.cacheBytes / 4, () => 0);
+    this.#named = byteCache((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
+  }
+
+  get cacheBytes(): number {
+    return this.#accounts.calculatedSize + this.#named.calculatedSize;
+  }
+
+  reported(viewer: string, { folder, files, originBytes, peerBytes }: LoadedFolder): void {
+    for (const account of [this.#accountOf(folder), this.#accountOf(viewer, "viewer")]) {
+      account.savedBytes += peerBytes;
+      account.playedBytes += originBytes + peerBytes;
+    }
+    this.totals.savedBytes += peerBytes;
+    for (const file of files) this.#name(viewer, { folder, file });
+  }
+
+  /** A viewer's player requests the segment. Undefined stands for one that reports nothing. */
+  requested(viewer: string | undefined, { name, range }: Segment): void {
+    if (viewer === undefined) this.seeded([{ name }]);
+    this.#name(viewer, placeOf(name, range?.offset));
+  }
+
+  /** A peer that reports nothing may have any segment of the track that these are of. */
+  seeded(segments: readonly Segment[]): void {
+    for (const { name } of segments.slice(-1))
+      this.#accountOf(placeOf(name).folder).silentUntilMs = this.#clock.now() + WATCH_MS;
+  }
+
+  /** Whether a viewer has named the segment lately. */
+  isWatched({ name, range }: Segment): boolean {
+    const { folder, file } = placeOf(name, range?.offset);
+    const named = this.#named.peek(keyFor(folder, file));
+    return named !== undefined && this.#clock.now() - named.atMs < WATCH_MS;
+  }
+
+  /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */
+  pays(viewer: string, { name, range }: Segment, isAwaited: boolean): boolean {
+    const { folder, file } = placeOf(name, range?.offset);
+    const account = this.#accountOf(folder);
+    if (account.hasProfit) return true;
+    const named = this.#named.get(keyFor(folder, file));
+    const hasOther = (named && named.viewer !== viewer) || this.#clock.now() < account.silentUntilMs;
+    return isAwaited && hasOther && this.isSolvent(viewer, { name });
+  }
+
+  /** False while hashing has lost too much. */
+  isSolvent(viewer: string, { name }: Segment): boolean {
+    const { folder } = placeOf(name);
+    const account = this.#accountOf(folder);
+    if (account.hasProfit) return true;
+    if (account.isOverdrawn)
+      this.#problems.report(
+        `loss ${folder}`,
+        `hashing ${quoted(folder)} costs the origin more than peers save, so it is paused. ` +
+          "With --origin-map hashing costs nothing; the status page says why viewers load from the origin.",
+      );
+    // Some packagers have a folder for each segment.
+    return !account.isOverdrawn && !this.#accountOf(viewer, "viewer").isOverdrawn;
+  }
+
+  /** Returns the function that counts the bytes of one download for a viewer. */
+  counter(viewer: string, { name }: Segment): (bytes: number) => void {
+    const accounts = [this.#accountOf(placeOf(name).folder), this.#accountOf(viewer, "viewer")];
+    let sizeBytes = 0;
+    return (bytes) => {
+      sizeBytes += bytes;
+      this.totals.fetchedBytes += bytes;
+      for (const account of accounts) {
+        account.fetchedBytes += bytes;
+        account.largestBytes = Math.max(account.largestBytes, sizeBytes);
+      }
+    };
+  }
+
+  #name(viewer: string | undefined, { folder, file }: ReturnType<typeof placeOf>): void {
+    const key = keyFor(folder, file);
+    const last = this.#named.get(key);
+    const isShared = last && last.viewer !== viewer && last.atMs >= this.#accountOf(folder).openedAtMs;
+    this.#named.set(key, { viewer: isShared ? undefined : viewer, atMs: this.#clock.now() });
+  }
+
+  #accountOf(name: string, kind = "folder"): Account {
+    const key = keyFor(kind, name);
+    const now = this.#clock.now();
+    const known = this.#accounts.get(key);
+    const account = known && now - known.usedAtMs < IDLE_MS ? known : new Account(now);
+    account.usedAtMs = now;
+    if (account !== known) this.#accounts.set(key, account);
+    return account;
+  }
+}

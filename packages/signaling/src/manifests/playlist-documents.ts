@@ -1,0 +1,156 @@
+import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { second } from "@rivulet/sdk/protocol";
+import { type ByteCache, byteCache, keyFor, shared } from "./cache.ts";
+import type { Caller } from "./caller.ts";
+import type { Clock } from "./clock.ts";
+import { CODINGS, decompress } from "./content-coding.ts";
+import { type Failure, isOfOrigin, isOutage, RETRY_MS } from "./failure.ts";
+import { folderOf } from "./naming.ts";
+import type { OriginFetcher } from "./origin-fetcher.ts";
+import type { FetchDocument, Fetched, Section } from "./presentation.ts";
+import type { ResponseDate } from "./response-head.ts";
+
+/** Whose requests these are, and how old a document may be. */
+export interface Reading {
+  readonly caller: Caller;
+  /** Who has read a complete playlist keeps it when its signature expires, as a player does. */
+  readonly reader: string;
+  readonly maxAgeMs: number;
+  /** For a playlist that has ended, but may be replaced by the next broadcast's. Default: `maxAgeMs`. */
+  readonly endedMaxAgeMs?: number;
+  readonly liveMaxAgeMs: number;
+}
+
+interface Stored extends Omit<Fetched, "bytes"> {
+  readonly compressed: Uint8Array;
+  readonly kind: "fixed" | "ended" | "live";
+  readonly atMs: number;
+}
+
+/** Memory of an entry beside its text and URL, about. */
+const ENTRY_BYTES = 512;
+
+/** Playlists, MPDs and segment indexes by their whole URLs: who cannot read one learns nothing from it. */
+export class PlaylistDocuments {
+  readonly #fetcher: OriginFetcher;
+  readonly #clock: Clock;
+  readonly #stored: ByteCache<Stored>;
+  readonly #failures: ByteCache<{ readonly failure: Failure; readonly untilMs: number }>;
+  readonly #readers: ByteCache<true>;
+  readonly #fetching = new Map<string, Promise<Stored | Failure>>();
+
+  constructor(parts: {
+    readonly fetcher: OriginFetcher;
+    readonly clock: Clock;
+    readonly cacheBytes: number;
+  }) {
+    const eighth = parts.cacheBytes / 8;
+    this.#fetcher = parts.fetcher;
+    this.#clock = parts.clock;
+    this.#stored = byteCache(
+      6 * eighth,
+      (one) => one.compressed.length + one.foundAt.href.length + ENTRY_BYTES,
+    );
+    this.#failures = byteCache(eighth, () => ENTRY_BYTES);
+    this.#readers = byteCache(eighth, () => 0);
+  }
+
+  get cacheBytes(): number {
+    return this.#stored.calculatedSize + this.#failures.calculatedSize + this.#readers.calculatedSize;
+  }
+
+  has(url: URL, caller: Caller): boolean {
+    const key = keyOf({ url }, caller);
+    return this.#stored.has(key) || this.#failures.has(key) || this.#fetching.has(key);
+  }
+
+  for(reading: Reading): FetchDocument {
+    return async (request) => {
+      const found = await this.#get(request, reading);
+      if (found.type === "failed") return found;
+      const { compressed, atMs, originTimeMs, foundAt } = found;
+      const ageMs = this.#clock.now() - atMs;
+      return {
+        type: "fetched",
+        foundAt,
+        bytes: inflateRawSync(compressed),
+        originTimeMs: originTimeMs + ageMs,
+      };
+    };
+  }
+
+  async #get(request: Parameters<FetchDocument>[0], reading: Reading): Promise<Stored | Failure> {
+    const { caller, reader, maxAgeMs, endedMaxAgeMs = maxAgeMs, liveMaxAgeMs } = reading;
+    const key = keyOf(request, caller);
+    const stored = this.#stored.get(key);
+    const now = this.#clock.now();
+    const failed = this.#failures.get(key);
+    const isFresh =
+      stored &&
+      now - stored.atMs < { fixed: maxAgeMs, ended: endedMaxAgeMs, live: liveMaxAgeMs }[stored.kind];
+    const found =
+      (isFresh ? stored : undefined) ??
+      (failed && now < failed.untilMs ? failed.failure : undefined) ??
+      (await shared(this.#fetching, key, () => this.#fetch(request, caller, stored?.kind === "live")));
+    const admission = keyFor(key, reader);
+    if (found.type !== "failed") this.#readers.set(admission, true);
+    if (found.type !== "failed" || !stored) return found;
+    const isKept = found.code === "origin-failed" && stored.kind !== "live" && this.#readers.has(admission);
+    if (isOutage(found) || isKept) return stored;
+    return found;
+  }
+
+  async #fetch(
+    request: Parameters<FetchDocument>[0],
+    caller: Caller,
+    wasLive = false,
+  ): Promise<Stored | Failure> {
+    const { url, range, maxBytes } = request;
+    const key = keyOf(request, caller);
+    const chunks: Uint8Array[] = [];
+    const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
+    const response = await this.#fetcher.get(
+      { ...request, ...(!range && { codings: CODINGS }), receive, isPlaylist: true },
+      { caller, lane: folderOf(url.href), isUrgent: true },
+    );
+    const fail = (failure: Failure): Failure => {
+      const untilMs = this.#clock.now() + (failure.retryAfterMs ?? (wasLive ? second : RETRY_MS));
+      if (isOfOrigin(failure)) this.#failures.set(key, { failure, untilMs });
+      return failure;
+    };
+    if (response.type === "failed") return fail(response);
+    const { coding, date } = response.head;
+    const bytes = await decompress(Buffer.concat(chunks), { url, coding, maxBytes });
+    if (!Buffer.isBuffer(bytes)) return fail(bytes);
+    const stored: Stored = {
+      type: "fetched",
+      foundAt: response.url,
+      // A copy, as the result is a view of a larger buffer.
+      compressed: new Uint8Array(deflateRawSync(bytes, { level: 1 })),
+      kind: range ? "fixed" : kindOf(bytes),
+      originTimeMs: originTime(date, Date.now()),
+      atMs: this.#clock.now(),
+    };
+    this.#stored.set(key, stored);
+    return stored;
+  }
+}
+
+function keyOf({ url, range }: Section, { site }: Caller): string {
+  return keyFor(url.href, range?.offset, range?.sizeBytes, site);
+}
+
+/** By its text alone, which may be in UTF-16. */
+function kindOf(bytes: Buffer): Stored["kind"] {
+  const text = bytes.toString("latin1").replaceAll("\0", "");
+  if (!text.includes("#EXTM3U")) return /type\s*=\s*["']dynamic/.test(text) ? "live" : "ended";
+  if (text.includes("#EXT-X-STREAM-INF")) return "fixed";
+  return !text.includes("#EXT-X-ENDLIST") ? "live" : /PLAYLIST-TYPE:\s*VOD/.test(text) ? "fixed" : "ended";
+}
+
+/** Our own clock is more precise than `Date`, so it counts unless the response shows that it differs from the origin's. */
+export function originTime(date: ResponseDate | undefined, nowMs: number): number {
+  if (!date) return nowMs;
+  // Some caches keep `Date` and others renew it, so `Age` only widens what is plausible.
+  return nowMs >= date.timeMs && nowMs <= date.timeMs + date.ageMs + second ? nowMs : date.timeMs;
+}
