@@ -173,10 +173,22 @@ test("three redirects among allowed origins are followed, four are not", async (
   assert.equal(await failure(`${url}/4`), "502 too-many-redirects");
 });
 
-test("nothing of the caller's goes to the origin", async (t) => {
+test("only the origin of the caller's page goes to the origin", async (t) => {
   const { ask, origin } = await stage(t, { files: { "/a": "a" } });
   await ask(["/a"], { page: "https://page.example", address: "198.51.100.7" });
   const [request] = origin.log.requests();
   const names = Object.keys(request?.headers ?? {}).sort();
-  assert.deepEqual(names, ["accept", "accept-encoding", "connection", "host", "user-agent"]);
+  assert.deepEqual(names, [
+    "accept",
+    "accept-encoding",
+    "connection",
+    "host",
+    "origin",
+    "referer",
+    "user-agent",
+  ]);
+  assert.deepEqual(
+    [request?.headers.origin, request?.headers.referer],
+    ["https://page.example", "https://page.example/"],
+  );
 });

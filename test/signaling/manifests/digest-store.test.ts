@@ -18,7 +18,6 @@ function digest(n: number): StoredDigest {
       digest: { sizeBytes: n, pieceBytes: 65_536, root: hash, hashes: hash },
     },
     validators: { etag: `"${n}"`, lastModified: "yesterday" },
-    key: "k",
     via: "v",
   };
 }

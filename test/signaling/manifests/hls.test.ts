@@ -34,16 +34,14 @@ test("byte ranges continue from the previous one, also over a gap, and each segm
       Math.round(one.startMs),
       Math.round(one.durationMs),
       one.init && nameOf(one.init),
-      one.isDiscontinuity,
     ]),
     [
-      ["/a.mp4 100-149", 7, 0, 2002, "/a.mp4 0-99", false],
-      ["/a.mp4 160-199", 9, 3002, 2000, "/a.mp4 0-99", false],
-      ["/b.m4s", 11, 6002, 4000, "/b.mp4 5-24", true],
+      ["/a.mp4 100-149", 7, 0, 2002, "/a.mp4 0-99"],
+      ["/a.mp4 160-199", 9, 3002, 2000, "/a.mp4 0-99"],
+      ["/b.m4s", 11, 6002, 4000, "/b.mp4 5-24"],
     ],
   );
   assert.deepEqual(reading.inits.map(nameOf), ["/a.mp4 0-99", "/b.mp4 5-24"]);
-  assert.equal(reading.nextSequence, 12);
 });
 
 test("keys and segments on other origins are left out", async (t) => {

@@ -86,7 +86,7 @@ test("while an origin fails, the last manifest is served, and the origin is not 
   await ask(["/a.txt"]);
   assert.equal(origin.log.requests().length, 2);
   origin.faults.clear();
-  clock.pass(10_000);
+  clock.pass(60_000);
   await ask(["/a.txt"]);
   assert.deepEqual(
     origin.log.requests().map(({ status }) => status),

@@ -37,7 +37,8 @@ for (const [style, urlOf] of Object.entries(STYLES))
       const watch = (v: number) => names(urlOf(v, "index.m3u8"), urlOf(v, "0.ts"), { viewer: `${v}` });
       const lists = [...(await Promise.all([1, 2, 3].map(watch))), await watch(4)];
       assert.deepEqual(lists, Array(4).fill(FOUR.map((name) => `/film/${name}`)));
-      assert.equal(origin.downloads().length, 4);
+      // Without validators, one segment has to show that a viewer's URLs get the same bytes.
+      assert.equal(origin.downloads().length, validators === "with" ? 4 : 4 + 3);
     });
 
 const MPD = `<MPD xmlns="urn:mpeg:dash:schema:mpd:2011" type="static" mediaPresentationDuration="PT16S"><Period>
@@ -125,10 +126,11 @@ for (const [attack, [playlist, segment, honest]] of Object.entries(ATTACKS))
       }
     });
 
-test("the segment URL of a request is never fetched: only the playlist's is", async (t) => {
+test("a query that the player adds is sent to the origin, and its bytes are listed for no other viewer", async (t) => {
   const origin = await cdn(t, ({ pathname, search }) => (pathname === "/index.m3u8" ? vod(1) : `0${search}`));
   const { hashes } = await titleStage(t, [origin.url]);
-  assert.deepEqual(await hashes("/index.m3u8", "/0.ts?token=evil"), [hashOf("0")]);
+  assert.deepEqual(await hashes("/index.m3u8", "/0.ts?token=evil"), [hashOf("0?token=evil")]);
+  assert.deepEqual(await hashes("/index.m3u8", "/0.ts", { viewer: "b" }), [hashOf("0")]);
 });
 
 /** Playlists pass their query on to their segments. */
@@ -177,7 +179,7 @@ test("an origin with an ETag for each signature soon gets no more revalidations,
       await list(`/index.m3u8?token=${viewer}`, `/${n}.ts?token=${viewer}`, { viewer });
     clock.pass(4000);
   }
-  assert.equal(origin.downloads().length, 40 + 2);
+  assert.equal(origin.downloads().length, 40 + 5);
 });
 
 test("who cannot read the playlist or its segments gets no hashes, and harms no other viewer", async (t) => {

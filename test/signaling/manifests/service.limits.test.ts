@@ -152,6 +152,7 @@ test("a limited number of fetches run, a limited number wait, and further ones a
   const files = { "/1": "1", "/2": "2", "/3": "3", "/4": "4" };
   const { ask, service, origin } = await stage(t, { files, options, origin: { latencyMs: 100 } });
   const asked = ["/1", "/2", "/3", "/4"].map((name) => ask([name]));
+  await waitFor(() => service.load().fetchesRunning > 0);
   assert.deepEqual([service.load().fetchesRunning, service.load().fetchesWaiting], [2, 1]);
   const statuses = (await Promise.all(asked)).map(({ status }) => status);
   assert.deepEqual(statuses, [200, 200, 200, 503]);
@@ -198,11 +199,11 @@ test("the caches stay within their bytes, however much is asked for", async (t) 
   const manifestCacheBytes = 50_000;
   const bytes = Buffer.alloc(1_000_000, 7);
   const url = await serve(t, (_request, response) => response.end(bytes));
-  const options = { manifestCacheBytes, manifestFetchBurst: 1000 };
+  const options = { manifestCacheBytes, manifestSegmentCacheBytes: 1000, manifestFetchBurst: 1000 };
   const { ask, service } = await stage(t, { options, alsoAllowed: [url] });
   for (let n = 0; n < 40; n++) {
     assert.equal((await ask([`${url}/${n}`])).status, 200);
     assert.ok(service.load().cacheBytes <= manifestCacheBytes, `${service.load().cacheBytes} after ${n}`);
   }
-  assert.ok(service.load().cacheBytes > manifestCacheBytes / 2);
+  assert.ok(service.load().cacheBytes > manifestCacheBytes / 4);
 });

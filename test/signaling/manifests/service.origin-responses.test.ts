@@ -58,13 +58,15 @@ for (const early of ["416", "short"])
   });
 
 test("no queued fetch starts after closing", async (t) => {
-  const origin = await cdn(t, ({ pathname }) => (pathname.endsWith("m3u8") ? vod(9) : new Promise(() => {})));
+  const origin = await cdn(t, ({ pathname }) =>
+    pathname.endsWith("m3u8") ? vod(9) : pathname === "/0.ts" ? "first" : new Promise(() => {}),
+  );
   const { ask, service } = await titleStage(t, [origin.url], { manifestConcurrentFetches: 1 });
   const asked = ask("/i.m3u8", "/0.ts");
-  await waitFor(() => service.load().fetchesWaiting === 3, { otherwise: "Nothing is queued" });
+  await waitFor(() => service.load().fetchesWaiting === 2, { otherwise: "Nothing is queued" });
   const { originFetches } = service.stats();
   await service.close();
-  await waitFor(() => service.load().fetchesWaiting < 3, { otherwise: "The queue stays" });
+  await waitFor(() => service.load().fetchesWaiting < 2, { otherwise: "The queue stays" });
   assert.equal(service.stats().originFetches, originFetches);
   await asked;
   assert.deepEqual([service.load().fetchesRunning, service.load().fetchesWaiting], [0, 0]);

@@ -59,10 +59,7 @@ test("a playlist that a cache sets back keeps the piece numbers of what it names
   const before = await listed(4);
   air(RED, 0, 3);
   clock.pass(500);
-  assert.deepEqual(
-    (await listed(3)).resources,
-    before.resources.filter(({ path }) => path !== "s3.ts"),
-  );
+  assert.deepEqual((await listed(4)).resources, before.resources);
 });
 
 test("names that are used in turn are hashed again, each when its turn has come", async (t) => {

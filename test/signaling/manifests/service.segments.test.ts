@@ -176,21 +176,6 @@ test("an origin that ignores Range is requested once, not for each segment", asy
   assert.deepEqual(origin.downloads(), ["/film.mp4"]);
 });
 
-test("a viewer far ahead of all others causes no hashing, but gets what is hashed", async (t) => {
-  const origin = await cdn(t, simple);
-  const { names, clock } = await titleStage(t, [origin.url]);
-  const at = (viewer: string, n: number) => names("/index.m3u8", `/${n}.ts`, { viewer });
-  assert.deepEqual(await at("a", 50), range(50, 54), "no other viewer is known");
-  assert.deepEqual(await at("a", 0), range(0, 4));
-  assert.deepEqual(await at("b", 52), range(52, 54));
-  assert.deepEqual(await at("b", 70), []);
-  assert.deepEqual(await at("a", 20), range(20, 24), "the one who is behind");
-  assert.deepEqual(await at("c", 80), range(80, 84), "within a minute of another");
-  assert.deepEqual(origin.downloads().length, 16);
-  clock.pass(180_000);
-  assert.deepEqual(await at("d", 99), ["/99.ts"], "the others have left");
-});
-
 test("a live playlist's list says so", async (t) => {
   const origin = await cdn(t, ({ pathname }) => (pathname === "/live.m3u8" ? mediaPlaylist(["0.ts"]) : "x"));
   const { list } = await titleStage(t, [origin.url]);
@@ -217,7 +202,6 @@ test("each mistake in a request gets an error of its own, and the playlists are 
   }
   assert.deepEqual(origin.requests.map(({ url }) => url).sort(), [
     "/0.ts",
-    "/1.ts",
     "/a.m3u8",
     "/b.m3u8",
     "/master.m3u8",

@@ -35,15 +35,14 @@ test("all renditions of a multivariant playlist are in one stream, and their ini
     ["audio", "low"].flatMap((one) => [`${one}/init.mp4`, ...names(from, from + 2, `${one}/`)]).join();
   show(1);
   await waitFor(lists(1), { otherwise: "Not true that both are listed" });
-  assert.equal(live.service.load().playlists, 3);
+  assert.equal(live.service.load().playlists, 2);
   show(2);
-  live.clock.pass(2000);
+  live.clock.pass(4000);
   await waitFor(lists(2), { otherwise: "Not true that both have slid" });
   assert.equal(live.origin.log.requests("/master.m3u8").length, 1);
   files.set("/master.m3u8", Buffer.from(master.replace("gone/", "audio/").replace("low/", "low/./")));
   files.set("/low/index.m3u8", Buffer.from(mediaPlaylist(names(2, 4), { ended: true })));
   for (let s = 0; s < 60; s++) {
-    await waitFor(() => live.clock.timers === 1);
     live.clock.pass(1000);
     await live.manifest("/master.m3u8");
   }
@@ -113,7 +112,7 @@ test("a VOD stream whose segments are signed again with each reading of its play
       readings += 1;
       response.end(mediaPlaylist([`s1.ts?sig=${readings}`, `s2.ts?sig=${readings}`], { ended: true }));
     } else {
-      asked.push(`${path} ${query}`);
+      if (request.method === "GET") asked.push(`${path} ${query}`);
       response.end(path);
     }
   });
@@ -122,11 +121,12 @@ test("a VOD stream whose segments are signed again with each reading of its play
   clock.pass(60_000);
   assert.deepEqual(await ask([`${site}/film.m3u8`]), first);
   assert.equal(readings, 2);
-  assert.deepEqual(asked.sort(), ["/s1.ts sig=1", "/s2.ts sig=1"]);
+  // Without validators, one segment has to show that the new signature gets the same bytes.
+  assert.deepEqual(asked.sort(), ["/s1.ts sig=1", "/s1.ts sig=2", "/s2.ts sig=1"]);
   clock.pass(3_600_000);
   await ask([`${site}/film.m3u8`]);
   assert.deepEqual(
-    asked.slice(2).sort(),
+    asked.slice(3).sort(),
     ["/s1.ts sig=3", "/s2.ts sig=3"],
     "with a signature that is still good",
   );

@@ -25,7 +25,7 @@ const KINDS: Record<string, (viewer: string) => readonly [folder: string, own: s
 
 for (const [kind, urlsOf] of Object.entries(KINDS))
   for (const file of ["main.m3u8", "main.mpd"])
-    test(`the default cache holds 5,000 viewers, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
+    test(`the default cache holds 1,500 pages of release 0.2.0, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
       let isExpired = false;
       const origin = await cdn(t, ({ pathname, search }) => {
         const query = search.startsWith("?auth") ? search : "";
@@ -50,7 +50,7 @@ for (const [kind, urlsOf] of Object.entries(KINDS))
       isExpired = true;
       await play("bob", "/b/300.ts");
       const bytes = service.load().cacheBytes - before;
-      assert.ok(bytes < (24 * 2 ** 20) / 5000, `${bytes} bytes for a viewer`);
+      assert.ok(bytes < (24 * 2 ** 20) / 1500, `${bytes} bytes for a viewer`);
     });
 
 test("titles beyond the cache evict the least recently used, which are read again", async (t) => {
@@ -58,7 +58,11 @@ test("titles beyond the cache evict the least recently used, which are read agai
     pathname.endsWith("m3u8") ? vod(20, (n) => `${hashOf(pathname + n).repeat(n ? 1 : 0)}${n}.ts`) : pathname,
   );
   const manifestSegmentCacheBytes = 100_000;
-  const { service, names } = await titleStage(t, [origin.url], { ...options, manifestSegmentCacheBytes });
+  const { service, names } = await titleStage(t, [origin.url], {
+    ...options,
+    manifestSegmentCacheBytes,
+    manifestCacheBytes: 1000,
+  });
   const play = async (n: number) =>
     assert.equal((await names(`/${n}/i.m3u8`, `/${n}/0.ts`))[0], `/${n}/0.ts`);
   for (let n = 0; n < 30; n++) await play(n);

@@ -52,7 +52,7 @@ export async function broadcaster(
     const [, first, last] = /(\d+)-(\d+)/.exec(request.headers.range ?? "") ?? [];
     const isSame = etag !== undefined && request.headers["if-none-match"] === etag;
     const status = typeof found === "number" ? found : isSame ? 304 : last ? 206 : 200;
-    log.push({ url: request.url ?? "", status });
+    if (request.method === "GET") log.push({ url: request.url ?? "", status });
     response.writeHead(status, {
       ...(etag && { etag }),
       ...(isPlaylist && { "content-type": "application/vnd.apple.mpegurl" }),

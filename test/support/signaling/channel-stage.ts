@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Manifest } from "#sdk/content/manifest.ts";
 import { waitFor } from "../wait-for.ts";
-import { mediaPlaylist, pathsOf, type Stage, stage } from "./manifest-stage.ts";
+import { mediaPlaylist, pathsOf, stage } from "./manifest-stage.ts";
 
 export const media = fileURLToPath(new URL("../media/", import.meta.url));
 
@@ -44,10 +44,3 @@ export async function channel(t: Parameters<typeof stage>[0], given: Parameters<
   };
   return { ...live, show, manifest, reads, lists, isQuiet };
 }
-
-/** Lets time pass until the playlist is read again. */
-export const polled = async ({ clock }: Stage, reads: () => number, ms: number): Promise<void> => {
-  const before = reads();
-  clock.pass(ms);
-  await waitFor(() => reads() > before, { otherwise: "Not true that the playlist is read again" });
-};

@@ -8,7 +8,7 @@ import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
 import type { TokenVerifier } from "#signaling/admission/tokens.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import type { Clock } from "#signaling/manifests/origin-client.ts";
+import type { Clock } from "#signaling/manifests/clock.ts";
 import type { Resolve } from "#signaling/manifests/resolve.ts";
 import type { ManifestResponse } from "#signaling/manifests/response.ts";
 import { ManifestService } from "#signaling/manifests/service.ts";

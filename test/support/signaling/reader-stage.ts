@@ -2,13 +2,9 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import { AllowedOrigins } from "#signaling/manifests/allowed-origins.ts";
-import { FetchSlots } from "#signaling/manifests/fetch-slots.ts";
-import { Omissions } from "#signaling/manifests/omissions.ts";
-import { OriginClient } from "#signaling/manifests/origin-client.ts";
-import { PlaylistReader } from "#signaling/manifests/playlists.ts";
+import { assemble } from "#signaling/manifests/assembly.ts";
 import type { Presentation, Section, TrackReading } from "#signaling/manifests/presentation.ts";
-import { systemResolve } from "#signaling/manifests/resolve.ts";
+import { ManifestSigner } from "#signaling/manifests/signer.ts";
 import { startTestOrigin, type TestOriginOptions } from "../test-origin.ts";
 import { bytesOf, HandClock } from "./manifest-stage.ts";
 
@@ -24,13 +20,17 @@ export async function readerStage(
   const headers: Record<string, string> = {};
   const origin = await startTestOrigin({ ...given.origin, headers });
   const options = { ...DEFAULTS, manifestAllowPrivate: true, ...given.options };
-  const origins = new AllowedOrigins([origin.url, ...(given.alsoAllowed ?? [])]);
-  const client = new OriginClient({ options, origins, resolve: systemResolve });
   const warnings: string[] = [];
   const clock = new HandClock();
-  const omissions = new Omissions((line) => void warnings.push(line));
-  const slots = new FetchSlots({ concurrent: 4, queued: 100 });
-  const reader = new PlaylistReader({ client, origins, slots, omissions, clock, options });
+  const { client, reader } = assemble({
+    origins: [origin.url, ...(given.alsoAllowed ?? [])],
+    mappings: [],
+    options,
+    clock,
+    signer: ManifestSigner.withFreshKey(),
+    warn: (line) => void warnings.push(line),
+  });
+  const caller = { address: "192.0.2.1", site: undefined, charge: () => undefined };
   t.after(() => {
     client.close();
     return origin.close();
@@ -40,8 +40,10 @@ export async function readerStage(
     if (content !== undefined) origin.files.set(path, bytesOf(content));
     return new URL(path, origin.url);
   };
-  const open = async (path: string, content?: string | Uint8Array): Promise<Presentation> => {
-    const found = await reader.open(urlOf(path, content));
+  const use = <Result>(url: URL, work: (found: Presentation) => Promise<Result>, maxAgeMs = 0) =>
+    reader.use(url, { caller, reader: "", maxAgeMs, liveMaxAgeMs: maxAgeMs }, work);
+  const open = async (path: string, content?: string | Uint8Array, maxAgeMs = 0): Promise<Presentation> => {
+    const found = await use(urlOf(path, content), async (presentation) => presentation, maxAgeMs);
     return found.type === "failed" ? assert.fail(found.message) : found;
   };
   /** `URL` or `URL FIRST-LAST`; without the origin, if it is the stage's. */
@@ -60,18 +62,19 @@ export async function readerStage(
       headers.date = new Date(timeMs).toUTCString();
     },
     /** All tracks, with one fetch of the document. */
-    read: async (path: string, content?: string | Uint8Array) =>
-      readAll(await open(path, content), Number.POSITIVE_INFINITY),
+    read: async (path: string, content?: string | Uint8Array) => readAll(await open(path, content)),
     /** The failure's code and message. */
     async refusal(path: string, content?: string | Uint8Array): Promise<string> {
-      const found = await reader.readStream(urlOf(path, content));
-      return found.type === "failed" ? `${found.code}: ${found.message}` : "accepted";
+      // An earlier failure of this path is remembered for a while.
+      clock.pass(10_000);
+      const found = await use(urlOf(path, content), ({ tracks, read }) => read(tracks));
+      return "type" in found ? `${found.code}: ${found.message}` : "accepted";
     },
   };
 }
 
-export async function readAll(presentation: Presentation, maxAgeMs = 0): Promise<readonly TrackReading[]> {
-  const read = await presentation.read(presentation.tracks, maxAgeMs);
+export async function readAll(presentation: Presentation): Promise<readonly TrackReading[]> {
+  const read = await presentation.read(presentation.tracks);
   return "type" in read ? assert.fail(read.message) : read;
 }
 

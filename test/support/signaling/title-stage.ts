@@ -22,12 +22,12 @@ export interface CdnOptions {
 
 /** An origin whose files are computed, so that a title may have any length. */
 export async function cdn(t: TestContext, site: Site, { etagOf = hashOf, ignoresRange }: CdnOptions = {}) {
-  const requests: { readonly url: string; readonly status: number }[] = [];
+  const requests: { readonly url: string; readonly status: number; readonly method?: string }[] = [];
   const url = await serve(t, async (request, response: ServerResponse) => {
     const wanted = new URL(request.url ?? "", url);
     const body = (await site(wanted)) ?? 404;
     const send = (status: number, text = "") => {
-      requests.push({ url: request.url ?? "", status });
+      requests.push({ url: request.url ?? "", status, ...(request.method === "HEAD" && { method: "HEAD" }) });
       response.writeHead(status, { "content-length": text.length }).end(text);
     };
     if (typeof body === "number") return send(body);
@@ -41,6 +41,7 @@ export async function cdn(t: TestContext, site: Site, { etagOf = hashOf, ignores
   });
   const paths = (isWanted: (path: string, status: number) => boolean) =>
     requests
+      .filter(({ method }) => !method)
       .map(({ url, status }) => ({ path: url.replace(/\?.*/, ""), status }))
       .flatMap(({ path, status }) => (isWanted(path, status) ? [path] : []))
       .sort();

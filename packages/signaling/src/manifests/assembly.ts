@@ -61,5 +61,5 @@ export function assemble(given: AssemblyParts) {
   const streams = new StreamManifests({ ...parts, reader, digests, files, ledger, cacheBytes: ofManifests });
   const lists = new SegmentLists({ ...parts, reader, digests, ledger, positions });
   const caches = [digests, ledger, documents, positions, files, streams];
-  return { ...parts, client, digests, ledger, documents, files, streams, lists, caches };
+  return { ...parts, client, digests, ledger, documents, reader, files, streams, lists, caches };
 }

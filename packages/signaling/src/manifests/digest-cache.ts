@@ -6,7 +6,7 @@ import type { DigestStore, StoredDigest } from "./digest-store.ts";
 import { type Failure, failed, isOfOrigin, isOutage, RETRY_MS } from "./failure.ts";
 import { type Credential, OriginHabits } from "./origin-habits.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
-import { withoutQuery } from "./problems.ts";
+import { type Problems, withoutQuery } from "./problems.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
 
 /** The next broadcast may begin at any time, so a stream is served unchecked for no longer than this. */
@@ -36,6 +36,7 @@ interface Confirmation {
 
 interface DigestCacheParts extends Pick<DigestSourceParts, "clock" | "options"> {
   readonly source: DigestSource;
+  readonly problems: Problems;
   readonly store: DigestStore | undefined;
   readonly cacheBytes: number;
 }
@@ -211,7 +212,8 @@ export class DigestCache {
     const own = this.#confirmed.get(key)?.version ?? versions.find((one) => one.via === via);
     const mayDownload = lookup.mayDownload?.() ?? true;
     if (isDoubted) {
-      const isRecent = own?.via === via && this.#parts.clock.now() - own.hashedAtMs < RETRY_MS;
+      const restMs = kind === "live" ? RECHECK_MS : RETRY_MS;
+      const isRecent = own?.via === via && this.#parts.clock.now() - own.hashedAtMs < restMs;
       return isRecent || !mayDownload ? own : this.#download(lookup, { own });
     }
     const isTagged = (one: Version) => tagOf(one.validators) !== undefined;
@@ -224,6 +226,13 @@ export class DigestCache {
     if (!alike) return mayDownload ? this.#download(lookup, { own }) : undefined;
     const head = await this.#parts.source.probe(lookup);
     if (head && "type" in head) return head;
+    const { clock, options } = this.#parts;
+    const isBare = head?.fileBytes === undefined && !hasValidator(head?.validators);
+    const checkedAtMs = Math.max(alike.hashedAtMs, folder.sampledAtMs);
+    if (isBare && mayDownload && clock.now() - checkedAtMs >= options.manifestMaxAgeMs) {
+      folder.sampledAtMs = clock.now();
+      return this.#download(lookup, { own: alike });
+    }
     const isSame =
       fits(lookup, alike, head?.fileBytes) &&
       (folder.isBlind || !(head && contradicts(alike.validators, head.validators)));
@@ -242,8 +251,8 @@ export class DigestCache {
     lookup: Lookup,
     { own, expected }: { readonly own: Version | undefined; readonly expected?: Version },
   ): Promise<Version | Failure> {
-    const { source, store, clock } = this.#parts;
-    const { id, via, folder, credential, kind } = lookup;
+    const { source, store, clock, problems } = this.#parts;
+    const { id, via, folder, credential, kind, name } = lookup;
     const found = await source.hash(lookup, expected);
     if (found.type === "failed") return found;
     if (found.type === "unchanged" && expected) {
@@ -258,6 +267,8 @@ export class DigestCache {
       if (expected && same === expected) folder.repeated();
       if (own && !isSameDigest(own.outcome, found.outcome) && !isElsewhere)
         this.#wasWrong(lookup, own, found);
+      const isOneOfMany = !own && !same && versions.some(({ changes }) => changes === folder.changes);
+      if (kind === "vod" && isOneOfMany && versions.some((one) => one.credential)) problems.varies(name);
       folder.hasValidators ||= hasValidator(validators);
     }
     if (same?.credential && !isElsewhere) this.#habits.join(credential, same.credential);

@@ -93,11 +93,10 @@ export class Ledger {
       this.#accountOf(placeOf(name).folder).silentUntilMs = this.#clock.now() + WATCH_MS;
   }
 
-  /** Whether a viewer has named the segment lately. */
-  isWatched({ name, range }: Segment): boolean {
+  /** Until when a viewer who has named the segment counts as playing its track. */
+  watchedUntil({ name, range }: Segment): number {
     const { folder, file } = placeOf(name, range?.offset);
-    const named = this.#named.peek(keyFor(folder, file));
-    return named !== undefined && this.#clock.now() - named.atMs < WATCH_MS;
+    return (this.#named.peek(keyFor(folder, file))?.atMs ?? Number.NEGATIVE_INFINITY) + WATCH_MS;
   }
 
   /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */

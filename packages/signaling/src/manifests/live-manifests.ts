@@ -54,6 +54,8 @@ interface LiveParts {
 const LINGER_MS = 3 * second;
 /** A response waits this long for new segments, if older ones are listed. */
 const HASH_WAIT_MS = second;
+/** A playlist that is this many segments behind another is no feed for it. */
+const MAX_LAG = 2;
 /** Segments by whose origins a stream is told from its adverts. */
 const HISTORY = 256;
 
@@ -67,21 +69,33 @@ class LiveStream {
   /** The origins of its latest segments, by their canonical URLs. */
   readonly #history = new Map<string, string>();
   readonly #listed = new Map<string, { readonly digested: Digested; seenAtMs: number }>();
+  /** Names that may have other bytes than before, which only a download shows. */
+  readonly #doubted = new Set<string>();
+  /** By the index of a track. */
+  readonly #watchedUntilMs: number[] = [];
   #origin = "";
   #listing: LiveListing | undefined;
   #sealed: { readonly revision: string; readonly served: Served } | undefined;
 
   constructor(first: LiveWindow, parts: LiveParts) {
-    this.feed = first;
+    this.feed = { ...first, tracks: [] };
     this.address = first.caller.address;
     this.#parts = parts;
+    this.note(first);
   }
 
-  /** Whether at least half of each of a viewer's tracks is this stream's. The rest may be that viewer's adverts. */
-  covers({ tracks }: LiveWindow): boolean {
+  /** Whether at least half of each of a viewer's tracks is this stream's. The rest may be that viewer's adverts. `isFresh`: the feed was just read. */
+  covers({ tracks }: LiveWindow, isFresh = false): boolean {
     const isMostlyKnown = ({ segments }: WindowTrack) =>
       2 * segments.filter(({ name }) => this.#history.has(name)).length >= segments.length;
-    return tracks.length === this.feed.tracks.length && tracks.every(isMostlyKnown);
+    // A delayed playlist would keep the newest segments from this viewer.
+    const isAhead = ({ segments }: WindowTrack, at: number) =>
+      segments.slice(0, -MAX_LAG).some(({ name }) => name === this.feed.tracks[at]?.segments.at(-1)?.name);
+    return (
+      tracks.length === this.feed.tracks.length &&
+      tracks.every(isMostlyKnown) &&
+      !(isFresh && tracks.some(isAhead))
+    );
   }
 
   /** The newest listed segment of a viewer's playlist, with the digest that is listed. */
@@ -94,15 +108,17 @@ class LiveStream {
   }
 
   note(feed: LiveWindow): void {
+    for (const [at, track] of feed.tracks.entries()) this.#doubt(track, this.feed.tracks[at]);
     this.feed = feed;
-    for (const { name, url } of feed.tracks.flatMap(({ segments }) => segments))
+    for (const { name, url } of feed.tracks.flatMap(({ inits, segments }) => [...inits, ...segments]))
       this.#history.set(name, url.origin);
     for (const name of this.#history.keys()) if (this.#history.size > HISTORY) this.#history.delete(name);
+    for (const name of this.#doubted) if (!this.#history.has(name)) this.#doubted.delete(name);
   }
 
   /** Brings the manifest up to the feed. `isWatched`: only for the tracks that viewers play, from where they are. */
   async update(isWatched: boolean): Promise<void> {
-    const { ledger, clock } = this.#parts;
+    const { clock } = this.#parts;
     const origin = mainOrigin([...this.#history.values()]) ?? this.feed.url.origin;
     // A manifest has one origin. When that changes another stream begins, to which pages move.
     if (origin !== this.#origin) {
@@ -116,10 +132,7 @@ class LiveStream {
       if (listed) listed.seenAtMs = clock.now();
     }
     this.#dropSeenBefore(clock.now() - LINGER_MS);
-    const wanted = tracks.flatMap(({ inits, segments }) => {
-      const from = isWatched ? segments.findIndex((one) => ledger.isWatched(one)) : 0;
-      return from < 0 ? [] : [{ inits, segments: segments.slice(from) }];
-    });
+    const wanted = isWatched ? tracks.flatMap((track, at) => this.#watched(track, at) ?? []) : tracks;
     await Promise.all(wanted.map((track) => this.#verify(track)));
     const hashing = Promise.all(wanted.map((track) => this.#hash(track)));
     await (this.#listed.size > 0 ? within(clock, HASH_WAIT_MS, hashing) : hashing);
@@ -139,11 +152,35 @@ class LiveStream {
     return this.#sealed.served;
   }
 
+  /** A track from the first segment that a viewer has named on. Undefined if nobody plays it. */
+  #watched({ inits, segments }: WindowTrack, index: number): WindowTrack | undefined {
+    const { ledger, clock } = this.#parts;
+    const times = segments.map((one) => ledger.watchedUntil(one));
+    const untilMs = Math.max(this.#watchedUntilMs[index] ?? 0, ...times);
+    this.#watchedUntilMs[index] = untilMs;
+    const from = times.findIndex((timeMs) => clock.now() < timeMs);
+    return clock.now() < untilMs ? { inits, segments: segments.slice(Math.max(0, from)) } : undefined;
+  }
+
+  /** A track that continues may use its names in turn. One that does not may be another broadcast. */
+  #doubt({ inits, segments }: WindowTrack, before: WindowTrack | undefined): void {
+    const last = before?.segments.at(-1)?.name;
+    const at = segments.findIndex(({ name }) => name === last);
+    const known = (at < 0 ? [...inits, ...segments] : segments.slice(at + 1)).filter((one) =>
+      at < 0 ? this.#parts.digests.has(asLive(one)) : this.#history.has(one.name),
+    );
+    if (at >= 0) for (const { path } of known) this.#drop(path);
+    for (const { name } of at < 0 ? known.slice(-1) : known) this.#doubted.add(name);
+  }
+
   /** An encoder restart may leave no sign in the playlist, but shows in the newest listed segment. */
   async #verify({ inits, segments }: WindowTrack): Promise<void> {
-    const sample = [...inits, ...segments].filter(({ path }) => this.#listed.has(path)).at(-1);
+    const files = [...inits, ...segments];
+    const sample =
+      files.find(({ name }) => this.#doubted.has(name)) ??
+      files.filter(({ path }) => this.#listed.has(path)).at(-1);
     const listed = sample && this.#listed.get(sample.path);
-    const found = sample && (await this.#digestOf(sample, RECHECK_MS));
+    const found = sample && (await this.#digestOf(sample));
     if (listed && found?.type === "digested" && !isSameDigest(found, listed.digested))
       this.#dropSeenBefore(Number.POSITIVE_INFINITY);
   }
@@ -152,7 +189,7 @@ class LiveStream {
   async #hash({ inits, segments }: WindowTrack): Promise<void> {
     const listing = this.#listing;
     const missing = [...inits, ...segments].filter(({ path }) => !this.#listed.has(path));
-    const hashing = missing.map((segment) => ({ segment, done: this.#digestOf(segment, RECHECK_MS) }));
+    const hashing = missing.map((segment) => ({ segment, done: this.#digestOf(segment) }));
     for (const { segment, done } of hashing) {
       const { path, name } = segment;
       const digested = await done;
@@ -164,20 +201,21 @@ class LiveStream {
     }
   }
 
-  #digestOf(segment: Segment, maxAgeMs: number): Promise<Digested | Failure | undefined> {
+  #digestOf(segment: Segment): Promise<Digested | Failure | undefined> {
     return this.#parts.digests.digestOf(asLive(segment), {
       caller: this.feed.caller,
-      maxAgeMs,
+      maxAgeMs: RECHECK_MS,
       isUrgent: true,
+      isDoubted: this.#doubted.delete(segment.name),
     });
   }
 
   #dropSeenBefore(timeMs: number): void {
-    for (const [path, { seenAtMs }] of this.#listed) {
-      if (seenAtMs >= timeMs) continue;
-      this.#listed.delete(path);
-      this.#listing?.drop(path);
-    }
+    for (const [path, { seenAtMs }] of this.#listed) if (seenAtMs < timeMs) this.#drop(path);
+  }
+
+  #drop(path: string): void {
+    if (this.#listed.delete(path)) this.#listing?.drop(path);
   }
 }
 
@@ -235,7 +273,7 @@ export class LiveManifests {
       if (listed && found?.type === "digested" && !isSameDigest(found, listed)) continue;
       const feed = await read(url, { ...caller, address: own.caller.address, charge: own.caller.charge });
       stream.note(feed ?? (stream.covers(own) ? own : stream.feed));
-      if (stream.covers(own)) return stream;
+      if (stream.covers(own, true)) return stream;
     }
     return undefined;
   }
@@ -258,7 +296,6 @@ export class LiveManifests {
         `The server would exceed its limit of ${manifestMaxPlaylists} live playlists; try again later.`,
       );
     const stream = new LiveStream(own, this.#parts);
-    stream.note(own);
     this.#streams.add(stream);
     return stream;
   }

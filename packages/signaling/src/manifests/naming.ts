@@ -1,4 +1,5 @@
 import { canonicalUrl, withoutPlayerParameters } from "@rivulet/sdk/content";
+import { mayLeaveFolder } from "../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../config/options.ts";
 
 export type NamingOptions = Pick<ManifestOptions, "manifestIgnoreQuery" | "manifestIgnorePath">;
@@ -11,7 +12,14 @@ interface Located {
 
 /** `canonicalUrl` under the server's own rules. */
 export function canonicalizer(options: NamingOptions): (url: string) => string {
-  return canonicalUrl({ ignoreQuery: options.manifestIgnoreQuery, ignorePath: options.manifestIgnorePath });
+  const { manifestIgnoreQuery: ignoreQuery, manifestIgnorePath: ignorePath } = options;
+  const [byRules, byQuery] = [
+    canonicalUrl({ ignoreQuery, ignorePath }),
+    canonicalUrl({ ignoreQuery, ignorePath: [] }),
+  ];
+  // An ignored part such as `1%2F..%2Fuploads` would give another folder's file this name.
+  return (url) =>
+    (ignorePath.length > 0 && !mayLeaveFolder(url.replace(/\?.*/s, "")) ? byRules : byQuery)(url);
 }
 
 /**

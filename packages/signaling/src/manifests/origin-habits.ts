@@ -16,6 +16,8 @@ export class Folder {
   lacksHead = false;
   /** It also ignores `Range`, so each probe costs a segment. */
   isProbeCostly = false;
+  /** When a segment was last downloaded again, because its response has neither validators nor a length. */
+  sampledAtMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Clock;
   readonly #repeats: Streak;
   readonly #rewrites: Streak;

@@ -65,7 +65,13 @@ export class PlaylistPositions {
     const known = this.#inWindow(key, playhead);
     if (known) return known;
     const search = (maxAgeMs: number) => {
-      const reading = { caller, reader: viewer, maxAgeMs, liveMaxAgeMs: RECHECK_MS };
+      const reading = {
+        caller,
+        reader: viewer,
+        maxAgeMs,
+        endedMaxAgeMs: RECHECK_MS,
+        liveMaxAgeMs: RECHECK_MS,
+      };
       return this.#reader.use(playlist, { ...reading, maxRenditions: MAX_TITLE_RENDITIONS }, (presentation) =>
         this.#search(presentation, playhead, key),
       );
@@ -125,6 +131,11 @@ export class PlaylistPositions {
     const { inits, segments, isEnded } = reading;
     const initAt = this.#indexIn(inits, playhead, isAmbiguous);
     const at = initAt < 0 ? this.#indexIn(segments, playhead, isAmbiguous) : segments.length;
+    // The viewer's playlist may be newer than ours, or older.
+    const isOfTrack = ({ url }: Section) =>
+      shapeOf(url) === shapeOf(playhead.segment) && folderOf(url.href) === folderOf(playhead.segment.href);
+    if (at < 0 && !isEnded && segments.slice(-1).some(isOfTrack))
+      return { type: "position", isLive: true, init: undefined, segments: [] };
     if (at < 0) return undefined;
     const following = segments.slice(at, at + WINDOW);
     const [first] = following;
@@ -139,7 +150,7 @@ export class PlaylistPositions {
     const init =
       first.init && (first.init.range?.sizeBytes ?? 0) <= CHEAP_INIT_BYTES ? named(first.init) : undefined;
     const listed = following.map(named);
-    if (isEnded && following.every((one) => one.init === first.init)) {
+    if (isEnded && !isAmbiguous && following.every((one) => one.init === first.init)) {
       const rows = [init, ...listed].map((one): Row | null =>
         one ? [one.url.href, one.name, one.range ?? null] : null,
       );

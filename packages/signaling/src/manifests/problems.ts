@@ -28,6 +28,7 @@ const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
   "resource-unstable": "folder",
   "origin-map-mismatch": "host",
   "too-many-bytes": "host",
+  "segment-unknown": "host",
 };
 
 /** Why streams are not shared: each cause is logged once, and listed for the status page. */
@@ -63,6 +64,15 @@ export class Problems {
     const scope = REPORTED[code];
     if (scope)
       this.report(`${code} ${status} ${scope === "host" ? new URL(url).origin : folderOf(url)}`, message);
+  }
+
+  /** Two viewers' URLs of this segment have got different bytes. */
+  varies(name: string): void {
+    this.report(
+      `varies ${folderOf(name)}`,
+      `viewers' URLs of ${quoted(folderOf(name))} give different bytes, so only viewers with the same bytes share them. ` +
+        "If each viewer has a watermark, name the folder in --manifest-exclude.",
+    );
   }
 
   /** A viewer who has met nobody has this parameter in all URLs of a stream. */

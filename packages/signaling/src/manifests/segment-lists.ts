@@ -234,6 +234,8 @@ export class SegmentLists {
     const { digests, problems } = this.#parts;
     const terms = this.#termsOf(item, call);
     let found = await digests.digestOf(item, terms);
+    // A live playlist often reaches a CDN before its segment.
+    if (found?.type === "failed" && item.kind === "live" && isMissing(found)) return undefined;
     const isRefused = found?.type === "failed" && (found.code === "resource-not-media" || isDenial(found));
     if (isRefused && (await this.#renewSession(call))) {
       digests.retry(item, terms);
@@ -267,4 +269,8 @@ export class SegmentLists {
 
 function isDenial({ status = 0 }: Failure): boolean {
   return status === 400 || status === 401 || status === 403;
+}
+
+function isMissing({ code, status }: Failure): boolean {
+  return code === "resource-missing" || status === 416;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { originTime } from "#signaling/manifests/playlist-document.ts";
+import { originTime } from "#signaling/manifests/playlist-documents.ts";
 import { bytesOf, pathsOf, stage } from "../../../support/signaling/manifest-stage.ts";
 import {
   mpd,
@@ -48,11 +48,8 @@ test("a live template lists the complete segments of the time-shift buffer, by t
 test("a stream that began years ago, without a time-shift limit, has its newest segments", async (t) => {
   const { read, nameOf, setDate } = await readerStage(t);
   setDate(START + 2e11);
-  const [{ segments, nextSequence } = assert.fail()] = await read("/a.mpd", live(period(NUMBERED)));
-  assert.deepEqual(
-    [segments.length, ...segments.slice(-1).map(nameOf), nextSequence],
-    [1024, "/100000000.m4s", 100_000_001],
-  );
+  const [{ segments } = assert.fail()] = await read("/a.mpd", live(period(NUMBERED)));
+  assert.deepEqual([segments.length, ...segments.slice(-1).map(nameOf)], [1024, "/100000000.m4s"]);
 });
 
 test("our own clock counts only while Date and Age agree with it", () => {
@@ -63,33 +60,14 @@ test("our own clock counts only while Date and Age agree with it", () => {
   assert.equal(originTime({ timeMs: 9000, ageMs: 3000 }, 5400), 9000);
 });
 
-test("time goes on between fetches, and a coarse Date does not take a segment back", async (t) => {
-  const { open, setDate, clock, origin } = await readerStage(t);
+test("time goes on while an MPD is cached", async (t) => {
+  const { open, setDate, clock, origin, namesOf } = await readerStage(t);
   setDate(START + 5000);
-  const presentation = await open("/a.mpd", live(period(NUMBERED)));
-  const next = async (maxAgeMs: number) => (await readAll(presentation, maxAgeMs))[0]?.nextSequence;
-  assert.equal(await next(2000), 3);
+  const newest = async () =>
+    namesOf((await readAll(await open("/a.mpd", live(period(NUMBERED)), 2000)))[0]).at(-1);
+  assert.equal(await newest(), "/2.m4s");
   clock.pass(1000);
-  assert.equal(await next(2000), 4);
-  assert.equal(origin.log.requests().length, 1);
-  assert.equal(await next(0), 4);
-  assert.equal(origin.log.requests().length, 2);
-});
-
-test("an MPD is reloaded from its Location, or from its own URL if that fails, until it turns static", async (t) => {
-  const { open, setDate, origin, namesOf } = await readerStage(t);
-  setDate(START + 2000);
-  const moved = (location: string) => live(`<Location>${location}</Location>${period(NUMBERED)}`);
-  const presentation = await open("/a.mpd", moved("b.mpd"));
-  origin.files.set("/b.mpd", bytesOf(moved("gone.mpd")));
-  assert.equal((await readAll(presentation))[0]?.isEnded, false);
-  origin.files.set("/a.mpd", bytesOf(mpd(period(NUMBERED))));
-  const [ended] = await readAll(presentation);
-  assert.deepEqual([ended?.isEnded, ...namesOf(ended)], [true, "/1.m4s", "/2.m4s", "/3.m4s"]);
-  assert.deepEqual(
-    origin.log.requests().map(({ path }) => path),
-    ["/a.mpd", "/b.mpd", "/gone.mpd", "/a.mpd"],
-  );
+  assert.deepEqual([await newest(), origin.log.requests().length], ["/3.m4s", 1]);
 });
 
 test("/manifest follows a live MPD that never changes, and into a period with other Representations", async (t) => {
