@@ -9,6 +9,8 @@ export type ProgramName =
   | "redis-server"
   | "turnserver"
   | "nginx"
+  | "nginx-rtmp"
+  | "mediamtx"
   | "caddy"
   | "haproxy"
   | "promtool"

@@ -3,12 +3,12 @@ import { spawnSync } from "node:child_process";
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { canInstall, installPackages, unpackedFolder, unpackPackages } from "./debian.mjs";
-import { SetupError } from "./download.mjs";
+import { download, SetupError } from "./download.mjs";
 
 /**
  * `names` are looked for on PATH, unless the variable `env` says where the program is. `instead`: a slower program that does
  * the same. `unpack`: Debian packages that are unpacked into the project's cache, because installing `debianPackage` would
- * enable and start a service.
+ * enable and start a service. `condaPackage`: from conda-forge into that cache, for what Debian lacks.
  */
 const PROGRAMS = {
   chromium: {
@@ -81,6 +81,22 @@ const PROGRAMS = {
     debianPackage: "nginx",
     unpack: ["nginx"],
     versionFlag: "-v",
+  },
+  // The module fits only the nginx of its own release, so one on PATH does not count.
+  "nginx-rtmp": {
+    env: "NGINX_RTMP_PATH",
+    names: [],
+    elsewhere: [join(unpackedFolder("nginx-rtmp"), "usr/sbin/nginx")],
+    debianPackage: "nginx libnginx-mod-rtmp",
+    unpack: ["libnginx-mod-rtmp", "nginx"],
+    versionFlag: "-v",
+  },
+  mediamtx: {
+    env: "MEDIAMTX_PATH",
+    names: ["mediamtx"],
+    elsewhere: [],
+    condaPackage: "mediamtx",
+    versionFlag: "--version",
   },
   caddy: {
     env: "CADDY_PATH",
@@ -177,8 +193,11 @@ export function program(name) {
 
 /** How to install a missing program, in one line. */
 function adviceFor(name) {
-  const { env, debianPackage } = PROGRAMS[name];
-  return `There is no ${name}. Install it (Debian: apt-get install ${debianPackage}), or say where it is with ${env}=….`;
+  const { env, debianPackage, condaPackage } = PROGRAMS[name];
+  const how = condaPackage
+    ? `micromamba install -c conda-forge ${condaPackage}`
+    : `Debian: apt-get install ${debianPackage}`;
+  return `There is no ${name}. Install it (${how}), or say where it is with ${env}=….`;
 }
 
 /** Finds a program, or installs it where that is possible; names it in its variable for the programs started from here. */
@@ -201,14 +220,22 @@ function installOrFallBack(name) {
 }
 
 function install(name) {
-  const { debianPackage, unpack } = PROGRAMS[name];
+  const { debianPackage, condaPackage, unpack } = PROGRAMS[name];
   const advice = adviceFor(name);
-  if (!canInstall()) throw new SetupError(advice);
-  if (unpack) unpackPackages(unpack, unpackedFolder(name), advice);
+  if (condaPackage) installFromConda(condaPackage, join(unpackedFolder(name), "usr"), advice);
+  else if (!canInstall()) throw new SetupError(advice);
+  else if (unpack) unpackPackages(unpack, unpackedFolder(name), advice);
   else installPackages(debianPackage.split(" "), advice);
   const installed = findItself(name);
-  if (!installed) throw new SetupError(`${debianPackage} was installed but does not run. ${advice}`);
+  if (!installed) throw new SetupError(`${name} was installed but does not run. ${advice}`);
   return installed;
+}
+
+function installFromConda(name, folder, advice) {
+  if (!runs("micromamba", "--version")) throw new SetupError(advice);
+  console.error(`Installing ${name} (micromamba) …`);
+  const args = ["create", "-y", "-q", "-p", folder, "-c", "conda-forge", name];
+  if (!download("micromamba", args, { advice, refusal: /does not exist/ })) throw new SetupError(advice);
 }
 
 export function isExecutable(file) {

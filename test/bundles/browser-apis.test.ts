@@ -17,7 +17,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^\?\.addRoutes in site\/service-worker\//, "called with ?."],
   [/^\?\.(getBattery|charging) in platform\/conditions/, "called with ?."],
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
-  [/^\?\.range(Start|End) in players\//, "members of hls.js's loader context, not of the browser"],
+  [/^\?\.(rangeStart|rangeEnd|audioTracks) in players\//, "members of hls.js's objects, not of the browser"],
   [
     /^PerformanceResourceTiming\.\w+Size in (site\/(script|http-cache)|client\/bandwidth-history)/,
     "only compared: undefined is not above 0",

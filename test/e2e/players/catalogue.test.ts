@@ -39,7 +39,9 @@ async function openCatalogue(t: TestContext) {
     titleBytes: media.reduce((sum, [, bytes]) => sum + bytes.byteLength, 0),
     /** The requests of the manifest service. */
     fetched: () =>
-      cdn.log.requests().filter(({ path, headers }) => path.startsWith("/titles/") && !headers.origin),
+      cdn.log
+        .requests()
+        .filter(({ path, headers }) => path.startsWith("/titles/") && !headers["sec-fetch-mode"]),
     open: (attributes = "") =>
       stage.visit(`<video></video>${TAGS.replace('"wss://signal.example"', `"${server.url}" ${attributes}`)}
         <script>window.hls = new Hls(); hls.attachMedia(document.querySelector("video"));</script>`),

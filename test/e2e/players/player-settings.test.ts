@@ -82,6 +82,18 @@ const HARMLESS: readonly (readonly [...Case, has: (asked: Watched["asked"][numbe
     ({ url }) => url.endsWith("?signature=1"),
   ],
   [
+    "hls.js has an fLoader of the page's own, which signs each URL",
+    "hls",
+    {
+      settings: `{ fLoader: class extends Hls.DefaultConfig.loader {
+        load(context, ...rest) {
+          super.load({ ...context, url: context.url + "?signature=1" }, ...rest);
+        }
+      } }`,
+    },
+    ({ url }) => url.endsWith("?signature=1"),
+  ],
+  [
     "hls.js sends cookies, and the video is on the page's own site",
     "hls",
     { settings: "{ xhrSetup: (xhr) => { xhr.withCredentials = true; } }" },

@@ -4,6 +4,7 @@ import { toHex } from "#sdk/base/bytes.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { MAX_PRIVATE_RESOURCES } from "#sdk/engine/transfer/transfer.ts";
+import { CAN_EXPECT_FILES } from "#sdk/protocol/capabilities.ts";
 import { encodeFrame } from "#sdk/protocol/frame.ts";
 import { MAX_LISTED_FILES } from "#sdk/protocol/limits.ts";
 import {
@@ -203,4 +204,56 @@ test("hundreds of title changes in a burst stay within the peer's rate limit, an
   one.adopts(title, ADVERT);
   talk(100);
   assert.equal(other.copies(second, ADVERT), 1);
+});
+
+test("word of a segment passes through a peer, also to a viewer who learns of the segment afterwards", () => {
+  const all = [1, 2, 3].map((number) => new Visitor(number));
+  const [first, relay, last] = all;
+  const titles = all.map((one) => one.opensTitle(SWARM));
+  connect(first, relay);
+  connect(relay, last);
+  exchange(all, 4);
+  for (const [at, one] of all.entries()) {
+    one.learns(titles[at], SEGMENT);
+    one.requests(titles[at], SEGMENT, true);
+    exchange(all, 4);
+  }
+  assert.deepEqual(
+    all.map(({ effects }) => [of(effects, "fetch-origin").length, sent(effects, "bye")]),
+    [
+      [1, []],
+      [0, []],
+      [0, []],
+    ],
+  );
+});
+
+test("a peer of release 0.2.0 gets no `expecting` about a file list", () => {
+  const [one, released] = [new Visitor(1), new Visitor(2)];
+  const title = one.opensTitle(SWARM);
+  released.opensTitle(SWARM);
+  connect(one, released);
+  const [{ frame: hello }] = released.outbox;
+  hello.request &= ~CAN_EXPECT_FILES;
+  exchange([one, released], 4);
+  one.learns(title, SEGMENT);
+  one.requests(title, SEGMENT, true);
+  exchange([one, released], 4);
+  assert.deepEqual([sent(one.effects, "fetching").length > 0, sent(one.effects, "expecting")], [true, []]);
+});
+
+test("a live viewer waits for a seeder that has not learned of the segment yet, and for no other peer", () => {
+  for (const seedsLive of [true, false]) {
+    const [viewer, other] = [new Visitor(1), new Visitor(2, { seedsLive })];
+    const title = viewer.opensBroadcast(SWARM);
+    const theirs = other.opensBroadcast(SWARM);
+    connect(viewer, other);
+    viewer.adopts(title, ADVERT);
+    other.adopts(theirs, ADVERT);
+    exchange([viewer, other], 10);
+    viewer.learns(title, SEGMENT);
+    viewer.requests(title, SEGMENT, true);
+    exchange([viewer, other], 50);
+    assert.equal(of(viewer.effects, "fetch-origin").length, seedsLive ? 0 : 1);
+  }
 });

@@ -193,10 +193,10 @@ test("a segment names the player's current source, and what dash.js does not kno
     () => playlist,
     () => true,
   );
-  assert.deepEqual(named, { dueInMs: 0, playlist, live: true });
+  assert.deepEqual(named, { dueInMs: 0, playlist, live: true, group: "video " });
   assert.deepEqual(
     playback(() => ({ parsed: true }), assert.fail),
-    { dueInMs: 0 },
+    { dueInMs: 0, group: "video " },
   );
 });
 

@@ -34,9 +34,14 @@ function freshHls({ watches = true } = {}) {
 
     /** Loads a segment that begins at this time, and returns the `playback` that Rivulet received. */
     load(start: number, source: FakeSource, part?: { start: number; duration: number }) {
+      const { group, segments, ...rest } = this.request({ start }, source, part) ?? {};
+      return rest;
+    }
+
+    request(frag: object, source: FakeSource, part?: object) {
       const Loader = this.config.fLoader as ReturnType<typeof rivuletHls>["fLoader"];
       const loader = new Loader(this.config as never);
-      const context = { url: "/1.ts", responseType: "arraybuffer", frag: { start }, part };
+      const context = { url: "/1.ts", responseType: "arraybuffer", frag, part };
       const config = { loadPolicy, maxRetry: 0, timeout: 0, retryDelay: 0, maxRetryDelay: 0 };
       const callbacks = { onSuccess: () => {}, onError: () => {}, onTimeout: () => {} };
       loader.load(context as FragmentLoaderContext, config, callbacks);
@@ -139,7 +144,23 @@ test("a loader that the page made hls.js's default stays", () => {
   class PagesLoader {}
   Hls.DefaultConfig.fLoader = PagesLoader;
   install(Hls, new FakeSource());
-  assert.equal(new Hls().config.fLoader, PagesLoader);
+  assert.ok(new new Hls().config.fLoader({}) instanceof PagesLoader);
+});
+
+test("a segment or part names its group and the next ones of its playlist", () => {
+  const source = new FakeSource();
+  const player = new (freshHls())(rivuletHls(source));
+  const fragments = [7, 8, 9].map((n) => ({ url: `/${n}.ts`, byteRange: n === 9 ? [10, 30] : [] }));
+  const partList = ["a", "b"].map((relurl) => ({ relurl, url: `/${relurl}`, byteRange: [] }));
+  Object.assign(player, { levels: [{ details: { startSN: 7, fragments, partList } }] });
+  const frag = { start: 0, type: "main", level: 0, sn: 8, cc: 2 };
+  const { group, segments } = player.request(frag, source);
+  assert.equal(group, "main 2");
+  assert.deepEqual(segments, [
+    { url: "/8.ts", range: undefined },
+    { url: "/9.ts", range: { offset: 10, sizeBytes: 20 } },
+  ]);
+  assert.deepEqual(player.request(frag, source, { relurl: "b" }).segments, [{ url: "/b", range: undefined }]);
 });
 
 test("a segment names the player's current source, and whether that is live", () => {

@@ -261,6 +261,10 @@ test("a source with `keep` gets the segments that came before it ran, with their
   for (const bytes of [3, 4]) late.bypassed?.(bytes);
   start();
   await waitFor(() => Object.keys(kept).length === 2);
-  assert.deepEqual(kept, { "/whole": { playback }, "/range": { playback, offset: 0 } });
+  const type = ["content-type", "text/plain;charset=UTF-8"];
+  assert.deepEqual(kept, {
+    "/whole": { playback, headers: [type] },
+    "/range": { playback, offset: 0, headers: [["content-range", "bytes 0-4/9"], type] },
+  });
   assert.deepEqual([adopt.mock.callCount(), bypassed.mock.calls.map((call) => call.arguments)], [0, [[7]]]);
 });

@@ -280,8 +280,8 @@ test("a segment names the player's current source, unless it is preloaded for a 
     player.request([URI], { context: { isPreload } });
     return source.last.init.playback;
   };
-  assert.deepEqual(playback("DASH"), { dueInMs: 0, playlist, live: true });
-  assert.deepEqual(playback(null), { dueInMs: 0, playlist });
+  assert.deepEqual(playback("DASH"), { dueInMs: 0, playlist, live: true, group: "init" });
+  assert.deepEqual(playback(null), { dueInMs: 0, playlist, group: "init" });
   assert.deepEqual(playback("DASH", true), { dueInMs: 0 });
 });
 

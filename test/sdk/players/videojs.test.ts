@@ -36,7 +36,15 @@ function playerOf(t: TestContext, segment: Partial<VhsSegment> = {}, hook = (opt
   withGlobals(t, { XMLHttpRequest: FakeXhr, ProgressEvent: Event, location });
   t.mock.method(console, "info", () => undefined);
   const map = { resolvedUri: INIT };
-  const pendingSegment_ = { uri: URI, startOfSegment: 30, segment: { map }, playlist: {}, ...segment };
+  const pendingSegment_ = {
+    uri: URI,
+    startOfSegment: 30,
+    segment: { map },
+    playlist: {},
+    mediaIndex: 1,
+    timeline: 0,
+    ...segment,
+  };
   const timeouts: unknown[] = [];
   const vhs: Vhs = {
     source_: { src: PLAYLIST },
@@ -70,8 +78,28 @@ test("a segment and its init segment come through Rivulet, and a key or a playli
     requests.map(({ isSent }) => isSent),
     [false, false, true, true],
   );
-  assert.deepEqual(source.last.init.playback, { dueInMs: 30_000, playlist: PLAYLIST, live: true });
+  assert.deepEqual(source.last.init.playback, {
+    dueInMs: 30_000,
+    playlist: PLAYLIST,
+    live: true,
+    group: "init",
+  });
   assert.deepEqual(source.bypassedBytes, []);
+});
+
+test("a segment names its group and the next segments of its playlist", (t) => {
+  const segments = [
+    { resolvedUri: "0.ts" },
+    { resolvedUri: URI },
+    { resolvedUri: "2.ts", byterange: { offset: 5n, length: 7n } },
+  ];
+  const { source, request } = playerOf(t, { playlist: { segments }, timeline: 3 });
+  request({});
+  assert.equal(source.last.init.playback?.group, "main 3");
+  assert.deepEqual(source.last.init.playback?.segments, [
+    { url: URI, range: undefined },
+    { url: "2.ts", range: { offset: 5, sizeBytes: 7 } },
+  ]);
 });
 
 test("an LL-HLS part comes through Rivulet with its duration, and its init segment is no part", (t) => {

@@ -28,6 +28,8 @@ async function knownMetrics(): Promise<Set<string>> {
       originFetches: 0,
       cacheHits: 0,
       originBytes: 0,
+      savedBytes: 0,
+      problems: 0,
     },
     cluster: { processes: 1, up: true, messagesIn: 0, messagesOut: 0 },
   });

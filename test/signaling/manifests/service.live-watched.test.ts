@@ -59,9 +59,9 @@ for (const [what, nameOf] of casesOf(
     assert.deepEqual(await listed(), new Set(["hi", "lo"]));
     await live.advance(20, [MASTER], WATCHED);
     await play("lo");
-    await live.advance(16, [MASTER], WATCHED);
+    await live.advance(22, [MASTER], WATCHED);
     assert.deepEqual(await listed(), new Set(["lo"]));
-    assert.deepEqual([live.sent(/mid.*m4s/).length, live.sent(/lo\/.*m4s/).length], [0, 37]);
+    assert.deepEqual([live.sent(/mid.*m4s/).length, live.sent(/lo\/.*m4s/).length], [0, 43]);
     await live.advance(31);
     assert.equal(live.clock.timers, 0);
   });
@@ -182,7 +182,7 @@ for (const hasValidators of [true, false])
     const list = await live.play(MASTER, "/live/lo/s18.m4s");
     assert.deepEqual([list.isLive, list.paths.length], [false, 4]);
     assert.deepEqual(await live.listed(MASTER, WATCHED), []);
-    assert.equal(live.sent(/m4s/).length, 4);
+    assert.equal(live.sent(/m4s/).length, hasValidators ? 4 : 5);
     Object.assign(live.air, { edge: 2, take: "second" });
     await live.advance(1, [MASTER], WATCHED);
     assert.equal((await live.play(MASTER, "/live/lo/s2.m4s")).isLive, true);

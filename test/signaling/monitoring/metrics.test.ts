@@ -12,6 +12,8 @@ const MANIFESTS = {
   originFetches: 2,
   cacheHits: 3,
   originBytes: 4,
+  savedBytes: 8,
+  problems: 9,
 };
 const CLUSTER = { processes: 3, up: true, messagesIn: 5, messagesOut: 6 };
 
@@ -65,11 +67,12 @@ test("a part that a server does not have has no metrics, which would say that it
   assert.equal(whole.get("rivulet_cluster_up"), 1);
   assert.equal(whole.get("rivulet_manifest_origin_bytes_total"), 4);
   assert.deepEqual(
-    ["segment_requests", "failures", "store_errors"].map((name) =>
+    ["segment_requests", "failures", "store_errors", "saved_bytes"].map((name) =>
       whole.get(`rivulet_manifest_${name}_total`),
     ),
-    [5, 6, 7],
+    [5, 6, 7, 8],
   );
+  assert.equal(whole.get("rivulet_manifest_problems"), 9);
 });
 
 test("two servers in one process have metrics of their own, and those of the process", async () => {

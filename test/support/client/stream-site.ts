@@ -7,7 +7,7 @@ import type { RivuletOptions } from "#sdk/client/options.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { TrackerClient } from "#sdk/platform/tracker/client.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
-import { runningServer } from "../signaling/running-server.ts";
+import { keptLog, runningServer } from "../signaling/running-server.ts";
 import { waitFor } from "../wait-for.ts";
 import { bytesOf, PIECE_BYTES, resourceOf } from "./sample.ts";
 import { bytesIn, openSite } from "./site.ts";
@@ -20,21 +20,27 @@ export interface TestSegment {
   readonly bytes: Uint8Array;
   readonly offset?: number;
   readonly partMs?: number;
+  readonly live?: boolean;
+  readonly group?: string;
 }
 
-const tracker: Environment["tracker"] = (options) =>
+export const tracker: Environment["tracker"] = (options) =>
   new TrackerClient({ ...options, WebSocket, random: seededRandom(1), onIceServers: () => undefined });
 
 const encode = (text: string) => new TextEncoder().encode(text);
 
 /** A site with films, a real signaling server, and viewers that request segments as a player does. */
-export async function openStreamSite(t: TestContext, service?: Partial<SignalingOptions>) {
+export async function openStreamSite(
+  t: TestContext,
+  service?: Partial<SignalingOptions> | ((origin: string) => Partial<SignalingOptions>),
+) {
   const site = await openSite(t);
   const { url, files, log } = site.origin;
-  const server = await runningServer(
-    t,
-    service && { origins: [url], manifestAllowPrivate: true, ...service },
-  );
+  const { logger, lines: warnings } = keptLog();
+  const given = typeof service === "function" ? service(url) : service;
+  const server = await runningServer(t, given && { origins: [url], manifestAllowPrivate: true, ...given }, {
+    logger,
+  });
   let seed = 100;
 
   function playlist(path: string, segments: readonly TestSegment[]): void {
@@ -75,13 +81,13 @@ export async function openStreamSite(t: TestContext, service?: Partial<Signaling
     /** Checks each segment's bytes, and waits until it is counted. */
     async function play(playlist: string, segments: readonly TestSegment[], dueInMs = 60_000): Promise<void> {
       await rivulet.ready;
-      for (const { path, bytes, offset, partMs } of segments) {
+      for (const { path, bytes, offset, ...playback } of segments) {
         const before = counted();
         const headers =
           offset === undefined ? {} : { range: `bytes=${offset}-${offset + bytes.byteLength - 1}` };
         const response = await rivulet.fetch(path, {
           headers,
-          playback: { dueInMs, partMs, playlist: url + playlist },
+          playback: { dueInMs, ...playback, playlist: new URL(playlist, url).href },
         });
         assert.equal(response.status, offset === undefined ? 200 : 206);
         assert.ok(Buffer.from(await bytesIn(response)).equals(bytes), `the bytes of ${path}`);
@@ -107,5 +113,5 @@ export async function openStreamSite(t: TestContext, service?: Partial<Signaling
   const copies = (segments: readonly TestSegment[]) =>
     segments.map(({ path }) => log.copies(path.replace(/\?.*/, "")));
 
-  return { ...site, server, film, playlist, listBeside, viewer, copies };
+  return { ...site, server, warnings, film, playlist, listBeside, viewer, copies };
 }

@@ -68,8 +68,17 @@ export class Visitor extends Stage {
 
   /** Adds a private content, which meets others in these swarms. */
   opensTitle(...swarms: ContentId[]): Title {
+    return this.#opens(Geometry.growing(), swarms);
+  }
+
+  /** The same for a live stream. */
+  opensBroadcast(...swarms: ContentId[]): Title {
+    return this.#opens(Geometry.growing(true), swarms);
+  }
+
+  #opens(geometry: Geometry, swarms: ContentId[]): Title {
     const content = parseContentId(toHex(sha256(`${this.id} ${this.#deployments.size}`)));
-    const title = { content, geometry: Geometry.growing(), files: [] };
+    const title = { content, geometry, files: [] };
     this.loads(title);
     this.input({ type: "meet", content, swarms });
     return title;

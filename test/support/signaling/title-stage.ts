@@ -6,8 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { parseSegmentList, type SegmentList } from "#sdk/content/segment-list.ts";
+import { placeOf, type SegmentQuery } from "#sdk/content/segment-query.ts";
+import { withoutSession } from "#sdk/content/stream-urls.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
+import { canonicalizer } from "#signaling/manifests/naming.ts";
 import { ManifestService } from "#signaling/manifests/service.ts";
 import { codeOf, HandClock, mediaPlaylist, serve } from "./manifest-stage.ts";
 
@@ -83,23 +86,31 @@ interface Viewing {
   readonly address?: string;
 }
 
+type Naming = Partial<SegmentQuery> & {
+  readonly address?: string;
+  readonly page?: string;
+  readonly playlist?: string;
+};
+
 /** A manifest service, and viewers who request segment lists of it. Paths are of the first origin. */
 export async function titleStage(
   t: TestContext,
   origins: readonly string[],
-  options: Partial<ManifestOptions> = {},
+  { originMap = [], ...options }: Partial<ManifestOptions> & { readonly originMap?: readonly string[] } = {},
 ) {
   const clock = new HandClock();
   const warnings: string[] = [];
   const service = await ManifestService.open({
     origins,
+    originMap,
     pageOrigins: [],
     options: { ...DEFAULTS, manifestAllowPrivate: true, ...options },
     warn: (line) => void warnings.push(line),
     clock,
   });
   t.after(() => service.close());
-  const absolute = (url: string) => new URL(url, origins[0]).href;
+  const base = origins[0] ?? new URL(originMap[0].split("=")[0]).origin;
+  const absolute = (url: string) => new URL(url, base).href;
   const get = (path: string, query: Record<string, string>, address = "192.0.2.1") =>
     service.respond({ method: "GET", path, query: `${new URLSearchParams(query)}`, headers: {}, address }) ??
     assert.fail("No path of the service.");
@@ -114,7 +125,37 @@ export async function titleStage(
     assert.equal(status, 200, Buffer.from(body).toString());
     return parseSegmentList(Buffer.from(body).toString());
   };
+  /** Sends a `SegmentQuery`. Returns each listed segment's first hash by its URL, or the status and code of a failure. */
+  const post = async (
+    wanted: readonly string[],
+    { address = "192.0.2.1", page, playlist = "/index.m3u8", ...query }: Naming = {},
+  ) => {
+    const fields = { viewer: "a", connected: true, waiting: true, loaded: [], ...query };
+    const { status, body } = await service.respond({
+      method: "POST",
+      path: "/segments",
+      query: `${new URLSearchParams({ playlist: absolute(playlist) })}`,
+      headers: page ? { origin: page } : {},
+      address,
+      readBody: async () =>
+        JSON.stringify({ ...fields, wanted: wanted.map((url) => ({ url: absolute(url) })) }),
+    });
+    if (status !== 200) return `${status} ${codeOf(body)}`;
+    const { segments } = parseSegmentList(Buffer.from(body).toString());
+    return Object.fromEntries(
+      segments.map(({ url, hashes }) => [url.replace(base, ""), Buffer.from(hashes).toString("hex")]),
+    );
+  };
   return {
+    post,
+    /** As `post`, once another viewer has requested the first segment, so that its download pays. */
+    async postSecond(wanted: readonly string[], naming: Naming = {}) {
+      const { folder, file } = placeOf(
+        withoutSession(canonicalizer({ ...DEFAULTS, ...options })(absolute(wanted[0]))),
+      );
+      await post([], { viewer: "first", loaded: [{ folder, files: [file], originBytes: 0, peerBytes: 0 }] });
+      return post(wanted, naming);
+    },
     service,
     clock,
     warnings,
@@ -123,7 +164,7 @@ export async function titleStage(
     list,
     /** The listed URLs, without the first origin. */
     names: async (...given: Parameters<typeof ask>) =>
-      (await list(...given)).segments.map(({ url }) => url.replace(origins[0] ?? "", "")),
+      (await list(...given)).segments.map(({ url }) => url.replace(base, "")),
     /** The hash of each listed segment that has one piece. */
     hashes: async (...given: Parameters<typeof ask>) =>
       (await list(...given)).segments.map(({ hashes }) => Buffer.from(hashes).toString("hex")),

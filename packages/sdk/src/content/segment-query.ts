@@ -1,7 +1,7 @@
 /*
  * The body of `POST /segments`, in which a page names the segments whose hashes it needs. The response is a segment list.
  *
- *   { "viewer": "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
+ *   { "viewer": "…", "title"?: "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
  *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
  *     "wanted": [ { "url": "https://cdn.example/film/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
  *     "loaded": [ { "folder": "https://cdn.example/film/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
@@ -9,6 +9,8 @@
 export interface SegmentQuery {
   /** Tells viewers apart. It proves nothing. */
   readonly viewer: string;
+  /** The page's own name for the stream. Its viewers may have the same segments in different folders. */
+  readonly title?: string | undefined;
   readonly live?: boolean | undefined;
   /** The page has a connected peer. */
   readonly connected?: boolean | undefined;
@@ -44,6 +46,7 @@ export interface LoadedFolder {
   /** The segments that the viewer offers to peers. */
   readonly files: readonly string[];
   readonly originBytes: number;
+  /** With those that the hashes have found in its store. */
   readonly peerBytes: number;
 }
 

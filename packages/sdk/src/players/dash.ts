@@ -143,7 +143,7 @@ function isSegment({ customData: { request }, method, responseType }: DashReques
 
 function groupOf({ customData: { request } }: DashRequest): string {
   if (request?.type !== "MediaSegment") return "init";
-  return `${request.mediaType} ${request.representation?.adaptation?.period?.id}`;
+  return `${request.mediaType} ${request.representation?.adaptation?.period?.id ?? ""}`;
 }
 
 function streamOf(player: DashPlayer): PlayedStream {

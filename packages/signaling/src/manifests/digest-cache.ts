@@ -212,8 +212,7 @@ export class DigestCache {
     const own = this.#confirmed.get(key)?.version ?? versions.find((one) => one.via === via);
     const mayDownload = lookup.mayDownload?.() ?? true;
     if (isDoubted) {
-      const restMs = kind === "live" ? RECHECK_MS : RETRY_MS;
-      const isRecent = own?.via === via && this.#parts.clock.now() - own.hashedAtMs < restMs;
+      const isRecent = own?.via === via && this.#parts.clock.now() - own.hashedAtMs < RETRY_MS;
       return isRecent || !mayDownload ? own : this.#download(lookup, { own });
     }
     const isTagged = (one: Version) => tagOf(one.validators) !== undefined;
@@ -222,7 +221,7 @@ export class DigestCache {
       own && hasValidator(own.validators) ? own : tagged && isTagged(tagged) ? tagged : undefined;
     if (expected && (kind === "file" || !folder.isBlind))
       return mayDownload || folder.confirms ? this.#hash(lookup, { own, expected }) : undefined;
-    const alike = kind === "file" ? undefined : this.#ofVariant(lookup);
+    const alike = kind === "file" || lookup.mayBeReplaced ? undefined : this.#ofVariant(lookup);
     if (!alike) return mayDownload ? this.#download(lookup, { own }) : undefined;
     const head = await this.#parts.source.probe(lookup);
     if (head && "type" in head) return head;

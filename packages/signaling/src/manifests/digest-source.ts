@@ -32,6 +32,8 @@ export interface Terms extends Pick<Turn, "isUrgent" | "onBytes"> {
   readonly mayDownload?: (() => boolean) | undefined;
   /** A viewer has got other bytes than the known ones, so validators prove nothing. */
   readonly isDoubted?: boolean;
+  /** Its name may be in use again, so an equal length proves nothing. */
+  readonly mayBeReplaced?: boolean;
 }
 
 /** One call of the cache. */

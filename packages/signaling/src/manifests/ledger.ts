@@ -1,4 +1,4 @@
-import { type LoadedFolder, placeOf } from "@rivulet/sdk/content";
+import { type LoadedFolder, placeOf, type SegmentQuery } from "@rivulet/sdk/content";
 import { minute } from "@rivulet/sdk/protocol";
 import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, byteCache, keyFor } from "./cache.ts";
@@ -22,11 +22,9 @@ class Account {
   largestBytes = 0;
   /** Until then it has a viewer who does not say what it has: a page of release 0.2.0, or a seeder. */
   silentUntilMs = Number.NEGATIVE_INFINITY;
-  readonly openedAtMs: number;
   usedAtMs: number;
 
   constructor(nowMs: number) {
-    this.openedAtMs = nowMs;
     this.usedAtMs = nowMs;
   }
 
@@ -47,6 +45,7 @@ interface Naming {
   readonly atMs: number;
 }
 
+type Viewer = Pick<SegmentQuery, "viewer" | "title">;
 type Segment = Pick<Wanted, "name" | "range">;
 
 /**
@@ -72,19 +71,19 @@ export class Ledger {
     return this.#accounts.calculatedSize + this.#named.calculatedSize;
   }
 
-  reported(viewer: string, { folder, files, originBytes, peerBytes }: LoadedFolder): void {
-    for (const account of [this.#accountOf(folder), this.#accountOf(viewer, "viewer")]) {
+  reported(by: Viewer, { folder, files, originBytes, peerBytes }: LoadedFolder): void {
+    for (const account of [this.#accountOf(folder), this.#accountOf(by.viewer, "viewer")]) {
       account.savedBytes += peerBytes;
       account.playedBytes += originBytes + peerBytes;
     }
     this.totals.savedBytes += peerBytes;
-    for (const file of files) this.#name(viewer, { folder, file });
+    for (const file of files) this.#name(by, { folder, file });
   }
 
   /** A viewer's player requests the segment. Undefined stands for one that reports nothing. */
-  requested(viewer: string | undefined, { name, range }: Segment): void {
-    if (viewer === undefined) this.seeded([{ name }]);
-    this.#name(viewer, placeOf(name, range?.offset));
+  requested(by: Viewer | undefined, { name, range }: Segment): void {
+    if (!by) this.seeded([{ name }]);
+    this.#name(by, placeOf(name, range?.offset));
   }
 
   /** A peer that reports nothing may have any segment of the track that these are of. */
@@ -100,11 +99,11 @@ export class Ledger {
   }
 
   /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */
-  pays(viewer: string, { name, range }: Segment, isAwaited: boolean): boolean {
+  pays({ viewer, title }: Viewer, { name, range }: Segment, isAwaited: boolean): boolean {
     const { folder, file } = placeOf(name, range?.offset);
     const account = this.#accountOf(folder);
     if (account.hasProfit) return true;
-    const named = this.#named.get(keyFor(folder, file));
+    const named = this.#named.get(keyFor(title ?? folder, file));
     const hasOther = (named && named.viewer !== viewer) || this.#clock.now() < account.silentUntilMs;
     return isAwaited && hasOther && this.isSolvent(viewer, { name });
   }
@@ -138,11 +137,13 @@ export class Ledger {
     };
   }
 
-  #name(viewer: string | undefined, { folder, file }: ReturnType<typeof placeOf>): void {
-    const key = keyFor(folder, file);
-    const last = this.#named.get(key);
-    const isShared = last && last.viewer !== viewer && last.atMs >= this.#accountOf(folder).openedAtMs;
-    this.#named.set(key, { viewer: isShared ? undefined : viewer, atMs: this.#clock.now() });
+  #name(by: Viewer | undefined, { folder, file }: ReturnType<typeof placeOf>): void {
+    for (const place of new Set([folder, by?.title ?? folder])) {
+      const key = keyFor(place, file);
+      const last = this.#named.get(key);
+      const isShared = last && last.viewer !== by?.viewer && this.#clock.now() - last.atMs < IDLE_MS;
+      this.#named.set(key, { viewer: isShared ? undefined : by?.viewer, atMs: this.#clock.now() });
+    }
   }
 
   #accountOf(name: string, kind = "folder"): Account {

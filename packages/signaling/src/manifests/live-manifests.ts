@@ -69,7 +69,7 @@ class LiveStream {
   /** The origins of its latest segments, by their canonical URLs. */
   readonly #history = new Map<string, string>();
   readonly #listed = new Map<string, { readonly digested: Digested; seenAtMs: number }>();
-  /** Names that may have other bytes than before, which only a download shows. */
+  /** Names that may have other bytes than before. */
   readonly #doubted = new Set<string>();
   /** By the index of a track. */
   readonly #watchedUntilMs: number[] = [];
@@ -206,7 +206,7 @@ class LiveStream {
       caller: this.feed.caller,
       maxAgeMs: RECHECK_MS,
       isUrgent: true,
-      isDoubted: this.#doubted.delete(segment.name),
+      mayBeReplaced: this.#doubted.delete(segment.name),
     });
   }
 

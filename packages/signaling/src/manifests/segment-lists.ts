@@ -82,7 +82,7 @@ export class SegmentLists {
   async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
     const { ledger, digests, problems } = this.#parts;
     const { viewer, check, connected, waiting, live } = request;
-    for (const loaded of request.loaded) ledger.reported(viewer, loaded);
+    for (const loaded of request.loaded) ledger.reported(request, loaded);
     const itemOf = ({ url, range }: Section, pays: (item: Wanted) => boolean): Item => {
       const wanted = {
         url,
@@ -109,11 +109,11 @@ export class SegmentLists {
       .map((section, at) =>
         itemOf(
           section,
-          (item) => at <= READ_AHEAD && ledger.pays(viewer, item, waiting === true && at === 0),
+          (item) => at <= READ_AHEAD && ledger.pays(request, item, waiting === true && at === 0),
         ),
       );
     const [next] = wanted;
-    if (next && waiting) ledger.requested(viewer, next);
+    if (next && waiting) ledger.requested(request, next);
     if (check) {
       // Its download pays if it opens the way to the next segment.
       const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));

@@ -63,7 +63,7 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
   const playlist = new URLSearchParams(query).get("playlist");
   if (!playlist) return missing("playlist");
   try {
-    const { viewer, live, connected, waiting, check, wanted, loaded, token } = JSON.parse(body);
+    const { viewer, title, live, connected, waiting, check, wanted, loaded, token } = JSON.parse(body);
     expect(isText(viewer, MAX_VIEWER_LENGTH), `"viewer" must have 1 to ${MAX_VIEWER_LENGTH} characters`);
     expect(check === undefined || isText(check.root, 64), '"check" needs a "root"');
     const folders = listOf(loaded, "loaded", MAX_FOLDERS).map(folderOf);
@@ -76,6 +76,7 @@ export function readNamedRequest(query: string, body: string): NamedRequest | Fa
       type: "named",
       playlist: urlOf(playlist),
       viewer,
+      title: isText(title, MAX_URL_LENGTH) ? title : undefined,
       live: live === true,
       connected: connected === true,
       waiting: waiting === true,

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { decodeFrame } from "#sdk/protocol/frame.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
-import { mediaPlaylist } from "../../../support/signaling/manifest-stage.ts";
 import { signedToken, TOKEN_SECRET } from "../../../support/signaling/tokens.ts";
 import { waitFor } from "../../../support/wait-for.ts";
 
@@ -64,24 +62,13 @@ test("viewers who meet in the track of an advert get nothing of each other's tit
 });
 
 test("admitted viewers share a live stream of the service, under the prefix of its playlist", async (t) => {
-  const { film, origin, member, network } = await openGuarded(t);
-  const segments = film("/film", 6);
-  origin.files.set(FILM, Buffer.from(mediaPlaylist(segments.map(({ path }) => path))));
+  const { film, member } = await openGuarded(t);
+  const segments = film("/film", 4).map((one) => ({ ...one, live: true }));
   const [ann, bob] = [member(["/film/"]), member(["/film/"])];
-  // Only the live content is opened by its id; the others use handle 0.
-  const frames: string[] = [];
-  network.tamper = (bytes) => {
-    const { type, handle } = decodeFrame(bytes);
-    if (handle !== 0) frames.push(type);
-    return bytes;
-  };
-  await ann.load(FILM, segments.slice(2, 3));
-  await bob.follow(FILM, segments.slice(2, 4));
-  await waitFor(() => frames.filter((type) => type === "open").length === 2);
-  const before = bob.rivulet.stats.peerBytes;
-  await ann.load(FILM, segments.slice(5));
-  await waitFor(() => frames.includes("have"));
-  await bob.play(FILM, segments.slice(5));
-  assert.equal(bob.rivulet.stats.peerBytes - before, SEGMENT_BYTES);
+  await ann.load(FILM, segments.slice(0, 1));
+  await bob.follow(FILM, segments.slice(0, 1));
+  await ann.load(FILM, segments.slice(1));
+  await bob.play(FILM, segments.slice(1));
+  assert.equal(bob.rivulet.stats.peerBytes, 3 * SEGMENT_BYTES);
   assert.deepEqual([...ann.of("problem"), ...bob.of("problem")], []);
 });

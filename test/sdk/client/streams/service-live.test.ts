@@ -16,14 +16,13 @@ test("viewers far behind the live edge share by segment lists, beyond the first 
   assert.deepEqual(copies(segments.slice(16)), [0, 0, 0, 0]);
 });
 
-test("LL-HLS parts cost the service no request, and the owner is told what lists them", async (t) => {
+test("LL-HLS parts are listed and shared", async (t) => {
   const { film, viewer } = await openStreamSite(t, {});
-  const parts = film("/event").map((part) => ({ ...part, partMs: 500 }));
-  await viewer().load(EVENT, parts);
-  const bob = viewer();
-  await bob.play(EVENT, parts);
-  assert.deepEqual(bob.serviceRequests(), []);
-  const [problem, ...others] = bob.of("problem");
-  assert.deepEqual([problem?.code, others], ["segments-unlisted", []]);
-  assert.match(problem?.message ?? "", /no LL-HLS parts.*rivulet manifest --watch/);
+  const parts = film("/event").map((part) => ({ ...part, partMs: 500, live: true }));
+  const [ann, bob] = [viewer(), viewer()];
+  await ann.load(EVENT, parts.slice(0, 1));
+  await bob.follow(EVENT, parts.slice(0, 1));
+  await ann.load(EVENT, parts.slice(1));
+  await bob.play(EVENT, parts.slice(1));
+  assert.deepEqual([bob.rivulet.stats.peerBytes, bob.of("problem")], [7 * SEGMENT_BYTES, []]);
 });

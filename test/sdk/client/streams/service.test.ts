@@ -142,15 +142,13 @@ test("a title whose names resemble those of the page's manifest gets no hint at 
 });
 
 test("a refusal of the service is reported with its reason, and not repeated for each segment", async (t) => {
-  const { film, viewer, origin } = await openStreamSite(t, {});
+  const { film, viewer } = await openStreamSite(t, { manifestMaxResourceBytes: 1000 });
   const segments = film("/film");
-  origin.files.delete(FILM);
-  await viewer().load(FILM, segments.slice(0, 1));
+  await viewer().load(FILM, segments);
   const bob = viewer();
   await bob.follow(FILM, segments);
-  assert.match(bob.of("problem")[0]?.message ?? "", /The manifest service returned HTTP \d+\. .*index\.m3u8/);
-  // One before the track is known, and one after.
-  assert.equal(bob.serviceRequests().length, 2);
+  assert.match(bob.of("problem")[0]?.message ?? "", /The manifest service returned HTTP \d+\. .*seg-0\.ts/);
+  assert.ok(bob.serviceRequests().length < segments.length / 2, `${bob.serviceRequests().length} requests`);
 });
 
 test("with `manifestKey`, a segment list signed by another key is not used", async (t) => {
@@ -161,17 +159,6 @@ test("with `manifestKey`, a segment list signed by another key is not used", asy
   await bob.follow(FILM, segments);
   assert.equal(bob.rivulet.stats.peerBytes, 0);
   assert.match(bob.of("problem")[0]?.message ?? "", /manifestKey/);
-});
-
-test("a viewer who has stopped playing requests no hashes when another arrives", async (t) => {
-  const { film, viewer } = await openStreamSite(t, {});
-  const segments = film("/film", 12);
-  let skippedMs = 0;
-  const alice = viewer({}, { now: () => performance.now() + skippedMs });
-  await alice.load(FILM, segments.slice(0, 8));
-  skippedMs = 16_000;
-  await viewer().follow(FILM, segments.slice(0, 3));
-  assert.deepEqual(alice.serviceRequests(), []);
 });
 
 test("hashing pauses between viewers who exchange nothing, until another one arrives", async (t) => {

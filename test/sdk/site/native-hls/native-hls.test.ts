@@ -163,8 +163,18 @@ for (const [where, given, copied] of [
     assert.deepEqual(await play("1.ts", "other.ts"), ["rivulet", "network"]);
     const playlist = `${"host" in given ? CDN : SITE}/master.m3u8`;
     assert.deepEqual(
-      fetched.map(({ playback, credentials }) => [playback, credentials]),
-      [[{ dueInMs: 3000, playlist, live: false }, "same-origin"]],
+      fetched.map(({ playback: { segments, ...playback }, credentials }) => [
+        playback,
+        segments[0],
+        credentials,
+      ]),
+      [
+        [
+          { dueInMs: 3000, playlist, live: false, group: playlist.replace("master", "vod") },
+          { url: playlist.replace("master.m3u8", "1.ts") },
+          "same-origin",
+        ],
+      ],
     );
     assert.deepEqual(copies, copied);
   });
@@ -172,7 +182,9 @@ for (const [where, given, copied] of [
 test("a live playlist is one stream, whatever directives its reloads have", async (t) => {
   const { play, fetched } = await openPage(t);
   await play("live.m3u8?a=1&_HLS_msn=5&_HLS_part=1", "1.ts");
-  assert.deepEqual(fetched[0]?.playback, { dueInMs: 8000, playlist: `${SITE}/live.m3u8?a=1`, live: true });
+  const { segments, ...playback } = fetched[0].playback;
+  const playlist = `${SITE}/live.m3u8?a=1`;
+  assert.deepEqual(playback, { dueInMs: 8000, playlist, live: true, group: playlist });
 });
 
 test("a segment of a ladder waits less than its duration, and a rendition's playlist may have any name", async (t) => {

@@ -30,6 +30,7 @@ test("each way to address segments gives the URLs and ranges that a player reque
       "/17000000020000002.m4s",
     ],
     [timeline('<S t="500" d="2" r="1"/>', 'startNumber="4" media="$Number$"')]: ["/4", "/5"],
+    [timeline('<S n="7" d="2"/><S d="2"/><S n="20" d="2"/>', 'media="$Number$"')]: ["/7", "/8", "/20"],
     '<SegmentList duration="2"><SegmentURL media="a"/><SegmentURL media="//other.example/b"/><SegmentURL media="/c" mediaRange="1-2"/></SegmentList>':
       ["/a", "/c 1-2"],
     '<BaseURL>a.mp4</BaseURL><SegmentList duration="2"><SegmentURL mediaRange="10-19"/><SegmentURL mediaRange="20-49"/></SegmentList>':

@@ -30,7 +30,7 @@ interface Listing {
 }
 
 interface ListedEvents {
-  /** `folder`: as it was given to `respond`. */
+  /** `folder`: as it was given to `respond`, if it was. */
   onDelivered(folder: string, from: Delivered["source"]["from"], bytes: number): unknown;
   /** The origin's bytes for this URL are not the listed ones. */
   onStale(url: string): void;
@@ -51,7 +51,7 @@ export class ListedSegments {
   /** Resources by Merkle root and size. */
   readonly #resources = new Map<string, number>();
   /** Of the resources that a player has requested. */
-  readonly #folders = new Map<number, string>();
+  readonly #folders = new Map<number, string | undefined>();
   #isClosed = false;
 
   constructor(
@@ -75,8 +75,10 @@ export class ListedSegments {
       origin: environment.origin(fetch),
       predictor: this.#predictor,
       fetch,
-      onDelivered: ({ resource, source, bytes }) =>
-        events.onDelivered(this.#folders.get(resource) ?? playlist, source.from, bytes),
+      onDelivered: ({ resource, source, bytes }) => {
+        const folder = this.#folders.get(resource);
+        if (folder) events.onDelivered(folder, source.from, bytes);
+      },
       onStale: (resource) =>
         events.onStale(geometry.hasResource(resource) ? geometry.resource(resource).path : playlist),
     });
@@ -110,7 +112,7 @@ export class ListedSegments {
 
   /** Undefined for what the player has to fetch itself. */
   async respond(
-    { file, folder }: { readonly file: FileHashes; readonly folder: string },
+    { file, folder }: { readonly file: FileHashes; readonly folder: string | undefined },
     request: PlainGet,
   ): Promise<Response | undefined> {
     const open = await this.open;

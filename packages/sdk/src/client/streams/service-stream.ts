@@ -70,7 +70,7 @@ export class ServiceStream implements StreamHashes {
     this.#playhead = new Playhead(this.#names, environment.now);
     this.#segments = new ListedSegments({ playlist, isLive }, parts, {
       onDelivered: (folder, from, bytes) =>
-        from !== "store" && this.#report.count(folder, from === "peer" ? "peerBytes" : "originBytes", bytes),
+        this.#report.count(folder, from === "origin" ? "originBytes" : "peerBytes", bytes),
       onStale: (url) => this.#leave(url),
     });
     this.#lists = new SegmentLists({
@@ -97,12 +97,14 @@ export class ServiceStream implements StreamHashes {
     const segment = this.#play(url, range, playback);
     const { guard } = this.#parts;
     if (guard) this.#segments.open.then(({ manifest }) => guard.played(manifest.content), Boolean);
-    const file = (await this.#fromEarlier(segment, wait)) ?? (await this.#fromService(segment, wait));
+    const earlier = await this.#fromEarlier(segment, wait);
+    const file = earlier ?? (await this.#fromService(segment, wait));
     if (!file || this.#hasLeft) return undefined;
-    const place = this.#names.placeOf(segment);
+    // The ledger counts what the service's hashes have saved.
+    const folder = earlier ? undefined : this.#names.placeOf(segment).folder;
     this.#offer(segment, true);
     const request = { ...wait.request, url: segmentUrl(url, range), range: null };
-    const response = await this.#segments.respond({ file, folder: place.folder }, request);
+    const response = await this.#segments.respond({ file, folder }, request);
     return response && range ? asRange(response, url, range) : response;
   }
 
@@ -241,6 +243,7 @@ export class ServiceStream implements StreamHashes {
     const connected = this.#meeting.isConnected;
     return {
       viewer,
+      title: this.#names.ownTitle,
       live: this.#stream.isLive,
       connected,
       wanted: [],

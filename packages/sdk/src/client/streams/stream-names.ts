@@ -14,6 +14,8 @@ let hasSuggested = false;
 export class StreamNames {
   /** The name of the swarm in which the title's viewers meet. */
   readonly title: string;
+  /** The same, if the option `streamId` has named it. */
+  readonly ownTitle: string | undefined;
   /** The same for all viewers' URLs of one segment. */
   readonly canonical: (url: string) => string;
   readonly #atService: (url: string) => string;
@@ -42,7 +44,8 @@ export class StreamNames {
     this.#isNamed = service.named === true;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
-    this.title = ownName(streamId, playlist) ?? loosely(canonicalUrl(options)(byService(playlist)));
+    this.ownTitle = ownName(streamId, playlist);
+    this.title = this.ownTitle ?? loosely(canonicalUrl(options)(byService(playlist)));
   }
 
   /** What identifies a segment in this page. */

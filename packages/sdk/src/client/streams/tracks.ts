@@ -1,4 +1,5 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
+import { NAMED_SEGMENTS } from "../../content/segment-query.ts";
 
 /** Of a URL's numbers, those nearest to its end are tried. */
 const MAX_NUMBERS = 8;
@@ -44,7 +45,7 @@ export class Tracks {
     const { digits = "", step = 0 } = this.#patterns.get(name) ?? {};
     if (name.replace("*", digits) !== url || !(step > 0) || digits.length > MAX_DIGITS) return [];
     const numberAt = (ahead: number) => String(Number(digits) + ahead * step).padStart(digits.length, "0");
-    return [1, 2, 3].map((ahead) => name.replace("*", numberAt(ahead)));
+    return Array.from({ length: NAMED_SEGMENTS - 1 }, (_, at) => name.replace("*", numberAt(at + 1)));
   }
 }
 

@@ -24,7 +24,7 @@ export function serviceView({ fetchedBytes, savedBytes, problems }: ServiceStatu
       "p",
       null,
       `Since it started, this server process has downloaded ${bytes(fetchedBytes)} from origins to hash segments, `,
-      `and viewers have loaded at least ${bytes(savedBytes)} of such segments from peers.`,
+      `and viewers have loaded at least ${bytes(savedBytes)} of such segments without the origin.`,
     ),
     rows.length > 0
       ? [h("h3", null, "Not shared in the last hour"), h("ul", null, rows)]

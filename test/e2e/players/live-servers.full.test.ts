@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { stats } from "../../support/pages/visit.ts";
+import { runningServer } from "../../support/signaling/running-server.ts";
+import { waitFor } from "../../support/wait-for.ts";
+import { complaints, openCdnStage } from "./support/cdn-stage.ts";
+import { broadcast, MEDIAMTX, NGINX_RTMP } from "./support/live-servers.ts";
+
+const ROOT = new URL("../../../", import.meta.url);
+const [, TAGS = ""] = /```html\n(.*?)```/s.exec(readFileSync(new URL("docs/video.md", ROOT), "utf8")) ?? [];
+
+for (const [name, server, seconds, share] of [
+  ["MediaMTX", MEDIAMTX, 45, 0.5],
+  ["nginx-rtmp", NGINX_RTMP, 90, 0.65],
+] as const)
+  test(`four viewers of ${name} take ${100 * share} % from peers, counted from their first request`, async (t) => {
+    const playlist = await broadcast(t, server);
+    const stage = await openCdnStage(t, { mounts: {}, files: {}, playlists: {} });
+    stage.site.files.set("/hls.min.js", readFileSync(new URL("node_modules/hls.js/dist/hls.min.js", ROOT)));
+    const signaling = await runningServer(t, {
+      origins: [new URL(playlist).origin],
+      manifestAllowPrivate: true,
+    });
+    const page = `<video muted autoplay></video>${TAGS.replace("wss://signal.example", signaling.url)}
+      <script>
+        const hls = new Hls();
+        let stalls = 0;
+        hls.on(Hls.Events.ERROR, (_, { details }) => { stalls += details === "bufferStalledError"; });
+        hls.loadSource("${playlist}");
+        hls.attachMedia(document.querySelector("video"));
+      </script>`;
+    const viewers = [];
+    for (let n = 0; n < 4; n++) viewers.push(await stage.visit(page));
+    const played = () => {
+      const { played } = document.querySelector("video");
+      return Array.from({ length: played.length }, (_, at) => played.end(at) - played.start(at)).reduce(
+        (a, b) => a + b,
+        0,
+      );
+    };
+    for (const { page } of viewers)
+      await waitFor(() => page.evaluate(played), { until: (time) => time >= seconds, seconds: 2 * seconds });
+    const all = await Promise.all(viewers.map(stats));
+    const sum = (key: "peerBytes" | "originBytes") => all.reduce((bytes, one) => bytes + one[key], 0);
+    const [peer, origin] = [sum("peerBytes"), sum("originBytes")];
+    const hashed = signaling.stats().manifests?.originBytes ?? 0;
+    const stalls = await Promise.all(viewers.map(({ page }) => page.evaluate("stalls")));
+    const figures = `${(peer / (peer + origin)).toFixed(2)} from peers: ${peer} bytes, ${origin} from the origin, ${hashed} hashed; stalls: ${stalls}`;
+    t.diagnostic(figures);
+    t.diagnostic(JSON.stringify(all.map(({ originReasons }) => originReasons)));
+    assert.ok(peer >= share * (peer + origin), figures);
+    assert.ok(hashed < peer, figures);
+    assert.deepEqual(complaints(...viewers), []);
+  });

@@ -1,0 +1,178 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseManifest } from "#sdk/content/manifest.ts";
+import { mediaPlaylist, pathsOf, serve } from "#test/support/signaling/manifest-stage.ts";
+import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
+import { cdn, hashOf, titleStage, vod } from "#test/support/signaling/title-stage.ts";
+
+const byPath = ({ pathname }: URL) => pathname.padEnd(1000);
+const names = (from: number, to: number, query = "") =>
+  Array.from({ length: to - from }, (_, n) => `/${from + n}.ts${query}`);
+const saved = (url: string, peerBytes: number) => ({
+  loaded: [{ folder: `${url}/`, files: [], originBytes: 0, peerBytes }],
+});
+
+test("a segment is downloaded when a second viewer waits for it and has a peer, and no playlist is read", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { post } = await titleStage(t, [origin.url]);
+  for (const _again of [1, 2]) assert.deepEqual(await post(names(0, 6)), {});
+  assert.deepEqual(await post(names(0, 6), { viewer: "b", connected: false }), {});
+  assert.deepEqual(await post(names(0, 6), { viewer: "b", waiting: false }), {});
+  assert.deepEqual(origin.requests, []);
+  assert.deepEqual(await post(names(0, 6), { viewer: "b" }), { "/0.ts": hashOf("/0.ts".padEnd(1000)) });
+  assert.deepEqual(origin.requests, [{ url: "/0.ts", status: 200 }]);
+});
+
+test("reading ahead is paid from savings", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { post, postSecond, service } = await titleStage(t, [origin.url]);
+  await postSecond(names(0, 6));
+  assert.deepEqual(Object.keys(await post(names(1, 7), saved(origin.url, 9000))), names(1, 5));
+  assert.deepEqual(service.status(), { fetchedBytes: 5000, savedBytes: 9000, problems: [] });
+});
+
+test("hashing pauses for a title that saves nothing, says so once, and resumes with savings", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { postSecond, warnings } = await titleStage(t, [origin.url]);
+  for (let n = 0; n < 20; n++) await postSecond(names(n, n + 1), { viewer: `${n}` });
+  assert.equal(origin.downloads().length, 3);
+  assert.equal(warnings.filter((line) => /paused.*--origin-map/.test(line)).length, 1);
+  assert.deepEqual(Object.keys(await postSecond(names(20, 21), saved(origin.url, 3000))), ["/20.ts"]);
+});
+
+test("claimed savings cost no more than the byte budgets of an address and of all", async (t) => {
+  const origin = await cdn(t, byPath);
+  const budgets = { manifestAddressBytesPerHour: 3000, manifestBytesPerHour: 5000 };
+  const { post, clock } = await titleStage(t, [origin.url], budgets);
+  const lie = (n: number, address: string) => post(names(n, n + 1), { address, ...saved(origin.url, 1e9) });
+  for (const n of [0, 1, 2]) await lie(n, "a");
+  assert.equal(await lie(3, "a"), "429 too-many-bytes-from-address");
+  for (const n of [3, 4]) await lie(n, "b");
+  assert.equal(await lie(5, "c"), "503 too-many-bytes");
+  clock.pass(500);
+  assert.deepEqual(Object.keys(await lie(0, "a")), ["/0.ts"], "what is hashed is still confirmed");
+  assert.equal(origin.downloads().length, 5);
+  clock.pass(3_600_000);
+  assert.deepEqual(Object.keys(await lie(5, "a")), ["/5.ts"]);
+});
+
+test("a viewer whose own segment differs gets the hash that shows it, and no other", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { postSecond, warnings } = await titleStage(t, [origin.url]);
+  const check = { url: `${origin.url}/0.ts`, root: "other" };
+  assert.deepEqual(Object.keys(await postSecond(names(1, 4), { check })), ["/0.ts"]);
+  assert.deepEqual(origin.downloads(), ["/0.ts"]);
+  assert.match(warnings.at(-1) ?? "", /other bytes.*--manifest-exclude/);
+});
+
+for (const [name, value, code] of [
+  ["cache-control", "private, max-age=60", "403 resource-private"],
+  ["vary", "Accept-Encoding, Cookie", "403 resource-private"],
+  ["vary", "*", "403 resource-private"],
+  ["content-type", "text/html", "502 resource-not-media"],
+])
+  test(`a segment with ${name}: ${value} is not listed`, async (t) => {
+    const url = await serve(t, (_request, response) =>
+      response.writeHead(200, { [name]: value }).end("bytes"),
+    );
+    assert.equal(await (await titleStage(t, [url])).postSecond(["/0.ts"]), code);
+    const allowing = await titleStage(t, [url], { manifestSharePrivate: [`${url}/`] });
+    const expected = code.endsWith("private") ? { "/0.ts": hashOf("bytes") } : code;
+    assert.deepEqual(await allowing.postSecond(["/0.ts"]), expected);
+  });
+
+test("a page in place of a segment is refused, whatever its type", async (t) => {
+  const url = await serve(t, (_request, response) =>
+    response.writeHead(200, { "content-type": "video/mp2t" }).end("\n<!DOCTYPE html>Sign in"),
+  );
+  assert.equal(await (await titleStage(t, [url])).postSecond(["/0.ts"]), "502 resource-not-media");
+});
+
+test("hotlink protection sees the viewer's site, and another site's page gets nothing of what is hashed", async (t) => {
+  const url = await serve(t, ({ headers }, response) =>
+    response.writeHead(headers.referer === "https://www.example/" ? 200 : 403).end("bytes"),
+  );
+  const { postSecond } = await titleStage(t, [url]);
+  assert.deepEqual(await postSecond(["/0.ts"], { page: "https://www.example" }), {
+    "/0.ts": hashOf("bytes"),
+  });
+  assert.equal(await postSecond(["/0.ts"], { page: "https://thief.example" }), "502 origin-failed");
+});
+
+test("a cookie that a playlist sets admits the viewers of that playlist, and no others", async (t) => {
+  const url = await serve(t, ({ url, headers }, response) => {
+    if (url === "/index.m3u8?key=1") response.setHeader("set-cookie", "session=7; HttpOnly").end(vod(1));
+    else response.writeHead(headers.cookie === "session=7" ? 200 : 403).end("bytes");
+  });
+  const { postSecond } = await titleStage(t, [url]);
+  assert.deepEqual(await postSecond(["/0.ts"], { playlist: "/index.m3u8?key=1" }), {
+    "/0.ts": hashOf("bytes"),
+  });
+  assert.equal(await postSecond(["/0.ts"], { playlist: "/index.m3u8?key=2" }), "502 origin-failed");
+});
+
+test("an excluded title or prefix is never requested, on any route", async (t) => {
+  const origin = await cdn(t, byPath);
+  const manifestExclude = [`${origin.url}/private/`, `${origin.url}/film.m3u8`];
+  const { postSecond, failure, get } = await titleStage(t, [origin.url], { manifestExclude });
+  assert.equal(await postSecond(["/private/0.ts?token=1"]), "403 resource-excluded");
+  assert.equal(await postSecond(["/0.ts"], { playlist: "/film.m3u8?token=1" }), "403 resource-excluded");
+  assert.equal(await failure("/film.m3u8", "/0.ts"), "403 resource-excluded");
+  assert.equal((await get("/manifest", { url: `${origin.url}/private/0.ts` })).status, 403);
+  assert.deepEqual(origin.requests, []);
+});
+
+for (const ended of [true, false])
+  test(`/manifest lists a ${ended ? "VOD" : "live"} stream and not its advert, wherever that stands`, async (t) => {
+    const adverts = await cdn(t, byPath);
+    const origin = await cdn(t, (url) => {
+      if (!url.pathname.endsWith("m3u8")) return byPath(url);
+      const uris = ["0.ts", "1.ts", "2.ts"].toSpliced(Number(url.search.slice(1)), 0, `${adverts.url}/ad.ts`);
+      return mediaPlaylist(uris, { ended });
+    });
+    for (const at of [0, 1, 3]) {
+      const { get } = await titleStage(t, [origin.url, adverts.url]);
+      const { body } = await get("/manifest", { url: `${origin.url}/index.m3u8?${at}` });
+      const manifest = parseManifest(Buffer.from(body).toString());
+      assert.deepEqual([manifest.base, pathsOf(manifest)], [`${origin.url}/`, ["0.ts", "1.ts", "2.ts"]]);
+    }
+  });
+
+test("a viewer with a signature adds under 5 kB to the caches", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { post, service } = await titleStage(t, [origin.url]);
+  const watch = (viewer: string) =>
+    post(names(0, 6, `?token=${viewer}`), { viewer, ...saved(origin.url, 1e6) });
+  await watch("ann");
+  const before = service.load().cacheBytes;
+  assert.equal(Object.keys(await watch("bob")).length, 4);
+  assert.ok(service.load().cacheBytes - before < 5000, `${service.load().cacheBytes - before} bytes`);
+});
+
+test("a malformed body gets one error, and a cause is logged once and shown on the status page", async (t) => {
+  const origin = await cdn(t, byPath);
+  const { logger, lines } = keptLog();
+  const server = await runningServer(t, { origins: [origin.url], metricsToken: "secret" }, { logger });
+  const post = (body: string) =>
+    fetch(httpUrl(server, `/segments?playlist=${origin.url}/i.m3u8`), { method: "POST", body });
+  const query = (more: object) =>
+    JSON.stringify({ viewer: "a", waiting: true, wanted: [], loaded: [], ...more });
+  const malformed = [
+    { viewer: 1 },
+    { wanted: [null] },
+    { wanted: [{ url: "file:///a" }] },
+    { check: {} },
+    { loaded: [{}] },
+  ];
+  for (const body of ["", "null", "{", ...malformed.map(query)])
+    assert.equal((await (await post(body)).json()).code, "query-malformed", body);
+  for (const n of [1, 2])
+    await post(query({ wanted: [{ url: `https://adverts.example/${n}.ts?token=secret` }] }));
+  const response = await fetch(httpUrl(server, "/status.json"), {
+    headers: { authorization: "Bearer secret" },
+  });
+  const [{ message, count }, ...others] = (await response.json()).service.problems;
+  assert.match(message, /adverts\.example.*--origins/);
+  assert.deepEqual([count, others, lines.filter((line) => line.includes(message)).length], [2, [], 1]);
+  assert.doesNotMatch(message, /secret/);
+});
