@@ -80,7 +80,6 @@ const ROWS: Readonly<Record<string, (one: (typeof audiences)[number]) => number>
   "STUN, cores": (one) => one.stunCores,
   "Manifest service, requests/s": (one) => one.manifestRequests,
   "Manifest service, cores": (one) => one.manifestCores,
-  "Manifest service in a flash crowd, cores": (one) => one.flashManifestCores,
   "Static manifest and chain instead, requests/s": (one) => one.staticRequests,
   "Origin egress, Gbit/s": (one) => one.originGbit,
   "Origin egress without peers, Gbit/s": (one) => one.plainGbit,

@@ -25,12 +25,18 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
   page: { page: pageRound },
   vod: {
     vod: (stage) => vodRound(stage, "rivulet"),
-    ...(withService && { serviceVod: (stage) => vodRound(stage, "service") }),
+    ...(withService && {
+      serviceVod: (stage) => vodRound(stage, "service"),
+      mappedVod: (stage) => vodRound(stage, "mapped"),
+    }),
     ...(withPlain && { plainVod: (stage) => vodRound(stage, "plain") }),
   },
   live: {
     live: (stage) => liveRound(stage, "rivulet"),
-    ...(withService && { serviceLive: (stage) => liveRound(stage, "service") }),
+    ...(withService && {
+      serviceLive: (stage) => liveRound(stage, "service"),
+      mappedLive: (stage) => liveRound(stage, "mapped"),
+    }),
     ...(withPlain && { plainLive: (stage) => liveRound(stage, "plain") }),
   },
   "low-latency": {

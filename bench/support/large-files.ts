@@ -14,14 +14,19 @@ const BITS_PER_SECOND = 1_500_000;
  * and `front.mp4` and `back.mp4`, named by where their index is. Returns their folder.
  */
 export async function largeFiles(): Promise<string> {
-  const folder = fileURLToPath(new URL("large-files", MEDIA_CACHE));
+  const folder = fileURLToPath(new URL("large-files-2", MEDIA_CACHE));
   if (await stat(folder).catch(() => undefined)) return folder;
   const draft = `${folder}-${process.pid}`;
   await mkdir(draft, { recursive: true });
   const [back, front, ranges, playlist] = ["back.mp4", "front.mp4", "ranges.m4s", "ranges.m3u8"].map((name) =>
     join(draft, name),
   ) as [string, string, string, string];
-  const source = ["-f", "lavfi", "-i", `testsrc2=size=320x180:rate=25:duration=${FILM_SECONDS}`];
+  const source = [
+    "-f",
+    "lavfi",
+    "-i",
+    `testsrc2=size=320x180:rate=25:duration=${FILM_SECONDS},noise=alls=24:allf=t`,
+  ];
   runFfmpeg([...source, ...constantRate(BITS_PER_SECOND, 50), back]);
   runFfmpeg(["-i", back, "-c", "copy", "-movflags", "+faststart", front]);
   runFfmpeg([

@@ -11,12 +11,12 @@ export const ASSUMPTIONS = {
   dialsPerViewing: 35,
   /** A viewer's open WebRTC connections: the default limit. */
   connections: 12,
-  /** With the manifest service: the title's, the track's and the live manifest's. */
-  swarms: 3,
+  /** With the manifest service: the title's and the track's. */
+  swarms: 2,
   /** 2 with separate audio. */
   tracks: 1,
   segmentSeconds: 4,
-  /** Viewers that fetch the chain's entries themselves: elected fetchers, and those that reach no peer. */
+  /** With a static manifest, viewers that fetch the chain's entries themselves: elected fetchers, and those that reach no peer. */
   chainFetcherShare: 0.06,
   /** In a flash crowd everybody joins within this time, and dials once for each connection. */
   flashSeconds: 60,

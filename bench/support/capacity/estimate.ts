@@ -6,8 +6,6 @@ import type { SignalingCosts } from "./signaling-costs.ts";
 
 /** `cpuUsPerReport` of `npm run bench -- reports`. */
 const REPORT_US = 79;
-/** A live viewer names each of its tracks to the manifest service at this interval. */
-const SEGMENT_LIST_SECONDS = 30;
 
 export interface UnitCosts extends DialCost, SignalingCosts, ManifestCosts {
   readonly stunUs: number;
@@ -31,11 +29,8 @@ export function estimate(viewers: number, costs: UnitCosts, assumed: Assumptions
     Math.max(viewers / assumed.viewersPerProcess, signalingCores / assumed.targetLoad),
   );
   const stun = dials * costs.stunRequestsPerDial + (connections * costs.stunKeepalivesPerMinute) / 60;
-  const lists = tracks / SEGMENT_LIST_SECONDS;
+  const lists = tracks / assumed.segmentSeconds;
   const entries = assumed.chainFetcherShare / assumed.segmentSeconds;
-  const manifestCores = cores(
-    lists * costs.segmentListUs + entries * costs.chainUs + costs.manifestUs / viewingSeconds,
-  );
   const plainGbit = (viewers * assumed.bitrateMbit) / 1000;
   return {
     viewers,
@@ -46,9 +41,8 @@ export function estimate(viewers: number, costs: UnitCosts, assumed: Assumptions
     signalingGb: (viewers * costs.bytesPerViewer) / 1e9,
     stunRequests: viewers * stun,
     stunCores: cores(stun * costs.stunUs),
-    manifestRequests: viewers * (lists + entries + 1 / viewingSeconds),
-    manifestCores,
-    flashManifestCores: manifestCores + cores(costs.manifestUs / flashSeconds),
+    manifestRequests: viewers * lists,
+    manifestCores: cores(lists * costs.segmentListUs),
     staticRequests: viewers * (entries + 1 / viewingSeconds),
     originGbit: plainGbit * (1 - assumed.offload),
     plainGbit,

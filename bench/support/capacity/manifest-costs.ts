@@ -1,10 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { Agent, get } from "node:http";
+import { Agent, request } from "node:http";
 import { buffer } from "node:stream/consumers";
-import { LINKS_TYPE } from "@rivulet/sdk/content";
+import type { SegmentQuery } from "@rivulet/sdk/content";
 import { LiveChannel } from "../../../test/support/live-channel.ts";
 import { startTestOrigin } from "../../../test/support/test-origin.ts";
-import { waitFor } from "../../../test/support/wait-for.ts";
 import { startServer } from "../signaling/servers.ts";
 import type { Assumptions } from "./assumptions.ts";
 import { cpuPerCall } from "./cpu-per-call.ts";
@@ -16,16 +15,8 @@ const WINDOW_SEGMENTS = 12;
 /** Of the built server for one live rendition, over kept-alive HTTP connections. Times are its CPU time. */
 export interface ManifestCosts {
   readonly segmentListUs: number;
-  readonly manifestUs: number;
-  readonly manifestBytes: number;
-  readonly chainUs: number;
-  /** What the service fetched during all these requests ÷ the size of the segments published by then. */
+  /** What the service fetched during all these requests ÷ the size of the segments published meanwhile. */
   readonly serviceCopies: number;
-}
-
-interface ChainHead {
-  readonly key: string;
-  readonly number: number;
 }
 
 export async function measureManifests({ bitrateMbit, segmentSeconds }: Assumptions): Promise<ManifestCosts> {
@@ -48,39 +39,35 @@ export async function measureManifests({ bitrateMbit, segmentSeconds }: Assumpti
     ],
   });
   const agent = new Agent({ keepAlive: true });
-  const request = (viewer: number, path: string, accept = "*/*") =>
-    new Promise<Buffer>((resolve, reject) => {
-      const headers = { accept, origin: "https://www.example", "x-forwarded-for": addressNo(viewer) };
-      get({ host: "127.0.0.1", port: server.port, path, headers, agent }, (response) => {
+  const folder = `${origin.url}/live/`;
+  const path = `/segments?${new URLSearchParams({ playlist: `${folder}index.m3u8` })}`;
+  /** As a page that got the last segment from a peer, and waits for the newest. */
+  const segmentList = (viewer: number) =>
+    new Promise<void>((resolve, reject) => {
+      const headers = { origin: "https://www.example", "x-forwarded-for": addressNo(viewer) };
+      const query: SegmentQuery = {
+        viewer: `v${viewer}`,
+        live: true,
+        connected: true,
+        waiting: true,
+        wanted: [{ url: folder + channel.published.at(-1)?.name }],
+        loaded: [{ folder, files: [], originBytes: 0, peerBytes: segmentBytes }],
+      };
+      request({ host: "127.0.0.1", port: server.port, method: "POST", path, headers, agent }, (response) => {
         buffer(response).then((body) => {
-          if (response.statusCode === 200) resolve(body);
-          else reject(new Error(`${path} responded with ${response.statusCode}: ${body}`));
+          if (body.includes('"root"')) resolve();
+          else reject(new Error(`/segments responded with ${response.statusCode}: ${body}`));
         }, reject);
-      }).on("error", reject);
+      })
+        .on("error", reject)
+        .end(JSON.stringify(query));
     });
-  const playlist = `${origin.url}/live/index.m3u8`;
-  const segmentList = (viewer: number, behind = 3) => {
-    const segment = `${origin.url}/live/${channel.published.at(-behind)?.name}`;
-    return request(viewer, `/segments?${new URLSearchParams({ playlist, segment, viewer: `v${viewer}` })}`);
-  };
-  const manifestPath = `/manifest?${new URLSearchParams({ url: playlist, watched: "1" })}`;
-  const manifest = (viewer: number) => request(viewer, manifestPath);
-  const parsed = async () => JSON.parse(String(await manifest(0)));
   try {
-    await segmentList(0, WINDOW_SEGMENTS);
-    await waitFor(async () => (await parsed()).resources.length >= WINDOW_SEGMENTS - 1);
-    const measure = async (call: (viewer: number) => Promise<unknown>) => {
-      await cpuPerCall(server.pid, REQUESTS / 5, call);
-      return cpuPerCall(server.pid, REQUESTS, call);
-    };
-    const segmentListUs = await measure((viewer) => segmentList(viewer));
-    const manifestUs = await measure(manifest);
-    const manifestBytes = (await manifest(0)).length;
-    const { key, number }: ChainHead = (await parsed()).live.chain;
-    const after = `${Buffer.from(key, "base64url").toString("hex", 0, 8)}-${number}`;
-    const chainUs = await measure((viewer) => request(viewer, manifestPath, `${LINKS_TYPE}; after=${after}`));
-    const serviceCopies = origin.log.bytes() / (segmentBytes * channel.published.length);
-    return { segmentListUs, manifestUs, manifestBytes, chainUs, serviceCopies };
+    const first = channel.published.length - 1;
+    await cpuPerCall(server.pid, REQUESTS / 5, segmentList);
+    const segmentListUs = await cpuPerCall(server.pid, REQUESTS, segmentList);
+    const serviceCopies = origin.log.bytes() / (segmentBytes * (channel.published.length - first));
+    return { segmentListUs, serviceCopies };
   } finally {
     agent.destroy();
     await server.kill();

@@ -21,6 +21,8 @@ export const SDK = fileURLToPath(new URL("../../../packages/sdk/dist/", import.m
 const SIGNALING_PORT = 8443;
 /** nginx forwards playlist requests with `_HLS_msn`, the blocking reloads of LL-HLS, to this port. */
 export const PACKAGER_PORT = 8081;
+/** The manifest service reads this folder from disk. */
+const MAPPED = "/mapped";
 export const SITE_URL = `https://${SERVER_ADDRESS}`;
 export const SIGNAL_URL = `wss://${SERVER_ADDRESS}:${SIGNALING_PORT}`;
 
@@ -44,7 +46,7 @@ export class Site {
     const folder = mkdtempSync(join(tmpdir(), "site-"));
     const certificate = makeCertificate(folder, "localhost", SERVER_ADDRESS);
     const site = new Site(folder, certificate);
-    mkdirSync(site.root);
+    mkdirSync(join(site.root, MAPPED), { recursive: true });
     for (const name of readdirSync(SDK))
       if (/^rivulet.*\.js$/.test(name)) copyFileSync(join(SDK, name), join(site.root, name));
     // For the manifest service, which fetches from nginx.
@@ -52,6 +54,7 @@ export class Site {
     const signaling = await CliProcess.start(
       ...["--allow-origin", SITE_URL, "--trust-proxy", "loopback", "--stun-port", "3478"],
       ...["--origins", SITE_URL, "--manifest-allow-private", "--manifest-store", join(folder, "hashes")],
+      ...["--origin-map", `${SITE_URL}${MAPPED}/=${join(site.root, MAPPED)}`],
     );
     const configuration = join(folder, "nginx.conf");
     writeFileSync(configuration, nginxConfiguration(certificate, new URL(signaling.url).host));
@@ -60,8 +63,8 @@ export class Site {
   }
 
   /** A URL path that no earlier round has used, so that its manifest, swarm and counts are its own. */
-  newFolder(): string {
-    return `/round-${++this.#rounds}`;
+  newFolder(isMapped = false): string {
+    return `${isMapped ? MAPPED : ""}/round-${++this.#rounds}`;
   }
 
   publish(path: string, content: string | Uint8Array): void {

@@ -27,12 +27,12 @@ const VOD = { segments: 20, staggerMs: 10_000, bufferedWithinMs: 150_000 };
 /** hls.js stays three segments behind the live edge: by `trailingSegments` later, a counted one has been played. */
 export const LIVE = { windowSegments: 6, staggerMs: 2000, countedSegments: 12, trailingSegments: 4 };
 
-/** `service`: Rivulet without a manifest. What the manifest service fetches counts as origin traffic. */
-export type Player = "rivulet" | "service" | "plain";
+/** `service`: Rivulet without a manifest. What the manifest service fetches counts as origin traffic. `mapped`: with `--origin-map`. */
+export type Player = "rivulet" | "service" | "mapped" | "plain";
 
 /** Viewers join a video one after the other; the round ends when each has buffered all of it. */
 export async function vodRound(stage: InternetStage, player: Player): Promise<Measurements> {
-  const folder = stage.site.newFolder();
+  const folder = stage.site.newFolder(player === "mapped");
   const video = await videoSite({
     media: await openMedia(VIDEO),
     segments: VOD.segments,
@@ -52,7 +52,7 @@ export async function vodRound(stage: InternetStage, player: Player): Promise<Me
 
 /** Viewers watch a live stream; only segments published after all have joined count. */
 export async function liveRound(stage: InternetStage, player: Player): Promise<Measurements> {
-  const folder = stage.site.newFolder();
+  const folder = stage.site.newFolder(player === "mapped");
   const directory = join(stage.site.root, folder);
   const { windowSegments, staggerMs, countedSegments, trailingSegments } = LIVE;
   const channel = await liveChannel({ media: await openMedia(VIDEO), folder: directory, windowSegments });
@@ -92,7 +92,7 @@ export async function watch(
 ): Promise<readonly Tab[]> {
   const { site } = stage;
   const { folder, player, manifest, playlist, attributes } = stream;
-  const tag = scriptTag(player === "service" ? undefined : manifest, attributes);
+  const tag = scriptTag(player === "rivulet" ? manifest : undefined, attributes);
   const tags = player === "plain" ? "" : `${tag}<script src="/rivulet-hls.js"></script>`;
   site.publish("/hls.min.js", readFileSync(HLS));
   site.publish("/player.js", await bundlePage(new URL("page/player.ts", import.meta.url), {}));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { stats } from "../../support/pages/visit.ts";
-import { runningServer } from "../../support/signaling/running-server.ts";
+import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 import { waitFor } from "../../support/wait-for.ts";
 import { complaints, openCdnStage } from "./support/cdn-stage.ts";
 import { broadcast, MEDIAMTX, NGINX_RTMP } from "./support/live-servers.ts";
@@ -33,7 +33,7 @@ for (const [name, server, seconds, share] of [
     const viewers = [];
     for (let n = 0; n < 4; n++) viewers.push(await stage.visit(page));
     const played = () => {
-      const { played } = document.querySelector("video");
+      const { played } = document.querySelector("video") as HTMLVideoElement;
       return Array.from({ length: played.length }, (_, at) => played.end(at) - played.start(at)).reduce(
         (a, b) => a + b,
         0,
@@ -44,7 +44,11 @@ for (const [name, server, seconds, share] of [
     const all = await Promise.all(viewers.map(stats));
     const sum = (key: "peerBytes" | "originBytes") => all.reduce((bytes, one) => bytes + one[key], 0);
     const [peer, origin] = [sum("peerBytes"), sum("originBytes")];
-    const hashed = signaling.stats().manifests?.originBytes ?? 0;
+    const hashed = Number(
+      /^rivulet_manifest_origin_bytes_total (.*)/m.exec(
+        await (await fetch(httpUrl(signaling, "/metrics"))).text(),
+      )?.[1],
+    );
     const stalls = await Promise.all(viewers.map(({ page }) => page.evaluate("stalls")));
     const figures = `${(peer / (peer + origin)).toFixed(2)} from peers: ${peer} bytes, ${origin} from the origin, ${hashed} hashed; stalls: ${stalls}`;
     t.diagnostic(figures);

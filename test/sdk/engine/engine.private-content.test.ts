@@ -207,15 +207,15 @@ test("hundreds of title changes in a burst stay within the peer's rate limit, an
 });
 
 test("word of a segment passes through a peer, also to a viewer who learns of the segment afterwards", () => {
-  const all = [1, 2, 3].map((number) => new Visitor(number));
+  const all = [new Visitor(1), new Visitor(2), new Visitor(3)] as const;
   const [first, relay, last] = all;
-  const titles = all.map((one) => one.opensTitle(SWARM));
+  const titles = new Map(all.map((one) => [one, one.opensTitle(SWARM)]));
   connect(first, relay);
   connect(relay, last);
   exchange(all, 4);
-  for (const [at, one] of all.entries()) {
-    one.learns(titles[at], SEGMENT);
-    one.requests(titles[at], SEGMENT, true);
+  for (const [one, title] of titles) {
+    one.learns(title, SEGMENT);
+    one.requests(title, SEGMENT, true);
     exchange(all, 4);
   }
   assert.deepEqual(
@@ -233,8 +233,8 @@ test("a peer of release 0.2.0 gets no `expecting` about a file list", () => {
   const title = one.opensTitle(SWARM);
   released.opensTitle(SWARM);
   connect(one, released);
-  const [{ frame: hello }] = released.outbox;
-  hello.request &= ~CAN_EXPECT_FILES;
+  const { frame: hello } = released.outbox[0] ?? assert.fail();
+  Object.assign(hello, { request: hello.request & ~CAN_EXPECT_FILES });
   exchange([one, released], 4);
   one.learns(title, SEGMENT);
   one.requests(title, SEGMENT, true);

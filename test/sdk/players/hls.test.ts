@@ -34,7 +34,7 @@ function freshHls({ watches = true } = {}) {
 
     /** Loads a segment that begins at this time, and returns the `playback` that Rivulet received. */
     load(start: number, source: FakeSource, part?: { start: number; duration: number }) {
-      const { group, segments, ...rest } = this.request({ start }, source, part) ?? {};
+      const { group, segments, ...rest } = this.request({ start }, source, part);
       return rest;
     }
 
@@ -46,7 +46,7 @@ function freshHls({ watches = true } = {}) {
       const callbacks = { onSuccess: () => {}, onError: () => {}, onTimeout: () => {} };
       loader.load(context as FragmentLoaderContext, config, callbacks);
       loader.destroy();
-      return source.last.init.playback;
+      return source.last.init.playback ?? assert.fail();
     }
   }
   return FakeHls;
@@ -144,7 +144,8 @@ test("a loader that the page made hls.js's default stays", () => {
   class PagesLoader {}
   Hls.DefaultConfig.fLoader = PagesLoader;
   install(Hls, new FakeSource());
-  assert.ok(new new Hls().config.fLoader({}) instanceof PagesLoader);
+  const Loader = new Hls().config.fLoader as new (config: object) => object;
+  assert.ok(new Loader({}) instanceof PagesLoader);
 });
 
 test("a segment or part names its group and the next ones of its playlist", () => {

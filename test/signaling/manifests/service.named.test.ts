@@ -70,7 +70,7 @@ for (const [name, value, code] of [
   ["vary", "Accept-Encoding, Cookie", "403 resource-private"],
   ["vary", "*", "403 resource-private"],
   ["content-type", "text/html", "502 resource-not-media"],
-])
+] as const)
   test(`a segment with ${name}: ${value} is not listed`, async (t) => {
     const url = await serve(t, (_request, response) =>
       response.writeHead(200, { [name]: value }).end("bytes"),
@@ -127,7 +127,8 @@ for (const ended of [true, false])
     const adverts = await cdn(t, byPath);
     const origin = await cdn(t, (url) => {
       if (!url.pathname.endsWith("m3u8")) return byPath(url);
-      const uris = ["0.ts", "1.ts", "2.ts"].toSpliced(Number(url.search.slice(1)), 0, `${adverts.url}/ad.ts`);
+      const uris = ["0.ts", "1.ts", "2.ts"];
+      uris.splice(Number(url.search.slice(1)), 0, `${adverts.url}/ad.ts`);
       return mediaPlaylist(uris, { ended });
     });
     for (const at of [0, 1, 3]) {

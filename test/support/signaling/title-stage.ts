@@ -109,7 +109,7 @@ export async function titleStage(
     clock,
   });
   t.after(() => service.close());
-  const base = origins[0] ?? new URL(originMap[0].split("=")[0]).origin;
+  const base = origins[0] ?? new URL(originMap[0]?.split("=")[0] ?? "").origin;
   const absolute = (url: string) => new URL(url, base).href;
   const get = (path: string, query: Record<string, string>, address = "192.0.2.1") =>
     service.respond({ method: "GET", path, query: `${new URLSearchParams(query)}`, headers: {}, address }) ??
@@ -131,7 +131,7 @@ export async function titleStage(
     { address = "192.0.2.1", page, playlist = "/index.m3u8", ...query }: Naming = {},
   ) => {
     const fields = { viewer: "a", connected: true, waiting: true, loaded: [], ...query };
-    const { status, body } = await service.respond({
+    const { status, body } = await (service.respond({
       method: "POST",
       path: "/segments",
       query: `${new URLSearchParams({ playlist: absolute(playlist) })}`,
@@ -139,7 +139,7 @@ export async function titleStage(
       address,
       readBody: async () =>
         JSON.stringify({ ...fields, wanted: wanted.map((url) => ({ url: absolute(url) })) }),
-    });
+    }) ?? assert.fail());
     if (status !== 200) return `${status} ${codeOf(body)}`;
     const { segments } = parseSegmentList(Buffer.from(body).toString());
     return Object.fromEntries(
@@ -151,7 +151,7 @@ export async function titleStage(
     /** As `post`, once another viewer has requested the first segment, so that its download pays. */
     async postSecond(wanted: readonly string[], naming: Naming = {}) {
       const { folder, file } = placeOf(
-        withoutSession(canonicalizer({ ...DEFAULTS, ...options })(absolute(wanted[0]))),
+        withoutSession(canonicalizer({ ...DEFAULTS, ...options })(absolute(wanted[0] ?? ""))),
       );
       await post([], { viewer: "first", loaded: [{ folder, files: [file], originBytes: 0, peerBytes: 0 }] });
       return post(wanted, naming);

@@ -32,7 +32,7 @@ for (const [how, [first, second]] of Object.entries({
     [0, 2],
     [0, 12],
   ],
-}))
+} as const))
   test(`two viewers who ${how} cost the origin at most 1.1 times as much as without Rivulet`, async (t) => {
     const { film, viewer, copies } = await openStreamSite(t, {});
     const segments = film("/film", 12);
@@ -62,7 +62,12 @@ test("a reload takes all but its first segment from the store, unless the origin
   const segments = film("/film");
   const store = Object.assign(new MemoryStore({ quotaBytes: 64 * MIB }), { close() {} });
   let text: string | undefined;
-  const storedSegments = { read: () => text, write: (next: string | undefined) => void (text = next) };
+  const storedSegments = {
+    read: () => text,
+    write(next: string | undefined) {
+      text = next;
+    },
+  };
   const visit = async (played: typeof segments) => {
     const { rivulet, load, play, serviceRequests } = viewer({}, { store: async () => store, storedSegments });
     await load(FILM, played.slice(0, 1));

@@ -14,10 +14,10 @@ const FILM = "/film/index.m3u8";
 
 /** What an origin can tell viewers apart by. `x-region` stands for their address. */
 interface Traits {
-  readonly cookie?: string;
-  readonly "x-region"?: string;
-  readonly accept?: string;
-  readonly token?: string;
+  readonly cookie?: string | undefined;
+  readonly "x-region"?: string | undefined;
+  readonly accept?: string | undefined;
+  readonly token?: string | undefined;
 }
 
 const bytesOf = (path: string, version: string) =>
@@ -48,7 +48,8 @@ async function openVaryingSite(t: TestContext, { versionOf, etag = "of the bytes
     // As a browser adds them: to the CDN's requests only, and unseen by the page.
     const withTraits = (input: RequestInfo | URL, init: RequestInit = {}) => {
       const request = new Request(input, init);
-      if (request.url.startsWith(cdn)) for (const one of Object.entries(own)) request.headers.set(...one);
+      if (request.url.startsWith(cdn))
+        for (const [name, value] of Object.entries(own)) request.headers.set(name, `${value}`);
       return fetch(request);
     };
     const visitor = site.viewer({}, { fetch: withTraits });
@@ -72,13 +73,19 @@ for (const seed of casesOf(
 ))
   test(`each viewer gets the bytes that the origin has for that viewer, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
-    const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)];
+    const pick = <Item>(items: readonly Item[]) => items[random.below(items.length)] as Item;
     const selecting = TRAITS.filter(() => random.below(3) === 0);
     const etag = pick(["of the bytes", "of the path", "none"] as const);
-    const headers = pick([{}, {}, {}, { vary: "Cookie" }, { "cache-control": "private" }]);
+    const headers = pick<Record<string, string>>([
+      {},
+      {},
+      {},
+      { vary: "Cookie" },
+      { "cache-control": "private" },
+    ]);
     const isAlike = (traits: Traits) => selecting.map((name) => traits[name] === "member").join();
     const site = await openVaryingSite(t, { versionOf: isAlike, etag, headers });
-    const viewers = [];
+    const viewers: ReturnType<typeof site.viewer>[] = [];
     for (let n = 0; n < 4; n++) {
       const traits = Object.fromEntries(TRAITS.map((name) => [name, pick(["member", "guest", `guest${n}`])]));
       const viewer = site.viewer(traits);
@@ -86,7 +93,7 @@ for (const seed of casesOf(
       // Each checks every segment's bytes.
       const segments = viewer.segments().slice(random.below(2));
       await viewer.load(viewer.playlist, segments.slice(0, 1));
-      const hasStayed = (other) => other !== viewer && other.of("problem").length === 0;
+      const hasStayed = (other: typeof viewer) => other !== viewer && other.of("problem").length === 0;
       if (viewers.some(hasStayed))
         await waitFor(() => viewer.rivulet.stats.peers.length > 0 || viewer.of("problem").length > 0);
       await viewer.play(viewer.playlist, segments.slice(1), 2000);
@@ -112,7 +119,7 @@ test("a member does not get the guests' version, leaves the stream to the origin
 test("a viewer whom the origin refuses gets its refusal, though a peer has the segment", async (t) => {
   const valid = new Set(["ann", "eve"]);
   const { viewer } = await openVaryingSite(t, {
-    versionOf: ({ token }) => (valid.has(token) ? "" : undefined),
+    versionOf: ({ token = "" }) => (valid.has(token) ? "" : undefined),
   });
   const ann = viewer({ token: "ann" });
   await ann.load(ann.playlist, ann.segments());
@@ -122,7 +129,7 @@ test("a viewer whom the origin refuses gets its refusal, though a peer has the s
   valid.delete("eve");
   for (const one of [eve, viewer({}), viewer({ token: "forged" })]) {
     const before = one.rivulet.stats.peerBytes;
-    const response = await one.rivulet.fetch(one.urls.at(-1), {
+    const response = await one.rivulet.fetch(one.urls.at(-1) ?? "", {
       playback: { dueInMs: 2000, playlist: one.playlist },
     });
     assert.deepEqual([response.status, one.rivulet.stats.peerBytes], [403, before]);
@@ -132,10 +139,11 @@ test("a viewer whom the origin refuses gets its refusal, though a peer has the s
 test("viewers with a session id in each URL share, with no rule", async (t) => {
   const { film, viewer } = await openStreamSite(t, {});
   const segments = film("/film");
-  const own = (id: string) => [
-    `${FILM}?session=${id}`,
-    segments.map((one) => ({ ...one, path: `${one.path}?session=${id}` })),
-  ];
+  const own = (id: string) =>
+    [
+      `${FILM}?session=${id}`,
+      segments.map((one) => ({ ...one, path: `${one.path}?session=${id}` })),
+    ] as const;
   await viewer().load(...own("5f2c91aa"));
   const bob = viewer();
   await bob.follow(...own("0be47d13"));
@@ -146,7 +154,7 @@ test("each group's first segment comes from the origin, as audio says nothing ab
   const { film, viewer } = await openStreamSite(t, {});
   const segments = [...film("/video", 3), ...film("/audio", 3)].map((one) => ({
     ...one,
-    group: one.path.split("/")[1],
+    group: one.path.slice(1, 6),
   }));
   await viewer().load(FILM, segments);
   const bob = viewer();
@@ -165,7 +173,8 @@ for (const [where, onServer, onPage] of [
       manifestExclude: onServer ? [origin + onServer] : [],
     }));
     const [excluded, other] = [film("/film", 3), film("/other", 3)];
-    const [ann, bob] = [1, 2].map(() => viewer({ exclude: onPage ? [onPage] : [] }));
+    const exclude = onPage ? [onPage] : [];
+    const [ann, bob] = [viewer({ exclude }), viewer({ exclude })];
     const playback = { dueInMs: 60_000, playlist: origin.url + FILM };
     for (const { rivulet } of [ann, bob])
       for (const { path, bytes } of excluded)
@@ -179,8 +188,11 @@ for (const [where, onServer, onPage] of [
 test("with a server of release 0.2.0, a page gets its segment lists by GET", async (t) => {
   const { film, viewer } = await openStreamSite(t, {});
   const segments = film("/film");
-  const released = (options) =>
-    tracker({ ...options, onManifestService: ({ named, ...info }) => options.onManifestService(info) });
+  const released: typeof tracker = (options) =>
+    tracker({
+      ...options,
+      onManifestService: (info) => options.onManifestService?.(info && { ...info, named: false }),
+    });
   await viewer({}, { tracker: released }).load(FILM, segments);
   const bob = viewer({}, { tracker: released });
   await bob.follow(FILM, segments);

@@ -163,15 +163,19 @@ for (const [where, given, copied] of [
     assert.deepEqual(await play("1.ts", "other.ts"), ["rivulet", "network"]);
     const playlist = `${"host" in given ? CDN : SITE}/master.m3u8`;
     assert.deepEqual(
-      fetched.map(({ playback: { segments, ...playback }, credentials }) => [
-        playback,
-        segments[0],
+      fetched.map(({ playback, credentials }) => [
+        { ...playback, segments: playback?.segments?.slice(0, 1) },
         credentials,
       ]),
       [
         [
-          { dueInMs: 3000, playlist, live: false, group: playlist.replace("master", "vod") },
-          { url: playlist.replace("master.m3u8", "1.ts") },
+          {
+            dueInMs: 3000,
+            playlist,
+            live: false,
+            group: playlist.replace("master", "vod"),
+            segments: [{ url: playlist.replace("master.m3u8", "1.ts") }],
+          },
           "same-origin",
         ],
       ],
@@ -182,7 +186,7 @@ for (const [where, given, copied] of [
 test("a live playlist is one stream, whatever directives its reloads have", async (t) => {
   const { play, fetched } = await openPage(t);
   await play("live.m3u8?a=1&_HLS_msn=5&_HLS_part=1", "1.ts");
-  const { segments, ...playback } = fetched[0].playback;
+  const { segments, ...playback } = fetched[0]?.playback ?? assert.fail();
   const playlist = `${SITE}/live.m3u8?a=1`;
   assert.deepEqual(playback, { dueInMs: 8000, playlist, live: true, group: playlist });
 });
