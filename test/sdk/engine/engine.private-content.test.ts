@@ -228,7 +228,7 @@ test("word of a segment passes through a peer, also to a viewer who learns of th
   );
 });
 
-test("a peer of release 0.2.0 gets no `expecting` about a file list", () => {
+test("a peer without the capability gets no `expecting` about a file list", () => {
   const [one, released] = [new Visitor(1), new Visitor(2)];
   const title = one.opensTitle(SWARM);
   released.opensTitle(SWARM);

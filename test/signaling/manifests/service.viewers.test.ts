@@ -25,7 +25,7 @@ const KINDS: Record<string, (viewer: string) => readonly [folder: string, own: s
 
 for (const [kind, urlsOf] of Object.entries(KINDS))
   for (const file of ["main.m3u8", "main.mpd"])
-    test(`the default cache holds 1,500 pages of release 0.2.0, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
+    test(`the default cache holds 1,500 pages that request lists by GET, and each is checked by their own URLs: ${kind}, ${file}`, async (t) => {
       let isExpired = false;
       const origin = await cdn(t, ({ pathname, search }) => {
         const query = search.startsWith("?auth") ? search : "";

@@ -185,7 +185,7 @@ for (const [where, onServer, onPage] of [
     assert.equal(bob.rivulet.stats.peerBytes, 2 * SEGMENT_BYTES);
   });
 
-test("with a server of release 0.2.0, a page gets its segment lists by GET", async (t) => {
+test("with an older server, a page gets its segment lists by GET", async (t) => {
   const { film, viewer } = await openStreamSite(t, {});
   const segments = film("/film");
   const released: typeof tracker = (options) =>
