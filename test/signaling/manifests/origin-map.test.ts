@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { startSignalingServer } from "#signaling/index.ts";
+import { serve } from "#test/support/signaling/manifest-stage.ts";
 import { cdn, hashOf, storeFolder, titleStage, vod } from "#test/support/signaling/title-stage.ts";
 
 const bytesOf = (name: string) => `bytes of ${name}`;
@@ -107,4 +108,37 @@ test("a mapping that is malformed, or names no folder, stops the server with the
       code: "bad-option",
       message: /origin-?map/i,
     });
+});
+
+test("a CDN that refuses by a redirect or with a page admits to no mapped file", async (t) => {
+  const { folder } = await signedCdn(t);
+  const url = await serve(t, ({ url = "" }, response) => {
+    if (url.endsWith("?slate")) response.writeHead(302, { location: "/video/denied.ts" }).end();
+    else if (url.endsWith("?page")) response.writeHead(200, { "content-type": "text/html" }).end();
+    else response.writeHead(200, { "content-length": bytesOf("0.ts").length }).end(bytesOf("0.ts"));
+  });
+  const { post, get } = await titleStage(t, [], { originMap: [`${url}/video/=${folder}`] });
+  assert.equal(Object.keys(await post(["/video/0.ts"])).length, 1);
+  for (const query of ["?slate", "?page"]) {
+    assert.equal(await post([`/video/0.ts${query}`]), "502 resource-not-media");
+    assert.equal((await get("/manifest", { url: `${url}/video/0.ts${query}` })).status, 502);
+  }
+});
+
+test("removing an ignored part of a path does not lead out of a mapping", async (t) => {
+  const { origin } = await signedCdn(t);
+  const originMap = [`${origin.url}/video/=${origin.url}/inside/`];
+  const { post } = await titleStage(t, [], { originMap, manifestIgnorePath: ["/s-[0-9a-f]+"] });
+  assert.equal(await post(signed("ann", "/s-1../admin/0.ts")), "403 resource-origin-not-allowed");
+});
+
+test("a mapped segment that is hashed is listed beyond the byte budget", async (t) => {
+  const { origin, folder } = await signedCdn(t);
+  const { post } = await titleStage(t, [], {
+    originMap: [`${origin.url}/video/=${folder}`],
+    manifestBytesPerHour: 1,
+  });
+  await post(signed("ann", "0.ts"));
+  assert.deepEqual(Object.keys(await post(signed("bob", "0.ts"))), signed("bob", "0.ts"));
+  assert.equal(await post(signed("bob", "1.ts")), "503 too-many-bytes");
 });

@@ -177,3 +177,55 @@ test("a malformed body gets one error, and a cause is logged once and shown on t
   assert.deepEqual([count, others, lines.filter((line) => line.includes(message)).length], [2, [], 1]);
   assert.doesNotMatch(message, /secret/);
 });
+
+test("a viewer who has used up their rate limit gets no hash in place of the origin's refusal", async (t) => {
+  let isRevoked = false;
+  const origin = await cdn(t, (url) => (isRevoked ? 403 : byPath(url)));
+  const { post, clock } = await titleStage(t, [origin.url], {
+    manifestSegmentBurst: 4,
+    manifestSegmentRate: 1,
+  });
+  await post(["/0.ts?token=1"], saved(origin.url, 1e6));
+  isRevoked = true;
+  clock.pass(60_000);
+  for (let n = 0; n < 3; n++) await post([]);
+  assert.equal(await post(["/0.ts?token=1"]), "429 too-many-fetches-from-address");
+});
+
+test("the cookie of a playlist URL that has expired admits no newcomer", async (t) => {
+  let isExpired = false;
+  const url = await serve(t, ({ url, headers }, response) => {
+    if (url === "/index.m3u8" && !isExpired) response.setHeader("set-cookie", "session=7").end(vod(2));
+    else response.writeHead(headers.cookie === "session=7" ? 200 : 403).end("bytes");
+  });
+  const { postSecond, clock } = await titleStage(t, [url]);
+  await postSecond(["/0.ts"]);
+  isExpired = true;
+  clock.pass(60_000);
+  assert.equal(await postSecond(["/1.ts"], { viewer: "new", address: "192.0.2.9" }), "502 origin-failed");
+  assert.deepEqual(await postSecond(["/1.ts"]), { "/1.ts": hashOf("bytes") });
+});
+
+test("a live manifest lists nothing for a viewer whose segments are gone", async (t) => {
+  const origin = await cdn(t, (url) => {
+    if (url.pathname.endsWith("m3u8")) return mediaPlaylist(names(0, 3, url.search));
+    return url.search === "?token=old" ? 410 : byPath(url);
+  });
+  const { get } = await titleStage(t, [origin.url]);
+  const count = async (token: string) => {
+    const { body } = await get("/manifest", { url: `${origin.url}/index.m3u8?token=${token}` });
+    return parseManifest(Buffer.from(body).toString()).resources.length;
+  };
+  assert.deepEqual([await count("good"), await count("old")], [3, 0]);
+});
+
+test("a token in the path is not logged, and a flood of one cause hides no other", async (t) => {
+  const origin = await cdn(t, () => 503);
+  const { post, postSecond, warnings } = await titleStage(t, [origin.url], {
+    manifestIgnorePath: ["/token=[^/]*"],
+  });
+  for (let n = 0; n < 120; n++) await post([`https://${n}.example/0.ts`]);
+  await postSecond(["/token=secret/0.ts"]);
+  assert.match(warnings.at(-1) ?? "", /\d\/0\.ts" responded with HTTP 503/);
+  assert.doesNotMatch(warnings.join(), /secret/);
+});

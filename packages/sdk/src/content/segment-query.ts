@@ -3,8 +3,8 @@
  *
  *   { "viewer": "…", "title"?: "…", "live"?: true, "connected"?: true, "waiting"?: true, "token"?: "auth",
  *     "check"?: { "url": …, "range"?: …, "root": <base64url>, "optional"?: true },
- *     "wanted": [ { "url": "https://cdn.example/film/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
- *     "loaded": [ { "folder": "https://cdn.example/film/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
+ *     "wanted": [ { "url": "https://cdn.example/video/7.m4s", "range"?: { "offset": 4096, "sizeBytes": 150000 } }, … ],
+ *     "loaded": [ { "folder": "https://cdn.example/video/", "files": ["6.m4s"], "originBytes": 150000, "peerBytes": 0 }, … ] }
  */
 export interface SegmentQuery {
   /** Tells viewers apart. It proves nothing. */

@@ -25,6 +25,8 @@ export class AllowedOrigins {
   mapped(url: URL): { readonly mapping: OriginMapping; readonly rest: string } | undefined {
     if (this.#mappings.length === 0 || mayLeaveFolder(url.pathname)) return undefined;
     const name = this.#canonical(url.href);
+    // Removing an ignored part can form a `..`.
+    if (mayLeaveFolder(name.replace(/\?.*/s, ""))) return undefined;
     for (const mapping of this.#mappings) {
       const prefix = this.#canonical(mapping.prefix);
       if (name.startsWith(prefix)) return { mapping, rest: name.slice(prefix.length) };

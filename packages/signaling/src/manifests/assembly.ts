@@ -44,7 +44,7 @@ export function assemble(given: AssemblyParts) {
   const { manifestStore: folder = given.storeFolder, manifestStoreBytes: maxBytes } = options;
   const store =
     folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
-  const problems = new Problems({ warn, clock });
+  const problems = new Problems({ warn, clock, options });
   const client = new OriginClient({ options, origins, resolve });
   const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
   const parts = { options, clock, signer, origins, problems, fetcher, store };

@@ -17,7 +17,7 @@ export interface Caller {
 const MAX_COOKIES = 16;
 const MAX_COOKIE_LENGTH = 4096;
 
-/** The cookies that the responses for one playlist URL have set. A viewer's own cookies never reach the service. */
+/** The cookies that the responses for one playlist URL have set for one address. A viewer's own cookies never reach the service. */
 export class Session {
   /** The last time that its playlists were read for their cookies. */
   renewal: { readonly atMs: number; readonly done: Promise<unknown> } | undefined;

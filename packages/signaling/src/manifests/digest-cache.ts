@@ -8,6 +8,7 @@ import { type Credential, OriginHabits } from "./origin-habits.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
 import { type Problems, withoutQuery } from "./problems.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
+import { isPage } from "./segment-rules.ts";
 
 /** The next broadcast may begin at any time, so a stream is served unchecked for no longer than this. */
 export const RECHECK_MS = second / 2;
@@ -106,7 +107,7 @@ export class DigestCache {
     const isJoining = this.#running.has(lookup.key);
     // The running one may have had stricter terms.
     const found = this.#failureOf(lookup) ?? (await run()) ?? (isJoining ? await run() : undefined);
-    const last = found?.type === "failed" && isOutage(found) && this.#lastKnown(lookup);
+    const last = found?.type === "failed" && isOutage(found) && isOfOrigin(found) && this.#lastKnown(lookup);
     return last ? this.#confirm(lookup, last) : found;
   }
 
@@ -190,6 +191,13 @@ export class DigestCache {
     const { id, via, folder, name } = lookup;
     const head = options.manifestRequireToken ? undefined : await source.probe(lookup);
     if (head && "type" in head) return head;
+    // Nothing would tell a sign-in page from the file.
+    if (
+      head?.fileBytes === undefined &&
+      isPage(head?.mediaType) &&
+      !/\.(html?|json)$/.test(lookup.url.pathname)
+    )
+      return otherThanMapped(name);
     const found = await shared(this.#downloading, id, async (): Promise<Version | Failure> => {
       const [last] = this.#versions.get(id) ?? [];
       const read = await source.readMapped(lookup, last);

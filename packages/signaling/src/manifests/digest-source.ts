@@ -92,7 +92,9 @@ export class DigestSource {
         expected,
         maxBytes: options.manifestMaxResourceBytes,
       };
-      return fetcher.run(url, turnOf(free), (onBytes) => hashFile({ ...read, onBytes }));
+      return fetcher.run(url, { ...turnOf(free), isLight: expected !== undefined }, (onBytes) =>
+        hashFile({ ...read, onBytes }),
+      );
     }
     const found = await this.#hash(free, new URL(mapping?.url + rest), expected);
     if (found.type !== "failed") return { outcome: found.outcome, validators: found.validators };
@@ -103,7 +105,7 @@ export class DigestSource {
   }
 
   /**
-   * Asks the origin whether it serves this URL, without its body. Undefined where that would cost a segment, and the origin
+   * Checks that the origin serves this URL, without its body. Undefined where that would cost a segment, and the origin
    * has accepted the credential lately.
    */
   async probe(lookup: Lookup): Promise<ResponseHead | Failure | undefined> {
@@ -118,6 +120,11 @@ export class DigestSource {
       folder.isProbeCostly ||= response.type === "ignored";
     }
     if (response.type === "failed") return response;
+    if (isOtherFile(response.url, url))
+      return failed(
+        "resource-not-media",
+        `${withoutQuery(lookup.name)} redirects to another file, such as a sign-in page or a slate.`,
+      );
     credential.acceptedAtMs = clock.now();
     return response.head;
   }
@@ -137,7 +144,7 @@ export class DigestSource {
     const response = await this.#get(lookup, { url, range, validators, receive });
     if (response.type === "failed") return response;
     const { head } = response;
-    const isElsewhere = response.url.pathname.split("/").at(-1) !== url.pathname.split("/").at(-1);
+    const isElsewhere = isOtherFile(response.url, url);
     if (response.type === "unchanged" && expected && validators) {
       // Any older file passes `If-Modified-Since`, so the origin has to say which one it has.
       const isBare = tagOf(validators) === undefined && head.validators.lastModified === undefined;
@@ -161,6 +168,10 @@ export class DigestSource {
       kind === "file" ? undefined : objection(head, { ...lookup, options });
     return fetcher.get({ ...request, maxBytes, inspect }, turnOf(lookup));
   }
+}
+
+function isOtherFile(one: URL, other: URL): boolean {
+  return one.pathname.split("/").at(-1) !== other.pathname.split("/").at(-1);
 }
 
 function turnOf({ caller, name, isBulk, isUrgent, onBytes }: Lookup): Turn {

@@ -6,7 +6,7 @@ import type { Clock } from "./clock.ts";
 import type { Wanted } from "./digest-source.ts";
 import type { Problems } from "./problems.ts";
 
-/** What hashing may cost beyond what it has saved: this many segments, or this share of what viewers have played. */
+/** What hashing may cost beyond what it has saved: this many segments, or this share of what viewers have played if that is more. */
 const MAX_LOSS_SEGMENTS = 3;
 const MAX_LOSS_SHARE = 0.05;
 /** After this long without a request, the viewers of an account have left. */
@@ -20,7 +20,7 @@ class Account {
   savedBytes = 0;
   playedBytes = 0;
   largestBytes = 0;
-  /** Until then it has a viewer who does not say what it has: a page of release 0.2.0, or a seeder. */
+  /** Until then it has a viewer who does not say what it has: a page that uses GET, or a seeder. */
   silentUntilMs = Number.NEGATIVE_INFINITY;
   usedAtMs: number;
 
@@ -77,13 +77,14 @@ export class Ledger {
       account.playedBytes += originBytes + peerBytes;
     }
     this.totals.savedBytes += peerBytes;
-    for (const file of files) this.#name(by, { folder, file });
+    this.#name(by, folder, files);
   }
 
   /** A viewer's player requests the segment. Undefined stands for one that reports nothing. */
   requested(by: Viewer | undefined, { name, range }: Segment): void {
     if (!by) this.seeded([{ name }]);
-    this.#name(by, placeOf(name, range?.offset));
+    const { folder, file } = placeOf(name, range?.offset);
+    this.#name(by, folder, [file]);
   }
 
   /** A peer that reports nothing may have any segment of the track that these are of. */
@@ -95,7 +96,7 @@ export class Ledger {
   /** Until when a viewer who has named the segment counts as playing its track. */
   watchedUntil({ name, range }: Segment): number {
     const { folder, file } = placeOf(name, range?.offset);
-    return (this.#named.peek(keyFor(folder, file))?.atMs ?? Number.NEGATIVE_INFINITY) + WATCH_MS;
+    return (this.#named.peek(keyFor(keyFor(folder), file))?.atMs ?? Number.NEGATIVE_INFINITY) + WATCH_MS;
   }
 
   /** `isAwaited`: the viewer's player waits for it, and a peer could send it. */
@@ -103,7 +104,7 @@ export class Ledger {
     const { folder, file } = placeOf(name, range?.offset);
     const account = this.#accountOf(folder);
     if (account.hasProfit) return true;
-    const named = this.#named.get(keyFor(title ?? folder, file));
+    const named = this.#named.get(keyFor(keyFor(title ?? folder), file));
     const hasOther = (named && named.viewer !== viewer) || this.#clock.now() < account.silentUntilMs;
     return isAwaited && hasOther && this.isSolvent(viewer, { name });
   }
@@ -137,13 +138,15 @@ export class Ledger {
     };
   }
 
-  #name(by: Viewer | undefined, { folder, file }: ReturnType<typeof placeOf>): void {
-    for (const place of new Set([folder, by?.title ?? folder])) {
-      const key = keyFor(place, file);
-      const last = this.#named.get(key);
-      const isShared = last && last.viewer !== by?.viewer && this.#clock.now() - last.atMs < IDLE_MS;
-      this.#named.set(key, { viewer: isShared ? undefined : by?.viewer, atMs: this.#clock.now() });
-    }
+  #name(by: Viewer | undefined, folder: string, files: readonly string[]): void {
+    const atMs = this.#clock.now();
+    for (const place of new Set([keyFor(folder), keyFor(by?.title ?? folder)]))
+      for (const file of files) {
+        const key = keyFor(place, file);
+        const last = this.#named.get(key);
+        const isShared = last && last.viewer !== by?.viewer && atMs - last.atMs < IDLE_MS;
+        this.#named.set(key, { viewer: isShared ? undefined : by?.viewer, atMs });
+      }
   }
 
   #accountOf(name: string, kind = "folder"): Account {

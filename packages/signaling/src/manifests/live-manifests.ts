@@ -6,7 +6,7 @@ import type { Caller } from "./caller.ts";
 import { type Clock, within } from "./clock.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Wanted } from "./digest-source.ts";
-import { type Failure, failed, isOutage } from "./failure.ts";
+import { type Failure, failed, isOfOrigin, isOutage } from "./failure.ts";
 import { resourceAt, type Served } from "./file-manifests.ts";
 import type { Ledger } from "./ledger.ts";
 import { canonicalizer } from "./naming.ts";
@@ -248,7 +248,7 @@ export class LiveManifests {
     const stream = (await this.#find(own)) ?? this.#open(own);
     if ("type" in stream) return stream;
     stream.requestedAtMs = this.#parts.clock.now();
-    // A seeder asks this way, and has what viewers name.
+    // A seeder requests it this way, and has what viewers name.
     if (isWatched) for (const { segments } of own.tracks) this.#parts.ledger.seeded(segments);
     await stream.update(isWatched);
     return stream.manifest;
@@ -269,7 +269,9 @@ export class LiveManifests {
       const [sample, listed] = stream.sampleOf(own) ?? [];
       const found =
         sample && (await digests.digestOf(asLive(sample), { caller: own.caller, maxAgeMs: RECHECK_MS }));
-      if (found?.type === "failed" && !isOutage(found) && found.code !== "resource-missing") return found;
+      // Some origins respond to an expired signature with 404 or 410.
+      if (found?.type === "failed" && found.code === "resource-missing") continue;
+      if (found?.type === "failed" && !(isOutage(found) && isOfOrigin(found))) return found;
       if (listed && found?.type === "digested" && !isSameDigest(found, listed)) continue;
       const feed = await read(url, { ...caller, address: own.caller.address, charge: own.caller.charge });
       stream.note(feed ?? (stream.covers(own) ? own : stream.feed));

@@ -38,14 +38,14 @@ export class Folder {
     return this.#lengthOf(this.#rewrites) >= UNSTABLE_AFTER;
   }
 
-  /** A conditional request was answered with 304. */
+  /** A conditional request got a 304. */
   confirmed(): void {
     this.confirms = true;
     this.#repeats.count = 0;
     this.#rewrites.count = 0;
   }
 
-  /** A conditional request was answered with the bytes that were known. */
+  /** A conditional request got the bytes that were known. */
   repeated(): void {
     this.#extend(this.#repeats, 1);
   }
@@ -122,7 +122,8 @@ export class OriginHabits {
     const query = [...url.searchParams].filter(([parameter]) => !kept.has(parameter));
     const path = this.#sessions.map((pattern) => url.pathname.match(pattern));
     const folder = folderOf(name);
-    const track = folder + name.slice(folder.length).replace(/[\da-f]*\d[\da-f]*/gi, "#");
+    const track =
+      folder + name.slice(folder.length).replace(/[\da-f]+/gi, (run) => (/\d/.test(run) ? "#" : run));
     const key = keyFor(track, JSON.stringify([query, path]), site, session?.key || undefined);
     const credential = this.#credentials.get(key) ?? {
       variant: ++this.#variants,

@@ -95,8 +95,8 @@ export class PlaylistDocuments {
     const admission = keyFor(key, reader);
     if (found.type !== "failed") this.#readers.set(admission, true);
     if (found.type !== "failed" || !stored) return found;
-    const isKept = found.code === "origin-failed" && stored.kind !== "live" && this.#readers.has(admission);
-    if (isOutage(found) || isKept) return stored;
+    const isKept = isOutage(found) || (found.code === "origin-failed" && stored.kind !== "live");
+    if ((isOutage(found) && isOfOrigin(found)) || (isKept && this.#readers.has(admission))) return stored;
     return found;
   }
 

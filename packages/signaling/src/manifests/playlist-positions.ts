@@ -1,3 +1,4 @@
+import { extname } from "node:path/posix";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { MIB, withoutPlayerParameters } from "@rivulet/sdk/content";
 import type { ManifestOptions } from "../config/options.ts";
@@ -198,7 +199,11 @@ export class PlaylistPositions {
 
 /** A file's name without its last number, which mostly leaves the name of its track. */
 function shapeOf({ pathname }: URL): string {
-  return pathname.replace(/.*\//, "").replace(/\d+(?=\D*(\.\w+)?$)/, "");
+  const parts = pathname
+    .slice(pathname.lastIndexOf("/") + 1)
+    .replace(/\.\w{1,8}$/, "")
+    .split(/(\d+)/);
+  return parts.filter((_, at) => at !== parts.length - 2).join("") + extname(pathname);
 }
 
 function wordsOf(path: string): readonly string[] {

@@ -3,10 +3,10 @@ import type { ServiceProblem } from "../monitoring/counts.ts";
 import { quoted } from "./allowed-origins.ts";
 import type { Clock } from "./clock.ts";
 import type { Failure, FailureCode } from "./failure.ts";
-import { folderOf } from "./naming.ts";
+import { canonicalizer, folderOf, type NamingOptions } from "./naming.ts";
 
-/** Anybody can cause reports, so further ones are dropped until an older one has expired. */
-const MAX_PROBLEMS = 100;
+/** Anybody can cause reports, so further ones of a kind are dropped until an older one has expired. */
+const MAX_OF_KIND = 20;
 /** A problem that has not recurred for this long is forgotten. */
 const KEPT_MS = 60 * minute;
 /** Playlists that one line names. */
@@ -35,9 +35,15 @@ const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
 export class Problems {
   readonly #warn: (line: string) => void;
   readonly #clock: Clock;
+  readonly #canonical: (url: string) => string;
   readonly #known = new Map<string, { readonly message: string; count: number; atMs: number }>();
 
-  constructor(parts: { readonly warn: (line: string) => void; readonly clock: Clock }) {
+  constructor(parts: {
+    readonly warn: (line: string) => void;
+    readonly clock: Clock;
+    readonly options: NamingOptions;
+  }) {
+    this.#canonical = canonicalizer(parts.options);
     this.#warn = parts.warn;
     this.#clock = parts.clock;
   }
@@ -49,11 +55,14 @@ export class Problems {
     return all.sort((a, b) => b.count - a.count);
   }
 
-  /** `message` has the fix, and no signature. */
-  report(key: string, message: string): void {
+  /** `key`: its first word is the kind. `text` has the fix, and no query. */
+  report(key: string, text: string): void {
     const known = this.#known.get(key);
     if (!known) this.#expire();
-    if (!known && this.#known.size >= MAX_PROBLEMS) return;
+    const kind = key.slice(0, key.indexOf(" ") + 1);
+    if (!known && [...this.#known.keys()].filter((one) => one.startsWith(kind)).length >= MAX_OF_KIND) return;
+    // A part of the path may be a token.
+    const message = text.replace(/(?<=")https?:[^"]+/g, this.#canonical);
     const atMs = this.#clock.now();
     this.#known.set(key, { message: known?.message ?? message, count: (known?.count ?? 0) + 1, atMs });
     if (!known) this.#warn(`manifest service: ${message}`);
@@ -93,7 +102,7 @@ export class Problems {
     const names = uris.slice(0, MAX_NAMED).map(withoutQuery);
     const more = uris.length > MAX_NAMED ? ` and ${uris.length - MAX_NAMED} more` : "";
     this.report(
-      `${name} ${reason}`,
+      `left-out ${this.#canonical(stream.href)} ${reason}`,
       `${uris.length} playlist(s) of ${name} are left out, because ${reason}: ${names.join(", ")}${more}.`,
     );
   }

@@ -52,7 +52,7 @@ interface Call {
   isLive: boolean;
 }
 
-/** Answers `/segments` from the digest cache. What is not hashed in time is left out. */
+/** Serves `/segments` from the digest cache. What is not hashed in time is left out. */
 export class SegmentLists {
   readonly #parts: SegmentListsParts;
   readonly #canonical: (url: string) => string;
@@ -169,7 +169,7 @@ export class SegmentLists {
     return isSame(found);
   }
 
-  /** Pages of release 0.2.0 report nothing, and decide themselves whether hashing pays. */
+  /** Older pages report nothing, and decide themselves whether hashing pays. */
   async #ofPlaylist(request: ListRequest, call: Call): Promise<Failure | undefined> {
     const { positions, ledger, digests, problems, options } = this.#parts;
     const position = await positions.find(request, call.caller);

@@ -9,6 +9,10 @@ import { hasValidator, type ResponseHead } from "./response-head.ts";
 const PAGE = /^(text\/html|application\/(xhtml\+xml|(\w+\+)?json))\s*(;|$)/i;
 const MEDIA = /^(audio|video|application\/(mp4|octet-stream))/i;
 
+export function isPage(mediaType = ""): boolean {
+  return PAGE.test(mediaType);
+}
+
 /** Set if the owner has excluded one of these playlists or segments, which are canonical URLs. */
 export function exclusion(names: readonly string[], options: ManifestOptions): Failure | undefined {
   const { manifestExclude } = options;
@@ -25,7 +29,7 @@ export function objection(
   const { name, folder, options } = about;
   const isOdd =
     folder.hasValidators && !hasValidator(validators) && mediaType !== "" && !MEDIA.test(mediaType);
-  if (PAGE.test(mediaType) || isOdd) return notMedia(name);
+  if (isPage(mediaType) || isOdd) return notMedia(name);
   // With tokens the owner has declared that a login only admits.
   if (!privateBy || options.manifestRequireToken || covers(options.manifestSharePrivate, name))
     return undefined;

@@ -203,7 +203,8 @@ export class ManifestService {
       charge(Math.floor(files / FILES_PER_REQUEST)) ??
       this.#charge(this.#fetches, page, Number(isNew));
     if (refusal) return refusal;
-    if (request.type === "named" && request.token) problems.token(playlist, request.token);
+    const isAllowed = origins.read(playlist.href).type === "allowed";
+    if (request.type === "named" && request.token && isAllowed) problems.token(playlist, request.token);
     const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
     return "type" in found ? found : listResponse(this.#signer.seal(formatSegmentList(found)));
   }
@@ -265,8 +266,9 @@ export class ManifestService {
     );
   }
 
-  #sessionOf(playlist: URL, { site }: Caller): Session {
-    const id = keyFor(playlist.href, site);
+  /** A newcomer with an expired playlist URL must not get the cookies of those who came in time. */
+  #sessionOf(playlist: URL, { site, address }: Caller): Session {
+    const id = keyFor(playlist.href, site, address);
     const known = this.#sessions.get(id)?.session;
     const session: Session = known ?? new Session(id, () => this.#sessions.set(id, { session }));
     if (!known) this.#sessions.set(id, { session });

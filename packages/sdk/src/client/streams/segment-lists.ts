@@ -83,7 +83,7 @@ export class SegmentLists {
     return { ...file, fetch: (url, init) => file.fetch(url, { ...init, method: "POST", body }) };
   }
 
-  /** A server of release 0.2.0 finds the next segments itself. It would hash a live stream for a manifest instead. */
+  /** An older server finds the next segments itself. It would hash a live stream for a manifest instead. */
   #released({ viewer, live, connected, check, wanted }: SegmentQuery): ManifestFile | undefined {
     const { url, range } = (check?.optional ? undefined : check) ?? wanted[0] ?? {};
     if (!url || live || !connected) return undefined;

@@ -53,7 +53,7 @@ export class StreamNames {
     return segmentUrl(this.#atService(url), range);
   }
 
-  /** The keys under which the service may list a segment. One of release 0.2.0 leaves the signature out. */
+  /** The keys under which the service may list a segment. An older one leaves the signature out. */
   listedAs(segment: PlayedSegment): string[] {
     return [keyOfSegment(segment), ...(this.#isNamed ? [] : [this.pathOf(segment)])];
   }
