@@ -199,3 +199,17 @@ test("with an older server, a page gets its segment lists by GET", async (t) => 
   assert.equal(bob.rivulet.stats.peerBytes, 7 * SEGMENT_BYTES);
   assert.ok(bob.serviceRequests().every((path) => path.includes("&segment=")));
 });
+
+test("viewers whom content steering moves to another CDN share there too, after one segment from it", async (t) => {
+  const bytes = new Map<string, Uint8Array>();
+  const second = await serve(t, ({ url = "" }, response) => response.end(bytes.get(url)));
+  const { film, viewer } = await openStreamSite(t, (origin) => ({ origins: [origin, second] }));
+  const segments = film("/film").map((one, at) => {
+    bytes.set(one.path, one.bytes);
+    return at < 4 ? one : { ...one, path: second + one.path };
+  });
+  await viewer().load(FILM, segments);
+  const bob = viewer();
+  await bob.follow(FILM, segments);
+  assert.deepEqual([bob.rivulet.stats.peerBytes, bob.of("problem")], [6 * SEGMENT_BYTES, []]);
+});
