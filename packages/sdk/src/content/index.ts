@@ -35,6 +35,7 @@ export {
   MAX_WANTED_SEGMENTS,
   type NamedSegment,
   placeOf,
+  type SegmentPlace,
   type SegmentQuery,
 } from "./segment-query.ts";
 export { unsigned } from "./signed-urls.ts";

@@ -56,8 +56,14 @@ export const MAX_WANTED_SEGMENTS = 8;
 export const MAX_LOADED_FILES = 1024;
 export const MAX_SEGMENT_QUERY_BYTES = 256 * 1024;
 
-/** Where the service's ledger keeps a segment. `name`: its canonical URL. */
-export function placeOf(name: string, offset?: number): { readonly folder: string; readonly file: string } {
+/** Where the service's ledger keeps a segment. */
+export interface SegmentPlace {
+  readonly folder: string;
+  readonly file: string;
+}
+
+/** `name`: a segment's canonical URL. */
+export function placeOf(name: string, offset?: number): SegmentPlace {
   const end = name.replace(/\?.*/s, "").lastIndexOf("/") + 1;
   return { folder: name.slice(0, end), file: name.slice(end) + (offset === undefined ? "" : `#${offset}`) };
 }

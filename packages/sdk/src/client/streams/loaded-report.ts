@@ -1,15 +1,13 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
-import { type LoadedFolder, MAX_LOADED_FILES, type placeOf } from "../../content/segment-query.ts";
+import { type LoadedFolder, MAX_LOADED_FILES, type SegmentPlace } from "../../content/segment-query.ts";
 
 /** The service takes no more in one request. */
 const MAX_FOLDERS = 64;
 const MAX_CHARACTERS = 100_000;
 
-type Place = ReturnType<typeof placeOf>;
-
 /** What a viewer has loaded of one title, for the service's ledger: it hashes only what a peer could send. */
 export class LoadedReport {
-  readonly #offered = new Map<string, Place & { isReported: boolean }>();
+  readonly #offered = new Map<string, SegmentPlace & { isReported: boolean }>();
   readonly #bytes = new Map<string, { originBytes: number; peerBytes: number }>();
 
   /** Whether it offers a segment that the service does not know of. */
@@ -18,7 +16,7 @@ export class LoadedReport {
   }
 
   /** `isReported`: a request names it anyway. */
-  offers(place: Place, isReported = false): void {
+  offers(place: SegmentPlace, isReported = false): void {
     const key = place.folder + place.file;
     if (!this.#offered.has(key))
       dropOldest(this.#offered.set(key, { ...place, isReported }), MAX_LOADED_FILES);

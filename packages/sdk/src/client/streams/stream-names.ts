@@ -1,4 +1,4 @@
-import { placeOf } from "../../content/segment-query.ts";
+import { placeOf, type SegmentPlace } from "../../content/segment-query.ts";
 import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/stream-urls.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
@@ -59,7 +59,7 @@ export class StreamNames {
   }
 
   /** Where the service's ledger keeps a segment. */
-  placeOf({ url, range }: PlayedSegment): ReturnType<typeof placeOf> {
+  placeOf({ url, range }: PlayedSegment): SegmentPlace {
     return placeOf(withoutSession(this.#byService(url)), range?.start);
   }
 
