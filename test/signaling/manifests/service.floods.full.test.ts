@@ -15,14 +15,8 @@ test("floods of unknown URLs, titles, segments and viewer ids from many addresse
   const args = [...flags, "test/support/signaling/segment-flood.ts"];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: 120_000 });
   const { counts, cacheBytes } = JSON.parse(stdout);
-  const {
-    "resource-missing": _,
-    list,
-    "segment-unknown": unknown,
-    "too-many-fetches": refused,
-    ...others
-  } = counts;
-  assert.ok(list > 0 && unknown > 0 && refused > 0, stdout);
+  const { "resource-missing": missing, list, "segment-unknown": unknown, ...others } = counts;
+  assert.ok(list > 0 && unknown > 0 && missing > 0, stdout);
   assert.deepEqual(others, {});
   assert.ok(cacheBytes <= 2 ** 22, stdout);
 });

@@ -13,7 +13,12 @@ const server = createServer(({ url = "" }, response) => {
 }).listen(0, "127.0.0.1");
 await once(server, "listening");
 const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-const options = { ...DEFAULTS, manifestAllowPrivate: true, manifestSegmentCacheBytes: 2 ** 22 };
+const options = {
+  ...DEFAULTS,
+  manifestAllowPrivate: true,
+  manifestSegmentCacheBytes: 2 ** 21,
+  manifestCacheBytes: 2 ** 21,
+};
 // It stands still, so that each request waits for its result however busy the machine is.
 const clock = { now: () => 0, after: () => () => {} };
 const service = await ManifestService.open({ origins: [origin], pageOrigins: [], options, clock, warn() {} });

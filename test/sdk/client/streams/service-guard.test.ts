@@ -66,8 +66,12 @@ test("admitted viewers share a live stream of the service, under the prefix of i
   const segments = film("/film", 4).map((one) => ({ ...one, live: true }));
   const [ann, bob] = [member(["/film/"]), member(["/film/"])];
   await ann.load(FILM, segments.slice(0, 1));
-  await bob.follow(FILM, segments.slice(0, 1));
+  // A live viewer keeps segments only while it has a peer.
+  await member(["/film/"]).follow(FILM, segments.slice(0, 1));
+  await waitFor(() => ann.rivulet.stats.peers.length > 0);
   await ann.load(FILM, segments.slice(1));
+  await bob.load(FILM, segments.slice(0, 1));
+  await waitFor(() => bob.rivulet.stats.peers.length === 2);
   await bob.play(FILM, segments.slice(1));
   assert.equal(bob.rivulet.stats.peerBytes, 3 * SEGMENT_BYTES);
   assert.deepEqual([...ann.of("problem"), ...bob.of("problem")], []);

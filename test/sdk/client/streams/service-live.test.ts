@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openStreamSite, SEGMENT_BYTES } from "../../../support/client/stream-site.ts";
 import { mediaPlaylist } from "../../../support/signaling/manifest-stage.ts";
+import { waitFor } from "../../../support/wait-for.ts";
 
 const EVENT = "/event/index.m3u8";
 
@@ -21,8 +22,12 @@ test("LL-HLS parts are listed and shared", async (t) => {
   const parts = film("/event").map((part) => ({ ...part, partMs: 500, live: true }));
   const [ann, bob] = [viewer(), viewer()];
   await ann.load(EVENT, parts.slice(0, 1));
-  await bob.follow(EVENT, parts.slice(0, 1));
+  // A live viewer keeps segments only while it has a peer.
+  await viewer().follow(EVENT, parts.slice(0, 1));
+  await waitFor(() => ann.rivulet.stats.peers.length > 0);
   await ann.load(EVENT, parts.slice(1));
+  await bob.load(EVENT, parts.slice(0, 1));
+  await waitFor(() => bob.rivulet.stats.peers.length === 2);
   await bob.play(EVENT, parts.slice(1));
   assert.deepEqual([bob.rivulet.stats.peerBytes, bob.of("problem")], [7 * SEGMENT_BYTES, []]);
 });
