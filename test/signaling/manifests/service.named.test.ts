@@ -31,13 +31,14 @@ test("reading ahead is paid from savings", async (t) => {
   assert.deepEqual(service.status(), { fetchedBytes: 5000, savedBytes: 9000, problems: [] });
 });
 
-test("hashing pauses for a title that saves nothing, says so once, and resumes with savings", async (t) => {
+test("hashing pauses for a title that saves nothing, says so once, and resumes as viewers play on", async (t) => {
   const origin = await cdn(t, byPath);
   const { postSecond, warnings } = await titleStage(t, [origin.url]);
   for (let n = 0; n < 20; n++) await postSecond(names(n, n + 1), { viewer: `${n}` });
-  assert.equal(origin.downloads().length, 3);
+  assert.equal(origin.downloads().length, 5);
   assert.equal(warnings.filter((line) => /paused.*--origin-map/.test(line)).length, 1);
-  assert.deepEqual(Object.keys(await postSecond(names(20, 21), saved(origin.url, 3000))), ["/20.ts"]);
+  const loaded = [{ folder: `${origin.url}/`, files: [], originBytes: 20_000, peerBytes: 0 }];
+  assert.deepEqual(Object.keys(await postSecond(names(20, 21), { loaded })), ["/20.ts"]);
 });
 
 test("claimed savings cost no more than the byte budgets of an address and of all", async (t) => {

@@ -6,8 +6,11 @@ import type { Clock } from "./clock.ts";
 import type { Wanted } from "./digest-source.ts";
 import type { Problems } from "./problems.ts";
 
-/** What hashing may cost beyond what it has saved: this many segments, or this share of what viewers have played if that is more. */
-const MAX_LOSS_SEGMENTS = 3;
+/**
+ * What hashing may cost beyond what it has saved. The segments cover viewers' checks, savings that are not reported yet, and a
+ * few late downloads. The share of what viewers have played lets a paused title try again.
+ */
+const MAX_LOSS_SEGMENTS = 5;
 const MAX_LOSS_SHARE = 0.05;
 /** After this long without a request, the viewers of an account have left. */
 const IDLE_MS = 10 * minute;
@@ -34,7 +37,7 @@ class Account {
   }
 
   get isOverdrawn(): boolean {
-    const limit = Math.max(MAX_LOSS_SEGMENTS * this.largestBytes, MAX_LOSS_SHARE * this.playedBytes);
+    const limit = MAX_LOSS_SEGMENTS * this.largestBytes + MAX_LOSS_SHARE * this.playedBytes;
     return this.fetchedBytes - this.savedBytes + this.largestBytes > limit;
   }
 }
