@@ -45,9 +45,16 @@ export const STAGES = [
   },
   {
     name: "e2e",
-    takes: isPageTest,
+    takes: (file) => isPageTest(file) && !isRealTimeTest(file),
     // Files that share a process share its browser, too. One process a core: starved pages miss their deadlines.
     command: (tests, folder) => nodeTest(writeQueue(tests, folder, CORES), CORES),
+  },
+  {
+    // Four players near the live edge need all cores.
+    name: "real-time",
+    isFull: true,
+    takes: isRealTimeTest,
+    command: (tests, folder) => nodeTest(writeQueue(tests, folder, 1), 1),
   },
   {
     // Projects outside the repository, which get their other packages from the registry.
@@ -86,6 +93,10 @@ export function isBrowserTest(file) {
 
 function isPageTest(file) {
   return file.startsWith("test/e2e/");
+}
+
+function isRealTimeTest(file) {
+  return file === "test/e2e/players/live-servers.full.test.ts";
 }
 
 function isInstallTest(file) {

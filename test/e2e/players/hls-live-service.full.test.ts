@@ -95,15 +95,20 @@ for (const [what, urls] of Object.entries<Urls>({
     const viewers = [first, await open("bob")] as const;
     const totals = async () => {
       const all = await Promise.all(viewers.map(stats));
-      const sum = (key: "peerBytes" | "originBytes") => all.reduce((bytes, one) => bytes + one[key], 0);
-      return { peer: sum("peerBytes"), origin: sum("originBytes") };
+      const sum = (key: "peerBytes" | "storeBytes" | "originBytes") =>
+        all.reduce((bytes, one) => bytes + one[key], 0);
+      // The video is a loop, so most pieces repeat, and come from the store after the first time.
+      return { peer: sum("peerBytes"), store: sum("storeBytes"), origin: sum("originBytes") };
     };
     const before = await waitFor(totals, { until: ({ peer }) => peer > 0, seconds: 60 });
     await channel.until(channel.published.length + 8);
     const after = await totals();
     const [peer, origin] = [after.peer - before.peer, after.origin - before.origin];
     t.diagnostic(`${peer} bytes from the peer, ${origin} from the origin`);
-    assert.ok(peer > origin / 3, `${peer} bytes from the peer, ${origin} from the origin`);
+    assert.ok(
+      peer > 0 && peer + after.store - before.store > origin / 2,
+      `${peer} bytes from the peer, ${origin} from the origin`,
+    );
 
     await end();
     for (const { page } of viewers)

@@ -257,3 +257,16 @@ test("a live viewer waits for a seeder that has not learned of the segment yet, 
     assert.equal(of(viewer.effects, "fetch-origin").length, seedsLive ? 0 : 1);
   }
 });
+
+test("a live viewer waits for the rest of a segment of which a peer has announced the first piece", () => {
+  const [viewer, other] = [new Visitor(1), new Visitor(2)];
+  const [title, theirs] = [viewer.opensBroadcast(SWARM), other.opensBroadcast(SWARM)];
+  connect(viewer, other);
+  other.learns(theirs, SEGMENT);
+  other.input({ type: "found", content: theirs.content, piece: 0 });
+  exchange([viewer, other], 20);
+  viewer.learns(title, SEGMENT);
+  viewer.requests(title, SEGMENT, true);
+  exchange([viewer, other], 50);
+  assert.deepEqual(of(viewer.effects, "fetch-origin"), []);
+});

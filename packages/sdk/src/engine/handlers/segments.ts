@@ -37,12 +37,16 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   const { first, count } = transfer.geometry.piecesIn(want.resource, want.start, want.end);
   for (const peer of state.peers.values()) {
     const have = peer.remote(want.content)?.have;
-    for (let piece = first; have && piece < first + count && peer.sourceAt !== state.now; piece++)
-      if (have.has(piece)) peer.sourceAt = state.now;
+    let hasAny = false;
+    for (let piece = first; have && piece < first + count && !hasAny; piece++) hasAny = have.has(piece);
+    if (hasAny) peer.sourceAt = state.now;
     // The seeder learns of the segment from the manifest service, perhaps a moment after us.
     const isSeeder =
       peer.capabilities & SEEDS_LIVE && open.meetingSwarms.some((one) => peer.meetingSwarms.has(one));
-    if (isSeeder && transfer.geometry.isBroadcast) transfer.expected.heard(first, peer.id, state.now);
+    // A peer whose player loaded the segment itself sent no `fetching`, and may still be announcing its pieces.
+    const { isBroadcast, isPrivate } = transfer.geometry;
+    if (isBroadcast && (isSeeder || (isPrivate && hasAny)))
+      transfer.expected.heard(first, peer.id, state.now);
   }
   transfer.expected.hasNews = true;
 }
