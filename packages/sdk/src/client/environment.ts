@@ -20,9 +20,9 @@ import { type NatStorage, storedNat } from "./nat/stored-nat.ts";
 import { storedUnused, type UnusedStorage } from "./next-page/ledger.ts";
 import type { PrefetchSite } from "./next-page/prefetcher.ts";
 import type { CheckedOptions } from "./options.ts";
-import { type PolicyStorage, storedPolicy } from "./policy/stored-policy.ts";
 import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
+import { type PolicyStorage, storedPolicy } from "./stored-policy.ts";
 import { type StoredSegments, storedSegments } from "./streams/stored-segments.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 

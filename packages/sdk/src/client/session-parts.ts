@@ -15,7 +15,7 @@ import type { PageNat } from "./nat/page-nat.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { PagePolicy } from "./policy/page-policy.ts";
 import type { QualityLog } from "./quality/quality-log.ts";
-import type { Reporter } from "./report/reporter.ts";
+import type { Reporter } from "./reporter.ts";
 import type { ServiceOffer } from "./streams/service-offer.ts";
 import type { Unreachable } from "./unreachable.ts";
 

@@ -15,7 +15,7 @@ import { PageNat } from "./nat/page-nat.ts";
 import { PagePolicy } from "./policy/page-policy.ts";
 import { PolicyTracker } from "./policy/policy-tracker.ts";
 import { watchReachability } from "./reachability/watch.ts";
-import { Reporter } from "./report/reporter.ts";
+import { Reporter } from "./reporter.ts";
 import { Session } from "./session.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { ServiceOffer } from "./streams/service-offer.ts";

@@ -3,7 +3,7 @@ import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.t
 import { storedRecentParts } from "../client/manifest/recent-parts.ts";
 import { storedNat } from "../client/nat/stored-nat.ts";
 import { storedUnused } from "../client/next-page/ledger.ts";
-import { POLICY_ENTRIES, storedPolicy } from "../client/policy/stored-policy.ts";
+import { POLICY_ENTRIES, storedPolicy } from "../client/stored-policy.ts";
 import { storedSegments } from "../client/streams/stored-segments.ts";
 import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { PagePolicy } from "#sdk/client/policy/page-policy.ts";
-import type { PolicyStorage } from "#sdk/client/policy/stored-policy.ts";
+import type { PolicyStorage } from "#sdk/client/stored-policy.ts";
 import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
 import { memoryPolicyStorage } from "#test/support/client/policy-storage.ts";
 

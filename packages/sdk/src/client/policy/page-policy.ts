@@ -3,9 +3,9 @@ import type { ContentId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import { decodeSitePolicy, OPEN_POLICY, type SitePolicy } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
+import { Lots } from "../cohort.ts";
+import type { PolicyStorage } from "../stored-policy.ts";
 import { Audience } from "./audience.ts";
-import { Lots } from "./lots.ts";
-import type { PolicyStorage } from "./stored-policy.ts";
 
 export type PolicyReason = "site-policy" | "site-group" | "control-group" | "dry-run";
 

@@ -3,8 +3,8 @@ import { type TestContext, test } from "node:test";
 import type { DialId, PeerId } from "#sdk/base/ids.ts";
 import { checkOptions } from "#sdk/client/option-checks.ts";
 import { QualityLog } from "#sdk/client/quality/quality-log.ts";
-import { Reporter } from "#sdk/client/report/reporter.ts";
 import { reportedTitle } from "#sdk/client/report/title.ts";
+import { Reporter } from "#sdk/client/reporter.ts";
 import { NO_STATS, type RivuletStats } from "#sdk/client/statistics.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Random } from "../../base/random.ts";
+import type { Random } from "../base/random.ts";
 import type { PolicyStorage } from "./stored-policy.ts";
 
 /** Fine enough for a rollout in steps of 0.1 %, and too coarse to identify a visitor. */

@@ -1,6 +1,6 @@
-import { second } from "../../base/time.ts";
-import { watchPageEnd } from "../../platform/page-lifecycle.ts";
-import type { ReportChannel } from "../../platform/tracker/client.ts";
+import { second } from "../base/time.ts";
+import { watchPageEnd } from "../platform/page-lifecycle.ts";
+import type { ReportChannel } from "../platform/tracker/client.ts";
 import {
   FALLBACK_REASONS,
   type FallbackReason,
@@ -8,9 +8,9 @@ import {
   REPORT_COUNTS,
   type ReportMessage,
   type VisitGroup,
-} from "../../protocol/signaling/report.ts";
-import type { RivuletStats } from "../statistics.ts";
-import { DialCounts } from "./dial-counts.ts";
+} from "../protocol/signaling/report.ts";
+import { DialCounts } from "./report/dial-counts.ts";
+import type { RivuletStats } from "./statistics.ts";
 
 /** A server cannot make pages report more often than this. */
 const MIN_INTERVAL_MS = second / 4;
