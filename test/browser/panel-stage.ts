@@ -2,8 +2,7 @@ import { Emitter } from "#sdk/base/emitter.ts";
 import type { RivuletError } from "#sdk/base/errors.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import { NO_QUALITY } from "#sdk/client/quality/quality-stats.ts";
-import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
-import { type RivuletStats, Statistics } from "#sdk/client/statistics.ts";
+import { type RivuletStats, statsOf } from "#sdk/client/statistics.ts";
 import { openPanel, type PanelOptions, type PanelSource } from "#sdk/site/panel/index.ts";
 
 // All tests of the panel run under a policy that allows neither style elements nor markup from text.
@@ -21,13 +20,13 @@ export const ALICE = "a11ce0".padEnd(32, "0");
 export const BOB = "b0bb1e".padEnd(32, "0");
 export const ME = "3e1f00".padEnd(32, "0");
 
-const NO_STATS = new Statistics().report({ peer: ME, tracker: "up", peers: [] });
+const NO_STATS: RivuletStats = { ...statsOf({}), peer: ME, tracker: "up" };
 
 export const STATS: RivuletStats = {
   ...NO_STATS,
   originBytes: 2_000_000,
   originDecodedBytes: 2_000_000,
-  originReasons: { ...NO_REASONS, "too-early": 500_000, "too-slow": 1_500_000 },
+  originReasons: statsOf({ "too-early": 500_000, "too-slow": 1_500_000 }).originReasons,
   quality: {
     ...NO_QUALITY,
     ...{ playedMs: 64_000, stalledMs: 1250, stalls: 2, starts: 1, startMs: 420 },

@@ -1,6 +1,5 @@
 import { RivuletError } from "#sdk/base/errors.ts";
-import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
-import { NO_STATS, type RivuletStats } from "#sdk/client/statistics.ts";
+import { NO_STATS, type RivuletStats, statsOf } from "#sdk/client/statistics.ts";
 import { REASON_TEXTS } from "#sdk/protocol/index.ts";
 import { equal } from "../contracts/piece-store.ts";
 import { quiet } from "../support/site/element-page.ts";
@@ -82,7 +81,7 @@ describe("The debug panel", () => {
         panel.toggle();
         return texts("section:not([hidden]) .why.low b").join();
       };
-      const alone = { ...NO_STATS, originBytes: 9, originReasons: { ...NO_REASONS, alone: 9 } };
+      const alone = { ...NO_STATS, originBytes: 9, originReasons: statsOf({ alone: 9 }).originReasons };
       equal(show(alone), REASON_TEXTS.alone.why);
       equal(show(NO_STATS), "No listed file and no video segment has been downloaded yet.");
       equal(show({ ...NO_STATS, storeBytes: 9 }), "Everything came from this browser's cache.");

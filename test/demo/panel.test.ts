@@ -7,7 +7,7 @@ import type { LiveStats } from "#demo/src/panel/live.ts";
 import { chooseNotice, type Notice, type Situation } from "#demo/src/panel/notice.ts";
 import { Palette } from "#demo/src/panel/palette.ts";
 import { describeShares, sharesOf } from "#demo/src/panel/split-bar.ts";
-import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
+import { statsOf } from "#sdk/client/statistics.ts";
 import type { FallbackReason } from "#sdk/protocol/index.ts";
 
 test("bytes are told with three digits, and never as 1000 of a unit", () => {
@@ -100,7 +100,7 @@ test("the notice tells the worst news first, and being alone only when nothing i
   assert.equal(kind({ stats: { ...stats("up", 0), storeBytes: 1 } }), "stored");
   assert.equal(kind({ stats: stats("up", 2) }), "none");
   const because = (reason: FallbackReason, peers: number) => ({
-    stats: { ...stats("up", peers), originReasons: { ...NO_REASONS, "too-small": 1, [reason]: 2 } },
+    stats: { ...stats("up", peers), originReasons: statsOf({ "too-small": 1, [reason]: 2 }).originReasons },
     ...{ webRtc: true, problem: undefined, originOnly: undefined },
   });
   assert.deepEqual(chooseNotice(because("too-slow", 2)), { kind: "reason", reason: "too-slow" });

@@ -31,7 +31,6 @@
 export { type ErrorCode, RivuletError } from "./base/errors.ts";
 export type { RivuletEvents } from "./client/events.ts";
 export type { RivuletState } from "./client/lifecycle.ts";
-export type { BytesBySource, ResourceStats } from "./client/manifest-statistics.ts";
 export type { PrefetchStats } from "./client/next-page/ledger.ts";
 export type { PrefetchUrls } from "./client/next-page/wishes.ts";
 export {
@@ -52,6 +51,6 @@ export type { PlayerState } from "./client/quality/measured-media.ts";
 export type { QualityStats } from "./client/quality/quality-stats.ts";
 export { Rivulet } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";
-export type { PeerStats, RivuletStats } from "./client/statistics.ts";
+export type { BytesBySource, PeerStats, ResourceStats, RivuletStats } from "./client/statistics.ts";
 export type { SearchHit } from "./protocol/network-frame.ts";
 export type { FallbackReason, OriginBytesByReason } from "./protocol/signaling/report.ts";

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { DialId, PeerId } from "#sdk/base/ids.ts";
+import { Account, type Counts } from "#sdk/client/account.ts";
 import { checkOptions } from "#sdk/client/option-checks.ts";
 import { QualityLog } from "#sdk/client/quality/quality-log.ts";
+import { DialCounts } from "#sdk/client/report/dial-counts.ts";
 import { reportedTitle } from "#sdk/client/report/title.ts";
 import { Reporter } from "#sdk/client/reporter.ts";
-import { NO_STATS, type RivuletStats } from "#sdk/client/statistics.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import {
   decodeClientMessage,
@@ -16,7 +17,7 @@ import {
 
 const EVERY_MS = 15_000;
 
-function visit(t: TestContext) {
+function visit(t: TestContext, account = new Account()) {
   t.mock.timers.enable({ apis: ["setInterval", "Date"] });
   const reports: ReportMessage[] = [];
   const quality = new QualityLog();
@@ -28,8 +29,8 @@ function visit(t: TestContext) {
       return () => {};
     },
   };
-  const reporter = new Reporter({ now: Date.now, policy, quality });
-  let stats = NO_STATS;
+  const reporter = new Reporter({ now: Date.now, policy, quality, account });
+  const dials = new DialCounts(account, Date.now);
   const channel = {
     everyMs: EVERY_MS,
     isOpen: true,
@@ -37,20 +38,21 @@ function visit(t: TestContext) {
     send: (report: ReportMessage) =>
       reports.push(decodeClientMessage(encodeClientMessage(report)) as ReportMessage),
   };
-  const events = reporter.dials.watch({
+  const events = dials.watch({
     onIntroduction() {},
     onUnknownPeer() {},
   } as unknown as TrackerEvents);
-  reporter.start(() => stats);
+  reporter.start((isEnd) => dials.settle(isEnd));
   return {
     reporter,
     reports,
     quality,
     channel,
     events,
+    dials,
     tick: (ms = EVERY_MS) => t.mock.timers.tick(ms),
-    count(totals: Partial<RivuletStats>) {
-      stats = { ...stats, ...totals };
+    count(totals: Counts) {
+      Object.assign(account.totals, totals);
     },
     regroup(group: VisitGroup) {
       policy.group = group;
@@ -63,7 +65,7 @@ function visit(t: TestContext) {
 
 const alone = (bytes: number) => ({
   originDecodedBytes: bytes,
-  originReasons: { ...NO_STATS.originReasons, alone: bytes } as never,
+  alone: bytes,
 });
 
 test("reports hold the change since the last one, and an idle page sends none", (t) => {
@@ -101,6 +103,19 @@ test("what happens while the server is away goes into the first report after it"
       [500, 400],
     ],
   );
+});
+
+test("the engine's reporter repeats nothing that the page has reported while it was alone", (t) => {
+  const account = new Account();
+  const sent = [100, 30].map((bytes) => {
+    const { reporter, reports, channel } = visit(t, account);
+    account.addOrigin("alone", bytes);
+    reporter.welcomed(channel);
+    reporter.close();
+    t.mock.timers.reset();
+    return reports.map(({ originBytes }) => originBytes);
+  });
+  assert.deepEqual(sent, [[{ alone: 100 }], [{ alone: 30 }]]);
 });
 
 test("estimated sizes are reported as integers that add up", (t) => {
@@ -167,12 +182,12 @@ test("a wall of players does not cause a report for each segment", (t) => {
 });
 
 test("a dial counts once it is answered and has an outcome", (t) => {
-  const { reporter, reports, channel, events, tick, signal } = visit(t);
+  const { reporter, reports, channel, events, dials, tick, signal } = visit(t);
   reporter.welcomed(channel);
   for (const peer of ["opens", "fails", "leaves"]) signal(peer, "answer");
   signal("refuses", "refuse");
   signal("dials us", "offer");
-  for (const peer of ["opens", "dials us"]) reporter.dials.connected(peer as PeerId);
+  for (const peer of ["opens", "dials us"]) dials.connected(peer as PeerId);
   events.onUnknownPeer("leaves" as PeerId, "" as DialId);
   tick();
   signal("fails at the end", "answer");

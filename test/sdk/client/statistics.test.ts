@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Account } from "#sdk/client/account.ts";
 import { ManifestIndex } from "#sdk/client/manifest/manifest-index.ts";
-import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
-import { Statistics } from "#sdk/client/statistics.ts";
+import { ManifestStatistics } from "#sdk/client/manifest-statistics.ts";
+import { OriginLedger } from "#sdk/client/reasons/ledger.ts";
+import { statsOf } from "#sdk/client/statistics.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import {
   BASE,
@@ -16,37 +18,36 @@ import {
 
 const manifest = await manifestIndexOf({ "a.bin": bytesOf(100), "b.bin": bytesOf(50) });
 const large = await manifestIndexOf({ "a.bin": bytesOf(200_000) });
-const NOW = { peer: "me", tracker: "up", peers: [] } as const;
 const ORIGIN = { from: "origin" } as const;
 const STORE = { from: "store" } as const;
 const peer = (digit: string) => ({ from: "peer", peer: peerId(digit) }) as const;
 
+function counting(listed: ManifestIndex) {
+  const ledger = new OriginLedger(new Account(), (reason) => ({ reason }));
+  const files = new ManifestStatistics(listed, ledger);
+  return {
+    files,
+    account: ledger.account,
+    stats: () => ({ ...statsOf(ledger.read()), resources: files.report() }),
+  };
+}
+
 test("nothing counted is all zeroes, and no ratio of nothing", () => {
-  assert.deepEqual(new Statistics().report(NOW), {
-    peer: "me",
-    tracker: "up",
-    ...{
-      originBytes: 0,
-      originDecodedBytes: 0,
-      unlistedBytes: 0,
-      originReasons: NO_REASONS,
-      peerBytes: 0,
-      storeBytes: 0,
-      offloadRatio: 0,
-    },
-    ...{ uploadedBytes: 0, wastedBytes: 0, peers: [], resources: [] },
-  });
+  const stats = counting(manifest).stats();
+  const numbers = Object.values({ ...stats, ...stats.originReasons }).filter(
+    (value) => typeof value === "number",
+  );
+  assert.deepEqual([new Set(numbers), stats.resources], [new Set([0]), []]);
 });
 
 test("bytes are counted by source, by resource and by peer", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
+  const { files, stats } = counting(manifest);
   files.delivered({ resource: 0, bytes: 10, source: ORIGIN });
   files.delivered({ resource: 0, bytes: 20, source: peer("a") });
   files.delivered({ resource: 1, bytes: 5, source: peer("a") });
   files.delivered({ resource: 0, bytes: 3, source: peer("b") });
   files.delivered({ resource: 0, bytes: 2, source: STORE });
-  const { originBytes, peerBytes, storeBytes, offloadRatio, resources } = statistics.report(NOW);
+  const { originBytes, peerBytes, storeBytes, offloadRatio, resources } = stats();
   assert.deepEqual({ originBytes, peerBytes, storeBytes }, { originBytes: 10, peerBytes: 28, storeBytes: 2 });
   assert.equal(offloadRatio, 28 / 40);
   assert.deepEqual(resources, [
@@ -66,54 +67,43 @@ test("bytes are counted by source, by resource and by peer", () => {
 });
 
 test("uploads and waste add up", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
-  for (const count of [
-    () => statistics.uploaded(7),
-    () => statistics.uploaded(1),
-    () => statistics.wasted(9),
-    () => files.delivered({ resource: 0, bytes: 1, source: ORIGIN }),
-  ]) {
-    count();
-  }
-  const { uploadedBytes, wastedBytes } = statistics.report(NOW);
+  const { account, stats } = counting(manifest);
+  account.add("uploadedBytes", 7);
+  account.add("uploadedBytes", 1);
+  account.add("wastedBytes", 9);
+  const { uploadedBytes, wastedBytes } = stats();
   assert.deepEqual([uploadedBytes, wastedBytes], [8, 9]);
 });
 
 test("a report is a snapshot: later counts do not change it", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
+  const { files, stats } = counting(manifest);
   files.delivered({ resource: 0, bytes: 1, source: peer("a") });
-  const report = statistics.report(NOW);
+  const report = stats();
   const before = structuredClone(report);
   files.delivered({ resource: 0, bytes: 1, source: peer("b") });
   assert.deepEqual(report, before);
 });
 
-test("what a live content dropped, or a removed manifest had, is listed no more, and still counts in the totals", async () => {
+test("what a live content dropped is listed no more, and still counts in the totals", async () => {
   const geometry = new Geometry(await liveManifestOf({ "0.ts": bytesOf(100), "1.ts": bytesOf(50) }));
   const live = new ManifestIndex({ content: CONTENT, geometry, base: BASE, hasher: sha256 });
-  const statistics = new Statistics();
-  const files = statistics.of(live);
+  const { files, stats } = counting(live);
   files.delivered({ resource: 0, bytes: 100, source: peer("a") });
   files.delivered({ resource: 1, bytes: 50, source: ORIGIN });
-  const listed = () => statistics.report(NOW).resources.map(({ path }) => path);
+  const listed = () => stats().resources.map(({ path }) => path);
   assert.deepEqual(listed(), ["0.ts", "1.ts"]);
   geometry.forget(1);
   assert.deepEqual(listed(), ["1.ts"]);
-  files.close();
-  assert.deepEqual(listed(), []);
-  const { peerBytes, originBytes, offloadRatio } = statistics.report(NOW);
+  const { peerBytes, originBytes, offloadRatio } = stats();
   assert.deepEqual([peerBytes, originBytes, offloadRatio], [100, 50, 100 / 150]);
 });
 
 test("a piece counts for its source once, until it arrives again; then the store delivers it", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
+  const { files, stats } = counting(manifest);
   const piece = { resource: 0, piece: 0, bytes: 100, source: peer("a") };
   const read = (start: number, bytes: number) =>
     files.delivered({ ...piece, bytes, part: { piece: 0, start } });
-  const counts = () => [statistics.report(NOW).peerBytes, statistics.report(NOW).storeBytes];
+  const counts = () => [stats().peerBytes, stats().storeBytes];
   files.pieceArrived(piece);
   read(0, 60);
   read(40, 60);
@@ -124,41 +114,39 @@ test("a piece counts for its source once, until it arrives again; then the store
 });
 
 test("the origin's piece counts whole, however little of it the page reads", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
+  const { files, stats } = counting(manifest);
   files.pieceArrived({ resource: 0, piece: 0, bytes: 100, source: ORIGIN });
   files.delivered({ resource: 0, bytes: 10, source: ORIGIN, part: { piece: 0, start: 5 } });
-  assert.equal(statistics.report(NOW).originBytes, 100);
+  assert.equal(stats().originBytes, 100);
 });
 
 test("compression at the origin does not raise the offload ratio", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(manifest);
+  const { files, stats } = counting(manifest);
   files.originCompressed(0, { plainBytes: 100, wireBytes: 10 });
   files.pieceArrived({ resource: 0, piece: 0, bytes: 100, source: ORIGIN });
   files.bypassed(1, { plainBytes: 50, wireBytes: 5 });
   files.delivered({ resource: 1, bytes: 50, source: peer("a") });
-  const { originBytes, originDecodedBytes, offloadRatio } = statistics.report(NOW);
+  const { originBytes, originDecodedBytes, offloadRatio } = stats();
   assert.deepEqual([originBytes, originDecodedBytes, offloadRatio], [15, 150, 0.25]);
 });
 
 test("a request from before the peers counts as too early only for the pieces that they have", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(large);
+  const { files, stats } = counting(large);
   files.requested(0, "too-early");
   files.pieceArrived({ resource: 0, piece: 0, bytes: 3, source: ORIGIN, isOnPeers: true });
   files.pieceArrived({ resource: 0, piece: 1, bytes: 4, source: ORIGIN });
-  assert.deepEqual(statistics.report(NOW).originReasons, {
-    ...NO_REASONS,
-    "too-early": 3,
-    "not-on-peers": 4,
-  });
+  assert.deepEqual(
+    stats().originReasons,
+    statsOf({
+      "too-early": 3,
+      "not-on-peers": 4,
+    }).originReasons,
+  );
 });
 
 test("a compressed response's estimate is corrected only as far as nobody has read it", () => {
-  const statistics = new Statistics();
-  const files = statistics.of(large);
-  const counts = () => [statistics.report(NOW).originBytes, statistics.report(NOW).resources[0]?.originBytes];
+  const { files, stats } = counting(large);
+  const counts = () => [stats().originBytes, stats().resources[0]?.originBytes];
   files.originCompressed(0, { plainBytes: 100, wireBytes: 30 });
   files.originCompressed(0, { plainBytes: 0, wireBytes: -10 });
   assert.deepEqual(counts(), [20, 20]);

@@ -7,11 +7,11 @@ import { RivuletError } from "#sdk/base/errors.ts";
 import { minute } from "#sdk/base/time.ts";
 import type { RivuletEvents } from "#sdk/client/events.ts";
 import { NO_QUALITY, type QualityStats } from "#sdk/client/quality/quality-stats.ts";
-import { NO_REASONS } from "#sdk/client/reasons/ledger.ts";
-import { Statistics } from "#sdk/client/statistics.ts";
+import type { RivuletStats } from "#sdk/client/statistics.ts";
+import { statsOf } from "#sdk/client/statistics.ts";
 import { type BeaconBody, type BeaconSource, startBeacon } from "#sdk/site/beacon.ts";
 
-const NO_STATS = new Statistics().report({ peer: "", tracker: "up", peers: [] });
+const NO_STATS: RivuletStats = { ...statsOf({}), peer: "", tracker: "up" };
 
 /** A page, a source and a clock that the test controls. */
 function stage(options: { readonly everyMs?: number } = {}) {
@@ -144,7 +144,7 @@ test("reasons and quality are those since the last beacon, also across a reset",
       ...NO_STATS,
       group: "treatment",
       originBytes: alone + slow,
-      originReasons: { ...NO_REASONS, alone, "too-slow": slow },
+      originReasons: statsOf({ alone, "too-slow": slow }).originReasons,
       quality: { ...NO_QUALITY, ...quality },
     };
     tick();
@@ -272,7 +272,7 @@ test("the fields that docs/monitoring.md lists are those that are sent", () => {
     prefetchUsedBytes: 2,
     prefetchUnusedBytes: 1,
     group: "peers",
-    originReasons: { ...NO_REASONS, alone: 1 },
+    originReasons: statsOf({ alone: 1 }).originReasons,
     quality: { ...NO_QUALITY, playedMs: 1 },
   };
   emit("problem", UNREACHABLE);

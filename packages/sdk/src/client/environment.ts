@@ -2,7 +2,7 @@ import type { RivuletError } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
 import type { Hasher, PieceStore, Tracker, Transport } from "../engine/ports.ts";
 import { browserConditions, type ConditionPolicy, type Conditions } from "../platform/conditions.ts";
-import { webCryptoSha256 } from "../platform/crypto.ts";
+import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
 import { browserPlatformWithoutHasher } from "../platform/peer-platform.ts";
@@ -12,7 +12,9 @@ import { reuseSocket } from "../platform/tracker/connection.ts";
 import { pageUrl } from "../platform/urls.ts";
 import { probeNat } from "../platform/webrtc/nat-probe.ts";
 import { webRtcSupported } from "../platform/webrtc/transport.ts";
+import type { Account } from "./account.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
+import type { CohortAssignment } from "./cohort.ts";
 import type { LoadExtension } from "./extensions/index.ts";
 import { type RecentParts, storedRecentParts } from "./manifest/recent-parts.ts";
 import type { ProbeNat } from "./nat/page-nat.ts";
@@ -40,6 +42,10 @@ export interface Environment {
   readonly randomBytes: (length: number) => Uint8Array;
   /** When the signaling server was dialled, by `now`; undefined: it has not been. */
   readonly dialledAt?: number | undefined;
+  /** What a page has begun while it waited without an engine: its `hello`, its lots and its counts. */
+  readonly identity?: Identity | undefined;
+  readonly cohort?: CohortAssignment | undefined;
+  readonly account?: Account | undefined;
   /** Undefined: nothing is remembered between pages. `rivulet-network.js` of any release reads it by this name. */
   readonly unreached?: Unreachable | undefined;
   readonly bandwidthHistory?: BandwidthHistory | undefined;

@@ -5,24 +5,7 @@ import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import type { Cause } from "./reasons/cause.ts";
 import type { OriginLedger } from "./reasons/ledger.ts";
-
-/** Bytes handed to the page, by where they came from. */
-export interface BytesBySource {
-  /** A compressed response counts by its size on the wire. */
-  readonly originBytes: number;
-  readonly peerBytes: number;
-  /** From this browser: stored by an earlier visit, given to `adopt`, or delivered before. */
-  readonly storeBytes: number;
-}
-
-export interface ResourceStats extends BytesBySource {
-  readonly path: string;
-  readonly sizeBytes: number;
-  /** Bytes from each peer, by peer id. */
-  readonly peers: Readonly<Record<string, number>>;
-}
-
-export const NO_BYTES: BytesBySource = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
+import type { BytesBySource, ResourceStats } from "./statistics.ts";
 
 /** Bytes of a resource that the page got. */
 export interface Delivered {
@@ -34,8 +17,6 @@ export interface Delivered {
 }
 
 type Counts = { -readonly [Key in keyof BytesBySource]: number };
-/** `originBytes` is not among them: it is the ledger's sum. */
-type Totals = Record<"originDecodedBytes" | "peerBytes" | "storeBytes", number>;
 
 /** Bytes from the origin, decoded and as on the wire. */
 type OriginBytes = Readonly<Record<"plainBytes" | "wireBytes", number>>;
@@ -51,21 +32,16 @@ interface ResourceState {
 
 /** Counts the bytes of one manifest's files. */
 export class ManifestStatistics {
-  /** Forgets the manifest's resources. The totals still count them. */
-  readonly close: () => void;
   onDelivered: ((delivered: Delivered) => void) | undefined;
   readonly #manifest: ManifestIndex;
-  readonly #total: Totals;
   readonly #ledger: OriginLedger;
   /** The cause of each resource's last origin request. */
   readonly #causes = new Map<number, Cause>();
   readonly #resources = new Map<number, ResourceState>();
 
-  constructor(manifest: ManifestIndex, parts: { total: Totals; ledger: OriginLedger; close: () => void }) {
+  constructor(manifest: ManifestIndex, ledger: OriginLedger) {
     this.#manifest = manifest;
-    this.#total = parts.total;
-    this.#ledger = parts.ledger;
-    this.close = parts.close;
+    this.#ledger = ledger;
   }
 
   /** Forgets the resources that a live stream has dropped. */
@@ -148,19 +124,20 @@ export class ManifestStatistics {
   }
 
   #noteOrigin({ counts }: ResourceState, { plainBytes, wireBytes }: OriginBytes): void {
-    this.#total.originDecodedBytes += plainBytes;
+    this.#ledger.account.add("originDecodedBytes", plainBytes);
     counts.originBytes += wireBytes;
   }
 
   #add({ counts }: ResourceState, key: "peerBytes" | "storeBytes", bytes: number): void {
-    this.#total[key] += bytes;
+    this.#ledger.account.add(key, bytes);
     counts[key] += bytes;
   }
 
   #stateOf(resource: number): ResourceState {
     let state = this.#resources.get(resource);
     if (!state) {
-      state = { counts: { ...NO_BYTES }, peers: new Map(), delivered: new Map(), countedBytes: 0 };
+      const counts = { originBytes: 0, peerBytes: 0, storeBytes: 0 };
+      state = { counts, peers: new Map(), delivered: new Map(), countedBytes: 0 };
       this.#resources.set(resource, state);
     }
     return state;

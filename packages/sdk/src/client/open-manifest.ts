@@ -12,11 +12,12 @@ import { Lookup } from "./manifest/lookup.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest/manifest-loader.ts";
 import type { ManifestSource } from "./manifest/manifest-sources.ts";
-import type { ManifestStatistics } from "./manifest-statistics.ts";
+import { ManifestStatistics } from "./manifest-statistics.ts";
 import type { Prefetcher } from "./next-page/prefetcher.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { PlayedTrack } from "./playing.ts";
 import { type Predictor, SegmentPredictor } from "./prefetch.ts";
+import type { OriginLedger } from "./reasons/ledger.ts";
 import { Adoption } from "./responses/adoption.ts";
 import { OriginDownloads } from "./responses/origin-downloads.ts";
 import { PageRequests } from "./responses/page-request.ts";
@@ -24,7 +25,6 @@ import { PieceCompletion } from "./responses/piece-completion.ts";
 import { Responder } from "./responses/responder.ts";
 import type { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
-import type { Statistics } from "./statistics.ts";
 
 export interface OpenManifestParts
   extends ManifestSource,
@@ -34,7 +34,7 @@ export interface OpenManifestParts
     > {
   readonly engine: RunningContent;
   readonly streams: OpenStreams;
-  readonly statistics: Statistics;
+  readonly ledger: OriginLedger;
   readonly prefetcher: Pick<Prefetcher, "onPiece" | "onDelivered">;
   readonly estimator: BandwidthEstimator;
   /** The page's bandwidth estimate, with its default. */
@@ -52,13 +52,13 @@ export class OpenManifest {
   readonly engine: RunningContent;
   readonly adoption: Adoption;
   readonly origin: OriginDownloads;
+  readonly statistics: ManifestStatistics;
   readonly requests = new PageRequests();
   /** For a growing content: whether a peer of its meeting swarms is connected or being dialled. */
   onCompany: ((hasCompany: boolean) => void) | undefined;
   /** Its meeting swarms with their names, and which of them is the title's. */
   meeting: MeetingSwarms | undefined;
   readonly #parts: OpenManifestParts;
-  readonly #statistics: ManifestStatistics;
   readonly #log: TransferLog;
   readonly #lookup: Lookup;
   readonly #predictor: Predictor;
@@ -78,8 +78,8 @@ export class OpenManifest {
     this.file = file;
     this.manifest = manifest;
     this.engine = engine;
-    const statistics = parts.statistics.of(manifest);
-    this.#statistics = statistics;
+    const statistics = new ManifestStatistics(manifest, parts.ledger);
+    this.statistics = statistics;
     statistics.onDelivered = (delivered) => {
       const { resource, bytes, source } = delivered;
       parts.onDelivered?.(delivered);
@@ -174,7 +174,7 @@ export class OpenManifest {
     if (this.#isClosed) return;
     this.engine.input(input);
     if (input.type !== "content-grew") return;
-    this.#statistics.prune();
+    this.statistics.prune();
     this.#prefetch();
   };
 
@@ -205,14 +205,15 @@ export class OpenManifest {
     return this.#responder.respond(index, request);
   }
 
-  /** Counts and seeds a segment from the origin. False if it is not listed. */
-  keep({ url, bytes, offset = 0 }: LoadedSegment): boolean {
+  /** Counts and seeds a segment from the origin. Resolves when it is verified, with false if it is not listed. */
+  async keep({ url, bytes, offset = 0, isCounted }: LoadedSegment): Promise<boolean> {
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
-    const delivered = { resource, bytes: bytes.byteLength, source: { from: "origin" } } as const;
-    this.#statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
-    this.#log.delivered(delivered, true);
-    void this.adoption.adoptFrom(resource, { url, bytes, offset });
+    if (!isCounted) {
+      this.statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
+      this.#log.delivered({ resource, bytes: bytes.byteLength, source: { from: "origin" } }, true);
+    }
+    await this.adoption.adoptFrom(resource, { url, bytes, offset });
     return true;
   }
 
@@ -245,10 +246,10 @@ export class OpenManifest {
 
   /** Turns the engine's events about this content into the page's events and stats. */
   onEvent(event: Extract<EngineEvent, { readonly content: unknown }>): void {
-    const { emitter, problem, statistics } = this.#parts;
+    const { emitter, problem, ledger } = this.#parts;
     switch (event.type) {
       case "piece": {
-        this.#statistics.pieceArrived(event);
+        this.statistics.pieceArrived(event);
         const path = this.manifest.nameOf(event.resource);
         if (event.source.from === "peer") this.origin.peerDelivered(event.resource);
         if (!this.live)
@@ -262,10 +263,10 @@ export class OpenManifest {
       case "company":
         return this.onCompany?.(event.hasCompany);
       case "corrupt-piece":
-        return statistics.wasted(this.manifest.geometry.locate(event.piece).length);
+        return ledger.account.add("wastedBytes", this.manifest.geometry.locate(event.piece).length);
       case "stale-resource": {
         const { error, resource } = event;
-        this.#statistics.requested(resource, "not-listed");
+        this.statistics.requested(resource, "not-listed");
         this.#responder.originChanged(resource, error);
         if (this.#parts.onStale) return this.#parts.onStale(resource);
         if (this.origin.isMismatchExpected(resource)) return;
@@ -295,7 +296,6 @@ export class OpenManifest {
   close(): void {
     this.stop(new RivuletError("aborted", `The manifest ${this.file.url} was removed.`));
     this.engine.close();
-    this.#statistics.close();
   }
 
   /** Prefetches from peers the segments that a player will request next, unless the visitor has to save data or battery. */

@@ -49,7 +49,12 @@ export interface SegmentTiming {
   readonly bodyMs: number;
 }
 
-export interface LoadedSegment extends SegmentDetails {
+export interface KeptDetails extends SegmentDetails {
+  /** The page loaded it before the engine ran, and the account has its bytes already. It is only seeded. */
+  readonly isCounted?: boolean;
+}
+
+export interface LoadedSegment extends KeptDetails {
   readonly url: string;
   readonly bytes: Uint8Array;
 }

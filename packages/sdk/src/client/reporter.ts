@@ -3,35 +3,30 @@ import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import type { ReportChannel } from "../platform/tracker/client.ts";
 import {
   FALLBACK_REASONS,
-  type FallbackReason,
   type QualityChange,
   REPORT_COUNTS,
   type ReportMessage,
   type VisitGroup,
 } from "../protocol/signaling/report.ts";
-import { DialCounts } from "./report/dial-counts.ts";
-import type { RivuletStats } from "./statistics.ts";
+import type { Account, Counter } from "./account.ts";
 
 /** A server cannot make pages report more often than this. */
 const MIN_INTERVAL_MS = second / 4;
 /** Players side by side request segments in turn, and must not cause a report each time. */
 const MIN_TITLE_MS = 5 * second;
 
-type Totals = Partial<Record<(typeof REPORT_COUNTS)[number] | FallbackReason, number>>;
-
 interface ReporterParts {
   readonly now: () => number;
+  readonly account: Account;
   readonly policy: { readonly group: VisitGroup; onChange(listener: () => void): () => void };
   readonly quality: { take(): QualityChange };
 }
 
 /** Sends the signaling server what has changed in a visit. What it cannot send goes into its next report. */
 export class Reporter {
-  readonly dials: DialCounts;
   readonly #parts: ReporterParts;
-  #stats: (() => RivuletStats) | undefined;
+  #settle: ((isEnd: boolean) => void) | undefined;
   #channel: ReportChannel | undefined;
-  #sent: Totals = {};
   #group: VisitGroup;
   #title: { readonly playlist: string; readonly name: () => string; readonly since: number } | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
@@ -40,12 +35,11 @@ export class Reporter {
   constructor(parts: ReporterParts) {
     this.#parts = parts;
     this.#group = parts.policy.group;
-    this.dials = new DialCounts(parts.now);
   }
 
-  /** The engine runs. */
-  start(stats: () => RivuletStats): void {
-    this.#stats = stats;
+  /** `settle`: brings the account up to date before each report. `isEnd`: the page closes. */
+  start(settle: (isEnd: boolean) => void = () => undefined): void {
+    this.#settle = settle;
     this.#stopWatching = [
       watchPageEnd({ onEnd: () => this.#send({ isEnd: true }), onHidden: () => this.#send() }),
       this.#parts.policy.onChange(() => this.#changeGroup()),
@@ -75,11 +69,11 @@ export class Reporter {
     this.#send({ isEnd: true });
     clearInterval(this.#timer);
     for (const stop of this.#stopWatching) stop();
-    this.#stats = undefined;
+    this.#settle = undefined;
   }
 
   #begin(): void {
-    if (!this.#stats || !this.#channel) return;
+    if (!this.#settle || !this.#channel) return;
     clearInterval(this.#timer);
     this.#timer = setInterval(() => this.#send(), Math.max(this.#channel.everyMs, MIN_INTERVAL_MS));
     this.#group = this.#parts.policy.group;
@@ -89,7 +83,6 @@ export class Reporter {
   #changeGroup(): void {
     const { group } = this.#parts.policy;
     if (group === this.#group) return;
-    this.dials.cancelled();
     this.#send();
     this.#group = group;
     this.#send({ evenIfEmpty: true });
@@ -97,18 +90,19 @@ export class Reporter {
 
   /** `evenIfEmpty`: the server counts a viewer from its first report on. */
   #send({ isEnd = false, evenIfEmpty = false } = {}): void {
-    if (!this.#stats || !this.#channel?.isOpen) return;
-    const stats = this.#stats();
-    const totals: Totals = { ...stats, ...stats.originReasons, ...this.dials.totals(isEnd) };
+    if (!this.#settle || !this.#channel?.isOpen) return;
+    this.#settle(isEnd);
+    const { account } = this.#parts;
+    const { totals, reported } = account;
     // Estimated sizes have fractions. Rounding the totals keeps the sum of all reports exact.
-    const changes = (names: readonly (keyof Totals)[]) =>
-      names.map((name) => [name, Math.round(totals[name] ?? 0) - Math.round(this.#sent[name] ?? 0)] as const);
+    const changes = (names: readonly Counter[]) =>
+      names.map((name) => [name, Math.round(totals[name] ?? 0) - Math.round(reported[name] ?? 0)] as const);
     const counts = changes(REPORT_COUNTS);
     const reasons = changes(FALLBACK_REASONS).filter(([, bytes]) => bytes > 0);
     const quality = this.#parts.quality.take();
     const values = [...counts, ...reasons, ...Object.entries(quality)];
     if (!evenIfEmpty && !values.some(([, value]) => value > 0)) return;
-    this.#sent = totals;
+    account.reported = { ...totals };
     const title = this.#title?.name();
     this.#channel.send({
       type: "report",

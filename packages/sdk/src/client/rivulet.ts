@@ -5,6 +5,7 @@ import { warnInConsole } from "../platform/console.ts";
 import { abortable, within } from "../platform/timers.ts";
 import { isIpfs, parseUrl, resolveUrl } from "../platform/urls.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
+import { Account } from "./account.ts";
 import { later, setupWaitMs } from "./deadlines.ts";
 import { DebugLog, logPeers } from "./debug/debug-log.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
@@ -29,7 +30,7 @@ import type { Cause } from "./reasons/cause.ts";
 import type { Availability } from "./responses/adoption.ts";
 import type { Session } from "./session.ts";
 import type { Sharing } from "./sharing.ts";
-import { NO_STATS, type RivuletStats } from "./statistics.ts";
+import { type RivuletStats, statsOf } from "./statistics.ts";
 import { handOver, isForHandOver, ownRequest } from "./streams/hand-over.ts";
 import { WaitingSegments } from "./streams/waiting-segments.ts";
 
@@ -48,6 +49,7 @@ export class Rivulet {
   readonly #emitter = pageEmitter();
   readonly #environment: Environment;
   readonly #options: GivenOptions;
+  readonly #account: Account;
   readonly #debug: DebugLog;
   readonly #lifecycle: Lifecycle;
   readonly #logins = new Logins();
@@ -63,6 +65,7 @@ export class Rivulet {
   constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
     this.#options = options;
+    this.#account = environment.account ?? new Account();
     this.#debug = new DebugLog(options?.debug, environment.now);
     logPeers(this.#debug, this.#emitter);
     this.#qualityReader = environment.quality?.(
@@ -72,6 +75,7 @@ export class Rivulet {
     this.#lifecycle = new Lifecycle(options, {
       environment,
       emitter: this.#emitter,
+      account: this.#account,
       debug: this.#debug,
       logins: this.#logins,
       quality: this.#quality,
@@ -188,7 +192,8 @@ export class Rivulet {
   /** Current stats: bytes by source, by peer and by resource. */
   get stats(): RivuletStats {
     const tracker = this.state === "starting" ? "connecting" : "off";
-    return { ...(this.#session?.stats ?? { ...NO_STATS, tracker }), quality: this.#quality.stats };
+    const totals = this.state === "destroyed" ? {} : this.#account.totals;
+    return { ...(this.#session?.stats ?? { ...statsOf(totals), tracker }), quality: this.#quality.stats };
   }
 
   /** The bandwidth estimate: throughput and time to first byte. Undefined before the first measurement. */

@@ -4,6 +4,7 @@ import type { PeerId } from "../base/ids.ts";
 import type { Conditions } from "../platform/conditions.ts";
 import type { PausableTracker } from "../platform/tracker/pausable.ts";
 import type { CreateEngine } from "../runtime/running-engine.ts";
+import type { Account } from "./account.ts";
 import type { DebugLog } from "./debug/debug-log.ts";
 import type { Environment } from "./environment.ts";
 import type { RivuletEvents } from "./events.ts";
@@ -15,6 +16,7 @@ import type { PageNat } from "./nat/page-nat.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { PagePolicy } from "./policy/page-policy.ts";
 import type { QualityLog } from "./quality/quality-log.ts";
+import type { DialCounts } from "./report/dial-counts.ts";
 import type { Reporter } from "./reporter.ts";
 import type { ServiceOffer } from "./streams/service-offer.ts";
 import type { Unreachable } from "./unreachable.ts";
@@ -37,6 +39,8 @@ export interface SessionParts {
   /** Undefined without the option `authHeaders`. */
   readonly guard: Guard | undefined;
   readonly quality: QualityLog;
+  readonly account: Account;
+  readonly dials: DialCounts;
   readonly reporter: Reporter;
   readonly offer: ServiceOffer;
   readonly signaling: PausableTracker;

@@ -5,6 +5,7 @@ import { abortable, within } from "../platform/timers.ts";
 import type { SearchHit } from "../protocol/network-frame.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
+import type { Counts } from "./account.ts";
 import { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import {
@@ -34,7 +35,7 @@ import { reportedTitle } from "./report/title.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { maySeed, type Sharing, sharingOf } from "./sharing.ts";
-import { type RivuletStats, Statistics } from "./statistics.ts";
+import { type RivuletStats, statsOf } from "./statistics.ts";
 import { Streams } from "./streams/streams.ts";
 import { SignalingTimeoutWatch } from "./unreachable.ts";
 
@@ -54,8 +55,7 @@ export class Session {
   readonly prefetcher: Prefetcher;
   readonly #parts: SessionParts;
   readonly #situation: Situation;
-  readonly #ledger = new OriginLedger((cause) => this.#situation.judge(cause));
-  readonly #statistics = new Statistics(this.#ledger);
+  readonly #ledger: OriginLedger;
   readonly #estimator: BandwidthEstimator;
   readonly #engine: RunningEngine;
   readonly #contents: OpenContents;
@@ -76,6 +76,7 @@ export class Session {
         parts.conditions.sharingLimit === "no-peers" ? "visitor-policy" : parts.policy.reason,
       isUnpaired: () => parts.nat.limitsPairing && parts.policy.audience.size > 1,
     });
+    this.#ledger = new OriginLedger(parts.account, (cause) => this.#situation.judge(cause));
 
     const engineOptions = {
       maxConnections,
@@ -108,7 +109,7 @@ export class Session {
     const shared = {
       ...parts,
       streams,
-      statistics: this.#statistics,
+      ledger: this.#ledger,
       estimator: this.#estimator,
       bandwidth: () => this.bandwidth,
       onPlayed: (open: OpenManifest) => this.#chain.played(open),
@@ -149,10 +150,10 @@ export class Session {
       ...parts,
       contents,
       manifests: this.manifests,
-      statistics: this.#statistics,
+      ledger: this.#ledger,
       // A dry run, and a page below `minViewers`, must find their swarms to learn of others.
       mayDownload: () => parts.conditions.sharingLimit !== "no-peers" && parts.policy.announces,
-      mayUpload: () => maySeed(parts, this.#statistics.uploadedBytes),
+      mayUpload: () => maySeed(parts),
       peerCount: () => engine.peers().length,
     });
     this.prefetcher = startPrefetcher(parts, new ManifestsSource(this.manifests, engine));
@@ -175,7 +176,10 @@ export class Session {
     });
     void parts.network.then((network) => this.#closing ?? network?.attach(this, engine, signaling));
     this.#stopWatching = this.#watch();
-    parts.reporter.start(() => this.stats);
+    parts.reporter.start((isEnd) => {
+      parts.dials.settle(isEnd);
+      this.#totals();
+    });
   }
 
   /** See `OpenManifest.fetch`. A manifest that may list the URL and is still loading gets as long as the first one did. */
@@ -204,11 +208,11 @@ export class Session {
     this.#played(segment.playback?.playlist);
     if (segment.timing) this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
     await this.streams.keep(segment);
-    await this.#ledger.counted();
+    if (!segment.isCounted) await this.#ledger.counted();
   }
 
   bypassed(bytes: number, cause: Cause): void {
-    this.#statistics.unlisted(bytes, cause);
+    this.#ledger.addUnlisted(bytes, cause);
   }
 
   pausePrefetch(playlist: string | undefined): void {
@@ -217,7 +221,9 @@ export class Session {
 
   /** The bandwidth estimate; a default while all bytes have come from the store. */
   get bandwidth(): Line | undefined {
-    return this.#estimator.estimate ?? (this.#statistics.storeBytes > 0 ? DEFAULT_BANDWIDTH : undefined);
+    return (
+      this.#estimator.estimate ?? (this.#parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined)
+    );
   }
 
   /** Whether any peer is connected or being dialled; undefined while that is unknown. */
@@ -226,7 +232,7 @@ export class Session {
   }
 
   get sharing(): Sharing {
-    return sharingOf(this.#parts, this.#statistics.uploadedBytes);
+    return sharingOf(this.#parts);
   }
 
   /** True for the moment in which reading `stats` would fix the reason of some bytes by a guess. */
@@ -234,11 +240,21 @@ export class Session {
     return this.#ledger.wouldGuess;
   }
 
-  get stats(): RivuletStats {
+  #totals(): Counts {
     // This may be the last beacon or report.
     if (isPageEnding()) this.#ledger.flush();
+    return this.#ledger.read();
+  }
+
+  get stats(): RivuletStats {
     const { peer, signaling } = this.#parts;
-    const report = this.#statistics.report({ peer, tracker: signaling.state, peers: this.#engine.peers() });
+    const report = {
+      ...statsOf(this.#totals()),
+      peer,
+      tracker: signaling.state,
+      peers: this.#engine.peers(),
+      resources: this.#contents.all.flatMap(({ statistics }) => statistics.report()),
+    };
     const { kind: nat } = this.#parts.nat;
     return { ...report, group: this.#parts.policy.group, ...(nat && { nat }), ...this.prefetcher.stats };
   }
@@ -312,13 +328,13 @@ export class Session {
     this.#chain.onEvent(event);
     switch (event.type) {
       case "uploaded":
-        return this.#statistics.uploaded(event.bytes);
+        return this.#parts.account.add("uploadedBytes", event.bytes);
       case "peers-unreachable":
         return unreachable?.set("peers", true);
       case "peer-connected":
         unreachable?.set("peers", false);
         this.#parts.nat.connected();
-        this.#parts.reporter.dials.connected(event.peer);
+        this.#parts.dials.connected(event.peer);
         return emitter.emit("peer-connected", { peer: event.peer });
       case "peer-banned":
       case "peer-disconnected":

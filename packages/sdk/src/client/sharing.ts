@@ -1,5 +1,6 @@
 import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
+import type { Account } from "./account.ts";
 import type { CheckedOptions } from "./options.ts";
 import type { PagePolicy } from "./policy/page-policy.ts";
 
@@ -27,12 +28,13 @@ export type SharingPolicy =
 interface SharingParts {
   readonly conditions: Conditions;
   readonly options: CheckedOptions;
+  readonly account: Account;
   readonly policy: PagePolicy;
 }
 
-export function sharingOf(parts: SharingParts, uploadedBytes: number): Sharing {
+export function sharingOf(parts: SharingParts): Sharing {
   const { conditions, policy } = parts;
-  const because = ownLimits(parts, uploadedBytes);
+  const because = ownLimits(parts);
   const limit = policy.limit ?? policy.uploadLimit;
   if (limit) because.push(limit);
   const downloads = conditions.sharingLimit !== "no-peers" && policy.connects;
@@ -40,14 +42,15 @@ export function sharingOf(parts: SharingParts, uploadedBytes: number): Sharing {
 }
 
 /** Whether the page uploads, or will once its audience has reached `minViewers`. */
-export function maySeed(parts: SharingParts, uploadedBytes: number): boolean {
-  return parts.policy.seeds && ownLimits(parts, uploadedBytes).length === 0;
+export function maySeed(parts: SharingParts): boolean {
+  return parts.policy.seeds && ownLimits(parts).length === 0;
 }
 
-function ownLimits({ conditions, options }: SharingParts, uploadedBytes: number): SharingPolicy[] {
+function ownLimits({ conditions, options, account }: SharingParts): SharingPolicy[] {
   const because: SharingPolicy[] = [...conditions.because];
   if (!options.upload) because.push("upload");
   if (options.uploadSlots === 0) because.push("uploadSlots");
+  const { uploadedBytes = 0 } = account.totals;
   // Not even one more chunk may be sent.
   if (uploadedBytes + MAX_CHUNK_BYTES > options.maxUploadBytes) because.push("maxUploadBytes");
   return because;

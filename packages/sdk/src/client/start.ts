@@ -15,6 +15,7 @@ import { PageNat } from "./nat/page-nat.ts";
 import { PagePolicy } from "./policy/page-policy.ts";
 import { PolicyTracker } from "./policy/policy-tracker.ts";
 import { watchReachability } from "./reachability/watch.ts";
+import { DialCounts } from "./report/dial-counts.ts";
 import { Reporter } from "./reporter.ts";
 import { Session } from "./session.ts";
 import type { SessionParts } from "./session-parts.ts";
@@ -32,7 +33,10 @@ interface Attempt {
  * @throws RivuletError when the manifest cannot be used or the browser lacks what is needed.
  */
 export async function startSession(
-  parts: Pick<SessionParts, "options" | "environment" | "emitter" | "debug" | "problem" | "quality"> & {
+  parts: Pick<
+    SessionParts,
+    "options" | "environment" | "emitter" | "debug" | "problem" | "quality" | "account"
+  > & {
     readonly logins: Logins;
   },
   ipfs: () => Promise<Ipfs>,
@@ -75,7 +79,7 @@ export async function startSession(
   let signaling: PausableTracker | undefined;
   let session: Session | undefined;
   try {
-    const { peer, secret } = await createIdentity(hasher, environment.randomBytes);
+    const { peer, secret } = environment.identity ?? (await createIdentity(hasher, environment.randomBytes));
     const { signal: url } = options;
     const offer = new ServiceOffer();
     if (!url) offer.expectNone();
@@ -85,13 +89,19 @@ export async function startSession(
         token,
         peer,
         secret,
-        events: reporter.dials.watch(events),
+        events: dials.watch(events),
         onNatProbeUrls: (urls) => nat.useUrls(urls),
         onManifestService: (info) => offer.welcomed(info),
         onReportChannel: (channel) => reporter.welcomed(channel),
       });
-    const policy = new PagePolicy(environment.random, remembers ? environment.policyStorage : undefined);
-    const reporter = new Reporter({ now: environment.now, policy, quality: parts.quality });
+    const policy = new PagePolicy(
+      environment.random,
+      remembers ? environment.policyStorage : undefined,
+      environment.cohort,
+    );
+    const reporter = new Reporter({ ...parts, now: environment.now, policy });
+    const dials = new DialCounts(parts.account, environment.now);
+    policy.onChange(() => policy.connects || dials.cancelled());
     const guarded = (events: TrackerEvents) => guard?.tracker(open, events) ?? open(events);
     const withNat = (events: TrackerEvents) => natTracker({ nat, policy, open: guarded }, events);
     const server = (events: TrackerEvents) =>
@@ -134,6 +144,7 @@ export async function startSession(
       policy,
       nat,
       reporter,
+      dials,
       sources,
       createEngine,
       peer,

@@ -1,17 +1,24 @@
-import type { PeerReport } from "../engine/engine.ts";
 import type { NatKind } from "../protocol/signaling/nat.ts";
-import type { OriginBytesByReason, VisitGroup } from "../protocol/signaling/report.ts";
-import type { ManifestIndex } from "./manifest/manifest-index.ts";
-import {
-  type BytesBySource,
-  ManifestStatistics,
-  NO_BYTES,
-  type ResourceStats,
-} from "./manifest-statistics.ts";
+import { FALLBACK_REASONS, type OriginBytesByReason, type VisitGroup } from "../protocol/signaling/report.ts";
+import type { Counts } from "./account.ts";
 import type { PrefetchStats } from "./next-page/ledger.ts";
 import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
-import type { Cause } from "./reasons/cause.ts";
-import { NO_REASONS, OriginLedger } from "./reasons/ledger.ts";
+
+/** Bytes handed to the page, by where they came from. */
+export interface BytesBySource {
+  /** A compressed response counts by its size on the wire. */
+  readonly originBytes: number;
+  readonly peerBytes: number;
+  /** From this browser: stored by an earlier visit, given to `adopt`, or delivered before. */
+  readonly storeBytes: number;
+}
+
+export interface ResourceStats extends BytesBySource {
+  readonly path: string;
+  readonly sizeBytes: number;
+  /** Bytes from each peer, by peer id. */
+  readonly peers: Readonly<Record<string, number>>;
+}
 
 export interface PeerStats {
   readonly peer: string;
@@ -51,98 +58,30 @@ export interface RivuletStats extends BytesBySource, Partial<PrefetchStats> {
   readonly resources: readonly ResourceStats[];
 }
 
-/** The stats of a page whose engine has not started. */
-export const NO_STATS: RivuletStats = {
-  peer: "",
-  tracker: "connecting",
-  ...NO_BYTES,
-  originDecodedBytes: 0,
-  unlistedBytes: 0,
-  originReasons: NO_REASONS,
-  offloadRatio: 0,
-  uploadedBytes: 0,
-  wastedBytes: 0,
-  prefetchedBytes: 0,
-  prefetchUsedBytes: 0,
-  prefetchUnusedBytes: 0,
-  quality: NO_QUALITY,
-  peers: [],
-  resources: [],
-};
-
-/** Counts the bytes delivered to the page, for the stats. */
-export class Statistics {
-  readonly #total = {
-    peerBytes: 0,
-    storeBytes: 0,
-    originDecodedBytes: 0,
-    unlistedBytes: 0,
-    uploadedBytes: 0,
-    wastedBytes: 0,
+/** An account's totals as the stats of a page without an engine. */
+export function statsOf(totals: Counts): RivuletStats & { readonly originReasons: OriginBytesByReason } {
+  const { originDecodedBytes = 0, peerBytes = 0, storeBytes = 0 } = totals;
+  const reasons = FALLBACK_REASONS.map((reason) => [reason, totals[reason] ?? 0] as const);
+  return {
+    peer: "",
+    tracker: "connecting",
+    originBytes: reasons.reduce((sum, [, bytes]) => sum + bytes, 0),
+    peerBytes,
+    storeBytes,
+    originDecodedBytes,
+    unlistedBytes: totals.unlistedBytes ?? 0,
+    originReasons: Object.fromEntries(reasons) as OriginBytesByReason,
+    offloadRatio: peerBytes / (originDecodedBytes + peerBytes + storeBytes || 1),
+    uploadedBytes: totals.uploadedBytes ?? 0,
+    wastedBytes: totals.wastedBytes ?? 0,
+    prefetchedBytes: 0,
+    prefetchUsedBytes: 0,
+    prefetchUnusedBytes: 0,
+    quality: NO_QUALITY,
+    peers: [],
+    resources: [],
   };
-  readonly #manifests = new Set<ManifestStatistics>();
-  readonly #ledger: OriginLedger;
-
-  constructor(ledger = new OriginLedger((reason) => ({ reason }))) {
-    this.#ledger = ledger;
-  }
-
-  of(manifest: ManifestIndex): ManifestStatistics {
-    const statistics: ManifestStatistics = new ManifestStatistics(manifest, {
-      total: this.#total,
-      ledger: this.#ledger,
-      close: () => this.#manifests.delete(statistics),
-    });
-    this.#manifests.add(statistics);
-    return statistics;
-  }
-
-  get storeBytes(): number {
-    return this.#total.storeBytes;
-  }
-
-  get uploadedBytes(): number {
-    return this.#total.uploadedBytes;
-  }
-
-  uploaded(bytes: number): void {
-    this.#total.uploadedBytes += bytes;
-  }
-
-  /** A player has loaded a segment without hashes from the origin. */
-  unlisted(bytes: number, cause: Cause): void {
-    this.#ledger.addReported(bytes, cause, () => {
-      this.#total.unlistedBytes += bytes;
-      this.#total.originDecodedBytes += bytes;
-    });
-  }
-
-  wasted(bytes: number): void {
-    this.#total.wastedBytes += bytes;
-  }
-
-  report(now: {
-    readonly peer: string;
-    readonly tracker: RivuletStats["tracker"];
-    readonly peers: readonly PeerReport[];
-  }): RivuletStats {
-    const originReasons = this.#ledger.read();
-    const { originDecodedBytes, peerBytes, storeBytes } = this.#total;
-    const totalBytes = originDecodedBytes + peerBytes + storeBytes;
-    return {
-      peer: now.peer,
-      tracker: now.tracker,
-      originBytes: Object.values(originReasons).reduce((sum, bytes) => sum + bytes),
-      originDecodedBytes,
-      unlistedBytes: this.#total.unlistedBytes,
-      originReasons,
-      peerBytes,
-      storeBytes,
-      offloadRatio: totalBytes === 0 ? 0 : peerBytes / totalBytes,
-      uploadedBytes: this.#total.uploadedBytes,
-      wastedBytes: this.#total.wastedBytes,
-      peers: now.peers,
-      resources: [...this.#manifests].flatMap((statistics) => statistics.report()),
-    };
-  }
 }
+
+/** The stats of a page that has counted nothing. */
+export const NO_STATS: RivuletStats = /* @__PURE__ */ statsOf({});

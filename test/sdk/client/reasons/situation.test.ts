@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ContentId, DialId } from "#sdk/base/ids.ts";
+import { Account } from "#sdk/client/account.ts";
 import { OriginLedger } from "#sdk/client/reasons/ledger.ts";
 import { Situation } from "#sdk/client/reasons/situation.ts";
 import type { Party } from "#sdk/client/unreachable.ts";
@@ -118,7 +119,7 @@ test("a page is alone again when the others have left, and not because it asked 
 
 test("reading the counts fixes a guess for bytes that the page has, and a closing page loses none", () => {
   const { situation, server, lists } = page();
-  const ledger = new OriginLedger((cause) => situation.judge(cause));
+  const ledger = new OriginLedger(new Account(), (cause) => situation.judge(cause));
   ledger.add(1, "too-early");
   ledger.addReported(10, "alone", () => undefined);
   assert.ok(ledger.wouldGuess);

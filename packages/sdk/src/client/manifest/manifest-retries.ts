@@ -8,6 +8,12 @@ import { parseRetryAfter } from "../../platform/origin/responses.ts";
 const BACKOFF = { firstMs: second, maxMs: minute };
 const MAX_RETRY_AFTER_MS = 60 * minute;
 
+/** The Retry-After of the response that caused an error; 0 without one. */
+export function retryAfterMsOf(cause: unknown): number {
+  const header = cause instanceof Response ? cause.headers.get("retry-after") : null;
+  return Math.min(parseRetryAfter(header, Date.now()) ?? 0, MAX_RETRY_AFTER_MS);
+}
+
 interface RetriesParts {
   readonly now: () => number;
   readonly random: Random;
@@ -51,8 +57,7 @@ export class ManifestRetries {
     if (code !== "manifest-unreachable" && code !== "manifest-malformed") return;
     const { now, random } = this.#parts;
     const response = cause instanceof Response ? cause : undefined;
-    const retryAfterMs = parseRetryAfter(response?.headers.get("retry-after") ?? null, Date.now()) ?? 0;
-    const backoff = { ...BACKOFF, retryAfterMs: Math.min(retryAfterMs, MAX_RETRY_AFTER_MS) };
+    const backoff = { ...BACKOFF, retryAfterMs: retryAfterMsOf(cause) };
     const waitMs = backoffDelayMs(this.#failures++, backoff, random);
     const mayBeCached = response ? !isTransientStatus(response.status) : code === "manifest-malformed";
     this.#next = { at: now() + waitMs, cache: mayBeCached ? "no-cache" : "default" };

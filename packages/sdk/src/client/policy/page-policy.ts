@@ -3,7 +3,7 @@ import type { ContentId } from "../../base/ids.ts";
 import type { Random } from "../../base/random.ts";
 import { decodeSitePolicy, OPEN_POLICY, type SitePolicy } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
-import { Lots } from "../cohort.ts";
+import { CohortAssignment } from "../cohort.ts";
 import type { PolicyStorage } from "../stored-policy.ts";
 import { Audience } from "./audience.ts";
 
@@ -16,7 +16,7 @@ export type PolicyReason = "site-policy" | "site-group" | "control-group" | "dry
 export class PagePolicy {
   /** Call `review` after a change. */
   readonly audience = new Audience();
-  readonly #lots: Lots;
+  readonly #cohort: CohortAssignment;
   readonly #storage: PolicyStorage | undefined;
   readonly #emitter = new Emitter<{ change: undefined }>();
   #site: SitePolicy;
@@ -24,8 +24,8 @@ export class PagePolicy {
   #emitted: string;
 
   /** `storage`: undefined where nothing may outlive the page. */
-  constructor(random: Random, storage?: PolicyStorage) {
-    this.#lots = new Lots(random, storage);
+  constructor(random: Random, storage?: PolicyStorage, cohort = new CohortAssignment(random, storage)) {
+    this.#cohort = cohort;
     this.#storage = storage;
     this.#site = parsePolicy(storage?.read("site policy"));
     this.#emitted = this.#summary;
@@ -36,11 +36,7 @@ export class PagePolicy {
   }
 
   get group(): VisitGroup {
-    const { mode, sharePercent, controlPercent } = this.#site;
-    if (mode === "off" || !this.#lots.isInShare(sharePercent)) return "off";
-    if (mode === "dry-run") return "dry-run";
-    if (controlPercent === 0) return "peers";
-    return this.#lots.isControl(controlPercent) ? "control" : "treatment";
+    return this.#cohort.groupUnder(this.#site);
   }
 
   /** Whether the page joins its swarms at the signaling server. */

@@ -1,14 +1,7 @@
 import { second } from "../../base/time.ts";
-import {
-  FALLBACK_REASONS,
-  type FallbackReason,
-  type OriginBytesByReason,
-} from "../../protocol/signaling/report.ts";
+import { FALLBACK_REASONS, type FallbackReason } from "../../protocol/signaling/report.ts";
+import type { Account, Counts } from "../account.ts";
 import { type Cause, isUnshareable } from "./cause.ts";
-
-export const NO_REASONS = Object.fromEntries(
-  FALLBACK_REASONS.map((reason) => [reason, 0]),
-) as OriginBytesByReason;
 
 export interface Verdict {
   readonly reason: FallbackReason;
@@ -26,17 +19,19 @@ interface Undecided {
 }
 
 /**
- * The origin's bytes by reason; `originBytes` is their sum. A count that was read never shrinks, so bytes whose reason is
+ * Enters the origin's bytes into the account by reason. A count that was read never shrinks, so bytes whose reason is
  * a guess wait for a better one for as long as they can.
  */
 export class OriginLedger {
+  readonly account: Account;
   readonly #judge: (cause: Cause) => Verdict;
-  readonly #counts = { ...NO_REASONS };
-  #read = NO_REASONS;
+  #read: Counts;
   #undecided: Undecided[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(judge: (cause: Cause) => Verdict) {
+  constructor(account: Account, judge: (cause: Cause) => Verdict) {
+    this.account = account;
+    this.#read = { ...account.totals };
     this.#judge = judge;
   }
 
@@ -60,6 +55,14 @@ export class OriginLedger {
     this.#add({ bytes, cause, onCounted });
   }
 
+  /** A player has loaded a segment without hashes from the origin. */
+  addUnlisted(bytes: number, cause: Cause): void {
+    this.addReported(bytes, cause, () => {
+      this.account.add("unlistedBytes", bytes);
+      this.account.add("originDecodedBytes", bytes);
+    });
+  }
+
   /** Resolves when all bytes so far are counted. */
   counted(): Promise<void> {
     const last = this.#undecided.at(-1);
@@ -76,13 +79,13 @@ export class OriginLedger {
     };
     for (const one of this.#undecided) if (!one.onCounted) one.bytes -= take(one.bytes);
     for (const reason of FALLBACK_REASONS)
-      this.#counts[reason] -= take(this.#counts[reason] - this.#read[reason]);
+      this.account.add(reason, -take((this.account.totals[reason] ?? 0) - (this.#read[reason] ?? 0)));
     return bytes - left;
   }
 
-  read(): OriginBytesByReason {
+  read(): Counts {
     this.#decide(({ onCounted }) => !onCounted);
-    this.#read = { ...this.#counts };
+    this.#read = { ...this.account.totals };
     return this.#read;
   }
 
@@ -112,7 +115,7 @@ export class OriginLedger {
   }
 
   #count({ bytes, onCounted }: Undecided, reason: FallbackReason): void {
-    this.#counts[reason] += bytes;
+    this.account.add(reason, bytes);
     onCounted?.();
   }
 }

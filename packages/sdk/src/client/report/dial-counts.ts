@@ -4,6 +4,7 @@ import type { TrackerEvents } from "../../engine/ports.ts";
 import { isAnswer } from "../../engine/signals.ts";
 import { tapped } from "../../platform/tracker/forwarding.ts";
 import { DEFAULT_LIMITS } from "../../platform/webrtc/transport.ts";
+import type { Account } from "../account.ts";
 
 /** ICE succeeds well within this time, so a dial that is older when the page closes has failed. */
 const FAILED_AT_END_MS = 5 * second;
@@ -18,10 +19,10 @@ export class DialCounts {
   readonly #now: () => number;
   /** When each dial that is not open yet was answered. */
   readonly #pending = new Map<PeerId, number>();
-  #opened = 0;
-  #failed = 0;
+  readonly #account: Account;
 
-  constructor(now: () => number) {
+  constructor(account: Account, now: () => number) {
+    this.#account = account;
     this.#now = now;
   }
 
@@ -37,7 +38,9 @@ export class DialCounts {
   }
 
   connected(peer: PeerId): void {
-    if (this.#pending.delete(peer)) this.#opened++;
+    if (!this.#pending.delete(peer)) return;
+    this.#account.add("dials", 1);
+    this.#account.add("dialsOpened", 1);
   }
 
   /** The page has cancelled its dials. */
@@ -45,14 +48,13 @@ export class DialCounts {
     this.#pending.clear();
   }
 
-  /** The dials that have an outcome. `isEnd`: the page closes, and cannot wait for timeouts. */
-  totals(isEnd: boolean): { readonly dials: number; readonly dialsOpened: number } {
+  /** Counts the dials that have timed out. `isEnd`: the page closes, and cannot wait for timeouts. */
+  settle(isEnd: boolean): void {
     const failedBefore = this.#now() - (isEnd ? FAILED_AT_END_MS : DEFAULT_LIMITS.connectTimeoutMs);
     for (const [peer, answeredAt] of this.#pending) {
       if (answeredAt > failedBefore) continue;
       this.#pending.delete(peer);
-      this.#failed++;
+      this.#account.add("dials", 1);
     }
-    return { dials: this.#opened + this.#failed, dialsOpened: this.#opened };
   }
 }

@@ -74,7 +74,7 @@ export class FoundManifest implements StreamHashes {
   async keep(segment: LoadedSegment): Promise<Unlisted | undefined> {
     await this.load();
     await this.#manifests.need(segment.url);
-    if (this.#manifests.listing(segment.url, true)?.keep(segment)) return undefined;
+    if (await this.#manifests.listing(segment.url, true)?.keep(segment)) return undefined;
     return this.#whyUnlisted(segment.url);
   }
 

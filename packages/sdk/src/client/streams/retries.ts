@@ -3,6 +3,7 @@ import type { RivuletError } from "../../base/errors.ts";
 import { isTransientStatus } from "../../base/http.ts";
 import { minute, second } from "../../base/time.ts";
 import type { Environment } from "../environment.ts";
+import { retryAfterMsOf } from "../manifest/manifest-retries.ts";
 
 const TRANSIENT = { firstMs: 2 * second, maxMs: minute };
 /** What is missing or refused rarely appears while a page is open. */
@@ -37,8 +38,9 @@ export class Retries {
     const { code, cause } = error;
     const isBusy = cause instanceof Response && isTransientStatus(cause.status);
     const isTransient = code === "manifest-unreachable" && (isBusy || !(cause instanceof Response));
+    const backoff = { ...(isTransient ? TRANSIENT : LASTING), retryAfterMs: retryAfterMsOf(cause) };
     this.error = error;
-    this.#retryAt = now() + backoffDelayMs(this.#failures++, isTransient ? TRANSIENT : LASTING, random);
+    this.#retryAt = now() + backoffDelayMs(this.#failures++, backoff, random);
     if (this.#failures >= this.#maxFailures && !isBusy) this.#retryAt = Number.POSITIVE_INFINITY;
   }
 }

@@ -26,6 +26,8 @@ const MIN_AHEAD = 2;
 const HAND_OVER_MS = second / 4;
 /** And for a peer that is being dialled. */
 const CONNECT_MS = second;
+/** Segments from before the engine ran come in a burst, and are reported to the service together. */
+const BATCH_MS = second / 2;
 /** The service forgets what viewers have after twice this time without a request. */
 const REPEAT_REPORT_MS = 5 * minute;
 
@@ -59,6 +61,7 @@ export class ServiceStream implements StreamHashes {
   /** The last segment that the service had no hashes for. */
   #declined = "";
   #requestedAt = Number.NEGATIVE_INFINITY;
+  #batchTimer: ReturnType<typeof setTimeout> | undefined;
   #hasLeft = false;
 
   constructor(stream: ServedStream, parts: StreamParts) {
@@ -108,7 +111,8 @@ export class ServiceStream implements StreamHashes {
     return response && range ? asRange(response, url, range) : response;
   }
 
-  async keep({ url, bytes, offset, playback, headers }: LoadedSegment): Promise<Unlisted | undefined> {
+  async keep(loaded: LoadedSegment): Promise<Unlisted | undefined> {
+    const { url, bytes, offset, playback, isCounted } = loaded;
     if (this.#hasLeft) return "not-listed";
     if (!this.#names.mayBeListed(url)) return mustMatch();
     const range = offset === undefined ? undefined : { start: offset, end: offset + bytes.byteLength };
@@ -126,8 +130,8 @@ export class ServiceStream implements StreamHashes {
     let hashing: Promise<FileHashes> | undefined;
     const own = { segment, hashes: () => (hashing ??= hashFile(bytes, this.#parts.sources.hasher)) };
     this.#own.add(own);
-    // Nobody will want the old segments of a live stream.
-    if (!this.#stream.isLive || hasCompany) await this.#seed(own, { bytes, headers });
+    // Nobody will want the old segments of a live stream. Counted ones are handed over because a peer has come.
+    if (!this.#stream.isLive || hasCompany || isCounted) await this.#seed(own, loaded);
     return why;
   }
 
@@ -135,6 +139,7 @@ export class ServiceStream implements StreamHashes {
 
   close(): void {
     this.#hasLeft = true;
+    clearTimeout(this.#batchTimer);
     this.#meeting.close();
     this.#segments.close();
   }
@@ -156,7 +161,7 @@ export class ServiceStream implements StreamHashes {
     return this.#declined === keyOfSegment(segment) ? "not-on-peers" : "too-early";
   }
 
-  async #seed(own: OwnSegment, { bytes, headers }: Pick<LoadedSegment, "bytes" | "headers">): Promise<void> {
+  async #seed(own: OwnSegment, { bytes, headers, isCounted }: LoadedSegment): Promise<void> {
     const { segment } = own;
     await this.#compare();
     if (!this.#parts.mayUpload() || this.#hasLeft) return;
@@ -164,7 +169,9 @@ export class ServiceStream implements StreamHashes {
     await this.#segments.seed(keyOfSegment(segment), file, bytes);
     if (isReusable(new Headers(headers))) await this.#stream.recent?.add(keyOfSegment(segment), file);
     this.#offer(segment, false);
-    if (this.#meeting.hasCompany && this.#report.hasNews) void this.#request(segment, false);
+    if (!this.#meeting.hasCompany || !this.#report.hasNews) return;
+    if (isCounted) this.#batchTimer ??= setTimeout(() => this.#sendOffers(), BATCH_MS);
+    else void this.#request(segment, false);
   }
 
   #offer(segment: PlayedSegment, isNamed: boolean): void {
@@ -256,6 +263,12 @@ export class ServiceStream implements StreamHashes {
   #introduce(isForgotten: boolean): void {
     if (!isForgotten && this.#parts.environment.now() - this.#requestedAt < REPEAT_REPORT_MS) return;
     this.#report.repeat();
+    this.#sendOffers();
+  }
+
+  #sendOffers(): void {
+    clearTimeout(this.#batchTimer);
+    this.#batchTimer = undefined;
     if (this.#report.hasNews) void this.#lists.request("", () => this.#query({}));
   }
 

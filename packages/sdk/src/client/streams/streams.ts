@@ -8,7 +8,7 @@ import { type Serves, servedResources } from "../manifest/manifest-index.ts";
 import type { Manifests } from "../manifests.ts";
 import type { OpenManifest } from "../open-manifest.ts";
 import type { LoadedSegment, Playback } from "../playback.ts";
-import type { Statistics } from "../statistics.ts";
+import type { OriginLedger } from "../reasons/ledger.ts";
 import { FoundManifest } from "./found-manifest.ts";
 import { RecentSegments } from "./recent-segments.ts";
 import type { ServiceOffer } from "./service-offer.ts";
@@ -31,7 +31,7 @@ interface StreamsParts extends StreamParts {
   /** Those that the page named. */
   readonly manifests: Manifests;
   readonly offer: ServiceOffer;
-  readonly statistics: Pick<Statistics, "unlisted">;
+  readonly ledger: Pick<OriginLedger, "addUnlisted">;
   /** Whether the page may download from peers now. */
   readonly mayDownload: () => boolean;
 }
@@ -92,14 +92,14 @@ export class Streams {
 
   /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
-    const { manifests, options, offer, statistics } = this.#parts;
+    const { manifests, options, offer, ledger } = this.#parts;
     const { url, bytes, playback } = segment;
     if (this.#isExcluded(url, playback)) return;
     const stream = this.#streamOf(url, playback);
     await manifests.need(url);
     const listing = manifests.listing(url, true);
     if (listing) this.#useNamed(stream, listing);
-    listing?.keep(segment);
+    await listing?.keep(segment);
     if (listing || !this.#serves(url)) return;
     let why: Unlisted | undefined = this.#parts.mayDownload() ? notListed(url, manifests.all) : "alone";
     if (this.#mayDiscover(stream, url)) {
@@ -111,7 +111,8 @@ export class Streams {
       if (hashes) why = await hashes.keep(segment);
     }
     if (!why) return;
-    statistics.unlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
+    if (!segment.isCounted)
+      ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
     const isPreload = stream.playlist === undefined && this.#streams.size > 1;
     if (typeof why === "string" || isPreload) return;
     stream.count.add(false);

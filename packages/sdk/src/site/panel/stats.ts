@@ -1,5 +1,4 @@
-import type { BytesBySource, ResourceStats } from "../../client/manifest-statistics.ts";
-import type { PeerStats } from "../../client/statistics.ts";
+import type { BytesBySource, PeerStats, ResourceStats } from "../../client/statistics.ts";
 import { type PanelContext, type Part, shortPeer } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
 import { keyedChildren, statsTable } from "./table.ts";
