@@ -31,7 +31,6 @@
 export { type ErrorCode, RivuletError } from "./base/errors.ts";
 export type { RivuletEvents } from "./client/events.ts";
 export type { RivuletState } from "./client/lifecycle.ts";
-export type { PrefetchStats } from "./client/next-page/ledger.ts";
 export type { PrefetchUrls } from "./client/next-page/wishes.ts";
 export {
   DEFAULTS,
@@ -47,6 +46,7 @@ export type {
   SegmentTiming,
   SentRequest,
 } from "./client/playback.ts";
+export type { PrefetchStats } from "./client/plugins/prefetch/ledger.ts";
 export type { PlayerState } from "./client/quality/measured-media.ts";
 export type { QualityStats } from "./client/quality/quality-stats.ts";
 export { Rivulet } from "./client/rivulet.ts";

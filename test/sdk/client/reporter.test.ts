@@ -3,10 +3,10 @@ import { type TestContext, test } from "node:test";
 import type { DialId, PeerId } from "#sdk/base/ids.ts";
 import { Account, type Counts } from "#sdk/client/account.ts";
 import { checkOptions } from "#sdk/client/option-checks.ts";
+import { DialCounts } from "#sdk/client/plugins/reports/index.ts";
 import { QualityLog } from "#sdk/client/quality/quality-log.ts";
-import { DialCounts } from "#sdk/client/report/dial-counts.ts";
-import { reportedTitle } from "#sdk/client/report/title.ts";
 import { Reporter } from "#sdk/client/reporter.ts";
+import { reportedTitle } from "#sdk/client/streams/reported-title.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import {
   decodeClientMessage,

@@ -1,4 +1,4 @@
-import type { PolicyEntry, PolicyStorage } from "#sdk/client/stored-policy.ts";
+import type { PolicyEntry, PolicyStorage } from "#sdk/client/page-storage.ts";
 
 /** One visitor's storage. */
 export function memoryPolicyStorage(

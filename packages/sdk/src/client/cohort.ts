@@ -1,7 +1,7 @@
 import type { Random } from "../base/random.ts";
 import type { SitePolicy } from "../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../protocol/signaling/report.ts";
-import type { PolicyStorage } from "./stored-policy.ts";
+import type { PolicyStorage } from "./page-storage.ts";
 
 /** Fine enough for a rollout in steps of 0.1 %, and too coarse to identify a visitor. */
 const ROLLOUT_LOTS = 1000;

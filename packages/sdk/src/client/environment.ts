@@ -17,14 +17,14 @@ import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/band
 import type { CohortAssignment } from "./cohort.ts";
 import type { LoadExtension } from "./extensions/index.ts";
 import { type RecentParts, storedRecentParts } from "./manifest/recent-parts.ts";
-import type { ProbeNat } from "./nat/page-nat.ts";
-import { type NatStorage, storedNat } from "./nat/stored-nat.ts";
-import { storedUnused, type UnusedStorage } from "./next-page/ledger.ts";
-import type { PrefetchSite } from "./next-page/prefetcher.ts";
 import type { CheckedOptions } from "./options.ts";
+import { type PolicyStorage, storedPolicy } from "./page-storage.ts";
+import type { ProbeNat } from "./plugins/nat/page-nat.ts";
+import { type NatStorage, storedNat } from "./plugins/nat/stored-nat.ts";
+import { storedUnused, type UnusedStorage } from "./plugins/prefetch/ledger.ts";
+import type { PrefetchSite } from "./plugins/prefetch/prefetcher.ts";
 import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
-import { type PolicyStorage, storedPolicy } from "./stored-policy.ts";
 import { type StoredSegments, storedSegments } from "./streams/stored-segments.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 

@@ -16,27 +16,27 @@ import {
   setupWaitMs,
   superPeerTimeoutMs,
 } from "./deadlines.ts";
-import { FollowedChain } from "./followed-chain.ts";
-import { titleOf } from "./guard/titles.ts";
+import { enforceLimits } from "./enforce-limits.ts";
 import { isSegment, type PlainGet } from "./http.ts";
 import { Manifests } from "./manifests.ts";
-import type { Prefetcher } from "./next-page/prefetcher.ts";
-import { ManifestsSource } from "./next-page/source.ts";
-import { startPrefetcher } from "./next-page/start.ts";
 import { OpenContents } from "./open-contents.ts";
 import { OpenManifest } from "./open-manifest.ts";
 import type { SearchOptions } from "./options.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
-import { enforceLimits } from "./policy/enforce-limits.ts";
+import { titleOf } from "./plugins/admission/titles.ts";
+import { FollowedChain } from "./plugins/chain/index.ts";
+import { startPrefetcher } from "./plugins/prefetch/index.ts";
+import type { Prefetcher } from "./plugins/prefetch/prefetcher.ts";
+import { ManifestsSource } from "./plugins/prefetch/source.ts";
+import { Streams } from "./plugins/streams/streams.ts";
 import type { Cause } from "./reasons/cause.ts";
+import { Situation } from "./reasons/fallback-classifier.ts";
 import { OriginLedger } from "./reasons/ledger.ts";
-import { Situation } from "./reasons/situation.ts";
-import { reportedTitle } from "./report/title.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
 import { maySeed, type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, statsOf } from "./statistics.ts";
-import { Streams } from "./streams/streams.ts";
+import { reportedTitle } from "./streams/reported-title.ts";
 import { SignalingTimeoutWatch } from "./unreachable.ts";
 
 /**

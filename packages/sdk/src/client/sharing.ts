@@ -2,7 +2,7 @@ import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
 import type { Account } from "./account.ts";
 import type { CheckedOptions } from "./options.ts";
-import type { PagePolicy } from "./policy/page-policy.ts";
+import type { PagePolicy } from "./plugins/policy/page-policy.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {

@@ -1,7 +1,7 @@
 import type { NatKind } from "../protocol/signaling/nat.ts";
 import { FALLBACK_REASONS, type OriginBytesByReason, type VisitGroup } from "../protocol/signaling/report.ts";
 import type { Counts } from "./account.ts";
-import type { PrefetchStats } from "./next-page/ledger.ts";
+import type { PrefetchStats } from "./plugins/prefetch/ledger.ts";
 import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
 
 /** Bytes handed to the page, by where they came from. */

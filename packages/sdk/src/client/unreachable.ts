@@ -1,5 +1,5 @@
 import { second } from "../base/time.ts";
-import type { TrackerStatus } from "../platform/tracker/pausable.ts";
+import type { TrackerStatus } from "../platform/tracker/discovery.ts";
 
 /** What was unreachable. `tracker`: the signaling server. `peers`: every dial failed. `others`: the swarm was empty. */
 export type Party = "tracker" | "peers" | "others";

@@ -4,7 +4,7 @@ import { second } from "../base/time.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Effect, EngineEvent, Input, OriginFetchId, WantId } from "../engine/io.ts";
 import type { Tracker } from "../engine/ports.ts";
-import type { TrackerListener, TrackerStatus } from "../platform/tracker/pausable.ts";
+import type { TrackerListener, TrackerStatus } from "../platform/tracker/discovery.ts";
 import { GzipCache } from "./gzip-cache.ts";
 import type { PeerConnections } from "./peer-connections.ts";
 import type { VerifiedPieces } from "./verified-pieces.ts";

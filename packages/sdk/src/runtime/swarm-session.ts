@@ -8,7 +8,7 @@ import type { EngineOptions } from "../engine/options.ts";
 import type { Transport } from "../engine/ports.ts";
 import type { Identity } from "../platform/crypto.ts";
 import { deferred } from "../platform/timers.ts";
-import type { PausableTracker, TrackerStatus } from "../platform/tracker/pausable.ts";
+import type { PausableTracker, TrackerStatus } from "../platform/tracker/discovery.ts";
 import type { SyncHasher } from "../protocol/knowledge.ts";
 import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";

@@ -1,7 +1,7 @@
 import type { RivuletError } from "../base/errors.ts";
 import { minute } from "../base/time.ts";
 import type { RivuletEvents } from "../client/events.ts";
-import type { PrefetchStats } from "../client/next-page/ledger.ts";
+import type { PrefetchStats } from "../client/plugins/prefetch/ledger.ts";
 import {
   addQuality,
   isEmptyQuality,

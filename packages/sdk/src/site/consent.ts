@@ -1,9 +1,9 @@
 import { second } from "../base/time.ts";
 import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
 import { storedRecentParts } from "../client/manifest/recent-parts.ts";
-import { storedNat } from "../client/nat/stored-nat.ts";
-import { storedUnused } from "../client/next-page/ledger.ts";
-import { POLICY_ENTRIES, storedPolicy } from "../client/stored-policy.ts";
+import { POLICY_ENTRIES, storedPolicy } from "../client/page-storage.ts";
+import { storedNat } from "../client/plugins/nat/stored-nat.ts";
+import { storedUnused } from "../client/plugins/prefetch/ledger.ts";
 import { storedSegments } from "../client/streams/stored-segments.ts";
 import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
 import { clearAll } from "../platform/store/listed-files.ts";

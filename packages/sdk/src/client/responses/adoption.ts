@@ -1,8 +1,8 @@
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
-import type { TransferLog } from "../debug/transfer-log.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
+import type { TransferLog } from "../plugins/debug/index.ts";
 import { PartialPieces } from "./partial-pieces.ts";
 import type { ByteRange } from "./response.ts";
 

@@ -8,7 +8,7 @@ import type { EngineOptions } from "../../engine/options.ts";
 import { createIdentity } from "../../platform/crypto.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { unreachable, untrusted } from "../../platform/secure/connection.ts";
-import { openTracker } from "../../platform/tracker/pausable.ts";
+import { openTracker } from "../../platform/tracker/discovery.ts";
 import { NONCE_BYTES } from "../../protocol/handshake.ts";
 import { SwarmSession, type SwarmSessionParts } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";

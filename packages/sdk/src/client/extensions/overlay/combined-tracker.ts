@@ -5,7 +5,7 @@ import type { Announcement, Candidate } from "../../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { deferred } from "../../../platform/timers.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
-import type { PagePolicy } from "../../policy/page-policy.ts";
+import type { PagePolicy } from "../../plugins/policy/page-policy.ts";
 import { OverlayTracker, type OverlayTrackerParts } from "./overlay-tracker.ts";
 
 export type OpenTracker = (events: TrackerEvents) => Tracker;

@@ -1,0 +1,107 @@
+import { concatBytes } from "../../../base/bytes.ts";
+import { isCompressible } from "../../../base/http.ts";
+import type { PieceRun } from "../../../protocol/piece-run.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
+import type { Manifests } from "../../manifests.ts";
+import type { OpenManifest } from "../../open-manifest.ts";
+import { missingBytes } from "../../responses/missing-bytes.ts";
+import type { PrefetchFile, PrefetchSource } from "./prefetcher.ts";
+
+type Folders = ReadonlyMap<string, readonly string[]>;
+
+/** The files of a session's manifests, for the prefetcher. Live streams are left to `SegmentPredictor`. */
+export class ManifestsSource implements PrefetchSource {
+  readonly #manifests: Manifests;
+  readonly #engine: { peers(): readonly unknown[] };
+  #folders: { readonly of: Manifests["all"]; readonly folders: Folders } | undefined;
+  /** The manifests whose content has background runs. */
+  #fetching: readonly OpenManifest[] = [];
+
+  constructor(manifests: Manifests, engine: { peers(): readonly unknown[] }) {
+    this.#manifests = manifests;
+    this.#engine = engine;
+  }
+
+  get hasPeers(): boolean {
+    return this.#engine.peers().length > 0;
+  }
+
+  need(url: string): void {
+    void this.#manifests.need(url);
+  }
+
+  lists(url: string): boolean {
+    return this.#locate(url) !== undefined;
+  }
+
+  folders(): Folders {
+    const { all } = this.#manifests;
+    if (this.#folders?.of !== all) this.#folders = { of: all, folders: foldersOf(all) };
+    return this.#folders.folders;
+  }
+
+  find(url: string): PrefetchFile | undefined {
+    const found = this.#locate(url);
+    if (!found) return undefined;
+    const [{ manifest, engine }, resource] = found;
+    const run = manifest.geometry.piecesOf(resource);
+    const pieces = () => Array.from({ length: run.count }, (_, at) => run.first + at);
+    return {
+      url: manifest.listedUrl(resource),
+      sizeBytes: manifest.resource(resource).sizeBytes,
+      missingBytes: () => missingBytes(manifest.geometry, run, (piece) => engine.has(piece)),
+      async isOffered() {
+        const offered = await engine.offered(run);
+        const isComplete = pieces().every((piece) => offered.has(piece) || engine.has(piece));
+        return isComplete && manifest.hasValidHashes(resource);
+      },
+      async read() {
+        if (!pieces().every((piece) => engine.has(piece))) return undefined;
+        const parts = await Promise.all(pieces().map((piece) => engine.pieces.read(piece)));
+        return parts.every((part) => part !== undefined) ? concatBytes(parts) : undefined;
+      },
+    };
+  }
+
+  fetchInBackground(urls: readonly string[]): void {
+    const runs = new Map<OpenManifest, PieceRun[]>(this.#fetching.map((open) => [open, []]));
+    for (const url of urls) {
+      const [open, resource = 0] = this.#locate(url) ?? [];
+      if (open) runs.set(open, [...(runs.get(open) ?? []), ...runsOf(open.manifest, resource)]);
+    }
+    for (const [{ input, manifest }, own] of runs)
+      input({ type: "background", content: manifest.content, runs: own });
+    this.#fetching = [...runs].flatMap(([open, own]) => (own.length > 0 ? open : []));
+  }
+
+  #locate(url: string): readonly [OpenManifest, resource: number] | undefined {
+    const open = this.#manifests.listing(url);
+    const resource = open?.live ? undefined : open?.manifest.find(url);
+    return open && resource !== undefined ? [open, resource] : undefined;
+  }
+}
+
+/**
+ * The Service Worker completes a file whose start is stored with a range request, which servers do not compress. So the
+ * first piece of a compressible file comes last, in case the visitor leaves early.
+ */
+function runsOf(manifest: ManifestIndex, resource: number): PieceRun[] {
+  const { first, count } = manifest.geometry.piecesOf(resource);
+  if (count === 1 || !isCompressible(manifest.resource(resource).mediaType)) return [{ first, count }];
+  return [
+    { first: first + 1, count: count - 1 },
+    { first, count: 1 },
+  ];
+}
+
+function foldersOf(all: readonly OpenManifest[]): Folders {
+  const folders = new Map<string, string[]>();
+  for (const { manifest, live } of all)
+    for (const [url] of live ? [] : manifest.served()) {
+      const folder = url.slice(0, url.lastIndexOf("/") + 1);
+      const files = folders.get(folder);
+      if (files) files.push(url);
+      else folders.set(folder, [url]);
+    }
+  return folders;
+}

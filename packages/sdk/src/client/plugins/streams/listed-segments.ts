@@ -1,0 +1,181 @@
+import { concatBytes, toBase64Url, toHex } from "../../../base/bytes.ts";
+import { dropOldest } from "../../../base/drop-oldest.ts";
+import { parseContentId } from "../../../base/ids.ts";
+import { minute, second } from "../../../base/time.ts";
+import { Geometry } from "../../../content/geometry.ts";
+import { type FileHashes, pieceBytesFor } from "../../../content/manifest.ts";
+import { merkleRoot } from "../../../content/merkle.ts";
+import type { ListedSegment } from "../../../content/segment-list.ts";
+import { unsigned } from "../../../content/signed-urls.ts";
+import { withoutPlayerParameters } from "../../../content/stream-urls.ts";
+import type { Hasher } from "../../../engine/ports.ts";
+import type { PlainGet } from "../../http.ts";
+import { ManifestIndex } from "../../manifest/manifest-index.ts";
+import type { Delivered } from "../../manifest-statistics.ts";
+import type { OpenManifest } from "../../open-manifest.ts";
+import { withByteRanges } from "../../streams/byte-ranges.ts";
+import { keyOfSegment } from "../../streams/played-segment.ts";
+import { ListedPredictor } from "./listed-predictor.ts";
+import type { StreamParts } from "./stream-parts.ts";
+
+/** The origin may have replaced a segment by then. */
+const MAX_AGE_MS = 2 * minute;
+/** A live stream may use its names in turn. */
+const MAX_LIVE_AGE_MS = 20 * second;
+const MAX_LISTED = 256;
+
+interface Listing {
+  readonly file: FileHashes;
+  readonly at: number;
+}
+
+interface ListedEvents {
+  /** `folder`: as it was given to `respond`, if it was. */
+  onDelivered(folder: string, from: Delivered["source"]["from"], bytes: number): unknown;
+  /** The origin's bytes for this URL are not the listed ones. */
+  onStale(url: string): void;
+}
+
+/**
+ * The segments of one title as a content that only this page has. It exchanges them with peers by Merkle root. The player gets
+ * only those whose hashes it is given; those that the page hashed itself are for peers, who verify them.
+ */
+export class ListedSegments {
+  readonly open: Promise<OpenManifest>;
+  readonly #parts: StreamParts;
+  readonly #manifest: ManifestIndex;
+  readonly #predictor: ListedPredictor;
+  readonly #maxAgeMs: number;
+  /** By `keyOfSegment`. */
+  readonly #listed = new Map<string, Listing>();
+  /** Resources by Merkle root and size. */
+  readonly #resources = new Map<string, number>();
+  /** Of the resources that a player has requested. */
+  readonly #folders = new Map<number, string | undefined>();
+  #isClosed = false;
+
+  constructor(
+    { playlist, isLive }: { readonly playlist: string; readonly isLive: boolean },
+    parts: StreamParts,
+    events: ListedEvents,
+  ) {
+    const { environment, contents, sources } = parts;
+    const { hasher } = sources;
+    const geometry = Geometry.growing(isLive);
+    const content = parseContentId(toHex(environment.randomBytes(32)));
+    const manifest = new ManifestIndex({ content, geometry, base: new URL("/", playlist).href, hasher });
+    const fetch = withByteRanges(environment.fetch);
+    this.#parts = parts;
+    this.#maxAgeMs = isLive ? MAX_LIVE_AGE_MS : MAX_AGE_MS;
+    this.#manifest = manifest;
+    this.#predictor = new ListedPredictor(geometry);
+    this.open = contents.open({
+      file: { url: playlist, hasher, fetch },
+      manifest,
+      origin: environment.origin(fetch),
+      predictor: this.#predictor,
+      fetch,
+      onDelivered: ({ resource, source, bytes }) => {
+        const folder = this.#folders.get(resource);
+        if (folder) events.onDelivered(folder, source.from, bytes);
+      },
+      onStale: (resource) =>
+        events.onStale(geometry.hasResource(resource) ? geometry.resource(resource).path : playlist),
+    });
+  }
+
+  /** The hashes of the first of these keys that is listed. */
+  find(keys: readonly string[]): FileHashes | undefined {
+    const oldest = this.#parts.environment.now() - this.#maxAgeMs;
+    return keys.map((key) => this.#listed.get(key)).find((one) => one && one.at > oldest)?.file;
+  }
+
+  /** How many of the segments after this one are listed, up to `most`. */
+  ahead(file: FileHashes, most: number): number {
+    return this.#predictor.after(this.#resources.get(idOf(file)) ?? -1, most).length;
+  }
+
+  /** Adds what the manifest service has listed, in playback order. */
+  async list(segments: readonly ListedSegment[]): Promise<void> {
+    const open = await this.open;
+    const at = this.#parts.environment.now();
+    const resources = segments.map(({ url, offset, ...file }) => {
+      const range = offset === undefined ? undefined : { start: offset, end: offset + file.sizeBytes };
+      const key = keyOfSegment({ url, range });
+      this.#listed.delete(key);
+      dropOldest(this.#listed.set(key, { file, at }), MAX_LISTED);
+      return this.#add(key, file);
+    });
+    this.#predictor.listed(resources);
+    if (resources.length > 0) this.#grew(open);
+  }
+
+  /** Undefined for what the player has to fetch itself. */
+  async respond(
+    { file, folder }: { readonly file: FileHashes; readonly folder: string | undefined },
+    request: PlainGet,
+  ): Promise<Response | undefined> {
+    const open = await this.open;
+    const { end } = this.#manifest.geometry.indices;
+    const resource = this.#add(request.url, file);
+    if (resource >= end) this.#grew(open);
+    dropOldest(this.#folders.set(resource, folder), MAX_LISTED);
+    return open.respond(resource, request);
+  }
+
+  /** The listed hashes may be those of an earlier broadcast. */
+  forget(): void {
+    this.#listed.clear();
+    this.#predictor.forget();
+  }
+
+  /** Offers a segment from the origin to peers. */
+  async seed(path: string, file: FileHashes, bytes: Uint8Array): Promise<void> {
+    const open = await this.open;
+    const resource = this.#add(path, file);
+    this.#grew(open);
+    await open.adoption.adoptPieces(resource, bytes, 0);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.open.then((open) => this.#parts.contents.drop(open), Boolean);
+  }
+
+  #add(path: string, file: FileHashes): number {
+    const key = idOf(file);
+    const known = this.#resources.get(key);
+    if (known !== undefined && this.#manifest.geometry.hasResource(known)) return known;
+    const resource = this.#manifest.add({ ...file, path: this.#nameOf(path) });
+    this.#resources.set(key, resource);
+    return resource;
+  }
+
+  /** Stats and events show it, so it has no signature. */
+  #nameOf(url: string): string {
+    return unsigned(withoutPlayerParameters(url));
+  }
+
+  #grew(open: OpenManifest): void {
+    const { content, geometry } = this.#manifest;
+    open.input({ type: "content-grew", content });
+    for (const [key, resource] of this.#resources)
+      if (!geometry.hasResource(resource)) this.#resources.delete(key);
+  }
+}
+
+function idOf({ root, sizeBytes }: FileHashes): string {
+  return `${toBase64Url(root)} ${sizeBytes}`;
+}
+
+/** As the manifest service hashes it. */
+export async function hashFile(bytes: Uint8Array, hasher: Hasher): Promise<FileHashes> {
+  const sizeBytes = bytes.byteLength;
+  const pieceBytes = pieceBytesFor(sizeBytes);
+  const pieces = Array.from({ length: Math.ceil(sizeBytes / pieceBytes) }, (_, at) =>
+    hasher(bytes.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
+  );
+  const hashes = concatBytes(await Promise.all(pieces));
+  return { sizeBytes, pieceBytes, mediaType: undefined, hashes, root: await merkleRoot(hashes, hasher) };
+}

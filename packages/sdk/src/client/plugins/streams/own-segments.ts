@@ -1,0 +1,69 @@
+import { dropOldest } from "../../../base/drop-oldest.ts";
+import type { FileHashes } from "../../../content/manifest.ts";
+import { placeOf } from "../../../content/segment-query.ts";
+import { deferred } from "../../../platform/timers.ts";
+import type { PlayedSegment } from "../../streams/played-segment.ts";
+
+const MAX_GROUPS = 4;
+const MAX_PASSED = 64;
+
+/** A segment that this viewer got from the origin. */
+export interface OwnSegment {
+  readonly segment: PlayedSegment;
+  /** Hashes it when first called. */
+  readonly hashes: () => Promise<FileHashes>;
+}
+
+/**
+ * The groups of segments for which a source of hashes has described this viewer's own bytes. Audio says nothing about video,
+ * nor an advert about the programme. A folder that has passed stays so after an advert.
+ */
+export class PassedGroups {
+  readonly #passed = new Set<string>();
+
+  has(segment: PlayedSegment): boolean {
+    return scopesOf(segment).some((scope) => this.#passed.has(scope));
+  }
+
+  add(segment: PlayedSegment): void {
+    for (const scope of scopesOf(segment)) {
+      this.#passed.delete(scope);
+      dropOldest(this.#passed.add(scope), MAX_PASSED);
+    }
+  }
+}
+
+function scopesOf({ url, group }: PlayedSegment): readonly [string, string] {
+  return [`${group} ${new URL(url).origin}`, `${group.split(" ")[0]} ${placeOf(url).folder}`];
+}
+
+/** The latest own segment of each group, until it is compared with the service's hashes. */
+export class OwnSegments {
+  readonly #latest = new Map<string, OwnSegment>();
+  #added = deferred();
+
+  get all(): OwnSegment[] {
+    return [...this.#latest.values()];
+  }
+
+  /** Settles with the next call of `add`. */
+  get added(): Promise<void> {
+    return this.#added.promise;
+  }
+
+  of(segment: PlayedSegment): OwnSegment | undefined {
+    return this.#latest.get(scopesOf(segment)[0]);
+  }
+
+  add(own: OwnSegment): void {
+    const [scope] = scopesOf(own.segment);
+    this.#latest.delete(scope);
+    dropOldest(this.#latest.set(scope, own), MAX_GROUPS);
+    this.#added.resolve();
+    this.#added = deferred();
+  }
+
+  compared(own: OwnSegment): void {
+    if (this.of(own.segment) === own) this.#latest.delete(scopesOf(own.segment)[0]);
+  }
+}

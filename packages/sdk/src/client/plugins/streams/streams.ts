@@ -1,0 +1,240 @@
+import type { RivuletError } from "../../../base/errors.ts";
+import { second } from "../../../base/time.ts";
+import { placeOf } from "../../../content/segment-query.ts";
+import { within } from "../../../platform/timers.ts";
+import { parseUrl } from "../../../platform/urls.ts";
+import { manifestTimeoutMs } from "../../deadlines.ts";
+import { type Serves, servedResources } from "../../manifest/manifest-index.ts";
+import type { Manifests } from "../../manifests.ts";
+import type { OpenManifest } from "../../open-manifest.ts";
+import type { LoadedSegment, Playback } from "../../playback.ts";
+import type { OriginLedger } from "../../reasons/ledger.ts";
+import type { ServiceOffer } from "../../streams/service-offer.ts";
+import { FoundManifest } from "./found-manifest.ts";
+import { RecentSegments } from "./recent-segments.ts";
+import { ServiceStream } from "./service-stream.ts";
+import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
+import { notListed, UnlistedCount } from "./unlisted.ts";
+import { HashesWait, type SegmentRequest } from "./wait.ts";
+
+/** Beyond this number the stream that was played least recently is no longer seeded, once it is idle. */
+const KEPT_STREAMS = 8;
+const IDLE_MS = 30 * second;
+/** A wall of cameras plays many at once. Each is in up to 4 of the 100 swarms that the server allows a peer. */
+const MAX_STREAMS = 16;
+/** Most playlists have no manifest beside them, and a 404 without CORS headers looks like a network error. */
+const MAX_SEARCHES = 3;
+/** Shaka Player preloads fewer segments than this, and names no playlist for them. */
+const MIN_WITHOUT_PLAYLIST = 10;
+
+interface StreamsParts extends StreamParts {
+  /** Those that the page named. */
+  readonly manifests: Manifests;
+  readonly offer: ServiceOffer;
+  readonly ledger: Pick<OriginLedger, "addUnlisted">;
+  /** Whether the page may download from peers now. */
+  readonly mayDownload: () => boolean;
+}
+
+interface Stream {
+  /** Undefined where the player names none. */
+  readonly playlist: string | undefined;
+  /** By any source of hashes, and by the page's manifests alone. */
+  readonly count: UnlistedCount;
+  readonly namedCount: UnlistedCount;
+  /** The page's manifest that has listed a segment. While the others are few, they are adverts, or will be listed soon. */
+  named: OpenManifest | undefined;
+  hashes: StreamHashes | undefined;
+  playedAt: number;
+}
+
+/** Serves the segments of players. Those that the page's manifests do not list are looked up by their playlist. */
+export class Streams {
+  readonly #parts: StreamsParts;
+  readonly #serves: Serves;
+  /** By playlist, the least recently played first. */
+  readonly #streams = new Map<string | undefined, Stream>();
+  /** By the option `exclude`, which may name a title by its playlist. */
+  readonly #servesTitle: Serves;
+  #recent: RecentSegments | undefined;
+  #hasReported = false;
+  #isClosed = false;
+
+  constructor(parts: StreamsParts) {
+    this.#parts = parts;
+    this.#serves = servedResources(parts.options);
+    this.#servesTitle = servedResources({ ...parts.options, include: [], minBytes: 0 });
+  }
+
+  /** Undefined for what the player has to fetch itself. The page's manifests have had their time to load. */
+  async fetch(request: SegmentRequest): Promise<Response | undefined> {
+    const { manifests, environment, offer, debug, guard } = this.#parts;
+    const { url, playback } = request;
+    if (this.#isExcluded(url, playback)) return void debug.toOrigin(url, "its title is excluded");
+    const stream = this.#streamOf(url, playback);
+    const wait = new HashesWait(request, environment.now);
+    const listing = manifests.listing(url, true);
+    const open = listing ?? manifests.liveFor(url);
+    if (open) guard?.played(open.manifest.content);
+    let response = await open?.fetch(request);
+    if (this.#serves(url)) stream.namedCount.add(listing !== undefined || response !== undefined);
+    if (listing || response) this.#useNamed(stream, open);
+    else if (this.#mayDiscover(stream, url)) {
+      await wait.for(offer.pending);
+      if (!offer.pending) response = await this.#hashesOf(stream, request)?.fetch(wait);
+    }
+    if (response) stream.count.add(true);
+    else if (stream.hashes instanceof ServiceStream)
+      debug.toOrigin(url, "it has no hashes; the manifest service hashes only what a peer could send");
+    else if (!open) debug.toOrigin(url, "no manifest lists it");
+    return response;
+  }
+
+  /** See `Rivulet.keep`. */
+  async keep(segment: LoadedSegment): Promise<void> {
+    const { manifests, options, offer, ledger } = this.#parts;
+    const { url, bytes, playback } = segment;
+    if (this.#isExcluded(url, playback)) return;
+    const stream = this.#streamOf(url, playback);
+    await manifests.need(url);
+    const listing = manifests.listing(url, true);
+    if (listing) this.#useNamed(stream, listing);
+    await listing?.keep(segment);
+    if (listing || !this.#serves(url)) return;
+    let why: Unlisted | undefined = this.#parts.mayDownload() ? notListed(url, manifests.all) : "alone";
+    if (this.#mayDiscover(stream, url)) {
+      // A server that never responds must not keep a page from the manifest beside the playlist.
+      if (offer.pending)
+        await within(manifestTimeoutMs(options), offer.pending).then(() => offer.expectNone());
+      if (this.#isExcluded(url, playback)) return;
+      const hashes = this.#hashesOf(stream, segment);
+      if (hashes) why = await hashes.keep(segment);
+    }
+    if (!why) return;
+    if (!segment.isCounted)
+      ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
+    const isPreload = stream.playlist === undefined && this.#streams.size > 1;
+    if (typeof why === "string" || isPreload) return;
+    stream.count.add(false);
+    if (stream.count.isMostlyUnlisted) this.#report(why);
+  }
+
+  /** True for a stream that has hashes of its own, or may soon. A URL of the page's manifests then resembles it by chance. */
+  isDiscovered(url: string, playback: Playback): boolean {
+    const stream = this.#streams.get(this.#playlistOf(url, playback));
+    if (!stream || !this.#mayDiscover(stream, url)) return false;
+    const { hashes } = stream;
+    if (!hashes) return this.#parts.offer.pending !== undefined;
+    return !(hashes instanceof FoundManifest && hashes.hasFailed);
+  }
+
+  renew(outdated: OpenManifest): void {
+    for (const { hashes } of this.#streams.values()) hashes?.renew(outdated);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const { hashes } of this.#streams.values()) hashes?.close();
+    this.#streams.clear();
+    this.#recent?.close();
+  }
+
+  #isExcluded(url: string, playback: Playback | undefined): boolean {
+    const { offer } = this.#parts;
+    const playlist = playlistOf(playback);
+    return (
+      offer.excludes(url) ||
+      (playlist !== undefined && (offer.excludes(playlist) || !this.#servesTitle(playlist)))
+    );
+  }
+
+  /** A playlist that the page has built has no URL. The service needs none, so the segment's folder stands for it. */
+  #playlistOf(url: string, playback: Playback | undefined): string | undefined {
+    const { offer } = this.#parts;
+    const isOfPlayer = playback?.group !== undefined;
+    return (
+      playlistOf(playback) ??
+      (isOfPlayer && (offer.pending || offer.for(url)) ? placeOf(url).folder : undefined)
+    );
+  }
+
+  #streamOf(url: string, playback: Playback | undefined): Stream {
+    const playlist = this.#playlistOf(url, playback);
+    const stream = this.#streams.get(playlist) ?? {
+      playlist,
+      count: new UnlistedCount(playlist === undefined ? MIN_WITHOUT_PLAYLIST : undefined),
+      namedCount: new UnlistedCount(),
+      named: undefined,
+      hashes: undefined,
+      playedAt: 0,
+    };
+    this.#streams.delete(playlist);
+    this.#streams.set(playlist, stream);
+    stream.playedAt = this.#parts.environment.now();
+    for (const oldest of this.#streams.values()) {
+      const isIdle = oldest.playedAt < stream.playedAt - IDLE_MS;
+      if (this.#streams.size <= (isIdle ? KEPT_STREAMS : MAX_STREAMS)) break;
+      this.#streams.delete(oldest.playlist);
+      oldest.hashes?.close();
+    }
+    return stream;
+  }
+
+  /** An advert before the first listed segment may have started a search. It goes on if the listed one is the advert. */
+  #useNamed(stream: Stream, named: OpenManifest | undefined): void {
+    stream.named = named;
+    if (stream.namedCount.isMostlyUnlisted) return;
+    stream.hashes?.close();
+    stream.hashes = undefined;
+  }
+
+  #mayDiscover({ playlist, named, namedCount }: Stream, url: string): boolean {
+    const { options, manifests, mayDownload } = this.#parts;
+    if (playlist === undefined || !options.streamDiscovery || !mayDownload() || !this.#serves(url))
+      return false;
+    return !named || !manifests.all.includes(named) || namedCount.isMostlyUnlisted;
+  }
+
+  /** The manifest service if it reads from the origin of the playlist or the segment, or else the manifest beside the playlist. */
+  #hashesOf(
+    stream: Stream,
+    { url, playback }: Pick<LoadedSegment, "url" | "playback">,
+  ): StreamHashes | undefined {
+    const { offer, manifests, sources } = this.#parts;
+    const { playlist, hashes } = stream;
+    if (this.#isClosed || playlist === undefined || this.#streams.get(playlist) !== stream) return undefined;
+    if (this.#isExcluded(url, playback)) return undefined;
+    const service = offer.for(playlist) ?? offer.for(url);
+    // The server's welcome may have come after the search beside the playlist had failed.
+    if (service && (!hashes || (hashes instanceof FoundManifest && !hashes.isOpen))) {
+      hashes?.close();
+      const isLive = playback?.live === true;
+      const recent = isLive ? undefined : this.#recentSegments();
+      stream.hashes = new ServiceStream({ playlist, isLive, service, recent }, this.#parts);
+    } else if (!hashes && playlistOf(playback)) {
+      const beside = new URL("rivulet.json", playlist);
+      if (manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
+      // A token for the playlist mostly admits to its folder.
+      beside.search = new URL(playlist).search;
+      stream.hashes = new FoundManifest(beside.href, this.#parts, sources.besidePlaylist(), MAX_SEARCHES);
+    }
+    return stream.hashes;
+  }
+
+  #recentSegments(): RecentSegments | undefined {
+    const { options, environment, sources, guard } = this.#parts;
+    const storage = options.store === "indexeddb" && !guard ? environment.storedSegments : undefined;
+    this.#recent ??= storage && new RecentSegments(storage, sources.hasher);
+    return this.#recent;
+  }
+
+  #report(error: RivuletError): void {
+    if (!this.#hasReported) this.#parts.problem(error);
+    this.#hasReported = true;
+  }
+}
+
+function playlistOf(playback: Playback | undefined): string | undefined {
+  const { href } = parseUrl(playback?.playlist ?? "", "") ?? {};
+  return href && /^https?:/.test(href) ? href : undefined;
+}

@@ -1,0 +1,54 @@
+import { second } from "../../../base/time.ts";
+import { abortable, within } from "../../../platform/timers.ts";
+import { later, segmentBudgetMs, setupWaitMs } from "../../deadlines.ts";
+import type { PlainGet } from "../../http.ts";
+import type { Playback } from "../../playback.ts";
+
+export type SegmentRequest = PlainGet & { readonly playback: Playback };
+
+/** However full the buffer is: hls.js gives up on a request after 10 s without a response. */
+const MAX_WAIT_MS = 5 * second;
+
+/** How long a segment may wait for its hashes, in all. One that playback waits for does not wait. */
+export class HashesWait {
+  readonly #request: SegmentRequest;
+  readonly #now: () => number;
+  readonly #since: number;
+
+  constructor(request: SegmentRequest, now: () => number) {
+    this.#request = request;
+    this.#now = now;
+    this.#since = now();
+  }
+
+  get leftMs(): number {
+    const { playback } = this.#request;
+    return Math.min(playback.dueInMs, setupWaitMs(playback), MAX_WAIT_MS) - (this.#now() - this.#since);
+  }
+
+  /** As `leftMs`, for a segment list. An LL-HLS part waits for nothing else, but needs its list each time. */
+  get listMs(): number {
+    const { playback } = this.#request;
+    if (playback.partMs === undefined) return this.leftMs;
+    return segmentBudgetMs(playback) / 2 - (this.#now() - this.#since);
+  }
+
+  /** The request as it is after the wait so far. */
+  get request(): SegmentRequest {
+    return { ...this.#request, playback: later(this.#request.playback, this.#now() - this.#since) };
+  }
+
+  /** @throws the signal's reason. */
+  for(promise: Promise<unknown> | undefined, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
+    return this.#within(Math.min(maxMs, this.leftMs), promise);
+  }
+
+  /** @throws the signal's reason. */
+  forList(promise: Promise<unknown> | undefined): Promise<void> {
+    return this.#within(this.listMs, promise);
+  }
+
+  async #within(ms: number, promise: Promise<unknown> | undefined): Promise<void> {
+    if (promise && ms > 0) await within(ms, abortable(promise, this.#request.signal));
+  }
+}

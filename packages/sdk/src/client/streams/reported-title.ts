@@ -1,0 +1,22 @@
+import type { IgnoreRules } from "../../content/stream-urls.ts";
+import { parseUrl } from "../../platform/urls.ts";
+import { MAX_TITLE_LENGTH } from "../../protocol/signaling/report.ts";
+import type { CheckedOptions } from "../options.ts";
+import type { ServiceOffer } from "./service-offer.ts";
+import { StreamNames } from "./stream-names.ts";
+
+const NO_RULES: IgnoreRules = { ignoreQuery: [], ignorePath: [] };
+
+/**
+ * A video's name in reports: the one under which its viewers meet. A query may hold a login, and is left out. Empty for a
+ * playlist that the page has made itself, as a `blob:` or `data:` URL.
+ */
+export function reportedTitle(
+  url: string,
+  { offer, options }: { readonly offer: Pick<ServiceOffer, "for">; readonly options: CheckedOptions },
+): string {
+  const { href = "" } = parseUrl(url, "") ?? {};
+  if (!/^(https?|ipfs):/.test(href)) return "";
+  const { title } = new StreamNames(href, offer.for(href) ?? NO_RULES, options);
+  return title.replace(/^https?:\/\/|[?#].*/gs, "").slice(0, MAX_TITLE_LENGTH);
+}
