@@ -9,7 +9,7 @@ import { gzipSync } from "node:zlib";
 import { WebSocketServer } from "ws";
 import { VERSION } from "#sdk/base/version.ts";
 import type { CheckId } from "#sdk/cli/check/checklist.ts";
-import { sriHash } from "#sdk/cli/check/csp-policy.ts";
+import { sriHash } from "#sdk/cli/csp-policy.ts";
 import {
   ATTRIBUTES,
   KINDS,

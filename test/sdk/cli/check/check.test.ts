@@ -5,7 +5,7 @@ import { after, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { WebSocketServer } from "ws";
 import { CHECK_IDS } from "#sdk/cli/check/checklist.ts";
-import { sriHash } from "#sdk/cli/check/csp-policy.ts";
+import { sriHash } from "#sdk/cli/csp-policy.ts";
 import { type Checked, CheckedSite, check, noise } from "#test/support/cli/check-stage.ts";
 import { plant, runCli } from "#test/support/cli/run-cli.ts";
 import { endSoon } from "#test/support/end-soon.ts";

@@ -1,7 +1,7 @@
 import { parseUrl } from "../../platform/urls.ts";
+import { CspPolicy, type CspRequest, sriHash } from "../csp-policy.ts";
 import { attributeOf, type Element, locationOf, textOf } from "../prepare/html-page.ts";
 import { type Finding, failed, ok, warning, worstOf } from "./checklist.ts";
-import { CspPolicy, type CspRequest, sriHash } from "./csp-policy.ts";
 import type { HttpResponse } from "./http-client.ts";
 import type { Scripts } from "./scripts.ts";
 import { workerUrlOf } from "./service-worker.ts";

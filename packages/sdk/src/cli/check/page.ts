@@ -1,11 +1,11 @@
 import { MIB } from "../../base/bytes.ts";
 import { parseUrl } from "../../platform/urls.ts";
+import { CspPolicy } from "../csp-policy.ts";
 import { attributeOf, type Element, HtmlPage } from "../prepare/html-page.ts";
 import { isPolicy } from "../prepare/page-policy.ts";
 import { isSecure, outOfReach, type Scope, scopeOf } from "./addresses.ts";
 import { bounded } from "./bounded.ts";
 import { type Finding, type Found, failed, ok, Stop, stop, warning } from "./checklist.ts";
-import { CspPolicy } from "./csp-policy.ts";
 import { type HttpClient, type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import { authorizationFor, type Login, Visitor } from "./visitor.ts";
 

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { MIB } from "../../base/bytes.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
+import { SRI_ALGORITHMS, sriHash } from "../csp-policy.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
-import { SRI_ALGORITHMS, sriHash } from "./csp-policy.ts";
 import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import type { Setup } from "./tag.ts";
 import type { VisitorRequest } from "./visitor.ts";

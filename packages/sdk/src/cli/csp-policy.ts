@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { decoded } from "../../content/url-path.ts";
+import { decoded } from "../content/url-path.ts";
 
 /** What a request is for, by its directive and those that it falls back to (CSP Level 3, "fallback list"). */
 const DIRECTIVES = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CspPolicy, sriHash } from "#sdk/cli/check/csp-policy.ts";
+import { CspPolicy, sriHash } from "#sdk/cli/csp-policy.ts";
 import { CONNECT_CASES } from "#test/support/cli/csp-cases.ts";
 
 const SELF = new URL("https://localhost/");
