@@ -151,7 +151,7 @@ test("a CSP stays as it is and covers the scripts; what it lacks is reported", (
   for (const policy of [
     "img-src 'self'",
     "script-src 'self' 'unsafe-inline'; connect-src wss:",
-    `script-src 'self' ${hashSource(MARK_SCRIPT)}; connect-src *.example`,
+    `script-src 'self' ${hashSource(MARK_SCRIPT)}; connect-src wss://*.example`,
   ]) {
     assert.deepEqual(under(policy).notes, [], policy);
     assert.ok(under(policy).text.includes(`${policy}">${INLINE}`), policy);
@@ -203,5 +203,21 @@ test("with patience-ms the tag is deferred, and runs before the page's modules",
     const expected = page.replace("②", tag).replace(/[⟨⟩]/g, "");
     assert.equal(prepare(page.replace(/②(⟨[^⟩]*⟩)?/, ""), setup).text, expected);
     assert.equal(prepare(expected, setup).text, expected);
+  }
+});
+
+test("a CSP source allows the WebSocket only with its scheme, port and path", () => {
+  for (const [source, signal, isAllowed] of [
+    ["wss://signal.example:8443", "wss://signal.example:8443", true],
+    ["wss://signal.example:*", "wss://signal.example:9000", true],
+    ["wss://signal.example:8443", "wss://signal.example:9000", false],
+    ["wss://signal.example:8443", "wss://signal.example", false],
+    ["wss://signal.example", "wss://signal.example:8443", false],
+    ["wss://signal.example/chat", "wss://signal.example/rivulet", false],
+    ["signal.example", "wss://signal.example", false],
+  ] as const) {
+    const html = `<head><meta http-equiv="Content-Security-Policy" content="connect-src ${source}">`;
+    const { notes } = prepare(html, { ...SETUP, attributes: new Map([["data-signal", signal]]) });
+    assert.equal(/Peers are blocked/.test(notes.join()), !isAllowed, `${source} for ${signal}`);
   }
 });

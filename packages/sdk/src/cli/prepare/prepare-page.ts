@@ -40,7 +40,7 @@ export function preparePage(page: HtmlPage, path: string, setup: SiteSetup): Pre
   const notes = byHand ? handTagNotes(byHand, setup) : policyNotes(policy, setup);
 
   const isServed = !byHand || attributeOf(byHand, "data-manifest") !== undefined;
-  const mayRun = policy.allowsInline(MARK_SCRIPT);
+  const mayRun = policy.allows({ kind: "script", url: undefined, inline: MARK_SCRIPT, nonce: policy.nonce });
   if (!mayRun && Number.isFinite(setup.minImageBytes) && page.all("img").length > 0)
     notes.push(`To mark images, add ${hashSource(MARK_SCRIPT)} to script-src in the CSP of`);
   const counts = markElements(page, {
@@ -109,7 +109,7 @@ function policyNotes(policy: PagePolicy, { attributes }: SiteSetup): string[] {
     ...(policy.allowsOwnScripts()
       ? []
       : ["Rivulet is blocked: allow rivulet.js in script-src in the CSP of"]),
-    ...(!socket || policy.allowsSocket(socket)
+    ...(!socket || policy.allows({ kind: "connect", url: socket })
       ? []
       : [`Peers are blocked: add ${socket.origin} to connect-src in the CSP of`]),
   ];
