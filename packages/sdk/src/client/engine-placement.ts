@@ -1,9 +1,11 @@
 import { MIB } from "../base/bytes.ts";
+import { RivuletError } from "../base/errors.ts";
 import type { Hasher, Transport } from "../engine/ports.ts";
 import { SimplePeerTransport } from "../platform/webrtc/transport.ts";
-import { PieceStores } from "../runtime/piece-stores.ts";
-import { type CreateEngine, LocalEngine } from "../runtime/running-engine.ts";
+import type { CreateEngine } from "../runtime/running-engine.ts";
 import { workerTimeoutMs } from "./deadlines.ts";
+import { loadWorkerScript } from "./engine-worker/bundled.ts";
+import { MESSAGES_VERSION } from "./engine-worker/messages.ts";
 import { WorkerEngine } from "./engine-worker/worker-engine.ts";
 import type { SessionParts } from "./session-parts.ts";
 
@@ -42,13 +44,25 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
 }
 
 function inPage({ options, environment, problem, transport, hasher }: PlacementParts): EnginePlacement {
-  const stores = new PieceStores((store) =>
-    environment.store({ ...options, store: store ?? options.store }, problem),
-  );
+  const { workerScript = loadWorkerScript, store: open } = environment;
   const maxHeldBytes = options.store === "indexeddb" ? MAX_HELD_BYTES : 0;
-  const parts = { platform: environment, transport, stores, hasher, maxHeldBytes };
+  const preparing = workerScript().then((script) => {
+    if (script.MESSAGES_VERSION !== MESSAGES_VERSION)
+      throw new RivuletError("worker-unavailable", "rivulet-worker.js is from another release: update it.");
+    return script.prepareEngine({
+      platform: environment,
+      transport,
+      hasher,
+      maxHeldBytes,
+      store: options,
+      open,
+      problem,
+    });
+  });
+  // `ready` reports a failure.
+  const settled = preparing.catch(() => undefined);
   return {
-    ready: async () => (settings, listener) => new LocalEngine(parts, settings, listener),
-    close: () => void stores.close(),
+    ready: async () => (await preparing).create,
+    close: () => void settled.then((prepared) => prepared?.close()),
   };
 }

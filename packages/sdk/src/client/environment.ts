@@ -1,12 +1,10 @@
-import type { RivuletError } from "../base/errors.ts";
 import type { Random } from "../base/random.ts";
-import type { Hasher, PieceStore, Tracker, Transport } from "../engine/ports.ts";
+import type { Hasher, Tracker, Transport } from "../engine/ports.ts";
 import { browserConditions, type ConditionPolicy, type Conditions } from "../platform/conditions.ts";
 import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
 import { browserPlatformWithoutHasher } from "../platform/peer-platform.ts";
-import { openStore } from "../platform/store/open.ts";
 import type { TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { pageUrl } from "../platform/urls.ts";
@@ -15,6 +13,8 @@ import { webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { Account } from "./account.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
 import type { CohortAssignment } from "./cohort.ts";
+import type { LoadWorkerScript } from "./engine-worker/bundled.ts";
+import type { OpenStore } from "./engine-worker/messages.ts";
 import type { LoadExtension } from "./extensions/index.ts";
 import { type RecentParts, storedRecentParts } from "./manifest/recent-parts.ts";
 import type { CheckedOptions } from "./options.ts";
@@ -27,8 +27,6 @@ import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
 import { type StoredSegments, storedSegments } from "./streams/stored-segments.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
-
-export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
 
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
 export interface Environment {
@@ -59,6 +57,8 @@ export interface Environment {
   readonly probeNat?: ProbeNat | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
+  /** For an engine in the page. Undefined: the one that was imported with this code. */
+  readonly workerScript?: LoadWorkerScript | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
   /** Undefined: nothing is measured. `sizeOf`: see `MediaPage`. */
@@ -71,7 +71,8 @@ export interface Environment {
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
   /** `fetch`: in place of the page's. */
   origin(fetch?: Environment["fetch"]): Origin;
-  store(settings: StoreSettings, onProblem: (error: RivuletError) => void): Promise<PieceStore>;
+  /** Replaces the store of an engine in the page. */
+  readonly store?: OpenStore;
 }
 
 /** What a browser gives. `early`: a socket to the signaling server, dialled at `dialledAt` by `performance.now()`. */
@@ -101,7 +102,5 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     iceServers: (own) => () => [...own, ...assignedIceServers()],
     hasher: webCryptoSha256,
     origin: (given = fetch) => new FetchOrigin({ fetch: given, random: platform.random }),
-    store: ({ store, quotaBytes, memoryBytes }, onProblem) =>
-      openStore({ kind: store, quotaBytes, memoryBytes, onProblem }),
   };
 }

@@ -35,6 +35,10 @@ export const mathRandom: Random = {
   below: (bound) => Math.floor(Math.random() * bound),
 };
 
+export function randomBytes(length: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(length));
+}
+
 export interface Identity {
   /** The first bytes of the secret's SHA-256, so that only the owner of the secret can claim this id. */
   readonly peer: PeerId;

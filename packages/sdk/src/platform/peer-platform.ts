@@ -1,6 +1,6 @@
 import type { Random } from "../base/random.ts";
 import type { Hasher, Tracker, Transport } from "../engine/ports.ts";
-import { mathRandom, webCryptoSha256 } from "./crypto.ts";
+import { mathRandom, randomBytes, webCryptoSha256 } from "./crypto.ts";
 import { TrackerClient, type TrackerClientOptions } from "./tracker/client.ts";
 import { assignedIceServers } from "./tracker/ice-servers.ts";
 import { SimplePeerTransport } from "./webrtc/transport.ts";
@@ -41,7 +41,7 @@ export function browserPlatformWithoutHasher(
   return {
     now: () => performance.now(),
     random,
-    randomBytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
+    randomBytes,
     transport: ({ iceServers, iceTransportPolicy, isBehindCone }) =>
       new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy, isBehindCone }),
     tracker: (options) =>

@@ -50,7 +50,7 @@ export interface EngineListener {
 /** Creates the engine in the page or the worker. */
 export type CreateEngine = (settings: EngineSettings, listener: EngineListener) => RunningEngine;
 
-interface LocalEngineParts {
+export interface LocalEngineParts {
   readonly platform: Pick<PeerPlatform, "now" | "random" | "randomBytes">;
   readonly transport: Transport;
   readonly stores: PieceStores;

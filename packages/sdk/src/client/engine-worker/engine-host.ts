@@ -4,13 +4,13 @@ import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
+import { mathRandom, randomBytes, webCryptoSha256 } from "../../platform/crypto.ts";
 import { WorkerTransport } from "../../platform/webrtc/handed-over.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
-import { PieceStores } from "../../runtime/piece-stores.ts";
-import { type EngineSettings, LocalEngine } from "../../runtime/running-engine.ts";
-import { browserEnvironment, type StoreSettings } from "../environment.ts";
+import type { EngineSettings, LocalEngine } from "../../runtime/running-engine.ts";
 import { WORKER_NAME, type WorkerHello } from "../start-worker.ts";
+import { type PreparedEngine, prepareEngine } from "./local-engine.ts";
 import {
   type Batch,
   type ContentKind,
@@ -21,6 +21,7 @@ import {
   MESSAGES_VERSION,
   manifestOf,
   type ResourceColumns,
+  type StoreSettings,
   type ToWorker,
 } from "./messages.ts";
 import { ReadAhead } from "./read-ahead.ts";
@@ -46,14 +47,13 @@ export function hostEngineInWorker(): void {
 
 /** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
 class EngineHost implements EngineCalls {
-  readonly #environment = browserEnvironment();
   readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
   readonly #readAhead = new ReadAhead({
     read: (delivery) => this.#readForPage(delivery),
     send: (effect, isUrgent) => this.#sendDelivery(effect, isUrgent),
   });
   // The page sends `open` and `create` in this order, before anything else.
-  #stores!: PieceStores;
+  #prepared!: PreparedEngine;
   #engine: LocalEngine | undefined;
 
   readonly #pings: (() => void)[] = [];
@@ -145,25 +145,21 @@ class EngineHost implements EngineCalls {
     this.#send({ type: "ping" }, true);
   };
 
-  #open(settings: StoreSettings): void {
-    this.#stores = new PieceStores((store) =>
-      this.#environment.store({ ...settings, store: store ?? settings.store }, (error) =>
-        this.#send({ type: "problem", error }, true),
-      ),
-    );
-  }
-
-  #create(settings: EngineSettings): void {
-    const parts = {
-      platform: this.#environment,
+  #open(store: StoreSettings): void {
+    this.#prepared = prepareEngine({
+      platform: { now: () => performance.now(), random: mathRandom, randomBytes },
       transport: this.#transport,
-      stores: this.#stores,
-      hasher: this.#environment.hasher(),
+      hasher: webCryptoSha256(),
+      store,
+      problem: (error) => this.#send({ type: "problem", error }, true),
       // A worker ends with its page, and gets no time to write what it held back.
       maxHeldBytes: 0,
       afterPage: this.#afterPage,
-    };
-    this.#engine = new LocalEngine(parts, settings, {
+    });
+  }
+
+  #create(settings: EngineSettings): void {
+    this.#engine = this.#prepared.create(settings, {
       perform: (effect) => this.#perform(effect),
       onChunk: (bytes) => {
         this.#chunkBytes += bytes;
@@ -226,7 +222,7 @@ class EngineHost implements EngineCalls {
   /** In a microtask at the earliest, so that all effects of a step go together. */
   #flushSoon(isUrgent: boolean): void {
     if (this.#isDue || (this.#timer !== undefined && !isUrgent)) return;
-    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - this.#environment.now();
+    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - performance.now();
     this.#isDue = waitMs <= 0;
     if (this.#isDue) queueMicrotask(() => this.#flush());
     else this.#timer = setTimeout(() => this.#flush(), waitMs);
@@ -245,7 +241,7 @@ class EngineHost implements EngineCalls {
     const text = JSON.stringify(status);
     if (this.#messages.length === 0 && text === this.#knownStatus) return;
     this.#knownStatus = text;
-    this.#sentAt = this.#environment.now();
+    this.#sentAt = performance.now();
     const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
     postMessage(batch, { transfer: [...this.#buffers] });
     this.#messages = [];

@@ -6,11 +6,12 @@ import { HASH_BYTES } from "../../content/limits.ts";
 import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
 import type { Input } from "../../engine/io.ts";
+import type { PieceStore } from "../../engine/ports.ts";
 import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { EngineSettings } from "../../runtime/running-engine.ts";
-import type { StoreSettings } from "../environment.ts";
+import type { CheckedOptions } from "../options.ts";
 
 /** Page and worker must agree on this. The suffix counts changes of these messages between releases. */
 export const MESSAGES_VERSION = `${VERSION}+6`;
@@ -19,6 +20,13 @@ export const MESSAGES_VERSION = `${VERSION}+6`;
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
  * inputs and effects are plain data, and cross as they are; bytes are transferred, not copied.
  */
+
+export type StoreSettings = Pick<CheckedOptions, "store" | "quotaBytes" | "memoryBytes">;
+
+export type OpenStore = (
+  settings: StoreSettings,
+  onProblem: (error: RivuletError) => void,
+) => Promise<PieceStore>;
 
 export type ContentKind = "fixed" | "live" | "private" | "private-live";
 

@@ -13,7 +13,6 @@ import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { CreateEngine, EngineListener, RunningEngine } from "../../runtime/running-engine.ts";
-import type { StoreSettings } from "../environment.ts";
 import type { StartedWorker, WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
@@ -22,6 +21,7 @@ import {
   encodeErrors,
   type FromWorker,
   MESSAGES_VERSION,
+  type StoreSettings,
   type ToWorker,
 } from "./messages.ts";
 import { WorkerContent } from "./worker-content.ts";

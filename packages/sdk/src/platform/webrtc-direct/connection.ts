@@ -1,8 +1,8 @@
 import type SimplePeer from "simple-peer";
-import { SimplePeerConnection } from "../webrtc/peer-connection.ts";
+import { DEFAULT_LIMITS, SimplePeerConnection } from "../webrtc/peer-connection.ts";
 import { type PeerSignal, readPeerSignal } from "../webrtc/signal.ts";
 import { createSimplePeer, type PeerOptions } from "../webrtc/simple-peer.ts";
-import { type ConnectOptions, DEFAULT_LIMITS } from "../webrtc/transport.ts";
+import type { ConnectOptions } from "../webrtc/transport.ts";
 
 /** Returns what is used of a signal, if anything. The `RivuletError` that it throws ends the connection. */
 type Screen = (signal: PeerSignal) => PeerSignal | undefined;

@@ -5,11 +5,12 @@ import type { Transport } from "../../engine/ports.ts";
 import {
   channelOf,
   connectionOf,
+  DEFAULT_LIMITS,
   type PeerLink,
   refuseMoreChannels,
   SimplePeerConnection,
 } from "./peer-connection.ts";
-import { type ConnectOptions, DEFAULT_LIMITS } from "./transport.ts";
+import type { ConnectOptions } from "./transport.ts";
 
 /*
  * Connections whose data channel is in a worker. Only a page can have an RTCPeerConnection, so simple-peer stays there and

@@ -1,7 +1,10 @@
 import type { Instance } from "simple-peer";
+import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
+import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 import { type PeerSignal, readPeerSignal } from "./signal.ts";
 
 export interface ConnectionLimits {
@@ -16,6 +19,14 @@ export interface ConnectionLimits {
   /** A longer message ends the connection. */
   readonly maxFrameBytes: number;
 }
+
+export const DEFAULT_LIMITS: ConnectionLimits = {
+  connectTimeoutMs: 15 * second,
+  lingerMs: 1 * second,
+  highWaterBytes: 64 * KIB,
+  lowWaterBytes: 32 * KIB,
+  maxFrameBytes: MAX_FRAME_BYTES,
+};
 
 /** What a connection needs of simple-peer. */
 export interface PeerLink extends Partial<Internals> {

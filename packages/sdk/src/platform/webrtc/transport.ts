@@ -1,11 +1,8 @@
 import type SimplePeer from "simple-peer";
-import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { second } from "../../base/time.ts";
 import type { Transport } from "../../engine/ports.ts";
-import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 import { countConnection } from "./connection-limit.ts";
-import { type ConnectionLimits, SimplePeerConnection } from "./peer-connection.ts";
+import { type ConnectionLimits, DEFAULT_LIMITS, SimplePeerConnection } from "./peer-connection.ts";
 import { RelaySaver } from "./relay-saver.ts";
 import { createSimplePeer, type Wrtc } from "./simple-peer.ts";
 
@@ -20,14 +17,6 @@ export interface SimplePeerOptions extends Partial<ConnectionLimits> {
   readonly isBehindCone?: (() => boolean) | undefined;
   readonly wrtc?: Wrtc;
 }
-
-export const DEFAULT_LIMITS: ConnectionLimits = {
-  connectTimeoutMs: 15 * second,
-  lingerMs: 1 * second,
-  highWaterBytes: 64 * KIB,
-  lowWaterBytes: 32 * KIB,
-  maxFrameBytes: MAX_FRAME_BYTES,
-};
 
 export type ConnectOptions = Parameters<Transport["connect"]>[0];
 

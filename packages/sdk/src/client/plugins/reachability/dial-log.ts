@@ -1,7 +1,7 @@
 import type { ContentId, DialId, PeerId } from "../../../base/ids.ts";
 import { second } from "../../../base/time.ts";
 import type { SignalingMessage } from "../../../engine/io.ts";
-import { DEFAULT_LIMITS } from "../../../platform/webrtc/transport.ts";
+import { DEFAULT_LIMITS } from "../../../platform/webrtc/peer-connection.ts";
 import { gather, nothingGathered } from "./candidates.ts";
 import type { FailedDial } from "./diagnosis.ts";
 

@@ -3,7 +3,7 @@ import { second } from "../../../base/time.ts";
 import type { TrackerEvents } from "../../../engine/ports.ts";
 import { isAnswer } from "../../../engine/signals.ts";
 import { tapped } from "../../../platform/tracker/forwarding.ts";
-import { DEFAULT_LIMITS } from "../../../platform/webrtc/transport.ts";
+import { DEFAULT_LIMITS } from "../../../platform/webrtc/peer-connection.ts";
 import type { Account } from "../../account.ts";
 
 /** ICE succeeds well within this time, so a dial that is older when the page closes has failed. */
