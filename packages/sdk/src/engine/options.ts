@@ -22,7 +22,7 @@ export interface EngineOptions {
    * backoff counts from when it was opened.
    */
   readonly redialAfterMs: number;
-  /** An idle connection is pinged after this time, and closed after twice this time. */
+  /** An idle connection is pinged within this time, and closed after twice this time. */
   readonly pingAfterMs: number;
   /** Only `admitted` peers get anything, and only the tracker, which authenticates peer ids, relays signaling. */
   readonly guarded: boolean;

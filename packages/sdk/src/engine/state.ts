@@ -109,6 +109,8 @@ export interface EngineState {
   serveAt: number;
   /** A peer came, left or changed its interest: assign free upload slots in this step. */
   rechoke: boolean;
+  /** An interested peer waits for an upload slot. */
+  lacksSlots: boolean;
   /** When the next choke round reassigns all upload slots. */
   chokeAt: number;
   /** When unused upload slots are next reassigned. */
@@ -257,6 +259,7 @@ export function initialState(parts: EngineParts): EngineState {
     reads: new Map(),
     serveAt: 0,
     rechoke: false,
+    lacksSlots: false,
     chokeAt: 0,
     fillAt: 0,
     requestedAt: 0,

@@ -148,7 +148,8 @@ export function checkConnections(state: EngineState): void {
       disconnect(state, peer, "silent", SILENT);
       continue;
     }
-    if (state.now >= lastFrameAt + pingAfterMs && !peer.pinged) ping(state, peer);
+    // Pings that are due soon go out now, so that all idle connections share one timer.
+    if (state.now >= lastFrameAt + pingAfterMs / 2 && !peer.pinged) ping(state, peer);
     if (pipeline.revive(state.now)) state.replan = true;
     else if (state.now >= pipeline.wakeAt) {
       cancelRequests(state, peer);
@@ -162,6 +163,7 @@ export function checkConnections(state: EngineState): void {
     state.checkConnectionsAt = Math.min(
       state.checkConnectionsAt,
       lastFrameAt + (pinged ? 2 : 1) * pingAfterMs,
+      state.now + pingAfterMs,
       pipeline.wakeAt,
     );
 }

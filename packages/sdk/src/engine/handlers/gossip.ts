@@ -15,11 +15,18 @@ import { strike } from "./connections.ts";
 export function sendGossip(state: EngineState): number {
   const { gossip, now, options } = state;
   if (now >= gossip.exchangeAt) exchangePeers(state);
-  if (!options.gossip) return gossip.exchangeAt;
-  for (const [content, open] of state.contents) updateMembership(state, content, open);
+  // Only the first exchange needs a timer. Later ones can wait for the next keep-alive.
+  const exchangeAt = now < gossip.settledAt ? gossip.settledAt : Number.POSITIVE_INFINITY;
+  if (!options.gossip) return exchangeAt;
+  let hasFetchers = false;
+  for (const [content, open] of state.contents) {
+    updateMembership(state, content, open);
+    hasFetchers ||= state.roster.members(content, now).length > 0;
+  }
   sendRosters(state);
-  if (state.peers.size === 0) return Number.POSITIVE_INFINITY;
-  return Math.min(gossip.exchangeAt, gossip.rosterAt, gossip.deltaAt);
+  return hasFetchers && state.peers.size > 0
+    ? Math.min(exchangeAt, gossip.rosterAt, gossip.deltaAt)
+    : exchangeAt;
 }
 
 /**
@@ -31,9 +38,8 @@ const SETTLING_MS = 5 * second;
 function exchangePeers(state: EngineState): void {
   const { gossip, now } = state;
   gossip.exchangeAt = Number.POSITIVE_INFINITY;
-  let settledAt = Number.POSITIVE_INFINITY;
-  for (const { connectedAt } of state.peers.values())
-    settledAt = Math.min(settledAt, connectedAt + SETTLING_MS);
+  const settledAt = Math.min(...Array.from(state.peers.values(), (peer) => peer.connectedAt + SETTLING_MS));
+  gossip.settledAt = settledAt;
   for (const peer of state.peers.values()) {
     const neighbour = gossip.of(peer.id, now);
     for (const content of state.contents.keys()) {

@@ -258,7 +258,7 @@ export function rechoke(state: EngineState): number {
     assignSlots(state, isRound);
   }
   // While any request is queued, free riders must be known, even if there are slots for all.
-  const again = state.waiting.size > 0 || state.peers.size > options.uploadSlots;
+  const again = state.waiting.size > 0 || state.lacksSlots;
   return again ? Math.min(state.chokeAt, state.fillAt) : Number.POSITIVE_INFINITY;
 }
 
@@ -279,6 +279,7 @@ function assignSlots(state: EngineState, isRound: boolean): void {
   // An unchoked peer that has all our pieces requests nothing. It must not block a slot.
   const idle = interestedPeers.filter((peer) => isIdle(peer, now)).length;
   const slots = state.uploadAllowed ? options.uploadSlots + idle : 0;
+  state.lacksSlots = slots > 0 && interested.length > slots;
   const kept = isRound
     ? []
     : interested.filter(({ served, nonReciprocating }) => served && !nonReciprocating).slice(0, slots);

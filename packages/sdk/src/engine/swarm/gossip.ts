@@ -14,7 +14,8 @@ export class Gossip {
   readonly #options: EngineOptions;
   readonly #neighbours = new Map<PeerId, GossipPeer>();
   #evictedAt = Number.NEGATIVE_INFINITY;
-  /** When the next `peers` frame may be due. */
+  /** When the first `peers` frames are due, and when the next one may be. */
+  settledAt = 0;
   exchangeAt = Number.POSITIVE_INFINITY;
   /** When the whole roster is sent next. */
   rosterAt = 0;
