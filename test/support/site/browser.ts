@@ -1,8 +1,8 @@
 import type { TestContext } from "node:test";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
+import { SharedRivulet } from "#sdk/site/shared-rivulet.ts";
 import { LeaderTab } from "#sdk/site/tabs/leader-tab.ts";
-import { SharedRivulet } from "#sdk/site/tabs/shared-rivulet.ts";
 import type { TabEnvironment } from "#sdk/site/tabs/tab-role.ts";
 import { bytesOf } from "../client/sample.ts";
 import { FakeEngine, type Files } from "./fake-engine.ts";

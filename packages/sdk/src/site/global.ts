@@ -1,6 +1,6 @@
 import type { RivuletError } from "../base/errors.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
+import type { SharedRivulet } from "./shared-rivulet.ts";
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 declare class PageRivulet extends SharedRivulet {

@@ -5,13 +5,13 @@ import type { GivenOptions } from "../client/options.ts";
 import { pageQuality } from "../client/quality/page-quality.ts";
 import { readScriptTag, readSiteTag } from "../client/script-attributes.ts";
 import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
-import { Consent, forget } from "./consent.ts";
 import { type AssetSource, serveElements } from "./elements/elements.ts";
+import { Consent, forget } from "./forget.ts";
 import type { RivuletGlobal } from "./global.ts";
 import { ownTag } from "./own-tag.ts";
 import { type BuiltScripts, ScriptLoader } from "./script-loader.ts";
+import { SharedRivulet } from "./shared-rivulet.ts";
 import { Site } from "./site.ts";
-import { SharedRivulet } from "./tabs/shared-rivulet.ts";
 
 /*
  * `rivulet.js`, which pages load with a script tag. It stays small by leaving the engine to `rivulet-engine.js`, which only

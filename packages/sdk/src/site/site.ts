@@ -20,9 +20,9 @@ import { watchPeers } from "./peer-watch.ts";
 import type { Modules, ScriptLoader } from "./script-loader.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
+import type { SharedRivulet } from "./shared-rivulet.ts";
 import { startedMedia } from "./started-media.ts";
 import { ServiceWorkerClient } from "./tabs/service-worker-client.ts";
-import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
 import type { TabEnvironment, TabRole } from "./tabs/tab-role.ts";
 
 /** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */

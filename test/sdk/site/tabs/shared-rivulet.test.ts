@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Consent } from "#sdk/site/consent.ts";
+import { Consent } from "#sdk/site/forget.ts";
 import type { TabEnvironment } from "#sdk/site/tabs/tab-role.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";

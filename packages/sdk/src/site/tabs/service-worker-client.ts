@@ -18,10 +18,10 @@ import {
   registerServiceWorker,
   type ServiceWorkerOptions,
 } from "../service-worker-registration.ts";
+import type { SharedRivulet } from "../shared-rivulet.ts";
 import type { LeaderTab } from "./leader-tab.ts";
 import type { Tab } from "./messages.ts";
 import type { RemoteFetchServer } from "./remote-fetch.ts";
-import type { SharedRivulet } from "./shared-rivulet.ts";
 import type { OriginRequests } from "./tab-role.ts";
 
 /** How long a page waits for the Service Worker to take control, and then for it to reach the engine. */

@@ -11,7 +11,7 @@ import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./csp.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 import { callServiceWorker } from "./service-worker-registration.ts";
-import type { SharedRivulet } from "./tabs/shared-rivulet.ts";
+import type { SharedRivulet } from "./shared-rivulet.ts";
 
 /** Whether the visitor consented. Rivulet does not store this: the site's consent dialog does. */
 export class Consent {

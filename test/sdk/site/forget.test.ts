@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { forget } from "#sdk/site/consent.ts";
+import { forget } from "#sdk/site/forget.ts";
 import { openBrowser } from "../../support/site/browser.ts";
 
 /** How often the database was emptied. */
