@@ -6,7 +6,7 @@ import { build } from "esbuild";
 import { root } from "../root.mjs";
 import { browserOptions } from "./browser.mjs";
 
-const SOURCE = "packages/signaling/src/status/page";
+const SOURCE = "packages/signaling/src/services/status/page";
 
 export async function buildStatusPage(outDir) {
   const [template, script, style] = await Promise.all([

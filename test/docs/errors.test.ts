@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SIGNAL_ERROR_CODES } from "@rivulet/sdk/protocol";
-import { type FailureCode, statusOf } from "#signaling/manifests/failure.ts";
+import { type FailureCode, statusOf } from "#signaling/services/manifests/failure.ts";
 import { filesMatching, read, rowsOf, sectionsOf } from "./pages.ts";
 
 const sections = sectionsOf(read("docs/errors.md"));
@@ -23,7 +23,10 @@ test("docs/errors.md has each code of the server's HTTP endpoints once, with sta
 });
 
 test("docs/errors.md has each code of the manifest service once, with status, cause and fix", () => {
-  const codes = captured(read("packages/signaling/src/manifests/failure.ts"), /^ +"?([\w-]+)"?: \d{3},$/gm);
+  const codes = captured(
+    read("packages/signaling/src/services/manifests/failure.ts"),
+    /^ +"?([\w-]+)"?: \d{3},$/gm,
+  );
   const expected = codes.map((code) => `${code} ${statusOf(code as FailureCode)}`);
   assert.deepEqual(documented("Manifest service"), expected.sort());
 });

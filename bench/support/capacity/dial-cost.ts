@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { seededRandom } from "@rivulet/sdk/protocol";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
-import { StunResponder } from "#signaling/stun/responder.ts";
+import { StunResponder } from "#signaling/services/stun/responder.ts";
 import { launchChromium } from "../../../test/support/chromium.ts";
 
 const DIALS = 6;

@@ -5,10 +5,10 @@ import { SharedSwarms } from "#signaling/cluster/shared-swarms.ts";
 import type { SignalingOptions } from "#signaling/config/assemble.ts";
 import { Counts } from "#signaling/monitoring/counts.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
-import { Policies } from "#signaling/policy/policies.ts";
 import { nodeRuntime } from "#signaling/ports.ts";
 import { createRivulet, createWebTorrent } from "#signaling/server.ts";
-import { SiteGroups } from "#signaling/site-groups/site-groups.ts";
+import { Policies } from "#signaling/services/policy/service.ts";
+import { SiteGroups } from "#signaling/services/site-groups/service.ts";
 
 /** The server's own protocol handler, directory and cluster, in virtual time and without sockets. */
 export class SimulatedProcess {

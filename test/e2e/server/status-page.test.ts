@@ -6,7 +6,7 @@ import { after, before, type TestContext, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import type { Page } from "puppeteer-core";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
-import { bytes, percent } from "#signaling/status/page/format.ts";
+import { bytes, percent } from "#signaling/services/status/page/format.ts";
 import { fullTest } from "../../support/full.ts";
 import { blankPage, openStage, type Stage, type Viewer } from "../../support/pages/stage.ts";
 import { fetchAll, stats } from "../../support/pages/visit.ts";

@@ -1,7 +1,7 @@
 import { encodeClientMessage, second } from "@rivulet/sdk/protocol";
-import { audienceMetrics } from "#signaling/audience/metrics.ts";
-import type { AudienceStatus, Selection } from "#signaling/audience/status.ts";
+import type { AudienceStatus, Selection } from "#signaling/monitoring/status.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
+import { audienceMetrics } from "#signaling/services/reports/metrics.ts";
 import { samplesOf } from "./figures.ts";
 import { identity } from "./identities.ts";
 import { type ReportFields, reportOf } from "./reports.ts";

@@ -1,7 +1,7 @@
 import type { AnnounceMessage, PeersMessage } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "#signaling/config/assemble.ts";
 import type { ConnectionId } from "#signaling/outgoing.ts";
-import { readSiteGroupsFile } from "#signaling/site-groups/read-groups.ts";
+import { readSiteGroupsFile } from "#signaling/services/site-groups/read-groups.ts";
 import { type Identity, identity } from "./identities.ts";
 import { content, messageOf, Stage } from "./stage.ts";
 

@@ -8,10 +8,10 @@ import { type Manifest, parseManifest } from "#sdk/content/manifest.ts";
 import type { TokenVerifier } from "#signaling/admission/tokens.ts";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import type { Clock } from "#signaling/manifests/clock.ts";
-import type { Resolve } from "#signaling/manifests/resolve.ts";
-import type { ManifestResponse } from "#signaling/manifests/response.ts";
-import { ManifestService } from "#signaling/manifests/service.ts";
+import type { Clock } from "#signaling/services/manifests/clock.ts";
+import type { Resolve } from "#signaling/services/manifests/resolve.ts";
+import type { ManifestResponse } from "#signaling/services/manifests/response.ts";
+import { ManifestService } from "#signaling/services/manifests/service.ts";
 import { startTestOrigin, type TestOrigin, type TestOriginOptions } from "../test-origin.ts";
 
 /** A clock that stands still until a test moves it. */

@@ -1,7 +1,7 @@
 import type { PeersMessage, ServerMessage } from "@rivulet/sdk/protocol";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
-import type { SitePolicies } from "#signaling/policy/policy-table.ts";
 import { POLICY_STEP_MS } from "#signaling/rivulet/policy-enforcer.ts";
+import type { SitePolicies } from "#signaling/services/policy/policy-table.ts";
 import { type Identity, identity } from "./identities.ts";
 import { messageOf, Stage } from "./stage.ts";
 

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
 import type { ManifestOptions } from "#signaling/config/options.ts";
-import { assemble } from "#signaling/manifests/assembly.ts";
-import type { Presentation, Section, TrackReading } from "#signaling/manifests/presentation.ts";
-import { ManifestSigner } from "#signaling/manifests/signer.ts";
+import { assemble } from "#signaling/services/manifests/assembly.ts";
+import type { Presentation, Section, TrackReading } from "#signaling/services/manifests/presentation.ts";
+import { ManifestSigner } from "#signaling/services/manifests/signer.ts";
 import { startTestOrigin, type TestOriginOptions } from "../test-origin.ts";
 import { bytesOf, HandClock } from "./manifest-stage.ts";
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
-import { ManifestService } from "#signaling/manifests/service.ts";
+import { ManifestService } from "#signaling/services/manifests/service.ts";
 
 const lines = Array.from({ length: 300 }, (_, n) => `#EXTINF:4,\n${n}.ts?token=${crypto.randomUUID()}\n`);
 const playlist = `#EXTM3U\n#EXT-X-TARGETDURATION:4\n${lines.join("")}#EXT-X-ENDLIST\n`;

@@ -11,10 +11,10 @@ import { DEFAULTS, type SignalingOptions } from "#signaling/config/assemble.ts";
 import { SignalingService } from "#signaling/connections.ts";
 import { Counts, type Protocol } from "#signaling/monitoring/counts.ts";
 import { type ConnectionId, joined, type Outgoing } from "#signaling/outgoing.ts";
-import { Policies } from "#signaling/policy/policies.ts";
 import { NO_CLUSTER, nodeRuntime } from "#signaling/ports.ts";
 import { createRivulet, createWebTorrent } from "#signaling/server.ts";
-import { SiteGroups } from "#signaling/site-groups/site-groups.ts";
+import { Policies } from "#signaling/services/policy/service.ts";
+import { SiteGroups } from "#signaling/services/site-groups/service.ts";
 import { contentNo, dialNo, type Identity, identity } from "./identities.ts";
 
 export const content = contentNo(1);

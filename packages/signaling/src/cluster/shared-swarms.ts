@@ -1,11 +1,11 @@
 import { type ContentId, parseContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
 import type { Outgoing } from "../outgoing.ts";
 import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
-import type { Codes } from "../rivulet/codes.ts";
 import type { Directory, DirectoryNews } from "../rivulet/directory.ts";
 import type { GuardedSwarms } from "../rivulet/guarded-swarms.ts";
 import type { RivuletHandler } from "../rivulet/handler.ts";
 import type { Introductions } from "../rivulet/introductions.ts";
+import type { Codes } from "../services/codes/service.ts";
 import type { RemoteMembers } from "../webtorrent/offers.ts";
 import type { ClusterSwarms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
 

@@ -9,9 +9,9 @@ import {
 import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import { DEFAULTS } from "../config/assemble.ts";
 import type { SignalingOptions } from "../config/options.ts";
-import { type Gate, isSameGate } from "../policy/gate.ts";
 import { type Entry, NO_CLUSTER, type ProcessId } from "../ports.ts";
-import { addressGroupOf, isAddressGroup, type Placement } from "../site-groups/address-groups.ts";
+import { addressGroupOf, isAddressGroup, type Placement } from "./address-groups.ts";
+import { type Gate, isSameGate } from "./gate.ts";
 import { formatMember, hasNews, parseMember } from "./member-entry.ts";
 import { isNear, type PeerChoice, playsFor } from "./peer-selection.ts";
 import { type Member, parseCoverage, Swarm } from "./swarm.ts";

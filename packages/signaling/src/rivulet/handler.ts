@@ -14,13 +14,13 @@ import {
 } from "@rivulet/sdk/protocol";
 import { isInside } from "../admission/client-address.ts";
 import type { Caller } from "../admission/permissions.ts";
-import type { Audience } from "../audience/audience.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import type { Counts } from "../monitoring/counts.ts";
 import { type ConnectionId, type Outgoing, type Refusal, refuse, send } from "../outgoing.ts";
 import type { Incoming, ProtocolHandler, Runtime } from "../ports.ts";
-import { kindOf, type SiteGroups } from "../site-groups/site-groups.ts";
-import type { Codes } from "./codes.ts";
+import type { Codes } from "../services/codes/service.ts";
+import type { Audience } from "../services/reports/audience.ts";
+import { kindOf, type SiteGroups } from "../services/site-groups/service.ts";
 import type { Directory } from "./directory.ts";
 import type { GuardedSwarms } from "./guarded-swarms.ts";
 import type { IceServerIssuer } from "./ice-servers.ts";

@@ -1,6 +1,6 @@
 import { decodePlaying, parseNatKind, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
-import { isSameGate, parseGate } from "../policy/gate.ts";
 import type { Entry, ProcessId } from "../ports.ts";
+import { isSameGate, parseGate } from "./gate.ts";
 import { formatCoverage, type Member, parseCoverage } from "./swarm.ts";
 
 /** Whether anything has changed that other processes have to know. */

@@ -9,11 +9,11 @@ import {
 import type { Caller } from "../admission/permissions.ts";
 import type { SignalingOptions } from "../config/options.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
-import { type Gate, gateOf, type Page } from "../policy/gate.ts";
-import type { Policies } from "../policy/policies.ts";
-import { isSamePolicy } from "../policy/policy-table.ts";
-import { kindOf, type SiteGroups } from "../site-groups/site-groups.ts";
+import { isSamePolicy } from "../services/policy/policy-table.ts";
+import type { Policies } from "../services/policy/service.ts";
+import { kindOf, type SiteGroups } from "../services/site-groups/service.ts";
 import type { Directory } from "./directory.ts";
+import { type Gate, gateOf, type Page } from "./gate.ts";
 
 /** The time between two calls of `step` while there is work. */
 export const POLICY_STEP_MS = 25;

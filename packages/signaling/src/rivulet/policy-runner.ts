@@ -1,6 +1,6 @@
 import type { Outgoing } from "../outgoing.ts";
-import type { Policies } from "../policy/policies.ts";
-import type { SiteGroups } from "../site-groups/site-groups.ts";
+import type { Policies } from "../services/policy/service.ts";
+import type { SiteGroups } from "../services/site-groups/service.ts";
 import { POLICY_STEP_MS, type PolicyEnforcer } from "./policy-enforcer.ts";
 
 interface RunnerParts {

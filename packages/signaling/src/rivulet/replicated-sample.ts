@@ -1,5 +1,5 @@
-import type { Gate } from "../policy/gate.ts";
 import type { ProcessId } from "../ports.ts";
+import type { Gate } from "./gate.ts";
 
 /** Enough for the other members here to find their peers among. The samples of 64 processes fit in a swarm's default limit. */
 export const SAMPLE_SIZE = 128;

@@ -1,7 +1,7 @@
 import type { PeerId } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import type { ConnectionId } from "../outgoing.ts";
-import type { ClientKind } from "../site-groups/site-groups.ts";
+import type { ClientKind } from "../services/site-groups/service.ts";
 
 /** One open connection. */
 export interface Session {

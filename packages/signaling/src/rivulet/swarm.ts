@@ -1,8 +1,8 @@
 import type { NatKind, PeerId, Playing, Random, Title } from "@rivulet/sdk/protocol";
-import type { Gate } from "../policy/gate.ts";
 import type { ProcessId } from "../ports.ts";
 import { RandomSet, randomOrder } from "../random-set.ts";
-import { AddressCensus, type Placement } from "../site-groups/address-groups.ts";
+import { AddressCensus, type Placement } from "./address-groups.ts";
+import type { Gate } from "./gate.ts";
 import { ReplicatedSample } from "./replicated-sample.ts";
 
 /** One peer in one swarm. */

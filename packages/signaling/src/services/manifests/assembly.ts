@@ -1,0 +1,65 @@
+import type { LimitScale } from "../../admission/rate-limits.ts";
+import type { ManifestOptions } from "../../config/options.ts";
+import type { OriginMapping } from "../../config/origin-mapping.ts";
+import { AllowedOrigins } from "./allowed-origins.ts";
+import type { Clock } from "./clock.ts";
+import { DigestCache } from "./digest-cache.ts";
+import { DigestSource } from "./digest-source.ts";
+import { DigestStore } from "./digest-store.ts";
+import { FileManifests } from "./file-manifests.ts";
+import { Ledger } from "./ledger.ts";
+import { canonicalizer } from "./naming.ts";
+import { OriginClient } from "./origin-client.ts";
+import { OriginFetcher } from "./origin-fetcher.ts";
+import { PlaylistDocuments } from "./playlist-documents.ts";
+import { PlaylistPositions } from "./playlist-positions.ts";
+import { PlaylistReader } from "./playlists.ts";
+import { Problems } from "./problems.ts";
+import { type Resolve, systemResolve } from "./resolve.ts";
+import { SegmentLists } from "./segment-lists.ts";
+import type { ManifestSigner } from "./signer.ts";
+import { StreamManifests } from "./streams.ts";
+
+export interface AssemblyParts {
+  /** Origins whose resources may be fetched, as `URL.origin` writes them. */
+  readonly origins: readonly string[];
+  readonly mappings: readonly OriginMapping[];
+  readonly options: ManifestOptions;
+  /** For the hashes of segments, unless the option `manifestStore` names one. */
+  readonly storeFolder?: string | undefined;
+  /** Logs one line. */
+  readonly warn: (line: string) => void;
+  readonly signer: ManifestSigner;
+  readonly clock: Clock;
+  readonly scaleOf?: LimitScale;
+  readonly resolve?: Resolve;
+}
+
+export type Assembly = ReturnType<typeof assemble>;
+
+/** Connects the parts of the service, and divides its memory among them. */
+export function assemble(given: AssemblyParts) {
+  const { options, clock, warn, signer, scaleOf, resolve = systemResolve } = given;
+  const origins = new AllowedOrigins(given.origins, given.mappings, canonicalizer(options));
+  const { manifestStore: folder = given.storeFolder, manifestStoreBytes: maxBytes } = options;
+  const store =
+    folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
+  const problems = new Problems({ warn, clock, options });
+  const client = new OriginClient({ options, origins, resolve });
+  const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
+  const parts = { options, clock, signer, origins, problems, fetcher, store };
+  const ofManifests = options.manifestCacheBytes / 4;
+  // The last sixteenth is for sessions.
+  const ofSegments = options.manifestSegmentCacheBytes / 16;
+  const source = new DigestSource(parts);
+  const digests = new DigestCache({ ...parts, source, cacheBytes: 2 * ofManifests + 6 * ofSegments });
+  const ledger = new Ledger({ ...parts, cacheBytes: 4 * ofSegments });
+  const documents = new PlaylistDocuments({ ...parts, cacheBytes: 4 * ofSegments });
+  const reader = new PlaylistReader({ ...parts, documents });
+  const positions = new PlaylistPositions({ ...parts, reader, cacheBytes: ofSegments });
+  const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
+  const streams = new StreamManifests({ ...parts, reader, digests, files, ledger, cacheBytes: ofManifests });
+  const lists = new SegmentLists({ ...parts, reader, digests, ledger, positions });
+  const caches = [digests, ledger, documents, positions, files, streams];
+  return { ...parts, client, digests, ledger, documents, reader, files, streams, lists, caches };
+}

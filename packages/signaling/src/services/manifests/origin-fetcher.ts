@@ -1,0 +1,107 @@
+import { minute } from "@rivulet/sdk/protocol";
+import { LRUCache } from "lru-cache";
+import type { LimitScale } from "../../admission/rate-limits.ts";
+import type { ManifestOptions } from "../../config/options.ts";
+import type { Caller } from "./caller.ts";
+import type { Clock } from "./clock.ts";
+import { type Failure, failed, QUEUE_FULL } from "./failure.ts";
+import { OriginSlots } from "./fetch-slots.ts";
+import type { OriginClient, OriginRequest, OriginResponse } from "./origin-client.ts";
+
+/** How a fetch takes its turn. */
+export interface Turn {
+  readonly caller: Caller;
+  /** See `FetchSlots`. */
+  readonly lane: string;
+  readonly isUrgent?: boolean | undefined;
+  /** Called with the number of bytes as they arrive. */
+  readonly onBytes?: ((bytes: number) => void) | undefined;
+}
+
+interface OriginFetcherParts {
+  readonly client: OriginClient;
+  readonly clock: Clock;
+  readonly options: ManifestOptions;
+  readonly scaleOf?: LimitScale | undefined;
+}
+
+/** Requests without a body are cheap, and each viewer with a signature causes one for each segment. */
+const LIGHT_PER_DOWNLOAD = 8;
+const HOUR_MS = 60 * minute;
+const MAX_ADDRESSES = 100_000;
+const ALL = "all addresses";
+
+/** Makes every read wait for a slot, and keeps it within the byte budgets. */
+export class OriginFetcher {
+  readonly #parts: OriginFetcherParts;
+  readonly #downloads: OriginSlots;
+  readonly #light: OriginSlots;
+  /** By address: when its budget is whole again. Sizes are known only afterwards, so a budget can be overdrawn. */
+  readonly #repaidAtMs = new LRUCache<string, number>({ max: MAX_ADDRESSES });
+
+  constructor(parts: OriginFetcherParts) {
+    const { manifestConcurrentFetches: concurrent, manifestMaxQueuedFetches: queued } = parts.options;
+    this.#parts = parts;
+    this.#downloads = new OriginSlots({ concurrent, queued });
+    this.#light = new OriginSlots({ concurrent: LIGHT_PER_DOWNLOAD * concurrent, queued });
+  }
+
+  get load(): { readonly fetchesRunning: number; readonly fetchesWaiting: number } {
+    const all = [...this.#downloads.all, ...this.#light.all];
+    return {
+      fetchesRunning: all.reduce((sum, { running }) => sum + running, 0),
+      fetchesWaiting: all.reduce((sum, { waiting }) => sum + waiting, 0),
+    };
+  }
+
+  /** Never rejects. */
+  get(request: OriginRequest, turn: Turn): Promise<OriginResponse> {
+    const { site, session } = turn.caller;
+    const isLight = request.probe !== undefined || request.validators !== undefined;
+    return this.run(request.url, { ...turn, isLight }, async (onBytes) => {
+      // What is known can still be confirmed.
+      const refusal = this.#refusal(turn.caller);
+      const maxBytes = refusal ? 0 : request.maxBytes;
+      const response = await this.#parts.client.get({ ...request, maxBytes, site, session, onBytes });
+      return (response.type === "failed" && response.code === "resource-too-large" && refusal) || response;
+    });
+  }
+
+  /** For any read in place of a URL. `read` counts its bytes with the function that it gets. */
+  async run<Result>(
+    url: URL,
+    { caller, lane, isUrgent, isLight, onBytes }: Turn & { readonly isLight?: boolean },
+    read: (count: (bytes: number) => void) => Promise<Result>,
+  ): Promise<Result | Failure> {
+    const { options, scaleOf } = this.#parts;
+    const perAddress = options.manifestAddressBytesPerHour * (scaleOf?.(caller.address) ?? 1);
+    const count = (bytes: number): void => {
+      this.#spend(caller.address, bytes / perAddress);
+      this.#spend(ALL, bytes / options.manifestBytesPerHour);
+      onBytes?.(bytes);
+    };
+    const start = async () => (isLight ? undefined : this.#refusal(caller)) ?? read(count);
+    const slots = (isLight ? this.#light : this.#downloads).of(url);
+    return caller.charge() ?? slots.run(start, isUrgent, lane) ?? QUEUE_FULL;
+  }
+
+  /** Set while a byte budget is used up. */
+  #refusal({ address }: Caller): Failure | undefined {
+    const isSpent = (key: string) => (this.#repaidAtMs.get(key) ?? 0) >= this.#parts.clock.now() + HOUR_MS;
+    if (isSpent(ALL))
+      return failed(
+        "too-many-bytes",
+        "The service has read its bytes for this hour; see --manifest-bytes-per-hour.",
+      );
+    if (!isSpent(address)) return undefined;
+    return failed(
+      "too-many-bytes-from-address",
+      "Requests from your address have caused too many downloads; see --manifest-address-bytes-per-hour.",
+    );
+  }
+
+  #spend(key: string, hours: number): void {
+    const since = Math.max(this.#parts.clock.now(), this.#repaidAtMs.get(key) ?? 0);
+    this.#repaidAtMs.set(key, since + hours * HOUR_MS);
+  }
+}

@@ -1,0 +1,146 @@
+import { minute } from "@rivulet/sdk/protocol";
+import type { ManifestOptions } from "../../config/options.ts";
+import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import type { Caller } from "./caller.ts";
+import type { Clock } from "./clock.ts";
+import { folderOf } from "./naming.ts";
+
+/** What the origin has shown about the segments of one folder. */
+export class Folder {
+  /** Counts the segments that were found replaced. What was confirmed before the last one is outdated. */
+  changes = 0;
+  hasValidators = false;
+  /** Its last response to a conditional request had no body. */
+  confirms = true;
+  /** It has refused HEAD for a URL that it serves, as S3 does for a URL that is signed for GET. */
+  lacksHead = false;
+  /** It also ignores `Range`, so each probe costs a segment. */
+  isProbeCostly = false;
+  /** When a segment was last downloaded again, because its response has neither validators nor a length. */
+  sampledAtMs = Number.NEGATIVE_INFINITY;
+  readonly #clock: Clock;
+  readonly #repeats: Streak;
+  readonly #rewrites: Streak;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#repeats = { count: 0, atMs: 0 };
+    this.#rewrites = { count: 0, atMs: 0 };
+  }
+
+  /** True where validators do not tell versions apart: they differ for the same bytes, or are the same for others. */
+  get isBlind(): boolean {
+    return this.#lengthOf(this.#repeats) >= BLIND_AFTER;
+  }
+
+  /** The same URL has other bytes with each request. */
+  get isUnstable(): boolean {
+    return this.#lengthOf(this.#rewrites) >= UNSTABLE_AFTER;
+  }
+
+  /** A conditional request got a 304. */
+  confirmed(): void {
+    this.confirms = true;
+    this.#repeats.count = 0;
+    this.#rewrites.count = 0;
+  }
+
+  /** A conditional request got the bytes that were known. */
+  repeated(): void {
+    this.#extend(this.#repeats, 1);
+  }
+
+  /** Other bytes came with the same validators. */
+  misled(): void {
+    this.#extend(this.#repeats, BLIND_AFTER);
+  }
+
+  /** A URL has other bytes than before. `isSuspect`: nothing explains that, such as a live stream's reuse of names. */
+  changed(isSuspect: boolean): void {
+    this.changes++;
+    if (isSuspect) this.#extend(this.#rewrites, 1);
+  }
+
+  #lengthOf({ count, atMs }: Streak): number {
+    return this.#clock.now() - atMs < HABIT_MS ? count : 0;
+  }
+
+  #extend(streak: Streak, by: number): void {
+    Object.assign(streak, { count: this.#lengthOf(streak) + by, atMs: this.#clock.now() });
+  }
+}
+
+interface Streak {
+  count: number;
+  atMs: number;
+}
+
+const BLIND_AFTER = 2;
+const UNSTABLE_AFTER = 3;
+const HABIT_MS = 10 * minute;
+
+/** What a viewer's requests for one track have beyond their canonical URLs: a signature, a session, a site. */
+export interface Credential {
+  /** Credentials with the same number have been seen to get the same bytes. */
+  variant: number;
+  /** When the origin last accepted it. */
+  acceptedAtMs: number;
+}
+
+export class OriginHabits {
+  readonly #clock: Clock;
+  readonly #sessions: readonly RegExp[];
+  readonly #folders: ByteCache<Folder>;
+  readonly #credentials: ByteCache<Credential>;
+  #variants = 0;
+
+  constructor(parts: {
+    readonly clock: Clock;
+    readonly options: ManifestOptions;
+    readonly cacheBytes: number;
+  }) {
+    this.#clock = parts.clock;
+    this.#sessions = parts.options.manifestIgnorePath.map((source) => new RegExp(source, "g"));
+    this.#folders = byteCache(parts.cacheBytes / 4, () => 0);
+    this.#credentials = byteCache((3 * parts.cacheBytes) / 4, () => 0);
+  }
+
+  get cacheBytes(): number {
+    return this.#folders.calculatedSize + this.#credentials.calculatedSize;
+  }
+
+  folderOf(name: string): Folder {
+    const key = keyFor(folderOf(name));
+    const folder = this.#folders.get(key) ?? new Folder(this.#clock);
+    this.#folders.set(key, folder);
+    return folder;
+  }
+
+  /** `name`: the canonical form of `url`. */
+  credentialOf(url: URL, name: string, { site, session }: Caller): Credential {
+    const kept = new URL(name).searchParams;
+    const query = [...url.searchParams].filter(([parameter]) => !kept.has(parameter));
+    const path = this.#sessions.map((pattern) => url.pathname.match(pattern));
+    const folder = folderOf(name);
+    const track =
+      folder + name.slice(folder.length).replace(/[\da-f]+/gi, (run) => (/\d/.test(run) ? "#" : run));
+    const key = keyFor(track, JSON.stringify([query, path]), site, session?.key || undefined);
+    const credential = this.#credentials.get(key) ?? {
+      variant: ++this.#variants,
+      acceptedAtMs: Number.NEGATIVE_INFINITY,
+    };
+    this.#credentials.set(key, credential);
+    return credential;
+  }
+
+  /** Both have got the same bytes for one segment. The older number wins, so that all such credentials end with one. */
+  join(one: Credential, other: Credential): void {
+    one.variant = Math.min(one.variant, other.variant);
+    other.variant = one.variant;
+  }
+
+  /** It has got other bytes than another credential of its variant. */
+  part(credential: Credential): void {
+    credential.variant = ++this.#variants;
+  }
+}

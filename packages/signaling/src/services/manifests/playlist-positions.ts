@@ -1,0 +1,224 @@
+import { extname } from "node:path/posix";
+import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { MIB, withoutPlayerParameters } from "@rivulet/sdk/content";
+import type { ManifestOptions } from "../../config/options.ts";
+import { quoted } from "./allowed-origins.ts";
+import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import type { Caller } from "./caller.ts";
+import type { Clock } from "./clock.ts";
+import { RECHECK_MS } from "./digest-cache.ts";
+import { type Failure, failed, RETRY_MS } from "./failure.ts";
+import { canonicalizer, folderOf, naming } from "./naming.ts";
+import type { PlaylistReader } from "./playlists.ts";
+import type { Presentation, Section, Track, TrackReading } from "./presentation.ts";
+import type { ListRequest } from "./segment-request.ts";
+
+/** A track from one viewer's segment on. */
+export interface Position {
+  readonly type: "position";
+  readonly isLive: boolean;
+  /** That of the first segment, if it is small. */
+  readonly init: Named | undefined;
+  readonly segments: readonly Named[];
+}
+
+type Named = Section & { readonly name: string };
+type Playhead = Pick<ListRequest, "playlist" | "segment" | "offset" | "viewer">;
+type Row = readonly [href: string, name: string, range: Section["range"] | null];
+
+export const LIST_LENGTH = 16;
+/** This many segments are kept for a viewer, so that a long playlist is not parsed for each request. */
+const WINDOW = 4 * LIST_LENGTH;
+/** A larger initialization section or index is hashed only on request. */
+const CHEAP_INIT_BYTES = MIB;
+/** A segment list reads only the rendition that is watched, so a title may have many. */
+const MAX_TITLE_RENDITIONS = 1000;
+
+/** Finds segments in playlists, for the requests that do not name the next ones. */
+export class PlaylistPositions {
+  readonly #reader: PlaylistReader;
+  readonly #clock: Clock;
+  readonly #options: ManifestOptions;
+  readonly #canonical: (url: string) => string;
+  /** Compressed: the initialization section or null, then segments. */
+  readonly #windows: ByteCache<{
+    readonly rows: Uint8Array;
+    readonly isLast: boolean;
+    readonly atMs: number;
+  }>;
+
+  constructor(parts: { reader: PlaylistReader; clock: Clock; options: ManifestOptions; cacheBytes: number }) {
+    this.#reader = parts.reader;
+    this.#clock = parts.clock;
+    this.#options = parts.options;
+    this.#canonical = canonicalizer(parts.options);
+    this.#windows = byteCache(parts.cacheBytes, ({ rows }) => rows.length);
+  }
+
+  get cacheBytes(): number {
+    return this.#windows.calculatedSize;
+  }
+
+  async find(playhead: Playhead, caller: Caller): Promise<Position | Failure> {
+    const { playlist, segment, viewer } = playhead;
+    const { manifestMaxAgeMs } = this.#options;
+    const key = keyFor(playlist.href, viewer, caller.site, folderOf(segment.href), shapeOf(segment));
+    const known = this.#inWindow(key, playhead);
+    if (known) return known;
+    const search = (maxAgeMs: number) => {
+      const reading = {
+        caller,
+        reader: viewer,
+        maxAgeMs,
+        endedMaxAgeMs: RECHECK_MS,
+        liveMaxAgeMs: RECHECK_MS,
+      };
+      return this.#reader.use(playlist, { ...reading, maxRenditions: MAX_TITLE_RENDITIONS }, (presentation) =>
+        this.#search(presentation, playhead, key),
+      );
+    };
+    // Another broadcast may have replaced the playlist.
+    return (await search(manifestMaxAgeMs)) ?? (await search(RETRY_MS)) ?? unknownSegment(playhead);
+  }
+
+  #inWindow(key: string, playhead: Playhead): Position | undefined {
+    const window = this.#windows.get(key);
+    if (!window || this.#clock.now() - window.atMs >= 4 * this.#options.manifestMaxAgeMs) return undefined;
+    const [init, ...rows]: [Row | null, ...Row[]] = JSON.parse(inflateRawSync(window.rows).toString());
+    const named = ([href, name, range]: Row): Named => ({
+      url: new URL(href),
+      name,
+      range: range ?? undefined,
+    });
+    const segments = rows.map(named);
+    const at = this.#indexIn(segments, playhead);
+    if (at < 0 || (!window.isLast && at + LIST_LENGTH > segments.length)) return undefined;
+    return {
+      type: "position",
+      isLive: false,
+      init: init ? named(init) : undefined,
+      segments: segments.slice(at),
+    };
+  }
+
+  async #search(
+    presentation: Presentation,
+    playhead: Playhead,
+    key: string,
+  ): Promise<Position | Failure | undefined> {
+    let failure: Failure | undefined;
+    for (const track of this.#likeliest(presentation, playhead.segment)) {
+      const read = await presentation.read([track]);
+      if ("type" in read) failure ??= read;
+      const [reading] = "type" in read ? [] : read;
+      const found = reading && this.#inTrack(reading, playhead, key, this.#isAmbiguous(presentation, track));
+      if (found) return found;
+    }
+    return failure;
+  }
+
+  /** Whether only an ignored part of its URL tells a track from another. The same may then hold for its segments. */
+  #isAmbiguous({ tracks }: Presentation, { url }: Track): boolean {
+    const name = this.#canonical(url.href);
+    return tracks.some((other) => other.url.href !== url.href && this.#canonical(other.url.href) === name);
+  }
+
+  #inTrack(
+    reading: TrackReading,
+    playhead: Playhead,
+    key: string,
+    isAmbiguous: boolean,
+  ): Position | undefined {
+    const { inits, segments, isEnded } = reading;
+    const initAt = this.#indexIn(inits, playhead, isAmbiguous);
+    const at = initAt < 0 ? this.#indexIn(segments, playhead, isAmbiguous) : segments.length;
+    // The viewer's playlist may be newer than ours, or older.
+    const isOfTrack = ({ url }: Section) =>
+      shapeOf(url) === shapeOf(playhead.segment) && folderOf(url.href) === folderOf(playhead.segment.href);
+    if (at < 0 && !isEnded && segments.slice(-1).some(isOfTrack))
+      return { type: "position", isLive: true, init: undefined, segments: [] };
+    if (at < 0) return undefined;
+    const following = segments.slice(at, at + WINDOW);
+    const [first] = following;
+    const nameOf = naming([...segments.slice(Math.max(0, at - 1), at), ...following], this.#options);
+    const named = ({ url, range }: Section): Named => ({
+      url,
+      range,
+      name: isAmbiguous ? withoutPlayerParameters(url.href) : nameOf({ url, range }),
+    });
+    const position = { type: "position", isLive: !isEnded } as const;
+    if (!first) return { ...position, init: undefined, segments: inits.slice(initAt, initAt + 1).map(named) };
+    const init =
+      first.init && (first.init.range?.sizeBytes ?? 0) <= CHEAP_INIT_BYTES ? named(first.init) : undefined;
+    const listed = following.map(named);
+    if (isEnded && !isAmbiguous && following.every((one) => one.init === first.init)) {
+      const rows = [init, ...listed].map((one): Row | null =>
+        one ? [one.url.href, one.name, one.range ?? null] : null,
+      );
+      // A copy, as the result is a view of a larger buffer.
+      const compressed = new Uint8Array(deflateRawSync(JSON.stringify(rows)));
+      this.#windows.set(key, {
+        rows: compressed,
+        isLast: at + WINDOW >= segments.length,
+        atMs: this.#clock.now(),
+      });
+    }
+    return { ...position, init, segments: listed };
+  }
+
+  /** The section with this very URL, or else the first with the same canonical one. */
+  #indexIn(sections: Iterable<Section>, { segment, offset }: Playhead, isExact = false): number {
+    const name = this.#canonical(segment.href);
+    const hasPathRules = this.#options.manifestIgnorePath.length > 0;
+    let [index, alike] = [-1, -1];
+    for (const { url, range } of sections) {
+      index++;
+      if (range?.offset !== offset || (!hasPathRules && url.pathname !== segment.pathname)) continue;
+      if (withoutPlayerParameters(url.href) === segment.href) return index;
+      if (alike < 0 && !isExact && this.#canonical(url.href) === name) alike = index;
+    }
+    return alike;
+  }
+
+  /** The tracks whose URLs are most like the segment's first, as `720p.m3u8` is like `720p/7.ts`. */
+  #likeliest({ format, tracks }: Presentation, segment: URL): readonly Track[] {
+    const words = new Set(wordsOf(segment.pathname));
+    const likeness = ({ url, id }: Track) => {
+      const path = format === "hls" ? url.pathname : id;
+      const stem = path.replace(/\.\w+$/, "");
+      const isInFolder = segment.pathname.startsWith(stem.replace(/[^/]*$/, ""));
+      const shared = wordsOf(stem).reduce((sum, word) => sum + (words.has(word) ? 1 : -0.5), 0);
+      const isPrefix = segment.pathname.startsWith(stem) && !/\d/.test(segment.pathname.charAt(stem.length));
+      return shared + Number(isInFolder) + 2 * Number(isPrefix);
+    };
+    const ranked = tracks.map((track) => ({ track, likeness: likeness(track) }));
+    const sorted = ranked.sort((a, b) => b.likeness - a.likeness).map(({ track }) => track);
+    return format === "hls" ? sorted.slice(0, this.#options.manifestMaxRenditions) : sorted;
+  }
+}
+
+/** A file's name without its last number, which mostly leaves the name of its track. */
+function shapeOf({ pathname }: URL): string {
+  const parts = pathname
+    .slice(pathname.lastIndexOf("/") + 1)
+    .replace(/\.\w{1,8}$/, "")
+    .split(/(\d+)/);
+  return parts.filter((_, at) => at !== parts.length - 2).join("") + extname(pathname);
+}
+
+function wordsOf(path: string): readonly string[] {
+  return path.toLowerCase().match(/[a-z\d]+/g) ?? [];
+}
+
+function unknownSegment({ playlist, segment, offset }: Playhead): Failure {
+  const [named, within] = [segment, playlist].map(({ origin, pathname }) => quoted(origin + pathname));
+  const parameters = [...segment.searchParams.keys()].join(",");
+  const fix = parameters
+    ? `--manifest-ignore-query (it has ${quoted(parameters)}) or --manifest-ignore-path`
+    : "--manifest-ignore-path";
+  return failed(
+    "segment-unknown",
+    `${within} does not name ${named}${offset === undefined ? "" : ` from byte ${offset}`} when the server reads it. ` +
+      `If a part of that URL differs between viewers, name the part with ${fix}.`,
+  );
+}

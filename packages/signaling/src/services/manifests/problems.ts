@@ -1,0 +1,119 @@
+import { minute } from "@rivulet/sdk/protocol";
+import type { ServiceProblem } from "../../monitoring/counts.ts";
+import { quoted } from "./allowed-origins.ts";
+import type { Clock } from "./clock.ts";
+import type { Failure, FailureCode } from "./failure.ts";
+import { canonicalizer, folderOf, type NamingOptions } from "./naming.ts";
+
+/** Anybody can cause reports, so further ones of a kind are dropped until an older one has expired. */
+const MAX_OF_KIND = 20;
+/** A problem that has not recurred for this long is forgotten. */
+const KEPT_MS = 60 * minute;
+/** Playlists that one line names. */
+const MAX_NAMED = 20;
+
+/** Failures that the owner can fix, and whether they concern a whole host. A missing file is the viewer's mistake. */
+const REPORTED: Partial<Record<FailureCode, "host" | "folder">> = {
+  "resource-origin-not-allowed": "host",
+  "address-not-allowed": "host",
+  "redirect-not-allowed": "host",
+  "too-many-redirects": "host",
+  "origin-failed": "host",
+  "origin-timeout": "host",
+  "content-encoded": "host",
+  "range-unsupported": "host",
+  "resource-not-media": "host",
+  "resource-private": "host",
+  "resource-too-large": "folder",
+  "resource-unstable": "folder",
+  "origin-map-mismatch": "host",
+  "too-many-bytes": "host",
+  "segment-unknown": "host",
+};
+
+/** Why streams are not shared: each cause is logged once, and listed for the status page. */
+export class Problems {
+  readonly #warn: (line: string) => void;
+  readonly #clock: Clock;
+  readonly #canonical: (url: string) => string;
+  readonly #known = new Map<string, { readonly message: string; count: number; atMs: number }>();
+
+  constructor(parts: {
+    readonly warn: (line: string) => void;
+    readonly clock: Clock;
+    readonly options: NamingOptions;
+  }) {
+    this.#canonical = canonicalizer(parts.options);
+    this.#warn = parts.warn;
+    this.#clock = parts.clock;
+  }
+
+  /** The most frequent first. */
+  get current(): ServiceProblem[] {
+    this.#expire();
+    const all = Array.from(this.#known.values(), ({ message, count }) => ({ message, count }));
+    return all.sort((a, b) => b.count - a.count);
+  }
+
+  /** `key`: its first word is the kind. `text` has the fix, and no query. */
+  report(key: string, text: string): void {
+    const known = this.#known.get(key);
+    if (!known) this.#expire();
+    const kind = key.slice(0, key.indexOf(" ") + 1);
+    if (!known && [...this.#known.keys()].filter((one) => one.startsWith(kind)).length >= MAX_OF_KIND) return;
+    // A part of the path may be a token.
+    const message = text.replace(/(?<=")https?:[^"]+/g, this.#canonical);
+    const atMs = this.#clock.now();
+    this.#known.set(key, { message: known?.message ?? message, count: (known?.count ?? 0) + 1, atMs });
+    if (!known) this.#warn(`manifest service: ${message}`);
+  }
+
+  /** A stream's playlist or segment at this URL has failed. */
+  failed(url: string, { code, status, message }: Failure): void {
+    const scope = REPORTED[code];
+    if (scope)
+      this.report(`${code} ${status} ${scope === "host" ? new URL(url).origin : folderOf(url)}`, message);
+  }
+
+  /** Two viewers' URLs of this segment have got different bytes. */
+  varies(name: string): void {
+    this.report(
+      `varies ${folderOf(name)}`,
+      `viewers' URLs of ${quoted(folderOf(name))} give different bytes, so only viewers with the same bytes share them. ` +
+        "If each viewer has a watermark, name the folder in --manifest-exclude.",
+    );
+  }
+
+  /** A viewer who has met nobody has this parameter in all URLs of a stream. */
+  token(playlist: URL, name: string): void {
+    const rule = playlist.searchParams.has(name)
+      ? `--manifest-ignore-query ${name}`
+      : `--manifest-ignore-path "/${name}=[^/]*"`;
+    this.report(
+      `token ${playlist.origin} ${name}`,
+      `stream URLs of ${quoted(playlist.origin)} have "${name}". If that differs between viewers, they cannot find each other: set ${rule}.`,
+    );
+  }
+
+  /** `uris`: playlists of a stream, if any. `reason`: the end of a sentence. */
+  leftOut(stream: URL, uris: readonly string[], reason: string): void {
+    if (uris.length === 0) return;
+    const name = withoutQuery(stream.href);
+    const names = uris.slice(0, MAX_NAMED).map(withoutQuery);
+    const more = uris.length > MAX_NAMED ? ` and ${uris.length - MAX_NAMED} more` : "";
+    this.report(
+      `left-out ${this.#canonical(stream.href)} ${reason}`,
+      `${uris.length} playlist(s) of ${name} are left out, because ${reason}: ${names.join(", ")}${more}.`,
+    );
+  }
+
+  #expire(): void {
+    const oldest = this.#clock.now() - KEPT_MS;
+    for (const [key, { atMs }] of this.#known) if (atMs < oldest) this.#known.delete(key);
+  }
+}
+
+/** For messages. Queries may contain signatures. */
+export function withoutQuery(url: string): string {
+  return quoted(url.replace(/\?.*/s, ""));
+}

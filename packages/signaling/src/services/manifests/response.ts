@@ -1,0 +1,127 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { LINKS_TYPE } from "@rivulet/sdk/content";
+import { PageOriginList } from "../../config/page-origin.ts";
+import { type Failure, type FailureCode, failed, statusOf } from "./failure.ts";
+import type { Served } from "./file-manifests.ts";
+import type { PublicKey, SealedManifest } from "./signer.ts";
+
+/** An HTTP response. */
+export interface ManifestResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Empty for 204 and 304. */
+  readonly body: Uint8Array;
+}
+
+const SIGNATURE_HEADER = "rivulet-signature";
+const LEFT_OUT_HEADER = "rivulet-left-out";
+const RETRY_AFTER_SECONDS = "2";
+const EMPTY = new Uint8Array();
+
+/** The origins whose pages may read the responses (CORS). */
+export class PageOrigins {
+  readonly #origins: PageOriginList;
+
+  /** Empty: all. */
+  constructor(origins: readonly string[]) {
+    this.#origins = new PageOriginList(origins);
+  }
+
+  /** Why a request's page may not use the service. Undefined when it may, and for programs, which send no origin. */
+  refusal({ origin, "sec-fetch-site": relation }: IncomingHttpHeaders): Failure | undefined {
+    // Browsers send no `Origin` for an image or a frame.
+    const isAllowed =
+      origin === undefined ? !/^(cross|same)-site$/.test(`${relation}`) : this.#origins.has(origin);
+    if (isAllowed || this.#origins.isEmpty) return undefined;
+    return failed("origin-not-allowed", "This page origin is not allowed; see --allow-origin.");
+  }
+
+  headersFor(origin: string | undefined): Readonly<Record<string, string>> {
+    if (this.#origins.isEmpty) return { ...ALWAYS, "access-control-allow-origin": "*" };
+    if (origin === undefined || !this.#origins.has(origin)) return { ...ALWAYS, vary: "origin" };
+    return { ...ALWAYS, vary: "origin", "access-control-allow-origin": origin };
+  }
+}
+
+const ALWAYS = {
+  "access-control-expose-headers": `${SIGNATURE_HEADER}, ${LEFT_OUT_HEADER}, retry-after`,
+  "cross-origin-resource-policy": "cross-origin",
+  "x-content-type-options": "nosniff",
+};
+
+export function manifestResponse(
+  { manifest, leftOut }: Served,
+  ifNoneMatch: string | undefined,
+): ManifestResponse {
+  const { bytes, etag, signature } = manifest;
+  const headers = {
+    // The manifest of a live stream changes with each segment, and with an old one a page cannot use its peers.
+    "cache-control": "no-cache",
+    etag,
+    [SIGNATURE_HEADER]: signature,
+    ...(leftOut > 0 && { [LEFT_OUT_HEADER]: String(leftOut) }),
+  };
+  if (matches(ifNoneMatch, etag)) return { status: 304, headers, body: EMPTY };
+  return { status: 200, headers: { ...headers, "content-type": "application/json" }, body: bytes };
+}
+
+/** Never cached: the next one may be longer, and a cache would serve it to those who may no longer read the playlist. */
+export function listResponse({ bytes, signature }: SealedManifest): ManifestResponse {
+  return { status: 200, headers: { ...JSON_HEADERS, [SIGNATURE_HEADER]: signature }, body: bytes };
+}
+
+function wantsChain(accept: string | undefined): accept is string {
+  return accept?.startsWith(LINKS_TYPE) ?? false;
+}
+
+/** The chain entries that an Accept header requests; undefined when it requests none. */
+export function chainResponse({ tails }: Served, accept: string | undefined): ManifestResponse | undefined {
+  if (!wantsChain(accept)) return undefined;
+  const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");
+  const response = body
+    ? { status: 200, headers: { "content-type": LINKS_TYPE, "cache-control": "no-store" }, body }
+    : failureResponse(failed("links-missing", "These chain entries are not available; reload the manifest."));
+  return { ...response, headers: { ...response.headers, vary: "accept, origin" } };
+}
+
+/** Whether a client has these bytes. A proxy that compresses them turns the tag into a weak one (RFC 9110 §13.1.2). */
+function matches(ifNoneMatch: string | undefined, etag: string): boolean {
+  return ifNoneMatch?.split(",").some((tag) => tag.trim().replace(/^W\//, "") === etag) ?? false;
+}
+
+/** A response that needed a token, which no shared cache may keep. */
+export function asPrivate(response: ManifestResponse): ManifestResponse {
+  const directives = response.headers["cache-control"]?.replace(/\b(public|private), ?/, "") ?? "no-store";
+  return { ...response, headers: { ...response.headers, "cache-control": `private, ${directives}` } };
+}
+
+export function keyResponse(key: PublicKey): ManifestResponse {
+  return { ...json(200, key), headers: { ...JSON_HEADERS, "cache-control": "no-cache" } };
+}
+
+export function failureResponse({ code, message }: Failure): ManifestResponse {
+  const { status, headers, body } = json(statusOf(code), { code, message });
+  return { status, headers: { ...headers, ...extraHeaders(code) }, body };
+}
+
+export function preflightResponse(): ManifestResponse {
+  const headers = {
+    "access-control-allow-methods": "GET, HEAD, POST",
+    "access-control-allow-headers": "authorization",
+    "access-control-max-age": "86400",
+  };
+  return { status: 204, headers, body: EMPTY };
+}
+
+const JSON_HEADERS = { "content-type": "application/json", "cache-control": "no-store" };
+
+function json(status: number, value: object): ManifestResponse {
+  return { status, headers: JSON_HEADERS, body: Buffer.from(JSON.stringify(value)) };
+}
+
+function extraHeaders(code: FailureCode): Readonly<Record<string, string>> {
+  if (code === "method-not-allowed") return { allow: "GET, HEAD, OPTIONS" };
+  const status = statusOf(code);
+  if (status === 401) return { "www-authenticate": "Bearer" };
+  return status === 503 || status === 429 ? { "retry-after": RETRY_AFTER_SECONDS } : {};
+}

@@ -1,0 +1,276 @@
+import { type ListedSegment, MAX_PATH_LENGTH, type SegmentList, withoutSession } from "@rivulet/sdk/content";
+import { second } from "@rivulet/sdk/protocol";
+import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
+import type { ManifestOptions } from "../../config/options.ts";
+import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import type { Caller } from "./caller.ts";
+import { type Clock, within } from "./clock.ts";
+import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
+import type { Terms, Wanted } from "./digest-source.ts";
+import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
+import type { Ledger } from "./ledger.ts";
+import { canonicalizer, folderOf } from "./naming.ts";
+import type { Digested } from "./piece-digest.ts";
+import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
+import type { PlaylistReader } from "./playlists.ts";
+import type { Section } from "./presentation.ts";
+import type { Problems } from "./problems.ts";
+import { type ListRequest, type NamedRequest, notAllowed } from "./segment-request.ts";
+import { exclusion } from "./segment-rules.ts";
+import { notInToken } from "./token-guard.ts";
+
+/** Segments after the requested one that may be downloaded. */
+const READ_AHEAD = 3;
+/** For the playlist and the first segment. The player's buffer drains meanwhile. */
+const PATIENCE_MS = 2 * second;
+/** For the other segments. */
+const LINGER_MS = 100;
+
+interface SegmentListsParts {
+  readonly digests: DigestCache;
+  readonly ledger: Ledger;
+  readonly positions: PlaylistPositions;
+  readonly reader: PlaylistReader;
+  readonly origins: AllowedOrigins;
+  readonly problems: Problems;
+  readonly clock: Clock;
+  readonly options: ManifestOptions;
+}
+
+/** One segment of a response. */
+interface Item extends Wanted, Pick<Terms, "mayDownload" | "onBytes"> {
+  /** Its URL in the list. */
+  readonly listedAs: string;
+}
+
+/** One request while it is served. */
+interface Call {
+  readonly playlist: URL;
+  readonly caller: Caller;
+  /** What the response lists, as far as the origin has confirmed it by then. */
+  items: readonly Item[];
+  isLive: boolean;
+}
+
+/** Serves `/segments` from the digest cache. What is not hashed in time is left out. */
+export class SegmentLists {
+  readonly #parts: SegmentListsParts;
+  readonly #canonical: (url: string) => string;
+
+  constructor(parts: SegmentListsParts) {
+    this.#parts = parts;
+    this.#canonical = canonicalizer(parts.options);
+  }
+
+  async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
+    const { clock, options, digests } = this.#parts;
+    const call: Call = { playlist: request.playlist, caller, items: [], isLive: false };
+    const work = request.type === "named" ? this.#ofNamed(request, call) : this.#ofPlaylist(request, call);
+    const failure = await within(clock, Math.min(PATIENCE_MS, options.manifestPatienceMs), work);
+    if (failure) return failure;
+    const maxAgeMs = options.manifestMaxAgeMs + PATIENCE_MS;
+    const segments = call.items.flatMap((item): ListedSegment[] => {
+      const { listedAs: url, range } = item;
+      const found = digests.known(item, { caller, maxAgeMs });
+      if (!found || found.digest.sizeBytes === 0 || url.length > 2 * MAX_PATH_LENGTH) return [];
+      return [{ url, offset: range?.offset, mediaType: found.mediaType, ...found.digest }];
+    });
+    return { isLive: call.isLive, segments };
+  }
+
+  /** The page has named the segments, and the ledger decides which are worth a download. */
+  async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
+    const { ledger, digests, problems } = this.#parts;
+    const { viewer, check, connected, waiting, live } = request;
+    for (const loaded of request.loaded) ledger.reported(request, loaded);
+    const itemOf = ({ url, range }: Section, pays: (item: Wanted) => boolean): Item => {
+      const wanted = {
+        url,
+        range,
+        name: withoutSession(this.#canonical(url.href)),
+        kind: live ? "live" : "vod",
+      } as const;
+      const onBytes = ledger.counter(viewer, wanted);
+      return {
+        ...wanted,
+        listedAs: url.href,
+        onBytes,
+        mayDownload: () => connected === true && pays(wanted),
+      };
+    };
+    const refusals = await this.#refusals(request, call.caller);
+    for (const section of [check, waiting ? request.wanted[0] : undefined]) {
+      const refusal = section && refusals.get(section);
+      if (refusal) problems.failed(section.url.href, refusal);
+      if (refusal) return refusal;
+    }
+    const wanted = request.wanted
+      .filter((section) => !refusals.has(section))
+      .map((section, at) =>
+        itemOf(
+          section,
+          (item) => at <= READ_AHEAD && ledger.pays(request, item, waiting === true && at === 0),
+        ),
+      );
+    const [next] = wanted;
+    if (next && waiting) ledger.requested(request, next);
+    if (check) {
+      // Its download pays if it opens the way to the next segment.
+      const isUseful = () => !!next && (next.mayDownload?.() || (waiting === true && digests.has(next)));
+      const item = itemOf(check, (own) => !check.optional && isUseful() && ledger.isSolvent(viewer, own));
+      call.items = [item];
+      const found = await this.#check(item, check.root, call);
+      if (found === false || (!check.optional && found !== true)) return found || undefined;
+    }
+    call.items = [...call.items, ...wanted];
+    return this.#obtain(wanted, call, waiting === true);
+  }
+
+  /** The named segments that this viewer may not have hashed. */
+  async #refusals(
+    { playlist, viewer, check, wanted }: NamedRequest,
+    caller: Caller,
+  ): Promise<Map<Section, Failure>> {
+    const { origins, positions, options } = this.#parts;
+    const refusals = new Map<Section, Failure>();
+    /** A token for a playlist also allows what that names. */
+    const inPlaylist = new Set<string>();
+    for (const section of [...(check ? [check] : []), ...wanted]) {
+      const { url, range } = section;
+      const name = this.#canonical(url.href);
+      const read = origins.read(url.href);
+      const refusal = read.type === "failed" ? notAllowed("segment", read) : exclusion([name], options);
+      if (refusal) refusals.set(section, refusal);
+      if (refusal || caller.allows?.(url.href) !== false) continue;
+      if (!inPlaylist.has(name) && origins.read(playlist.href).type === "allowed") {
+        const found = await positions.find({ playlist, viewer, segment: url, offset: range?.offset }, caller);
+        for (const one of found.type === "position" ? found.segments : [])
+          inPlaylist.add(this.#canonical(one.url.href));
+      }
+      if (!inPlaylist.has(name) || mayLeaveFolder(url.pathname)) refusals.set(section, notInToken(name));
+    }
+    return refusals;
+  }
+
+  /** Whether the service gets the bytes that the viewer got. Undefined if it has not hashed them. */
+  async #check(item: Item, root: string, call: Call): Promise<boolean | Failure | undefined> {
+    const isSame = ({ digest }: Digested) => Buffer.from(digest.root).toString("base64url") === root;
+    let found = await this.#first(item, call);
+    if (found?.type === "digested" && !isSame(found))
+      found = await this.#parts.digests.digestOf(item, { ...this.#termsOf(item, call), isDoubted: true });
+    if (found?.type !== "digested") return found;
+    if (!isSame(found))
+      this.#parts.problems.report(
+        `differs ${folderOf(item.name)}`,
+        `a viewer got other bytes from ${quoted(folderOf(item.name))} than this server, and stays with the origin. ` +
+          "Segments that differ by cookie, by region or with each request cannot be shared: make them the same for all, " +
+          "or name the folder in --manifest-exclude.",
+      );
+    return isSame(found);
+  }
+
+  /** Older pages report nothing, and decide themselves whether hashing pays. */
+  async #ofPlaylist(request: ListRequest, call: Call): Promise<Failure | undefined> {
+    const { positions, ledger, digests, problems, options } = this.#parts;
+    const position = await positions.find(request, call.caller);
+    if (position.type === "failed") {
+      problems.failed(request.playlist.href, position);
+      return position.code === "too-many-fetches" ? undefined : position;
+    }
+    const { isLive, init, segments } = position;
+    const { segment, isForNext } = request;
+    // A player may add the signature itself.
+    const query = segments[0]?.url.search === "" ? segment.search : "";
+    const itemOf = ({ url, range, name }: (typeof segments)[number], mayDownload: boolean): Item => {
+      const own = query && url.search === "" && url.origin === segment.origin ? new URL(query, url) : url;
+      return {
+        url: own,
+        range,
+        name,
+        listedAs: name,
+        kind: isLive ? "live" : "vod",
+        mayDownload: () => mayDownload,
+      };
+    };
+    const media = segments
+      .slice(0, LIST_LENGTH)
+      .map((one, at) => itemOf(one, at <= READ_AHEAD && (at > 0 || !isForNext)));
+    const inits = init ? [itemOf(init, media.length > Number(isForNext))] : [];
+    const [played] = media;
+    const refusal = played && exclusion([played.name], options);
+    if (refusal) return refusal;
+    if (played) ledger.requested(undefined, played);
+    call.isLive = isLive;
+    call.items = [...inits, ...media].filter(({ name }) => !exclusion([name], options));
+    const isSkipped = isForNext && played && !digests.has(played);
+    const ordered = [...media.slice(isSkipped ? 1 : 0), ...inits].filter((one) => call.items.includes(one));
+    return this.#obtain(ordered, call, true);
+  }
+
+  /** The first item shows whether the origin still accepts the viewer, and has the same broadcast. */
+  async #obtain(
+    [first, ...rest]: readonly Item[],
+    call: Call,
+    isAwaited: boolean,
+  ): Promise<Failure | undefined> {
+    const { digests, clock, options } = this.#parts;
+    const found = first && (await this.#first(first, call, isAwaited));
+    if (found?.type === "failed") {
+      call.items = [];
+      return isAwaited && found.code !== "too-many-fetches" ? found : undefined;
+    }
+    const ahead = rest.map((item) =>
+      digests.digestOf(item, {
+        ...this.#termsOf(item, call),
+        maxAgeMs: options.manifestMaxAgeMs,
+        isUrgent: false,
+      }),
+    );
+    await within(clock, LINGER_MS, Promise.all(ahead));
+    return undefined;
+  }
+
+  async #first(item: Item, call: Call, isReported = true): Promise<Digested | Failure | undefined> {
+    const { digests, problems } = this.#parts;
+    const terms = this.#termsOf(item, call);
+    let found = await digests.digestOf(item, terms);
+    // A live playlist often reaches a CDN before its segment.
+    if (found?.type === "failed" && item.kind === "live" && isMissing(found)) return undefined;
+    const isRefused = found?.type === "failed" && (found.code === "resource-not-media" || isDenial(found));
+    if (isRefused && (await this.#renewSession(call))) {
+      digests.retry(item, terms);
+      found = await digests.digestOf(item, terms);
+    }
+    const isForOwner = found?.type === "failed" && (isOfOrigin(found) || found.code === "too-many-bytes");
+    if (found?.type === "failed" && isForOwner && isReported) problems.failed(item.name, found);
+    return found;
+  }
+
+  #termsOf({ mayDownload, onBytes }: Item, { caller }: Call): Terms {
+    return { caller, mayDownload, onBytes, maxAgeMs: RECHECK_MS, isUrgent: true };
+  }
+
+  /** Some origins admit by a cookie that the playlist sets. True if the session has a new one. */
+  async #renewSession({ playlist, caller }: Call): Promise<boolean> {
+    const { reader, origins, clock } = this.#parts;
+    const { session } = caller;
+    if (!session || origins.read(playlist.href).type === "failed") return false;
+    const last = session.renewal;
+    const isDue = !last || clock.now() - last.atMs >= RETRY_MS;
+    const reading = { caller, reader: "", maxAgeMs: 0, liveMaxAgeMs: 0 };
+    const renew = () =>
+      reader.use(playlist, reading, ({ tracks, read }) => read(tracks.slice(0, 1)).then(Boolean));
+    if (isDue) session.renewal = { atMs: clock.now(), done: renew() };
+    const keyBefore = session.key;
+    await session.renewal?.done;
+    return session.key !== "" && (isDue || keyBefore === "");
+  }
+}
+
+function isDenial({ status = 0 }: Failure): boolean {
+  return status === 400 || status === 401 || status === 403;
+}
+
+function isMissing({ code, status }: Failure): boolean {
+  return code === "resource-missing" || status === 416;
+}

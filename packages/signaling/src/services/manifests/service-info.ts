@@ -1,0 +1,31 @@
+import {
+  decodeServerMessage,
+  encodeServerMessage,
+  MAX_SIGNAL_MESSAGE_BYTES,
+  type ManifestServiceInfo,
+  SIGNAL_VERSION,
+} from "@rivulet/sdk/protocol";
+import type { SignalingOptions } from "../../config/options.ts";
+import { servedOrigins } from "../../config/origin-mapping.ts";
+
+/** The rest of a welcome is for its ICE servers. */
+const MAX_INFO_BYTES = MAX_SIGNAL_MESSAGE_BYTES / 4;
+
+/** What the welcome says about the manifest service. Undefined without one, and when pages would refuse so much. */
+export function serviceInfoOf(options: SignalingOptions): ManifestServiceInfo | undefined {
+  const {
+    manifestIgnoreQuery: ignoreQuery,
+    manifestIgnorePath: ignorePath,
+    manifestExclude: exclude,
+  } = options;
+  const origins = servedOrigins(options);
+  if (origins.length === 0) return undefined;
+  const manifests = { origins, ignoreQuery, ignorePath, named: true, ...(exclude.length > 0 && { exclude }) };
+  const welcome = { type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 1, manifests } as const;
+  try {
+    decodeServerMessage(encodeServerMessage(welcome), MAX_INFO_BYTES);
+    return manifests;
+  } catch {
+    return undefined;
+  }
+}

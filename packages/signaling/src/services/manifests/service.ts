@@ -1,0 +1,288 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { formatSegmentList, MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
+import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
+import type { TokenVerifier } from "../../admission/tokens.ts";
+import type { ManifestOptions } from "../../config/options.ts";
+import { readOriginMapping } from "../../config/origin-mapping.ts";
+import { siteOf } from "../../config/page-origin.ts";
+import type { ManifestStats, ServiceStatus } from "../../monitoring/counts.ts";
+import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
+import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type Caller, Session } from "./caller.ts";
+import { type Clock, nodeClock, within } from "./clock.ts";
+import { type Failure, failed } from "./failure.ts";
+import type { Served } from "./file-manifests.ts";
+import { canonicalizer } from "./naming.ts";
+import { checkFolder } from "./origin-folder.ts";
+import { playlistKind } from "./playlists.ts";
+import { type FileRequest, namedUrls, readManifestRequest } from "./request.ts";
+import {
+  asPrivate,
+  chainResponse,
+  failureResponse,
+  keyResponse,
+  listResponse,
+  type ManifestResponse,
+  manifestResponse,
+  PageOrigins,
+  preflightResponse,
+} from "./response.ts";
+import { readListRequest, readNamedRequest } from "./segment-request.ts";
+import { exclusion } from "./segment-rules.ts";
+import { ManifestSigner } from "./signer.ts";
+import { notInToken, TokenGuard } from "./token-guard.ts";
+
+interface ManifestServiceParts extends Omit<AssemblyParts, "signer" | "clock" | "mappings"> {
+  /** The option of that name. */
+  readonly originMap?: readonly string[];
+  /** Origins whose pages may read manifests; empty: all. */
+  readonly pageOrigins: readonly string[];
+  /** For the option `manifestRequireToken`. */
+  readonly tokens?: TokenVerifier;
+  readonly scaleOf?: LimitScale;
+  readonly clock?: Clock;
+}
+
+/** What the service needs of an HTTP request. */
+interface ManifestCall {
+  readonly method: string;
+  /** Without the query. */
+  readonly path: string;
+  /** As it was sent, without its question mark. */
+  readonly query: string;
+  readonly headers: IncomingHttpHeaders;
+  /** The client's rate-limit key; see `addressKey`. */
+  readonly address: string;
+  /** Undefined if it is longer, or breaks off. */
+  readonly readBody?: (maxBytes: number) => Promise<string | undefined>;
+}
+
+const MANIFEST_PATH = "/manifest";
+const KEY_PATH = "/manifest-key";
+const SEGMENTS_PATH = "/segments";
+/** A report of this many segments counts as a further request. */
+const FILES_PER_REQUEST = 128;
+
+/**
+ * Makes manifests and segment lists of what is on allowed origins: fetches it, hashes its pieces and signs the result.
+ * The manifest of files depends on nothing but the files, so all processes serve the same bytes.
+ */
+export class ManifestService {
+  readonly #options: ManifestOptions;
+  readonly #clock: Clock;
+  readonly #warn: (line: string) => void;
+  readonly #signer: ManifestSigner;
+  readonly #pages: PageOrigins;
+  readonly #guard: TokenGuard | undefined;
+  /** For new files and playlists; and for requests about streams, with the fetches of segment lists. */
+  readonly #fetches: FetchAllowance;
+  readonly #requests: FetchAllowance;
+  /** Wrapped, because the cache measures only new values. */
+  readonly #sessions: ByteCache<{ readonly session: Session }>;
+  readonly #parts: Assembly;
+  readonly #counts = { requests: 0, segmentRequests: 0, failures: 0 };
+
+  /** @throws RivuletError `file-unreadable` or `bad-option` when the key or a mapped folder cannot be used. */
+  static async open(parts: ManifestServiceParts): Promise<ManifestService> {
+    const { manifestKeyFile } = parts.options;
+    const mappings = (parts.originMap ?? []).flatMap((text) => readOriginMapping(text) ?? []);
+    for (const mapping of mappings) if (mapping.type === "folder") await checkFolder(mapping.path);
+    const signer =
+      manifestKeyFile === undefined
+        ? ManifestSigner.withFreshKey()
+        : await ManifestSigner.fromFile(manifestKeyFile);
+    if (manifestKeyFile === undefined)
+      parts.warn(
+        `Manifests are signed with a temporary key, ${signer.publicKey.x}: ` +
+          "set --manifest-key-file to use one key across restarts and processes.",
+      );
+    return new ManifestService({ ...parts, mappings, signer, clock: parts.clock ?? nodeClock });
+  }
+
+  private constructor(parts: ManifestServiceParts & AssemblyParts) {
+    const { options, scaleOf } = parts;
+    this.#options = options;
+    this.#clock = parts.clock;
+    this.#warn = parts.warn;
+    this.#signer = parts.signer;
+    this.#guard = options.manifestRequireToken ? new TokenGuard(parts.tokens, options) : undefined;
+    this.#pages = new PageOrigins(parts.pageOrigins);
+    const allowance = (perSecond: number, burst: number) => new FetchAllowance({ perSecond, burst }, scaleOf);
+    this.#fetches = allowance(options.manifestFetchRate, options.manifestFetchBurst);
+    this.#requests = allowance(options.manifestSegmentRate, options.manifestSegmentBurst);
+    this.#sessions = byteCache(options.manifestSegmentCacheBytes / 16, ({ session }) => session.sizeBytes);
+    this.#parts = assemble(parts);
+  }
+
+  /** Undefined when the path is not one of this service. Never rejects. */
+  respond(call: ManifestCall): Promise<ManifestResponse> | undefined {
+    if (![MANIFEST_PATH, KEY_PATH, SEGMENTS_PATH].includes(call.path)) return undefined;
+    this.#counts.requests += 1;
+    if (call.path === SEGMENTS_PATH) this.#counts.segmentRequests += 1;
+    return this.#respond(call);
+  }
+
+  stats(): ManifestStats {
+    const { client, store, digests, ledger, problems } = this.#parts;
+    return {
+      ...this.#counts,
+      storeErrors: store?.errors ?? 0,
+      originFetches: client.fetches,
+      cacheHits: digests.hits,
+      originBytes: client.bytes,
+      savedBytes: ledger.totals.savedBytes,
+      problems: problems.current.length,
+    };
+  }
+
+  status(): ServiceStatus {
+    const { ledger, problems } = this.#parts;
+    return { ...ledger.totals, problems: problems.current };
+  }
+
+  /** What is running and held in memory now. */
+  load() {
+    const { fetcher, streams, caches } = this.#parts;
+    return {
+      ...fetcher.load,
+      playlists: streams.playlists,
+      cacheBytes: caches.reduce((sum, { cacheBytes }) => sum + cacheBytes, this.#sessions.calculatedSize),
+    };
+  }
+
+  /** Ends all fetches. Resolves when the hashes are on disk. */
+  async close(): Promise<void> {
+    this.#parts.client.close();
+    await this.#parts.store?.flush();
+  }
+
+  async #respond(call: ManifestCall): Promise<ManifestResponse> {
+    const found = await this.#respondToPage(call).catch((error) => this.#internal(error));
+    const response = "type" in found ? failureResponse(found) : found;
+    const { status, headers, body } = this.#guard ? asPrivate(response) : response;
+    if (status >= 400) this.#counts.failures += 1;
+    return { status, headers: { ...this.#pages.headersFor(call.headers.origin), ...headers }, body };
+  }
+
+  async #respondToPage(call: ManifestCall): Promise<ManifestResponse | Failure> {
+    const { method, path, headers, address } = call;
+    const refusal = this.#pages.refusal(headers);
+    if (refusal) return refusal;
+    if (method === "OPTIONS") return preflightResponse();
+    if (method !== "GET" && method !== "HEAD" && !(method === "POST" && path === SEGMENTS_PATH))
+      return failed("method-not-allowed", "Request manifests with GET.");
+    if (path === KEY_PATH) return keyResponse(this.#signer.publicKey);
+    const allows = await this.#guard?.allowed(headers.authorization);
+    if (typeof allows === "object") return allows;
+    const caller: Caller = { address, allows, site: pageOf(headers), charge: () => undefined };
+    if (path === SEGMENTS_PATH) return this.#listSegments(call, caller);
+    const found = await this.#find(call.query, caller);
+    if (found.type === "failed") return found;
+    return chainResponse(found, headers.accept) ?? manifestResponse(found, headers["if-none-match"]);
+  }
+
+  async #listSegments(
+    { method, query, readBody }: ManifestCall,
+    page: Caller,
+  ): Promise<ManifestResponse | Failure> {
+    const { origins, documents, lists, problems } = this.#parts;
+    const charge = (count = 1) => this.#charge(this.#requests, page, count);
+    const tooMany = charge();
+    if (tooMany) return tooMany;
+    const request =
+      method === "POST"
+        ? readNamedRequest(query, (await readBody?.(MAX_SEGMENT_QUERY_BYTES)) ?? "")
+        : readListRequest(query, origins);
+    if (request.type === "failed") return request;
+    const { playlist } = request;
+    const files =
+      request.type === "named" ? request.loaded.reduce((sum, one) => sum + one.files.length, 0) : 0;
+    const isNew = request.type === "list" && !documents.has(playlist, page);
+    const refusal =
+      this.#refusal([playlist.href], page) ??
+      charge(Math.floor(files / FILES_PER_REQUEST)) ??
+      this.#charge(this.#fetches, page, Number(isNew));
+    if (refusal) return refusal;
+    const isAllowed = origins.read(playlist.href).type === "allowed";
+    if (request.type === "named" && request.token && isAllowed) problems.token(playlist, request.token);
+    const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
+    return "type" in found ? found : listResponse(this.#signer.seal(formatSegmentList(found)));
+  }
+
+  async #find(query: string, caller: Caller): Promise<Served | Failure> {
+    const refusal = this.#refusal(namedUrls(query), caller);
+    if (refusal) return refusal;
+    const request = readManifestRequest(query, {
+      origins: this.#parts.origins,
+      maxUrls: this.#options.manifestMaxUrls,
+    });
+    if (request.type === "failed") return request;
+    const work =
+      request.type === "stream"
+        ? this.#ofStream(request.url, caller, "isWatched" in request)
+        : this.#ofFiles(request, caller);
+    const done = work.catch((error) => this.#internal(error));
+    const found = await within(this.#clock, this.#options.manifestPatienceMs, done);
+    return found ?? failed("manifest-preparing", "The manifest is being built; retry in a moment.");
+  }
+
+  async #ofStream(url: URL, page: Caller, isWatched = false): Promise<Served | Failure> {
+    const { streams, documents } = this.#parts;
+    return (
+      this.#charge(this.#requests, page, 1) ??
+      this.#charge(this.#fetches, page, documents.has(url, page) ? 0 : streams.costOf(url)) ??
+      streams.manifestOf(url, { ...page, session: this.#sessionOf(url, page) }, isWatched)
+    );
+  }
+
+  async #ofFiles(request: FileRequest, caller: Caller): Promise<Served | Failure> {
+    const { files } = this.#parts;
+    const refusal = this.#charge(this.#fetches, caller, files.costOf(request, caller));
+    if (refusal) return refusal;
+    const [first, second] = request.files;
+    if (!first || second) return files.manifestOf(request, caller);
+    // A single file may turn out to be a playlist, which its URL does not always show.
+    const found = await files.digestOf(first, caller);
+    if (playlistKind(first.url, found.mediaType)) return this.#ofStream(first.url, caller);
+    // An MPD may be served as any other XML.
+    const isXml = /^(text|application)\/xml\s*(;|$)/i.test(found.mediaType ?? "");
+    const stream = isXml ? await this.#ofStream(first.url, caller) : undefined;
+    return stream?.type === "served" ? stream : files.manifestOf(request, caller, found);
+  }
+
+  /** Why the token or the owner does not allow one of these URLs. */
+  #refusal(urls: readonly string[], { allows }: Caller): Failure | undefined {
+    const refused = allows && urls.find((url) => !allows(url));
+    if (refused !== undefined) return notInToken(refused);
+    return exclusion(urls.map(canonicalizer(this.#options)), this.#options);
+  }
+
+  #charge(allowance: FetchAllowance, { address }: Caller, count: number): Failure | undefined {
+    if (allowance.take(address, count, this.#clock.now())) return undefined;
+    const flag = allowance === this.#fetches ? "--manifest-fetch-rate" : "--manifest-segment-rate";
+    return failed(
+      "too-many-fetches-from-address",
+      `Requests from your address cause too many fetches; see ${flag}.`,
+    );
+  }
+
+  /** A newcomer with an expired playlist URL must not get the cookies of those who came in time. */
+  #sessionOf(playlist: URL, { site, address }: Caller): Session {
+    const id = keyFor(playlist.href, site, address);
+    const known = this.#sessions.get(id)?.session;
+    const session: Session = known ?? new Session(id, () => this.#sessions.set(id, { session }));
+    if (!known) this.#sessions.set(id, { session });
+    return session;
+  }
+
+  #internal(error: unknown): Failure {
+    this.#warn(`manifest service: ${error instanceof Error ? error.stack : String(error)}`);
+    return failed("internal", "The server failed to build this manifest.");
+  }
+}
+
+/** The origin of the page that sent a request. One to its own origin has only a `Referer`. */
+function pageOf({ origin, referer }: IncomingHttpHeaders): string | undefined {
+  const site = siteOf(origin ?? /^https?:\/\/[^/]+/.exec(referer ?? "")?.[0]);
+  return site === "" || site === "null" ? undefined : site;
+}

@@ -1,0 +1,139 @@
+import { MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
+import type { Selection } from "../../monitoring/status.ts";
+import type { ProcessId } from "../../ports.ts";
+import type { Steps } from "./history.ts";
+import type { HandedRow } from "./ledger.ts";
+import { type Place, type Publicity, siteName } from "./names.ts";
+import type { Stratum } from "./strata.ts";
+import type { Part } from "./summary.ts";
+import { TALLY_LENGTH } from "./tally.ts";
+import { SUMS_LENGTH } from "./verdict.ts";
+
+/** Processes of another version add up separately. It covers the layouts of `Tally` and of `sumsOf`. */
+const AUDIENCE_VERSION = 1;
+/** Characters. The largest message is a part with all rows, and a day's strata of all sites. */
+const MAX_LENGTH = 4 * 1024 * 1024;
+
+/** Sent to all processes. */
+export type AudienceRequest =
+  | { readonly type: "status"; readonly selection: Selection }
+  /** The sender stops, and looks for a process that takes its figures. */
+  | { readonly type: "stopping" };
+
+/** Sent to the process that made the request. */
+export type AudienceResponse =
+  | { readonly type: "part"; readonly part: Part }
+  /** `startedAt`: ms since 1970; left out by a process that stops too. */
+  | { readonly type: "heir"; readonly startedAt?: number };
+
+export type AudienceMessage =
+  | ((AudienceRequest | AudienceResponse) & { readonly id: number })
+  | { readonly type: "inherit"; readonly rows: readonly HandedRow[]; readonly strata: readonly Stratum[] };
+
+export function encodeAudienceMessage(from: ProcessId, message: AudienceMessage): string {
+  return JSON.stringify({ v: AUDIENCE_VERSION, from, ...message });
+}
+
+/** Undefined for anything else: other versions and other programs may use the same backplane. */
+export function decodeAudienceMessage(
+  text: string,
+): { readonly from: ProcessId; readonly message: AudienceMessage } | undefined {
+  if (text.length > MAX_LENGTH) return undefined;
+  try {
+    const fields = record(JSON.parse(text));
+    const { v, from } = fields;
+    if (v !== AUDIENCE_VERSION || typeof from !== "string" || !/^[0-9a-f]{16}$/.test(from)) return undefined;
+    return { from, message: messageOf(fields) };
+  } catch {
+    return undefined;
+  }
+}
+
+type JsonRecord = Readonly<Record<string, unknown>>;
+
+function messageOf(fields: JsonRecord): AudienceMessage {
+  const { type, startedAt } = fields;
+  if (type === "inherit")
+    return { type, rows: list(fields.rows, handedRow), strata: list(fields.strata, stratum) };
+  const id = number(fields.id);
+  if (type === "status") return { type, id, selection: selection(record(fields.selection)) };
+  if (type === "part") return { type, id, part: part(record(fields.part)) };
+  if (type === "heir") return { type, id, ...(startedAt !== undefined && { startedAt: number(startedAt) }) };
+  return type === "stopping" ? { type, id } : invalid();
+}
+
+function selection({ period, site, title }: JsonRecord): Selection {
+  return {
+    period: period === "hour" || period === "day" ? period : invalid(),
+    ...(typeof site === "string" && { site }),
+    ...(typeof title === "string" && { title }),
+  };
+}
+
+function part({ rows, series, strata }: JsonRecord): Part {
+  const row = (value: unknown) => {
+    const fields = record(value);
+    return { ...named(fields), viewers: number(fields.viewers), tally: numbers(fields.tally, TALLY_LENGTH) };
+  };
+  return { rows: list(rows, row), series: steps(series), strata: list(strata, stratum) };
+}
+
+function handedRow(value: unknown): HandedRow {
+  const fields = record(value);
+  const { hour, day } = record(fields.steps);
+  return {
+    ...named(fields),
+    siteStanding: number(fields.siteStanding),
+    standing: number(fields.standing),
+    steps: { hour: steps(hour), day: steps(day) },
+  };
+}
+
+function named({ site, title, isShared, marks }: JsonRecord): Place & Publicity {
+  if (typeof title !== "string" || title.length > MAX_TITLE_LENGTH) return invalid();
+  return { site: siteOf(site), title, isShared: isShared === true, marks: number(marks) & 0xffff };
+}
+
+function stratum(value: unknown): Stratum {
+  const { site, hour, reportedAt, treatment, control } = record(value);
+  return {
+    site: siteOf(site),
+    hour: number(hour),
+    reportedAt: number(reportedAt),
+    treatment: numbers(treatment, SUMS_LENGTH),
+    control: numbers(control, SUMS_LENGTH),
+  };
+}
+
+function steps(value: unknown): Steps {
+  return list(value, (step) => {
+    const [at, tally] = list(step, (item) => item);
+    return [number(at), numbers(tally, TALLY_LENGTH)] as const;
+  });
+}
+
+function siteOf(value: unknown): string {
+  return typeof value === "string" && siteName(value) === value ? value : invalid();
+}
+
+function numbers(value: unknown, length: number): number[] {
+  const read = list(value, number);
+  return read.length === length ? read : invalid();
+}
+
+/** Bounded far below the largest number, so that no sum overflows. */
+function number(value: unknown): number {
+  return typeof value === "number" && Math.abs(value) < 1e30 ? value : invalid();
+}
+
+function list<Item>(value: unknown, read: (item: unknown) => Item): Item[] {
+  return Array.isArray(value) ? value.map((item) => read(item)) : invalid();
+}
+
+function record(value: unknown): JsonRecord {
+  return typeof value === "object" && value !== null ? (value as JsonRecord) : invalid();
+}
+
+function invalid(): never {
+  throw new TypeError("Not a message about the audience.");
+}

@@ -1,0 +1,148 @@
+import type { SitePolicy } from "@rivulet/sdk/protocol";
+import type { AudienceStatus, Row, Selection, Step } from "../../monitoring/status.ts";
+import { firstStep, PERIODS, type Period, stepAt } from "./history.ts";
+import type { Ledger, LedgerRow } from "./ledger.ts";
+import { keyOf, type Place, type Publicity, shownTitle } from "./names.ts";
+import { Strata, type Stratum } from "./strata.ts";
+import { AT, addTo, emptyTally, type Tally, totalsOf } from "./tally.ts";
+import { verdictOf } from "./verdict.ts";
+
+/** What one process contributes to a status. Its size does not depend on the number of viewers. */
+export interface Part {
+  readonly rows: readonly PartRow[];
+  /** Of the selection. */
+  readonly series: readonly (readonly [at: number, tally: Tally])[];
+  readonly strata: readonly Stratum[];
+}
+
+export interface PartRow extends Place, Publicity {
+  viewers: number;
+  readonly tally: Tally;
+}
+
+const isOfSite = ({ site }: Selection, place: { readonly site: string }) =>
+  site === undefined || site === place.site;
+
+function isSelected(selection: Selection, place: Place): boolean {
+  const { site, title } = selection;
+  return isOfSite(selection, place) && (site === undefined || title === undefined || title === place.title);
+}
+
+interface PartSource {
+  readonly ledger: Ledger;
+  readonly viewers: ReadonlyMap<LedgerRow, number>;
+  readonly now: number;
+}
+
+export function partOf(selection: Selection, { ledger, viewers, now }: PartSource): Part {
+  const series = new Map<number, Tally>();
+  const rows = [...ledger.rows].map((row): PartRow => {
+    const { site, title, isShared, marks } = row;
+    // A title may be public only by the visits of all processes together.
+    const isInSeries = isSelected(selection, row) || isSelected(selection, { site, title: shownTitle(row) });
+    const tally = emptyTally();
+    for (const [at, step] of row.history.read(now)[selection.period]) {
+      addTo(tally, step);
+      if (isInSeries) addStep(series, at, step);
+    }
+    return { site, title, isShared, marks, viewers: viewers.get(row) ?? 0, tally };
+  });
+  return { rows, series: [...series], strata: ledger.strata.all.filter((one) => isOfSite(selection, one)) };
+}
+
+function addStep(series: Map<number, Tally>, at: number, step: Tally): void {
+  const sum = series.get(at) ?? emptyTally();
+  series.set(at, sum);
+  addTo(sum, step);
+}
+
+interface StatusSource {
+  readonly parts: readonly Part[];
+  readonly policyOf: (site: string) => SitePolicy;
+  readonly now: number;
+}
+
+export function statusOf(selection: Selection, { parts, policyOf, now }: StatusSource): AudienceStatus {
+  const reported = merged(parts.flatMap((part) => part.rows));
+  for (const row of reported) row.isShared ||= row.viewers > 1;
+  const rows = merged(reported.map((row) => ({ ...row, title: shownTitle(row) }))).filter(isInUse);
+  const selected = rows.filter((row) => isSelected(selection, row));
+  const [all] = merged(selected.map((row) => ({ ...row, site: "", title: "" })));
+  const viewers = all?.viewers ?? 0;
+  const rowOf = (name: string, row: PartRow): Row => ({ name, totals: totalsOf(row.tally, row.viewers) });
+  return {
+    selection,
+    now,
+    processes: parts.length,
+    totals: totalsOf(all?.tally ?? emptyTally(), viewers),
+    series: all ? seriesOf(parts, selection.period, { now, viewers }) : [],
+    sites: merged(rows.map((row) => ({ ...row, title: "" }))).map((row) => ({
+      ...rowOf(row.site, row),
+      policy: policyOf(row.site),
+    })),
+    titles: rows
+      .filter((row) => isOfSite(selection, row) && !isOnlyPassedThrough(row))
+      .map((row) => ({ ...rowOf(row.title, row), site: row.site })),
+    verdict: verdictOf(strataOf(parts, firstStep(selection.period, now))),
+  };
+}
+
+function isInUse({ viewers, tally }: PartRow): boolean {
+  return viewers > 0 || tally.some((value) => value > 0);
+}
+
+/** A page reports before it plays, and leaves nothing but some seconds in the row without a title. */
+function isOnlyPassedThrough({ viewers, tally }: PartRow): boolean {
+  return viewers === 0 && tally.every((value, at) => value === 0 || at === AT.viewerMs);
+}
+
+/** Adds up rows of the same place; most bytes first. */
+function merged(rows: readonly PartRow[]): PartRow[] {
+  const byPlace = new Map<string, PartRow>();
+  for (const row of rows) {
+    const sum = byPlace.get(keyOf(row)) ?? { ...row, viewers: 0, tally: emptyTally() };
+    byPlace.set(keyOf(row), sum);
+    sum.viewers += row.viewers;
+    sum.isShared ||= row.isShared;
+    sum.marks |= row.marks;
+    addTo(sum.tally, row.tally);
+  }
+  const bytesOf = ({ tally }: PartRow) =>
+    (tally[AT.originDecodedBytes] ?? 0) + (tally[AT.peerBytes] ?? 0) + (tally[AT.storeBytes] ?? 0);
+  return [...byPlace.values()].sort((a, b) => bytesOf(b) - bytesOf(a));
+}
+
+/** A step's `viewers` are its mean; those of the step in progress are the present ones. */
+function seriesOf(
+  parts: readonly Part[],
+  period: Period,
+  { now, viewers }: { readonly now: number; readonly viewers: number },
+): Step[] {
+  const { stepMs } = PERIODS[period];
+  const tallies = new Map<number, Tally>();
+  for (const [at, tally] of parts.flatMap((part) => part.series)) addStep(tallies, at, tally);
+  const last = stepAt(period, now);
+  const steps: Step[] = [];
+  for (let at = firstStep(period, now); at <= last; at += stepMs) {
+    const tally = tallies.get(at);
+    if (!tally && steps.length === 0 && at < last) continue;
+    const read = (slot: number) => tally?.[slot] ?? 0;
+    steps.push({
+      at,
+      viewers: at === last ? viewers : Math.round((10 * read(AT.viewerMs)) / stepMs) / 10,
+      originDecodedBytes: read(AT.originDecodedBytes),
+      peerBytes: read(AT.peerBytes),
+      storeBytes: read(AT.storeBytes),
+      playedMs: read(AT.playedMs),
+      stalledMs: read(AT.stalledMs),
+    });
+  }
+  return steps;
+}
+
+/** The strata in which a visit has reported since then, so that a long visit counts while it lasts. */
+function strataOf(parts: readonly Part[], since: number): Stratum[] {
+  const strata = new Strata();
+  for (const stratum of parts.flatMap((part) => part.strata)) strata.merge(stratum);
+  return strata.all.filter(({ reportedAt }) => reportedAt >= since);
+}

@@ -1,0 +1,67 @@
+import type { SitePolicy } from "@rivulet/sdk/protocol";
+import type { AudienceStatus, Totals, Verdict } from "../../../monitoring/status.ts";
+import { bytes, percent } from "./format.ts";
+import { deliveredBytes, dryRunBound, offload, sum } from "./ratios.ts";
+
+export type Tone = "good" | "bad" | "neutral";
+
+/** What the page says first. */
+export interface Headline {
+  readonly label: string;
+  readonly tone: Tone;
+  readonly sentence: string;
+  readonly notes: readonly string[];
+}
+
+const VERDICTS: Partial<Record<Verdict["outcome"], Pick<Headline, "label" | "tone">>> = {
+  "no-worse": { label: "No worse with peers", tone: "good" },
+  worse: { label: "Worse with peers", tone: "bad" },
+  unclear: { label: "Not clear yet", tone: "neutral" },
+};
+
+const NOTHING = "Nothing has been loaded yet.";
+
+export function headlineOf({ verdict, totals, sites, selection }: AudienceStatus): Headline {
+  const shown = sites.filter(({ name }) => selection.site === undefined || name === selection.site);
+  const areAll = (mode: SitePolicy["mode"]) =>
+    shown.length > 0 && shown.every(({ policy }) => policy.mode === mode);
+  const judged = VERDICTS[verdict.outcome];
+  if (!judged && areAll("dry-run")) return dryRunHeadline(totals);
+  const dryRun = dryRunBound(totals)
+    ? [`In dry runs, peers could have delivered at most another ${boundOf(totals)}.`]
+    : [];
+  if (judged) {
+    const notes = [
+      ...(areAll("off") || areAll("dry-run") ? ["The policy has since turned peers off."] : []),
+      ...(selection.title === undefined ? [] : ["The verdict covers all titles of this site."]),
+      ...(verdict.saved
+        ? ["The saving is measured against the control group. The offload below counts all visits."]
+        : []),
+    ];
+    return { ...judged, sentence: verdict.sentence, notes: [...notes, ...dryRun] };
+  }
+  const share = offload(totals);
+  const sentence =
+    share === undefined ? NOTHING : `Peers delivered ${percent(share)} of ${bytes(deliveredBytes(totals))}.`;
+  if (areAll("off")) return { label: "Peers are off", tone: "neutral", sentence, notes: dryRun };
+  const label = verdict.outcome === "too-few" ? "Collecting visits" : "Not compared";
+  return { label, tone: "neutral", sentence, notes: [verdict.sentence, ...dryRun] };
+}
+
+function dryRunHeadline(totals: Totals): Headline {
+  const isMixed = totals.peerBytes > 0 || sum(totals.visits) > totals.visits["dry-run"];
+  return {
+    label: "Dry run",
+    tone: "neutral",
+    sentence:
+      dryRunBound(totals) === undefined ? NOTHING : `Peers could have delivered at most ${boundOf(totals)}.`,
+    notes: [
+      ...(isMixed ? ["This is too low for now: the period includes visits from before the dry run."] : []),
+      'Pages announce and connect to nobody. Set "mode": "on" in the policy file to use peers.',
+    ],
+  };
+}
+
+function boundOf(totals: Totals): string {
+  return `${percent(dryRunBound(totals))} of ${bytes(sum(totals.originBytes) + totals.peerBytes)}`;
+}

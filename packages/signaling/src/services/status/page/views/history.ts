@@ -1,0 +1,46 @@
+import { Fragment, h } from "preact";
+import type { AudienceStatus } from "../../../../monitoring/status.ts";
+import { bytes, clockTime, count, percent } from "../format.ts";
+import { deliveredBytes, offload, stalledShare } from "../ratios.ts";
+import { Chart } from "./chart.ts";
+import { card, table, type View } from "./parts.ts";
+
+export function historyView({ series, now }: AudienceStatus): View {
+  const common = { times: series.map(({ at }) => at), now };
+  const rows = series.map((step) => ({
+    key: String(step.at),
+    head: clockTime(step.at),
+    cells: [
+      count(step.viewers),
+      percent(offload(step)),
+      bytes(deliveredBytes(step)),
+      percent(stalledShare(step)),
+    ],
+  }));
+  const offloads = series.map((step) => offload(step) ?? null);
+  const viewers = series.map((step) => step.viewers);
+  return h(
+    Fragment,
+    { key: "history" },
+    card(
+      "offload",
+      "Offload",
+      h(Chart, { ...common, name: "Offload", values: offloads, format: percent, colour: "--peers", max: 1 }),
+    ),
+    card(
+      "viewers",
+      "Viewers",
+      h(Chart, { ...common, name: "Viewers", values: viewers, format: count, colour: "--viewers" }),
+    ),
+    h(
+      "details",
+      { class: "steps" },
+      h("summary", null, "Chart data as a table"),
+      table(
+        "Chart data, newest first",
+        ["Time", "Viewers", "Offload", "Delivered", "Stalled time"],
+        rows.reverse(),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,71 @@
+import type { Random } from "@rivulet/sdk/protocol";
+import { addressKey, plainAddress } from "../../admission/client-address.ts";
+import { type LimitScale, TokenBucket, UNSCALED } from "../../admission/rate-limits.ts";
+import type { SignalingOptions } from "../../config/options.ts";
+import type { StunResult } from "../../monitoring/counts.ts";
+import { decodeBindingRequest, encodeBindingResponse } from "./binding.ts";
+
+export type StunRates = Pick<SignalingOptions, "stunRate" | "stunAddressRate">;
+
+/** Sources are hashed into this many buckets, so forged ones can neither grow the table nor evict a victim from it. */
+const BUCKET_BITS = 16;
+/** A burst is what the rate allows in this time: a page opens all its connections together. */
+const ADDRESS_BURST_SECONDS = 2;
+const FNV_PRIME = 0x01000193;
+
+interface StunVerdict {
+  readonly result: StunResult;
+  /** Undefined: the datagram is dropped. */
+  readonly response?: Buffer;
+}
+
+/** Decides what a datagram to the STUN port gets. */
+export class StunResponder {
+  readonly #rates: StunRates;
+  readonly #scaleOf: LimitScale;
+  readonly #all: TokenBucket;
+  readonly #buckets = new Map<number, TokenBucket>();
+  /** Keeps others from choosing sources that share a bucket with a given one. */
+  readonly #seed: number;
+
+  constructor(rates: StunRates, random: Random, scaleOf = UNSCALED) {
+    this.#scaleOf = scaleOf;
+    this.#rates = rates;
+    this.#all = new TokenBucket({ perSecond: rates.stunRate, burst: rates.stunRate });
+    this.#seed = Math.floor(random.next() * 2 ** 32);
+  }
+
+  /** Buckets in memory. */
+  get buckets(): number {
+    return this.#buckets.size;
+  }
+
+  respond(
+    bytes: Buffer,
+    source: { readonly address: string; readonly port: number },
+    now: number,
+  ): StunVerdict {
+    // Nothing can be sent to port 0.
+    const request = source.port === 0 ? undefined : decodeBindingRequest(bytes);
+    const address = request && plainAddress(source.address);
+    if (!request || !address) return { result: "malformed" };
+    const cost = 1 / this.#scaleOf(addressKey(address));
+    // The source's own limit first: one that exceeds it takes nothing from the others.
+    if (!this.#bucketOf(address).take(now, cost) || !this.#all.take(now)) return { result: "rate-limited" };
+    return {
+      result: request.unknown.length > 0 ? "unknown-attribute" : "success",
+      response: encodeBindingResponse(request, { address, port: source.port }),
+    };
+  }
+
+  #bucketOf(address: string): TokenBucket {
+    let hash = this.#seed;
+    for (const character of addressKey(address)) hash = Math.imul(hash ^ character.charCodeAt(0), FNV_PRIME);
+    const index = Math.imul(hash ^ (hash >>> 15), FNV_PRIME) >>> (32 - BUCKET_BITS);
+    const perSecond = this.#rates.stunAddressRate;
+    const bucket =
+      this.#buckets.get(index) ?? new TokenBucket({ perSecond, burst: ADDRESS_BURST_SECONDS * perSecond });
+    this.#buckets.set(index, bucket);
+    return bucket;
+  }
+}
