@@ -13,7 +13,7 @@ test("a connection that never says hello is closed, and one that does is left al
   stage.now += 1;
   assert.deepEqual(summarize(stage.sweep()), ["1 error: not-greeted", "1 closed: not-greeted"]);
   assert.deepEqual(stage.sweep(), []);
-  assert.equal(stage.service.connections, 1);
+  assert.equal(stage.service.size, 1);
 });
 
 test("a server that stops notifies every client, before or after its hello", () => {
@@ -36,7 +36,7 @@ test("the oldest connections are disconnected first, as many as asked for", () =
   assert.deepEqual(stage.held, { peers: 1, swarms: 1, members: 1 });
   assert.deepEqual(stage.join(connections[0] ?? stage.connect()), []);
   assert.deepEqual(summarize(stage.service.drain(1, 0)), ["3 error: draining", "3 closed: draining"]);
-  assert.equal(stage.service.connections, 0);
+  assert.equal(stage.service.size, 0);
 });
 
 test("a sweep closes connections that have sent no hello, in the order in which they were due, then those whose token has expired", () => {
@@ -54,7 +54,7 @@ test("a sweep closes connections that have sent no hello, in the order in which 
     ...[2, 3].flatMap((n) => [`${n} error: not-greeted`, `${n} closed: not-greeted`]),
     ...["1 error: token-expired", "1 closed: token-refused"],
   ]);
-  assert.equal(stage.service.connections, 2);
+  assert.equal(stage.service.size, 2);
 });
 
 test("sweeps come often enough for the shortest hello timeout, and never more than once in a millisecond", () => {
@@ -84,7 +84,7 @@ test("connections are counted by path, and an id is never used again", () => {
   assert.deepEqual([stage.service.countOf("rivulet"), stage.service.countOf("webtorrent")], [1, 2]);
   stage.disconnect(first);
   stage.disconnect(first);
-  assert.deepEqual([stage.service.countOf("rivulet"), stage.service.connections], [0, 2]);
+  assert.deepEqual([stage.service.countOf("rivulet"), stage.service.size], [0, 2]);
   assert.equal(stage.connect(), 4);
 });
 
@@ -101,7 +101,7 @@ for (const protocol of ["rivulet", "webtorrent"] as const) {
     stage.now += 1;
     assert.deepEqual(summarize(stage.sweep()), [`1 ${error}: token-expired`, "1 closed: token-refused"]);
     assert.deepEqual(stage.text(connection, "{}"), []);
-    assert.equal(stage.service.connections, 2);
+    assert.equal(stage.service.size, 2);
   });
 
   test(`on the ${protocol} path a refused client is sent the reason, and does not count as a connection`, () => {
@@ -112,7 +112,7 @@ for (const protocol of ["rivulet", "webtorrent"] as const) {
       `1 ${error}: token-missing`,
       "1 closed: token-refused",
     ]);
-    assert.deepEqual([stage.text(connection, "{}"), stage.service.connections], [[], 0]);
+    assert.deepEqual([stage.text(connection, "{}"), stage.service.size], [[], 0]);
     assert.equal(stage.counts.refusals.get("token-missing"), 1);
   });
 

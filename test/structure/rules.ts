@@ -23,7 +23,7 @@ const SIGNALING_FLOORS: Floors = [
   ["config"],
   ["monitoring", "admission"],
   ["outgoing.ts", "random-set.ts", "reloading"],
-  ["ports.ts"],
+  ["ports.ts", "api.ts"],
   ["connections.ts", "service.ts"],
   ["rivulet", "webtorrent"],
   ["cluster", "http"],

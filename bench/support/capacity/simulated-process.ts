@@ -1,40 +1,25 @@
 import { type ClientMessage, encodeClientMessage, type Random } from "@rivulet/sdk/protocol";
 import { EVERYTHING } from "#signaling/admission/permissions.ts";
-import { Cluster } from "#signaling/cluster/cluster.ts";
-import { SharedSwarms } from "#signaling/cluster/shared-swarms.ts";
+import type { Cluster } from "#signaling/cluster/cluster.ts";
+import { MemoryHub } from "#signaling/cluster/memory.ts";
 import type { SignalingOptions } from "#signaling/config/assemble.ts";
-import { Counts } from "#signaling/monitoring/counts.ts";
+import { type Core, createCore } from "#signaling/core.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
 import { nodeRuntime } from "#signaling/ports.ts";
-import { createRivulet, createWebTorrent } from "#signaling/server.ts";
-import { Policies } from "#signaling/services/policy/service.ts";
-import { SiteGroups } from "#signaling/services/site-groups/service.ts";
 
 /** The server's own protocol handler, directory and cluster, in virtual time and without sockets. */
 export class SimulatedProcess {
   readonly cluster: Cluster;
-  readonly rivulet: ReturnType<typeof createRivulet>;
+  readonly rivulet: Core["rivulet"];
   readonly #now: () => number;
 
   constructor(options: SignalingOptions, clock: { readonly now: () => number; readonly random: Random }) {
     const runtime = { ...nodeRuntime("silent"), ...clock };
     this.#now = clock.now;
-    this.cluster = new Cluster(
-      { id: runtime.processId, prefix: options.redisPrefix },
-      {
-        entries: (swarm, now) => swarms.entries(swarm, now),
-        put: (member) => swarms.put(member),
-        gone: (process, swarm, peer) => swarms.gone(process, swarm, peer),
-        lost: (process) => swarms.lost(process),
-        carried: (process, payload, now) => swarms.carried(process, payload, now),
-      },
-    );
-    const policies = new Policies(options, runtime.logger);
-    const siteGroups = new SiteGroups(options, runtime.logger);
-    const parts = { options, runtime, counts: new Counts(), policies, siteGroups, cluster: this.cluster };
-    this.rivulet = createRivulet(parts);
-    const { remoteMembers } = createWebTorrent(parts);
-    const swarms: SharedSwarms = new SharedSwarms({ ...this.rivulet, remoteMembers });
+    // The backplane is never connected: the simulation performs the cluster's effects.
+    const { cluster, rivulet } = createCore(options, runtime, new MemoryHub().connect);
+    this.cluster = cluster as Cluster;
+    this.rivulet = rivulet;
   }
 
   open(connection: ConnectionId, address: string): void {

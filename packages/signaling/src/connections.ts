@@ -7,7 +7,7 @@ import type { Counts, Protocol } from "./monitoring/counts.ts";
 import type { ConnectionId, Outgoing, Refusal } from "./outgoing.ts";
 import type { Incoming, ProtocolHandler } from "./ports.ts";
 
-interface ServiceParts {
+interface ConnectionsParts {
   readonly options: MessageRateOptions & Pick<SignalingOptions, "greetingTimeoutMs">;
   readonly protocols: Readonly<Record<Protocol, ProtocolHandler>>;
   readonly admission: Pick<Admission, "enterWithToken" | "exitWithToken" | "message">;
@@ -42,8 +42,8 @@ const SLOWEST_SWEEP_MS = 1 * second;
  * only decides: each call returns what is to be sent and closed. A connection that a decision closes is forgotten at
  * once, and what it still sends is ignored.
  */
-export class SignalingService {
-  readonly #parts: ServiceParts;
+export class Connections {
+  readonly #parts: ConnectionsParts;
   readonly #connections = new Map<ConnectionId, Connection>();
   readonly #openByProtocol: Record<Protocol, number> = { rivulet: 0, webtorrent: 0 };
   /** When the time for a client to identify itself ends, ms. All have equally long, so the oldest entry is due first. */
@@ -52,11 +52,11 @@ export class SignalingService {
   readonly #expiresAt = new Map<ConnectionId, number>();
   #lastId = 0;
 
-  constructor(parts: ServiceParts) {
+  constructor(parts: ConnectionsParts) {
     this.#parts = parts;
   }
 
-  get connections(): number {
+  get size(): number {
     return this.#connections.size;
   }
 
@@ -89,7 +89,7 @@ export class SignalingService {
 
   /** Refuses a client on its WebSocket, because a page cannot read the response to a refused upgrade. */
   refuse(id: ConnectionId, protocol: Protocol, refusal: Refusal): Outgoing[] {
-    this.#parts.counts.refused(refusal.code);
+    this.#parts.counts.refusals.add(refusal.code);
     return [
       ...this.#parts.protocols[protocol].refuse(id, refusal),
       { type: "close", to: id, reason: "token-refused" },
@@ -113,7 +113,7 @@ export class SignalingService {
       return this.#close(id, { reason: "rate-limited", code: "rate-limited", message }, now);
     }
     if (verdict === "refuse" || !admission.message(connection.caller, now)) {
-      counts.refused("rate-limited");
+      counts.refusals.add("rate-limited");
       const message = "Too many messages; slow down.";
       return this.#handlerOf(connection).refuse(id, { code: "rate-limited", message });
     }
@@ -211,7 +211,7 @@ export class SignalingService {
   #close(id: ConnectionId, { reason, ...refusal }: ClosingRefusal, now: number): Outgoing[] {
     const connection = this.#connections.get(id);
     if (!connection) return [];
-    this.#parts.counts.refused(refusal.code);
+    this.#parts.counts.refusals.add(refusal.code);
     // Before the connection is forgotten: a WebTorrent error names one of its swarms.
     const error = this.#handlerOf(connection).refuse(id, refusal);
     this.disconnect(id, now);

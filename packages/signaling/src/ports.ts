@@ -1,4 +1,5 @@
 import { createHash, createHmac, randomBytes, randomInt } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
 import { type PeerId, parsePeerId, type Random, seededRandom } from "@rivulet/sdk/protocol";
 import type { Caller } from "./admission/permissions.ts";
 import type { LogLevel } from "./config/options.ts";
@@ -29,16 +30,36 @@ export interface ProtocolHandler {
   refuse(connection: ConnectionId, refusal: Refusal): Outgoing[];
 }
 
+export interface HttpRequest {
+  readonly method: string;
+  /** Without the base path and the query. */
+  readonly path: string;
+  /** As it was sent, without its question mark. */
+  readonly query: string;
+  readonly headers: IncomingHttpHeaders;
+  /** The client's rate-limit key; see `addressKey`. */
+  readonly address: string;
+  /** Undefined if it is longer, or breaks off. */
+  readonly readBody?: (maxBytes: number) => Promise<string | undefined>;
+}
+
+/** An object is sent as JSON; a string or bytes need a `content-type` among the headers. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly body: Readonly<Record<string, unknown>> | string | Uint8Array;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 /** The random name of one run of one server process. */
 export type ProcessId = string;
 
 /** What other processes are sent about a member: any JSON, which the receiver checks. */
 export type Entry = Readonly<Record<string, unknown>>;
 
-/**
- * The other processes that share the swarms of this one. A swarm's key begins with its protocol, `r:` or `w:`, and ends
- * with the content.
- */
+/** What a swarm's key begins with. The content follows, in hex. */
+export const SWARM_PREFIX = { rivulet: "r:", webtorrent: "w:" } as const;
+
+/** The other processes that share the swarms of this one. */
 export interface ClusterPort {
   /** The swarm has its first member here. */
   opened(swarm: string): void;

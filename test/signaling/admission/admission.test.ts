@@ -91,7 +91,7 @@ test("the connections of one address share its messages, and nobody else's", () 
 
 test("a stopping server lets nobody in", () => {
   const admission = new Admission(OPTIONS);
-  admission.drain();
+  admission.isDraining = true;
   assert.deepEqual(admission.refusal(arrival(), "rivulet", NOW), { status: 503, code: "draining" });
 });
 

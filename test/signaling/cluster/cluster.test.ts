@@ -153,8 +153,8 @@ test("its own echo, other versions, junk, and processes beyond 64 change nothing
       stage.cluster.receive(channel, text, 0);
   }
   for (let i = 0; i < 100; i++) stage.receive({ type: "beat", epoch: 1 }, i.toString(16).padStart(16, "0"));
-  const { processes, received, ignored } = stage.cluster.stats();
-  assert.deepEqual({ processes, received, ignored }, { processes: 64, received: 64, ignored: 20 + 36 });
+  const { processes, received } = stage.cluster.stats();
+  assert.deepEqual({ processes, received }, { processes: 64, received: 64 });
   assert.deepEqual(stage.members(), ["ann"]);
 });
 

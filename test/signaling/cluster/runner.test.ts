@@ -5,6 +5,7 @@ import type { BackplaneEvents } from "#signaling/cluster/backplane.ts";
 import { Cluster } from "#signaling/cluster/cluster.ts";
 import { MemoryHub } from "#signaling/cluster/memory.ts";
 import { ClusterRunner } from "#signaling/cluster/runner.ts";
+import { SILENT_LOGGER } from "#signaling/monitoring/logger.ts";
 import { SWARM } from "../../support/signaling/cluster-stage.ts";
 import { SimSwarms } from "../../support/signaling/sim-swarms.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -13,13 +14,17 @@ function run(t: TestContext, id: string, connect = new MemoryHub().connect) {
   const swarms = new SimSwarms();
   const cluster = new Cluster({ id: id.repeat(16), prefix: "t" }, swarms);
   swarms.attach(cluster);
-  const links: (string | undefined)[] = [];
+  const links: unknown[] = [];
   const runner = new ClusterRunner({
     cluster,
     connect,
     now: () => 0,
-    deliver: () => {},
-    onBackplane: (problem) => links.push(problem?.code),
+    clients: { deliver: () => {} },
+    logger: {
+      ...SILENT_LOGGER,
+      info: () => links.push(undefined),
+      warn: ({ error }) => links.push(error instanceof RivuletError && error.code),
+    },
   });
   t.after(() => runner.stop());
   runner.start();

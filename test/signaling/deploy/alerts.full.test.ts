@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { SignalingOptions, SignalingServer } from "#signaling/index.ts";
 import { Counts, type ServerStats } from "#signaling/monitoring/counts.ts";
 import { Metrics } from "#signaling/monitoring/metrics.ts";
+import { plant } from "../../support/cli/run-cli.ts";
 import { figures } from "../../support/signaling/figures.ts";
 import { contentNo, dialNo, identity } from "../../support/signaling/identities.ts";
 import { complaints } from "../../support/signaling/prometheus.ts";
@@ -111,13 +114,13 @@ async function counted(pass: (counts: Counts) => void, known: Partial<ServerStat
 
 test("a fault inside is noticed, clients that do not read, and a lost Redis", async () => {
   let minute = 0;
-  const once = await counted((counts) => ++minute === MINUTES - 5 && counts.refused("internal"));
+  const once = await counted((counts) => ++minute === MINUTES - 5 && counts.refusals.add("internal"));
   assert.equal(complaints(once, ["RivuletSignalFailsInside"]), "");
   const cut = await counted((counts) => {
-    for (let client = 0; client < 100; client++) counts.cut("slow-reader");
+    for (let client = 0; client < 100; client++) counts.cuts.add("slow-reader");
   });
   assert.equal(complaints(cut, ["RivuletSignalCutsReaders"]), "");
-  const cluster = { processes: 1, up: false, messagesIn: 0, messagesOut: 0 };
+  const cluster = { processes: 0, isUp: false, received: 0, published: 0 };
   assert.equal(complaints(await counted(() => {}, { cluster }), ["RivuletSignalBackplaneDown"]), "");
 });
 
@@ -125,7 +128,7 @@ test("pages that lack STUN are noticed; those behind a symmetric NAT, or a few a
   const visits = (cause: "no-stun" | "symmetric-nat", others: number) =>
     counted((counts) => {
       for (let page = 0; page < 2; page++) counts.unreachable.add(cause);
-      for (let page = 0; page < 2 + others; page++) counts.ended("client");
+      for (let page = 0; page < 2 + others; page++) counts.ends.add("client");
     });
   assert.equal(complaints(await visits("no-stun", 2), ["RivuletSignalStunMissing"]), "");
   assert.equal(complaints(await visits("symmetric-nat", 2), []), "");
@@ -147,9 +150,12 @@ test("a processor at its end is noticed", async () => {
   assert.equal(complaints(minutes, ["RivuletSignalLags"]), "");
 });
 
-test("a policy file that cannot be used is noticed", async () => {
-  const minutes = async (isPolicyFileValid: boolean) =>
-    Array<string>(4).fill(await new Metrics(() => figures({ isPolicyFileValid })).text());
-  assert.equal(complaints(await minutes(true), []), "");
-  assert.equal(complaints(await minutes(false), ["RivuletSignalPolicyInvalid"]), "");
+test("a policy file that cannot be used is noticed", async (t) => {
+  const policyFile = join(plant(t, { "policy.json": "{}" }), "policy.json");
+  const server = await runningServer(t, { policyFile });
+  const minutes = async () => Array<string>(4).fill(await (await fetch(httpUrl(server, "/metrics"))).text());
+  assert.equal(complaints(await minutes(), []), "");
+  rmSync(policyFile);
+  await server.reloadPolicy();
+  assert.equal(complaints(await minutes(), ["RivuletSignalPolicyInvalid"]), "");
 });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { test } from "node:test";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
 import { readCommand } from "#signaling/config/command.ts";
-import { Metrics } from "#signaling/monitoring/metrics.ts";
-import { AudienceStage } from "../../support/signaling/audience-stage.ts";
-import { figures } from "../../support/signaling/figures.ts";
+import { MemoryHub } from "#signaling/index.ts";
+import { plant } from "../../support/cli/run-cli.ts";
+import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
 const deploy = (name: string) => read(`packages/signaling/deploy/${name}`);
@@ -14,35 +15,38 @@ function metricsIn(text: string): Set<string> {
   return new Set(text.match(/\b(rivulet|nodejs|process)_[a-z0-9_]+\b/g) ?? []);
 }
 
-async function knownMetrics(): Promise<Set<string>> {
-  const whole = figures({
-    stunAddresses: 1,
-    isPolicyFileValid: true,
-    isSiteGroupsFileValid: true,
-    siteGroupPeers: () => new Map([["berlin", 1]]),
-    manifests: {
-      requests: 0,
-      segmentRequests: 0,
-      failures: 0,
-      storeErrors: 0,
-      originFetches: 0,
-      cacheHits: 0,
-      originBytes: 0,
-      savedBytes: 0,
-      problems: 0,
-    },
-    cluster: { processes: 1, up: true, messagesIn: 0, messagesOut: 0 },
-  });
-  const text = await new Metrics(
-    () => whole,
-    () => new AudienceStage().metrics(),
-  ).text();
-  return new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name ?? ""));
+/** The metrics of a server that runs every service. */
+async function scrape(t: TestContext): Promise<string> {
+  const folder = plant(t, { "policy.json": "{}", "groups.json": '{ "berlin": {} }' });
+  const options = {
+    policyFile: join(folder, "policy.json"),
+    siteGroupsFile: join(folder, "groups.json"),
+    origins: ["https://cdn.example"],
+    stunPort: 0,
+    stunListen: ["127.0.0.1"],
+  };
+  const server = await runningServer(t, options, {}, new MemoryHub().connect);
+  return (await fetch(httpUrl(server, "/metrics"))).text();
 }
 
+async function knownMetrics(t: TestContext): Promise<Set<string>> {
+  return new Set([...(await scrape(t)).matchAll(/^# TYPE (\S+)/gm)].map(([, name]) => name ?? ""));
+}
+
+test("each metric has one name in Prometheus' style and a sentence, and only counters end in _total", async (t) => {
+  const metrics = [...(await scrape(t)).matchAll(/^# HELP (rivulet\S+) (.*)\n# TYPE \1 (.*)/gm)];
+  assert.ok(metrics.length > 20);
+  assert.equal(new Set(metrics.map(([, name]) => name)).size, metrics.length);
+  for (const [, name = "", help = "", type] of metrics) {
+    assert.match(name, /^rivulet_[a-z_]+$/);
+    assert.equal(name.endsWith("_total"), type === "counter", name);
+    assert.match(help, /\.$/);
+  }
+});
+
 for (const name of ["grafana-dashboard.json", "alerts.yml"]) {
-  test(`every metric that ${name} asks for exists`, async () => {
-    const known = await knownMetrics();
+  test(`every metric that ${name} asks for exists`, async (t) => {
+    const known = await knownMetrics(t);
     const asked = [...metricsIn(deploy(name))];
     assert.ok(asked.length >= 8);
     assert.deepEqual(
@@ -66,9 +70,9 @@ test("the dashboard is one that Grafana can read, with a panel's data in every p
   assert.equal(ids.size, panels.length);
 });
 
-test("the guide's table has every metric of the server's own, and none that is not", async () => {
+test("the guide's table has every metric of the server's own, and none that is not", async (t) => {
   const guide = read("docs/signaling/monitoring.md");
-  const known = [...(await knownMetrics())].filter((name) => name.startsWith("rivulet_"));
+  const known = [...(await knownMetrics(t))].filter((name) => name.startsWith("rivulet_"));
   const rows = [...guide.matchAll(/^\| `(rivulet_\w+)/gm)].map(([, name]) => name);
   assert.deepEqual([...rows].sort(), known.sort());
 });

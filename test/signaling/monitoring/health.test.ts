@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Condition, liveness, readiness } from "#signaling/monitoring/health.ts";
+import { liveness, readiness } from "#signaling/monitoring/health.ts";
+import { figures } from "../../support/signaling/figures.ts";
 
-const WELL: Condition = { phase: "serving", connections: 5, maxConnections: 10, backplane: "none" };
-const readinessOf = (changed: Partial<Condition>) => {
-  const { status, body } = readiness({ ...WELL, ...changed });
+const readinessOf = ({ draining = false, connections = 5, backplane = "none" }) => {
+  const cluster =
+    backplane === "none" ? undefined : { isUp: backplane === "up", processes: 1, received: 0, published: 0 };
+  const { status, body } = readiness(figures({ draining, maxConnections: 10, cluster }), connections);
   return [status, body.status];
 };
 
@@ -13,9 +15,8 @@ test("a server that serves is ready, with its backplane or without one", () => {
   assert.deepEqual(readinessOf({ backplane: "up" }), [200, "ready"]);
 });
 
-test("before it listens and once it stops, nobody is to be sent to it", () => {
-  assert.deepEqual(readinessOf({ phase: "starting" }), [503, "starting"]);
-  assert.deepEqual(readinessOf({ phase: "draining" }), [503, "draining"]);
+test("once it stops, nobody is to be sent to it", () => {
+  assert.deepEqual(readinessOf({ draining: true }), [503, "draining"]);
 });
 
 test("a full server says so, and takes clients again as soon as one has gone", () => {

@@ -1,33 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { METRICS_FORBIDDEN, mayReadMetrics } from "#signaling/http/operator-token.ts";
 import { Counts, stepOf } from "#signaling/monitoring/counts.ts";
-import { METRIC_TABLE, METRICS_FORBIDDEN, Metrics, mayReadMetrics } from "#signaling/monitoring/metrics.ts";
+import { Metrics } from "#signaling/monitoring/metrics.ts";
 import { figures, samplesOf } from "../../support/signaling/figures.ts";
+import { httpUrl, runningServer } from "../../support/signaling/running-server.ts";
 
-const MANIFESTS = {
-  requests: 1,
-  segmentRequests: 5,
-  failures: 6,
-  storeErrors: 7,
-  originFetches: 2,
-  cacheHits: 3,
-  originBytes: 4,
-  savedBytes: 8,
-  problems: 9,
-};
-const CLUSTER = { processes: 3, up: true, messagesIn: 5, messagesOut: 6 };
+const CLUSTER = { processes: 2, isUp: true, received: 5, published: 6 };
 
 test("what was counted is what is read, each time as of now", async () => {
   const counts = new Counts();
   const metrics = new Metrics(() => figures({ counts, connections: { rivulet: 2, webtorrent: 1 } }));
   counts.rivulet.announces += 1;
   counts.webtorrent.introduced("offer");
-  counts.refused("rate-limited");
-  counts.cut("slow-reader");
-  counts.ended("cut");
-  counts.refusedUpgrade("origin-not-allowed");
+  counts.refusals.add("rate-limited");
+  counts.cuts.add("slow-reader");
+  counts.ends.add("cut");
+  counts.upgradesRefused.add("origin-not-allowed");
   await metrics.text();
-  counts.refused("rate-limited");
+  counts.refusals.add("rate-limited");
   const samples = samplesOf(await metrics.text());
   const expected = {
     'rivulet_connections{path="rivulet"}': 2,
@@ -55,24 +46,16 @@ test("what can happen is there at 0 before it happens, so that its rate is right
   }
 });
 
-test("a part that a server does not have has no metrics, which would say that it is down", async () => {
-  const alone = [...samplesOf(await new Metrics(figures).text()).keys()];
+test("a part that a server does not have has no metrics, which would say that it is down", async (t) => {
+  const response = await fetch(httpUrl(await runningServer(t), "/metrics"));
+  const alone = [...samplesOf(await response.text()).keys()];
   assert.deepEqual(
-    alone.filter((name) => /^rivulet_(cluster|manifest)_/.test(name)),
+    alone.filter((name) => /^rivulet_(cluster|manifest|stun|policy|site)_/.test(name)),
     [],
   );
-  const whole = samplesOf(
-    await new Metrics(() => figures({ manifests: MANIFESTS, cluster: CLUSTER })).text(),
-  );
+  const whole = samplesOf(await new Metrics(() => figures({ cluster: CLUSTER })).text());
   assert.equal(whole.get("rivulet_cluster_up"), 1);
-  assert.equal(whole.get("rivulet_manifest_origin_bytes_total"), 4);
-  assert.deepEqual(
-    ["segment_requests", "failures", "store_errors", "saved_bytes"].map((name) =>
-      whole.get(`rivulet_manifest_${name}_total`),
-    ),
-    [5, 6, 7, 8],
-  );
-  assert.equal(whole.get("rivulet_manifest_problems"), 9);
+  assert.equal(whole.get("rivulet_cluster_processes"), 3);
 });
 
 test("two servers in one process have metrics of their own, and those of the process", async () => {
@@ -83,18 +66,7 @@ test("two servers in one process have metrics of their own, and those of the pro
     assert.ok(first?.has(name) && second?.has(name), name);
 });
 
-test("names are Prometheus' own: counters end in _total, gauges do not, and each is told apart", () => {
-  const names = METRIC_TABLE.map(({ name }) => name);
-  assert.equal(new Set(names).size, names.length);
-  for (const { name, kind, help } of METRIC_TABLE) {
-    assert.match(name, /^rivulet_[a-z_]+$/);
-    assert.equal(name.endsWith("_total"), kind === "counter", name);
-    assert.match(help, /\.$/);
-  }
-});
-
 test("the metrics' token opens them, and nothing else does", () => {
-  assert.ok(mayReadMetrics(undefined, undefined));
   assert.ok(mayReadMetrics("Bearer abc", "abc"));
   assert.ok(mayReadMetrics("bearer  abc", "abc"));
   for (const wrong of [

@@ -91,7 +91,7 @@ test("an introduction with ids that are none, or are written with escapes, is re
 test("a refused file swarm is not counted as a refusal", (t) => {
   const stage = new Stage({ maxRooms: 1 });
   const connection = stage.member(ann);
-  const counted = t.mock.method(stage.counts, "refused");
+  const counted = t.mock.method(stage.counts.refusals, "add");
   for (const [file, count] of [
     [true, 0],
     [false, 1],

@@ -16,7 +16,7 @@ import {
 test("a peer that proves its id gets a welcome with the server's heartbeat", () => {
   const stage = new Stage({ heartbeatMs: 7 * second });
   const connection = stage.connect();
-  const message = { type: "welcome", version: 1, heartbeatMs: 7 * second, reportMs: 15 * second } as const;
+  const message = { type: "welcome", version: 1, heartbeatMs: 7 * second } as const;
   const [welcome, ...others] = stage.hello(connection, ann);
   assert.deepEqual([messageOf(welcome), welcome?.to, others], [message, connection, []]);
 });

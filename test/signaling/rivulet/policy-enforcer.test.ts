@@ -18,7 +18,7 @@ test("only a page that follows policies is sent one, in the welcome and when tha
   const news = () => clients.map((client) => stage.news(client));
   assert.deepEqual(news(), [["welcome dry-run"], ["welcome"], ["welcome"], ["welcome"]]);
   for (const expected of [["policy on"], []]) {
-    stage.policies.set({ [OTHER]: { mode: "on" } });
+    stage.policies.setPolicies({ [OTHER]: { mode: "on" } });
     stage.pass(second);
     assert.deepEqual(news(), [expected, [], [], []]);
   }
@@ -29,7 +29,7 @@ for (const policy of [{ mode: "off" }, { mode: "dry-run" }, { sharePercent: 0 },
   test(`under ${JSON.stringify(policy)} a site's pages meet nobody, while others in their swarm do`, () => {
     const stage = new PolicyStage();
     const early = stage.joined("released");
-    stage.policies.set({ [SITE]: policy });
+    stage.policies.setPolicies({ [SITE]: policy });
     stage.pass(second);
     const restricted = [early, stage.joined("page")];
     const free = [stage.joined("exempt"), stage.joined("page", OTHER), stage.joined("released", "")];
@@ -66,7 +66,7 @@ test("the server draws the share of released pages, a larger one includes a smal
   const page = stage.joined("page");
   const released = Array.from({ length: 200 }, () => stage.joined("released"));
   const [few = [], more = []] = [10, 50].map((sharePercent) => {
-    stage.policies.set({ "*": { sharePercent } });
+    stage.policies.setPolicies({ "*": { sharePercent } });
     stage.pass(second);
     assert.ok(stage.relays(page, seeder));
     return released.filter((client) => stage.relays(client, seeder));
@@ -127,7 +127,7 @@ test("below `minViewers` introductions stop immediately, and pages are told unle
 test("when a policy is lifted, released pages are sent peers without announcing", () => {
   const stage = new PolicyStage({ "*": { mode: "off" } });
   const clients = [stage.joined("released"), stage.joined("released")];
-  stage.policies.set({});
+  stage.policies.setPolicies({});
   stage.pass(second);
   for (const client of clients) assert.deepEqual(stage.news(client), ["1 listed of 2"]);
 });
@@ -137,7 +137,7 @@ test("a page whose turn has not come is told before an offer or a response that 
   const first = stage.joined("page");
   for (let n = 0; n < 12; n++) stage.joined("page");
   const [dialled, announcing] = [stage.joined("page"), stage.joined("page")];
-  stage.policies.set({});
+  stage.policies.setPolicies({});
   stage.pass(1);
   assert.deepEqual([stage.news(dialled), stage.news(announcing)], [[], []]);
   assert.ok(stage.relays(first, dialled));
@@ -152,7 +152,7 @@ test("a page that reconnects gets the next policy on its new connection, and one
   const [old, gone] = [stage.joined("page"), stage.joined("page")];
   const again = stage.greeted("page", SITE, old);
   for (const { connection } of [old, gone]) stage.disconnect(connection);
-  stage.policies.set({ "*": { mode: "off" } });
+  stage.policies.setPolicies({ "*": { mode: "off" } });
   stage.pass(second);
   assert.deepEqual(
     [old, gone, again].map((client) => stage.news(client)),
@@ -165,7 +165,7 @@ for (const count of casesOf([2000, 100_000]))
     const stage = new PolicyStage();
     const pages = Array.from({ length: count }, () => stage.greeted("page"));
     const steps = Array.from({ length: 30 }, (_, minViewers) => {
-      stage.policies.set({ "*": { mode: "off", minViewers } });
+      stage.policies.setPolicies({ "*": { mode: "off", minViewers } });
       return stage.pass(second);
     }).flat();
     assert.ok(Math.max(...steps) <= count / 200);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type PeerId, seededRandom } from "@rivulet/sdk/protocol";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
+import { NO_CLUSTER } from "#signaling/ports.ts";
 import { Directory } from "#signaling/rivulet/directory.ts";
 import { randomPeers } from "#signaling/rivulet/peer-selection.ts";
 import { SAMPLE_SIZE, SEEDER_SAMPLE_SIZE } from "#signaling/rivulet/replicated-sample.ts";
@@ -21,8 +22,7 @@ class Process {
 
   constructor(id: string, maxMembersPerRoom: number) {
     this.directory = new Directory({ ...DEFAULTS, maxMembersPerRoom }, randomPeers(seededRandom(1)), {
-      opened: () => {},
-      emptied: () => {},
+      ...NO_CLUSTER,
       put: (_, __, entry) => {
         this.published += 1;
         this.other?.directory.putElsewhere(id, content, { entry, now: 0 });

@@ -2,6 +2,7 @@ import { encodeClientMessage, second } from "@rivulet/sdk/protocol";
 import type { AudienceStatus, Selection } from "#signaling/monitoring/status.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
 import { audienceMetrics } from "#signaling/services/reports/metrics.ts";
+import { Reports } from "#signaling/services/reports/service.ts";
 import { samplesOf } from "./figures.ts";
 import { identity } from "./identities.ts";
 import { type ReportFields, reportOf } from "./reports.ts";
@@ -18,6 +19,7 @@ export interface ReportingPage {
 
 /** A server with pages that report, in virtual time. */
 export class AudienceStage extends Stage {
+  readonly audience = this.core.services.add(new Reports(this.core)).audience;
   #pages = 0;
 
   /** A page after its hello. It has an address of its own, unless one is given. */
@@ -48,11 +50,11 @@ export class AudienceStage extends Stage {
   }
 
   status(selection: Partial<Selection> = {}): AudienceStatus {
-    return this.rivulet.audience.status({ period: "hour", ...selection });
+    return this.audience.status({ period: "hour", ...selection });
   }
 
   metrics(): string {
-    return audienceMetrics(this.rivulet.audience.counters(), false);
+    return audienceMetrics(this.audience.counters()).join("");
   }
 
   sample(series: string): number | undefined {

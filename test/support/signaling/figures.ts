@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { Counts, type ServerStats } from "#signaling/monitoring/counts.ts";
 
 /** The stats of an idle server, with a test's overrides. */
@@ -10,8 +11,6 @@ export function figures(known: Partial<ServerStats> = {}): ServerStats {
     swarms: { rivulet: 0, webtorrent: 0 },
     members: { rivulet: 0, webtorrent: 0 },
     draining: false,
-    stunAddresses: undefined,
-    manifests: undefined,
     cluster: undefined,
     ...known,
   };
@@ -26,4 +25,9 @@ export function samplesOf(text: string): ReadonlyMap<string, number> {
       return [line.slice(0, at), Number(line.slice(at + 1))];
     }),
   );
+}
+
+/** One sample of a service's metrics. */
+export function sampleOf(service: { metrics(): string[] }, series: string): number {
+  return samplesOf(service.metrics().join("")).get(series) ?? assert.fail(`There is no ${series}.`);
 }

@@ -1,7 +1,9 @@
 import type { AnnounceMessage, PeersMessage } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "#signaling/config/assemble.ts";
 import type { ConnectionId } from "#signaling/outgoing.ts";
+import { Policies } from "#signaling/services/policy/service.ts";
 import { readSiteGroupsFile } from "#signaling/services/site-groups/read-groups.ts";
+import { SiteGroups } from "#signaling/services/site-groups/service.ts";
 import { type Identity, identity } from "./identities.ts";
 import { content, messageOf, Stage } from "./stage.ts";
 
@@ -24,11 +26,12 @@ export const idsOf = (clients: readonly { readonly peer: string }[]) =>
 
 /** A stage whose clients have addresses, and a table of site groups. */
 export class GroupStage extends Stage {
+  readonly policies = this.core.services.add(new Policies(this.core)).api();
+  readonly siteGroups = this.core.services.add(new SiteGroups(this.core));
   #clients = 0;
 
   constructor(table: object = {}, options: Partial<SignalingOptions> = {}) {
     super(options);
-    this.siteGroups.onChange = () => this.rivulet.enforcer.policiesChanged();
     this.siteGroups.use(readGroups(table));
   }
 

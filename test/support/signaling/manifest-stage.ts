@@ -112,7 +112,7 @@ export async function stage(
     ...(given.resolve && { resolve: given.resolve }),
   });
   t.after(async () => {
-    await service.close();
+    await service.stop();
     await origin.close();
   });
   const ask = (names: readonly string[], call: Call = {}) => {

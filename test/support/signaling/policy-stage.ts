@@ -1,7 +1,8 @@
 import type { PeersMessage, ServerMessage } from "@rivulet/sdk/protocol";
+import type { SitePolicies } from "#signaling/api.ts";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
 import { POLICY_STEP_MS } from "#signaling/rivulet/policy-enforcer.ts";
-import type { SitePolicies } from "#signaling/services/policy/policy-table.ts";
+import { Policies } from "#signaling/services/policy/service.ts";
 import { type Identity, identity } from "./identities.ts";
 import { messageOf, Stage } from "./stage.ts";
 
@@ -15,13 +16,13 @@ const HELLO_FIELDS = { page: { policy: true }, exempt: { policy: false }, releas
 
 /** A stage with policies, which keeps what each client is sent. */
 export class PolicyStage extends Stage {
+  readonly policies = this.core.services.add(new Policies(this.core)).api();
   readonly #inboxes = new Map<ConnectionId, ServerMessage[]>();
   #clients = 0;
 
   constructor(policies: SitePolicies = {}) {
     super();
-    this.policies.watch(() => this.rivulet.enforcer.policiesChanged());
-    this.policies.set(policies);
+    this.policies.setPolicies(policies);
   }
 
   /** After its hello; the welcome is in its inbox. */

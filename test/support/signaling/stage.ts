@@ -5,16 +5,14 @@ import {
   type ServerMessage,
   seededRandom,
 } from "@rivulet/sdk/protocol";
-import { Admission } from "#signaling/admission/admission.ts";
+import type { Admission } from "#signaling/admission/admission.ts";
 import { EVERYTHING, type Permissions } from "#signaling/admission/permissions.ts";
 import { DEFAULTS, type SignalingOptions } from "#signaling/config/assemble.ts";
-import { SignalingService } from "#signaling/connections.ts";
-import { Counts, type Protocol } from "#signaling/monitoring/counts.ts";
+import type { Connections } from "#signaling/connections.ts";
+import { type Core, createCore } from "#signaling/core.ts";
+import type { Counts, Protocol } from "#signaling/monitoring/counts.ts";
 import { type ConnectionId, joined, type Outgoing } from "#signaling/outgoing.ts";
-import { NO_CLUSTER, nodeRuntime } from "#signaling/ports.ts";
-import { createRivulet, createWebTorrent } from "#signaling/server.ts";
-import { Policies } from "#signaling/services/policy/service.ts";
-import { SiteGroups } from "#signaling/services/site-groups/service.ts";
+import { nodeRuntime } from "#signaling/ports.ts";
 import { contentNo, dialNo, type Identity, identity } from "./identities.ts";
 
 export const content = contentNo(1);
@@ -32,14 +30,13 @@ export interface Newcomer {
   readonly expiresAt?: number;
 }
 
-/** The service and its protocols in virtual time, without sockets. */
+/** The server's core in virtual time, without sockets and services. */
 export class Stage {
-  readonly service: SignalingService;
-  readonly counts = new Counts();
-  readonly policies: Policies;
-  readonly siteGroups: SiteGroups;
-  readonly rivulet: ReturnType<typeof createRivulet>;
-  readonly webTorrent: ReturnType<typeof createWebTorrent>;
+  readonly service: Connections;
+  readonly core: Core;
+  readonly counts: Counts;
+  readonly rivulet: Core["rivulet"];
+  readonly webTorrent: Core["webTorrent"];
   readonly #admission: Admission;
   readonly #addresses = new Map<ConnectionId, string>();
   now = 0;
@@ -52,19 +49,12 @@ export class Stage {
       now: () => this.now,
       epochNow: () => this.now,
     };
-    this.policies = new Policies(options, runtime.logger);
-    this.siteGroups = new SiteGroups(options, runtime.logger);
-    const { counts, policies, siteGroups } = this;
-    const parts = { options, runtime, counts, policies, siteGroups, cluster: NO_CLUSTER };
-    this.rivulet = createRivulet(parts);
-    this.webTorrent = createWebTorrent(parts);
-    this.#admission = new Admission(options, siteGroups.scaleOf);
-    this.service = new SignalingService({
-      options,
-      protocols: { rivulet: this.rivulet.handler, webtorrent: this.webTorrent.handler },
-      admission: this.#admission,
-      counts: this.counts,
-    });
+    this.core = createCore(options, runtime);
+    this.counts = this.core.counts;
+    this.rivulet = this.core.rivulet;
+    this.webTorrent = this.core.webTorrent;
+    this.service = this.core.connections;
+    this.#admission = this.core.admission;
   }
 
   /** How much is stored about peers that speak Rivulet's own protocol. */

@@ -108,7 +108,7 @@ export async function titleStage(
     warn: (line) => void warnings.push(line),
     clock,
   });
-  t.after(() => service.close());
+  t.after(() => service.stop());
   const base = origins[0] ?? new URL(originMap[0]?.split("=")[0] ?? "").origin;
   const absolute = (url: string) => new URL(url, base).href;
   const get = (path: string, query: Record<string, string>, address = "192.0.2.1") =>

@@ -43,18 +43,17 @@ const MAX_REGION_LENGTH = 64;
  * before there is a WebSocket, and cost one HTTP response.
  */
 export class Admission {
-  readonly scaleOf: LimitScale;
   readonly #options: AdmissionOptions;
   readonly #proxies: TrustedProxies;
   readonly #origins: PageOriginList;
   readonly #addresses: Allowances;
   readonly #tokenHolders: Allowances;
   #connections = 0;
-  #draining = false;
+  /** Once it is set, nobody may connect. */
+  isDraining = false;
 
   /** @throws RivuletError `bad-option` for an entry of `trustProxy` that names no proxy. */
   constructor(options: AdmissionOptions, scaleOf = UNSCALED) {
-    this.scaleOf = scaleOf;
     this.#options = options;
     this.#proxies = new TrustedProxies(options.trustProxy);
     this.#origins = new PageOriginList(options.allowOrigins);
@@ -79,7 +78,7 @@ export class Admission {
 
   /** Why this client may not connect; undefined when it may. Counts nothing. */
   refusal({ origin, address }: Arrival, protocol: Protocol, now: number): AdmissionRefusal | undefined {
-    if (this.#draining) return { status: 503, code: "draining" };
+    if (this.isDraining) return { status: 503, code: "draining" };
     if (!this.#allows(origin, protocol)) return { status: 403, code: "origin-not-allowed" };
     if (this.#connections >= this.#options.maxConnections) {
       return { status: 503, code: "too-many-connections" };
@@ -120,11 +119,6 @@ export class Admission {
   sweep(now: number): void {
     this.#addresses.sweep(now);
     this.#tokenHolders.sweep(now);
-  }
-
-  /** From now on nobody may connect. */
-  drain(): void {
-    this.#draining = true;
   }
 
   /**

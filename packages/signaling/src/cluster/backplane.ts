@@ -53,11 +53,6 @@ export class Channels {
     return `${this.#prefix}:process:${id}`;
   }
 
-  /** Requests for the figures of reports; with an id, what is sent to that process. Earlier releases use neither. */
-  audience(id?: ProcessId): string {
-    return `${this.#prefix}:audience${id === undefined ? "" : `:${id}`}`;
-  }
-
   /** Undefined for a channel that is not about a swarm. */
   swarmOf(channel: string): string | undefined {
     const start = this.swarm("");

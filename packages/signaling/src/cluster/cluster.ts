@@ -1,5 +1,6 @@
+import type { ClusterStats } from "../monitoring/counts.ts";
 import type { Outgoing } from "../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
+import { type ClusterPort, type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
 import { Channels } from "./backplane.ts";
 import {
   type ClusterMessage,
@@ -56,7 +57,6 @@ export class Cluster implements ClusterPort {
   #hasLeft = false;
   #published = 0;
   #received = 0;
-  #ignored = 0;
 
   constructor(options: ClusterOptions, swarms: ClusterSwarms) {
     this.#id = options.id;
@@ -136,10 +136,7 @@ export class Cluster implements ClusterPort {
     const received = decodeClusterMessage(text, this.#channels.scopeOf(channel));
     const process =
       received && received.sender !== this.#id ? this.#processes.receivedFrom(received.sender) : undefined;
-    if (!received || !process) {
-      this.#ignored += 1;
-      return [];
-    }
+    if (!received || !process) return [];
     this.#received += 1;
     const outgoing = this.#handle(process, received.message, { swarm: this.#channels.swarmOf(channel), now });
     this.#requestSnapshots(process);
@@ -192,16 +189,9 @@ export class Cluster implements ClusterPort {
     return this.#effects.length === 0 ? NO_EFFECTS : this.#effects.splice(0);
   }
 
-  stats() {
-    return {
-      isUp: this.#isUp,
-      /** Other processes that are alive. */
-      processes: this.#processes.count,
-      /** Messages since the start. Ignored are those of other versions, and malformed ones. */
-      published: this.#published,
-      received: this.#received,
-      ignored: this.#ignored,
-    };
+  stats(): ClusterStats {
+    const { count: processes } = this.#processes;
+    return { isUp: this.#isUp, processes, published: this.#published, received: this.#received };
   }
 
   #handle(
@@ -301,7 +291,7 @@ export class Cluster implements ClusterPort {
    * two processes are two members.
    */
   #requestRepeat(swarm: string, peer: string): void {
-    if (!swarm.startsWith("r:")) return;
+    if (!swarm.startsWith(SWARM_PREFIX.rivulet)) return;
     for (const { id } of this.#processes.with(swarm, peer)) {
       const members = this.#repeats.get(id) ?? [];
       members.push([swarm, peer]);

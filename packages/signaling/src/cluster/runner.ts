@@ -1,4 +1,5 @@
-import { type RivuletError, second } from "@rivulet/sdk/protocol";
+import { second } from "@rivulet/sdk/protocol";
+import type { Logger } from "../monitoring/logger.ts";
 import type { Outgoing } from "../outgoing.ts";
 import type { Backplane, ConnectBackplane } from "./backplane.ts";
 import type { Cluster } from "./cluster.ts";
@@ -13,14 +14,14 @@ interface ClusterRunnerParts {
   /** Milliseconds on a clock that never goes back. */
   readonly now: () => number;
   /** Sends what a message of another process led to. */
-  readonly deliver: (outgoing: readonly Outgoing[]) => void;
-  /** Reports to the operator: undefined when the backplane is connected, else why it is not. */
-  readonly onBackplane: (problem: RivuletError | undefined) => void;
+  readonly clients: { deliver(outgoing: readonly Outgoing[]): void };
+  readonly logger: Logger;
 }
 
 /** Connects a cluster to its backplane, and runs its timers. */
 export class ClusterRunner {
   readonly #parts: ClusterRunnerParts;
+  readonly #listeners = new Map<string, (text: string) => void>();
   #backplane: Backplane | undefined;
   #beats: NodeJS.Timeout | undefined;
   #flush: NodeJS.Timeout | undefined;
@@ -29,24 +30,39 @@ export class ClusterRunner {
     this.#parts = parts;
   }
 
+  /** Subscribes to a service's own channel. To be called before `start`. */
+  listen(channel: string, listener: (text: string) => void): void {
+    this.#listeners.set(channel, listener);
+  }
+
+  publish(channel: string, text: string): void {
+    this.#backplane?.publish(channel, text);
+  }
+
   start(): void {
-    const { cluster, connect, now, deliver, onBackplane } = this.#parts;
+    const { cluster, connect, now, clients, logger } = this.#parts;
     const update = (change: () => void) => {
       change();
       this.turn();
     };
     this.#backplane = connect({
-      onMessage: (channel, text) => update(() => deliver(cluster.receive(channel, text, now()))),
+      onMessage: (channel, text) => {
+        const listener = this.#listeners.get(channel);
+        if (listener) listener(text);
+        else update(() => clients.deliver(cluster.receive(channel, text, now())));
+      },
       onSubscribed: (channel) => update(() => cluster.subscribed(channel)),
       onUp: () => {
         update(() => cluster.backplaneUp());
-        onBackplane(undefined);
+        logger.info({}, "The other processes are within reach.");
       },
-      onDown: (cause) => {
+      onDown: (error) => {
         update(() => cluster.backplaneDown());
-        onBackplane(cause);
+        const text = "The other processes are out of reach; swarms continue with this process's peers only.";
+        logger.warn({ error }, text);
       },
     });
+    for (const channel of this.#listeners.keys()) this.#backplane.subscribe(channel);
     this.#beats = setInterval(() => update(() => cluster.tick()), BEAT_MS);
     this.turn();
   }
@@ -55,19 +71,8 @@ export class ClusterRunner {
   turn(): void {
     const { cluster, now } = this.#parts;
     for (const effect of cluster.take()) {
-      switch (effect.type) {
-        case "subscribe":
-          this.#backplane?.subscribe(effect.channel);
-          break;
-        case "unsubscribe":
-          this.#backplane?.unsubscribe(effect.channel);
-          break;
-        case "publish":
-          this.#backplane?.publish(effect.channel, effect.text);
-          break;
-        default:
-          effect satisfies never;
-      }
+      if (effect.type === "publish") this.publish(effect.channel, effect.text);
+      else this.#backplane?.[effect.type](effect.channel);
     }
     if (this.#flush !== undefined || this.#beats === undefined || !cluster.hasNews) return;
     this.#flush = setTimeout(() => {

@@ -1,112 +1,97 @@
-import { type ContentId, parseContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
+import { type ContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
+import type { Logger } from "../monitoring/logger.ts";
 import type { Outgoing } from "../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
-import type { Directory, DirectoryNews } from "../rivulet/directory.ts";
+import { type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
+import type { Directory } from "../rivulet/directory.ts";
 import type { GuardedSwarms } from "../rivulet/guarded-swarms.ts";
 import type { RivuletHandler } from "../rivulet/handler.ts";
 import type { Introductions } from "../rivulet/introductions.ts";
-import type { Codes } from "../services/codes/service.ts";
-import type { RemoteMembers } from "../webtorrent/offers.ts";
+import type { Services } from "../service.ts";
+import { type BinaryId, bytesOfHex } from "../webtorrent/messages.ts";
+import type { OfferCarrier } from "../webtorrent/offers.ts";
+import type { Swarms } from "../webtorrent/swarms.ts";
 import type { ClusterSwarms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
 
-/** What the keys of swarms begin with, by protocol; the content follows. */
-const RIVULET = "r:";
-const WEBTORRENT = "w:";
-
-/** Passes the changes of Rivulet's swarms on to the other processes. */
-export function rivuletNews(cluster: ClusterPort): DirectoryNews {
-  return {
-    opened: (content) => cluster.opened(RIVULET + content),
-    emptied: (content) => cluster.emptied(RIVULET + content),
-    put: (content, peer, entry) => cluster.put(RIVULET + content, peer, entry),
-    gone: (content, peer) => cluster.gone(RIVULET + content, peer),
+export interface SharedSwarmsParts {
+  readonly rivulet: {
+    readonly directory: Directory;
+    readonly introductions: Introductions;
+    readonly guarded: GuardedSwarms;
+    readonly handler: RivuletHandler;
   };
+  readonly webTorrent: { readonly swarms: Swarms; readonly offers: OfferCarrier };
+  readonly services: Services;
 }
 
-export function webTorrentSwarm(hex: string): string {
-  return WEBTORRENT + hex;
-}
-
-interface SharedSwarmsParts {
-  readonly directory: Directory;
-  readonly introductions: Introductions;
-  readonly guarded: GuardedSwarms;
-  readonly codes: Codes;
-  readonly handler: RivuletHandler;
-  readonly remoteMembers: RemoteMembers;
-}
-
-/** Passes messages of other processes on to the protocol whose swarm they are about. Invalid ones are ignored. */
+/** Passes messages of other processes on to the protocol or the service that they are for. */
 export class SharedSwarms implements ClusterSwarms {
-  readonly #parts: SharedSwarmsParts;
+  /** A function, because the protocols are created after the cluster that they need. */
+  readonly #parts: () => SharedSwarmsParts;
+  readonly #logger: Logger;
 
-  constructor(parts: SharedSwarmsParts) {
+  constructor(parts: () => SharedSwarmsParts, logger: Logger) {
     this.#parts = parts;
+    this.#logger = logger;
   }
 
   entries(swarm: string, now: number): readonly OwnEntry[] {
+    const { rivulet, webTorrent } = this.#parts();
     const content = contentOf(swarm);
-    return content === undefined
-      ? this.#parts.remoteMembers.entries(hexOf(swarm))
-      : this.#parts.directory.entries(content, now);
+    return content ? rivulet.directory.entries(content, now) : webTorrent.swarms.entries(infoHashOf(swarm));
   }
 
-  put(member: RemoteEntry): Outgoing[] {
-    const { swarm, peer, entry, now } = member;
-    const content = contentOf(swarm);
-    if (content === undefined) {
-      this.#parts.remoteMembers.put(member.process, hexOf(swarm), entry);
-      return [];
-    }
-    const replaced = member.isNews
-      ? ignoreInvalid(() => this.#parts.handler.movedElsewhere(parsePeerId(peer)))
-      : undefined;
-    this.#parts.directory.putElsewhere(member.process, content, { entry, now });
-    return replaced ?? [];
+  put({ process, swarm, peer, entry, isNews, now }: RemoteEntry): Outgoing[] {
+    return this.#attempt(({ rivulet, webTorrent }) => {
+      const content = contentOf(swarm);
+      const replaced = content && isNews ? rivulet.handler.movedElsewhere(parsePeerId(peer)) : [];
+      if (content) rivulet.directory.putElsewhere(process, content, { entry, now });
+      else webTorrent.swarms.putElsewhere(infoHashOf(swarm), process, Object(entry));
+      return replaced;
+    });
   }
 
   gone(process: ProcessId, swarm: string, peer: string): void {
+    const { rivulet, webTorrent } = this.#parts();
     const content = contentOf(swarm);
-    if (content === undefined) this.#parts.remoteMembers.gone(process, hexOf(swarm), peer);
-    else ignoreInvalid(() => this.#parts.directory.goneElsewhere(process, content, parsePeerId(peer)));
+    if (content) rivulet.directory.goneElsewhere(process, content, peer);
+    else webTorrent.swarms.goneElsewhere(infoHashOf(swarm), process, Number(peer));
   }
 
   lost(process: ProcessId): void {
-    this.#parts.directory.lostProcess(process);
-    this.#parts.remoteMembers.lost(process);
+    const { rivulet, webTorrent } = this.#parts();
+    rivulet.directory.lostProcess(process);
+    webTorrent.swarms.lostProcess(process);
   }
 
   carried(process: ProcessId, payload: unknown, now: number): Outgoing[] {
-    if (typeof payload !== "object" || payload === null) return [];
-    const entry: Entry = { ...payload };
-    if (typeof entry.kind === "string" && entry.kind.startsWith("code-"))
-      return this.#parts.codes.carried(process, entry, now);
-    if (entry.kind === "vouch" || entry.kind === "vouched")
-      return ignoreInvalid(() => this.#parts.guarded.carried(process, entry)) ?? [];
-    const outgoing = ignoreInvalid(() =>
-      entry.kind === "introduce" || entry.kind === "unknown"
-        ? this.#parts.introductions.carried(process, entry)
-        : this.#parts.remoteMembers.carried(process, entry, now),
-    );
-    return outgoing ?? [];
+    const entry: Entry = Object(payload);
+    const { kind } = entry;
+    return this.#attempt(({ rivulet, webTorrent, services }) => {
+      if (kind === "introduce" || kind === "unknown") return rivulet.introductions.carried(process, entry);
+      if (kind === "offer" || kind === "answer") return webTorrent.offers.carried(process, entry, now);
+      if (kind === "vouch" || kind === "vouched") return rivulet.guarded.carried(process, entry);
+      return services.first((service) => service.carried?.(process, entry, now)) ?? [];
+    });
+  }
+
+  /** An invalid message is ignored. Any other exception is logged, and harms nobody here. */
+  #attempt(decide: (parts: SharedSwarmsParts) => Outgoing[]): Outgoing[] {
+    try {
+      return decide(this.#parts());
+    } catch (error) {
+      if (!(error instanceof RivuletError))
+        this.#logger.error({ error }, "Failed to handle a cluster message.");
+      return [];
+    }
   }
 }
 
-/** Undefined for a swarm of another protocol. */
+/** Undefined for a WebTorrent swarm. The cluster passes only keys that this process has made. */
 function contentOf(swarm: string): ContentId | undefined {
-  if (!swarm.startsWith(RIVULET)) return undefined;
-  return ignoreInvalid(() => parseContentId(swarm.slice(RIVULET.length)));
+  const prefix = SWARM_PREFIX.rivulet;
+  return swarm.startsWith(prefix) ? (swarm.slice(prefix.length) as ContentId) : undefined;
 }
 
-function hexOf(swarm: string): string {
-  return swarm.startsWith(WEBTORRENT) ? swarm.slice(WEBTORRENT.length) : "";
-}
-
-function ignoreInvalid<Value>(read: () => Value): Value | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof RivuletError) return undefined;
-    throw error;
-  }
+function infoHashOf(swarm: string): BinaryId {
+  return bytesOfHex(swarm.slice(SWARM_PREFIX.webtorrent.length));
 }

@@ -36,7 +36,7 @@ export class ClientSockets {
   /** The connection is closed, by either side. */
   remove(connection: ConnectionId): void {
     if (!this.#clients.delete(connection)) return;
-    this.#counts.ended(this.#closing.get(connection) ?? "client");
+    this.#counts.ends.add(this.#closing.get(connection) ?? "client");
     this.#closing.delete(connection);
   }
 
@@ -77,7 +77,7 @@ export class ClientSockets {
   }
 
   #terminate(connection: ConnectionId, reason: "silent" | "slow-reader"): void {
-    this.#counts.cut(reason);
+    this.#counts.cuts.add(reason);
     this.#logger.debug({ connection, reason }, "A connection was terminated.");
     this.#closing.set(connection, "cut");
   }

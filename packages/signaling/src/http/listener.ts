@@ -4,12 +4,13 @@ import { createServer as createTlsServer, type Server as TlsServer } from "node:
 import type { AddressInfo, Socket } from "node:net";
 import { minute, RivuletError, second } from "@rivulet/sdk/protocol";
 import { type Admission, SocketGuard } from "../admission/admission.ts";
+import type { LimitScale } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/assemble.ts";
-import type { SignalingService } from "../connections.ts";
+import type { Connections } from "../connections.ts";
 import { readTlsPair } from "../files/pem.ts";
-import { drainStepMs, leavingNow, type ServerPhase } from "../monitoring/health.ts";
+import { drainStepMs, leavingNow } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
-import type { Runtime } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import type { ClientSockets } from "./client-sockets.ts";
 import { asksForWebSocket, HttpResponder, type Routes } from "./routes.ts";
 import type { WebSockets } from "./websocket-server.ts";
@@ -26,31 +27,29 @@ const HTTP_LIMITS = {
 const SILENCE_MS = 75 * second;
 const RENEWAL_CHECK_MS = minute;
 
-interface ListenerParts {
-  readonly options: SignalingOptions;
-  readonly runtime: Runtime;
-  readonly service: SignalingService;
+interface ListenerParts extends ProtocolParts {
+  readonly scaleOf: LimitScale;
+  readonly connections: Connections;
   readonly admission: Admission;
   readonly routes: Routes;
   readonly clients: ClientSockets;
   readonly webSockets: WebSockets;
 }
 
-/** The listening socket, and the phases of the server: starting, serving, draining. */
+/** The listening socket, its timers, and the shutdown. */
 export class SignalingListener {
   readonly #parts: ListenerParts;
   readonly #web: WebServer;
   readonly #responder: HttpResponder;
   #timers: NodeJS.Timeout[] = [];
   #closing: Promise<void> | undefined;
-  #phase: ServerPhase = "starting";
 
   /** @throws RivuletError `bad-option` for a certificate that cannot be used. */
   constructor(parts: ListenerParts) {
     this.#parts = parts;
     const { options, webSockets, routes, runtime } = parts;
     const { logger } = runtime;
-    const responder = new HttpResponder({ routes, logger, isDraining: () => this.#phase === "draining" });
+    const responder = new HttpResponder({ routes, logger, isDraining: () => parts.admission.isDraining });
     const limits = { ...HTTP_LIMITS, keepAliveTimeout: options.keepAliveMs };
     this.#responder = responder;
     this.#web = webServer(options, limits, (request, response) => responder.respond(request, response));
@@ -62,7 +61,7 @@ export class SignalingListener {
       // Behind a proxy all sockets have the proxy's address.
       maxConnectionsPerAddress:
         options.trustProxy.length === 0 ? options.maxConnectionsPerAddress * socketsPerClient : undefined,
-      scaleOf: parts.admission.scaleOf,
+      scaleOf: parts.scaleOf,
       closeIdle: () => server.closeIdleConnections(),
     });
     server.maxConnections = guard.most;
@@ -74,20 +73,12 @@ export class SignalingListener {
     });
   }
 
-  get phase(): ServerPhase {
-    return this.#phase;
-  }
-
-  get isSecure(): boolean {
-    return this.#web.isSecure;
-  }
-
   /**
    * Resolves with the port.
    * @throws RivuletError `connection-failed` when the port cannot be listened on.
    */
   async listen(): Promise<number> {
-    const { options, runtime, clients, service } = this.#parts;
+    const { options, runtime, clients, connections } = this.#parts;
     const { port, host, heartbeatMs } = options;
     const { server } = this.#web;
     await new Promise<void>((resolve, reject) => {
@@ -101,11 +92,10 @@ export class SignalingListener {
     server.on("error", (error) => runtime.logger.error({ error }, "The listening socket failed."));
     this.#timers = [
       setInterval(() => clients.beat(), heartbeatMs),
-      setInterval(() => this.#sweep(), service.sweepMs),
+      setInterval(() => this.#sweep(), connections.sweepMs),
       // For programs that renew the certificate and do not send SIGHUP.
       setInterval(() => this.#web.isRenewed() && this.reloadCertificate(), RENEWAL_CHECK_MS),
     ];
-    this.#phase = "serving";
     const address: AddressInfo | string | null = server.address();
     const at = typeof address === "object" && address !== null ? address.port : 0;
     runtime.logger.info({ host, port: at }, "Listening.");
@@ -125,15 +115,15 @@ export class SignalingListener {
 
   /** Disconnects clients gradually, so that they do not all reconnect elsewhere simultaneously. Then closes. */
   async drain(): Promise<void> {
-    const { options, service, runtime, webSockets } = this.#parts;
+    const { options, connections, runtime, webSockets } = this.#parts;
     const { drainMs } = options;
-    this.#stopAccepting();
-    const atStart = service.connections;
+    this.#parts.admission.isDraining = true;
+    const atStart = connections.size;
     runtime.logger.info({ connections: atStart, drainMs }, "Draining.");
     const startedAt = runtime.now();
-    for (let elapsedMs = 0; elapsedMs < drainMs && service.connections > 0 && !this.#closing; ) {
-      const draining = { atStart, open: service.connections, drainMs, elapsedMs };
-      webSockets.deliver(service.drain(leavingNow(draining), runtime.now()));
+    for (let elapsedMs = 0; elapsedMs < drainMs && connections.size > 0 && !this.#closing; ) {
+      const draining = { atStart, open: connections.size, drainMs, elapsedMs };
+      webSockets.deliver(connections.drain(leavingNow(draining), runtime.now()));
       await new Promise((resolve) => setTimeout(resolve, drainStepMs(drainMs)));
       elapsedMs = runtime.now() - startedAt;
     }
@@ -145,15 +135,10 @@ export class SignalingListener {
     return this.#closing;
   }
 
-  #stopAccepting(): void {
-    this.#phase = "draining";
-    this.#parts.admission.drain();
-  }
-
   async #shutDown(): Promise<void> {
     const { options, runtime, webSockets } = this.#parts;
     const { server } = this.#web;
-    this.#stopAccepting();
+    this.#parts.admission.isDraining = true;
     for (const timer of this.#timers) clearInterval(timer);
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
     // Plain requests have as long to get their responses as WebSockets have to close.
@@ -164,10 +149,10 @@ export class SignalingListener {
   }
 
   #sweep(): void {
-    const { runtime, admission, service, webSockets } = this.#parts;
+    const { runtime, admission, connections, webSockets } = this.#parts;
     const now = runtime.now();
     admission.sweep(now);
-    webSockets.deliver(service.sweep(now));
+    webSockets.deliver(connections.sweep(now));
   }
 }
 
@@ -177,7 +162,6 @@ const HANDSHAKE_TIMEOUT_MS = 10 * second;
 /** An HTTP server, over TLS when there is a certificate. */
 interface WebServer {
   readonly server: Server | TlsServer;
-  readonly isSecure: boolean;
   /** Reads the certificate again; open connections keep theirs. False without TLS; throws like `webServer`. */
   reload(): boolean;
   /** Whether the files have changed since the last call or the last `reload`. */
@@ -191,12 +175,7 @@ function webServer(
   onRequest: RequestListener,
 ): WebServer {
   if (tlsCert === undefined || tlsKey === undefined) {
-    return {
-      server: createServer(options, onRequest),
-      isSecure: false,
-      reload: () => false,
-      isRenewed: () => false,
-    };
+    return { server: createServer(options, onRequest), reload: () => false, isRenewed: () => false };
   }
   const context = () => readTlsPair(tlsCert, tlsKey, readFileSync);
   const server = withFileName(tlsCert, () =>
@@ -213,7 +192,7 @@ function webServer(
     withFileName(tlsCert, () => server.setSecureContext(context()));
     return true;
   };
-  return { server, isSecure: true, reload, isRenewed };
+  return { server, reload, isRenewed };
 }
 
 /** Changes when one of the files was written, replaced or removed. */

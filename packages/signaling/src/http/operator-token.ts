@@ -1,6 +1,7 @@
+import { createHash, timingSafeEqual } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { TokenBucket } from "../admission/rate-limits.ts";
-import { METRICS_FORBIDDEN, mayReadMetrics } from "../monitoring/metrics.ts";
+import type { HttpRequest, HttpResponse } from "../ports.ts";
 
 const SECONDS_PER_GUESS = 10;
 const GUESSES = { perSecond: 1 / SECONDS_PER_GUESS, burst: 10 };
@@ -25,15 +26,8 @@ export class OperatorToken {
     this.#now = now;
   }
 
-  get isSet(): boolean {
-    return this.#token !== undefined;
-  }
-
   /** Undefined when the Authorization header has the token, or when no token is set. */
-  refusal(
-    authorization: string | undefined,
-    address: string,
-  ): typeof METRICS_FORBIDDEN | typeof TOO_MANY_GUESSES | undefined {
+  refusal({ headers: { authorization }, address }: HttpRequest): HttpResponse | undefined {
     if (this.#token === undefined) return undefined;
     if (this.#token.length >= UNGUESSABLE_LENGTH)
       return mayReadMetrics(authorization, this.#token) ? undefined : METRICS_FORBIDDEN;
@@ -47,4 +41,24 @@ export class OperatorToken {
     this.#guesses.set(address, guesses);
     return METRICS_FORBIDDEN;
   }
+}
+
+const BEARER = /^Bearer +(\S+)$/i;
+
+/** Whether a request with this Authorization header may read `/metrics`. Takes the same time for every wrong token. */
+export function mayReadMetrics(authorization: string | undefined, token: string): boolean {
+  const given = BEARER.exec(authorization ?? "")?.[1];
+  return given !== undefined && timingSafeEqual(digest(given), digest(token));
+}
+
+/** The response to other requests (RFC 6750 §3). */
+export const METRICS_FORBIDDEN = {
+  status: 401,
+  body: { code: "unauthorized" },
+  headers: { "www-authenticate": 'Bearer realm="rivulet-signal"' },
+} as const;
+
+/** `timingSafeEqual` needs buffers of the same length. */
+function digest(text: string): Buffer {
+  return createHash("sha256").update(text).digest();
 }

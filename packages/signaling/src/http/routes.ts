@@ -1,128 +1,77 @@
 import { type IncomingMessage, ServerResponse, STATUS_CODES } from "node:http";
+import type { Admission } from "../admission/admission.ts";
 import type { SignalingOptions } from "../config/options.ts";
-import { pathOf, queryOf, rawQueryOf } from "../config/request-target.ts";
-import type { ManifestStats, Protocol, ServiceStatus, UpgradeRefusal } from "../monitoring/counts.ts";
-import { type Condition, liveness, readiness } from "../monitoring/health.ts";
+import { pathOf, rawQueryOf } from "../config/request-target.ts";
+import type { Protocol, ServerStats } from "../monitoring/counts.ts";
+import { liveness, readiness } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
-import type { Metrics } from "../monitoring/metrics.ts";
+import { Metrics } from "../monitoring/metrics.ts";
+import type { SignalingStats } from "../monitoring/stats.ts";
+import type { HttpRequest, HttpResponse } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import { destroyOnError } from "./client-socket.ts";
 import type { OperatorToken } from "./operator-token.ts";
 
-const METRICS_PATH = "/metrics";
-
-interface RoutesParts {
-  readonly options: Pick<SignalingOptions, "basePath">;
-  readonly condition: () => Condition;
-  /** The stats for `/healthz`. */
-  readonly stats: () => Readonly<Record<string, unknown>>;
-  /** The protocol of each WebSocket path. */
-  readonly paths: ReadonlyMap<string, Protocol>;
-  readonly metrics: Metrics;
-  readonly status: StatusEndpoint;
+interface RoutesParts extends ProtocolParts {
+  readonly admission: Admission;
   readonly operatorToken: OperatorToken;
-  readonly manifests: ManifestEndpoint;
-  /** A client's rate-limit key; see `addressKey`. */
-  readonly addressOf: (request: IncomingMessage) => string;
+  readonly stats: () => ServerStats;
+  readonly summary: () => SignalingStats;
 }
 
 /** Everything that is served by plain HTTP. */
 export class Routes {
   readonly #parts: RoutesParts;
+  readonly #metrics: Metrics;
 
   constructor(parts: RoutesParts) {
     this.#parts = parts;
+    this.#metrics = new Metrics(parts.stats, () =>
+      parts.services.all.flatMap((one) => one.metrics?.() ?? []),
+    );
   }
 
-  async respond(request: IncomingMessage): Promise<HttpResponse> {
-    const { method = "", url, headers } = request;
-    const { options, manifests, addressOf } = this.#parts;
+  async respond(incoming: IncomingMessage): Promise<HttpResponse> {
+    const { options, admission, operatorToken, services, stats, summary } = this.#parts;
+    const { method = "", url = "", headers, socket } = incoming;
     const path = pathOf(url, options.basePath);
-    const address = addressOf(request);
-    const readBody = (maxBytes: number) => textOf(request, maxBytes);
-    const manifest = manifests.respond({ method, path, query: rawQueryOf(url), headers, address, readBody });
-    if (manifest) return manifest;
-    const handler = this.#handlerFor(path);
+    const { address } = admission.arrivalOf(socket.remoteAddress, headers);
+    const readBody = (maxBytes: number) => textOf(incoming, maxBytes);
+    const request = { method, path, query: rawQueryOf(url), headers, address, readBody };
+    if (protocolAt(path, options)) return unlessGet(request) ?? UPGRADE_REQUIRED;
+    if (path === "/healthz") return unlessGet(request) ?? liveness(summary());
+    if (path === "/readyz") return unlessGet(request) ?? readiness(stats(), admission.connections);
     // Proxies hide the metrics from the public by this path, so no other spelling of it is accepted.
-    const isMisspelled = path === METRICS_PATH && !/^\/metrics(\?|$)/.test(url ?? "");
-    if (!handler || isMisspelled) return NOT_FOUND;
-    // Node leaves the body out of the response to HEAD.
-    return method === "GET" || method === "HEAD" ? handler(request) : METHOD_NOT_ALLOWED;
+    if (/^\/metrics(\?|$)/.test(url))
+      return unlessGet(request) ?? operatorToken.refusal(request) ?? this.#scrape();
+    return services.first((service) => service.respond?.(request)) ?? NOT_FOUND;
   }
 
-  #handlerFor(
-    path: string,
-  ): ((request: IncomingMessage) => HttpResponse | Promise<HttpResponse>) | undefined {
-    const { status, operatorToken } = this.#parts;
-    if (this.#parts.paths.has(path)) return () => UPGRADE_REQUIRED;
-    switch (path) {
-      case "/healthz":
-        return () => liveness(this.#parts.stats());
-      case "/readyz":
-        return () => readiness(this.#parts.condition());
-      case METRICS_PATH:
-        return (request) => this.#refusal(request) ?? this.#metrics();
-      case "/status":
-        return () => status.page();
-      case "/status.json":
-        if (!operatorToken.isSet) return () => NO_TOKEN_SET;
-        return (request) => this.#refusal(request) ?? status.json(queryOf(request.url));
-      default:
-        return undefined;
-    }
-  }
-
-  #refusal(request: IncomingMessage): HttpResponse | undefined {
-    const { operatorToken, addressOf } = this.#parts;
-    return operatorToken.refusal(request.headers.authorization, addressOf(request));
-  }
-
-  async #metrics(): Promise<HttpResponse> {
-    const { metrics } = this.#parts;
-    return { status: 200, body: await metrics.text(), headers: { "content-type": metrics.contentType } };
+  async #scrape(): Promise<HttpResponse> {
+    const headers = { "content-type": this.#metrics.contentType };
+    return { status: 200, body: await this.#metrics.text(), headers };
   }
 }
 
-/** The status page, which is public and has no data, and its data. */
-interface StatusEndpoint {
-  page(): Promise<HttpResponse>;
-  json(query: URLSearchParams): Promise<HttpResponse>;
+/** Undefined for a path without WebSockets. */
+export function protocolAt(path: string, { webTorrent }: SignalingOptions): Protocol | undefined {
+  if (path === "/") return "rivulet";
+  return webTorrent && path === "/announce" ? "webtorrent" : undefined;
 }
 
-/** An object is sent as JSON; a string or bytes need a `content-type` among the headers. */
-interface HttpResponse {
-  readonly status: number;
-  readonly body: Readonly<Record<string, unknown>> | string | Uint8Array;
-  readonly headers?: Readonly<Record<string, string>>;
-}
-
-/** The protocol of each WebSocket path. */
-export function pathsOf({ webTorrent }: Pick<SignalingOptions, "webTorrent">): ReadonlyMap<string, Protocol> {
-  const paths = new Map<string, Protocol>([["/", "rivulet"]]);
-  return webTorrent ? paths.set("/announce", "webtorrent") : paths;
+/** Refuses other methods. Node leaves the body out of the response to HEAD. */
+export function unlessGet({ method }: HttpRequest): HttpResponse | undefined {
+  if (method === "GET" || method === "HEAD") return undefined;
+  return { status: 405, body: { code: "method-not-allowed" }, headers: { allow: "GET, HEAD" } };
 }
 
 const NOT_FOUND: HttpResponse = { status: 404, body: { code: "not-found" } };
-/** Proxies pass the status page on, so it is never open as `/metrics` may be. */
-const NO_TOKEN_SET: HttpResponse = {
-  status: 403,
-  body: { code: "no-token-set", message: "The status page is off. Start the server with --metrics-token." },
-};
-const METHOD_NOT_ALLOWED: HttpResponse = {
-  status: 405,
-  body: { code: "method-not-allowed" },
-  headers: { allow: "GET, HEAD" },
-};
 /** For plain requests to a path on which only WebSockets are served. */
 const UPGRADE_REQUIRED: HttpResponse = {
   status: 426,
   body: { code: "upgrade-required" },
   headers: { upgrade: "websocket" },
 };
-
-/** Refuses an upgrade with one of the protocol's own codes. */
-export function refusedUpgrade(status: number, code: UpgradeRefusal): HttpResponse {
-  return { status, body: { code } };
-}
 
 /** The whole response as a string, for the socket of an upgrade, which has no response object. */
 export function rawResponse(reply: HttpResponse): string {
@@ -147,18 +96,6 @@ export function responseHeaders(reply: HttpResponse): Record<string, string> {
   };
 }
 
-/** The parts of a request that the manifest service needs. */
-interface ManifestRequest {
-  readonly method: string;
-  readonly path: string;
-  /** As it was sent, without its question mark. */
-  readonly query: string;
-  readonly headers: IncomingMessage["headers"];
-  /** The client's rate-limit key; see `addressKey`. */
-  readonly address: string;
-  readonly readBody: (maxBytes: number) => Promise<string | undefined>;
-}
-
 /** A request's body. Undefined if it is longer, or breaks off. */
 function textOf(request: IncomingMessage, maxBytes: number): Promise<string | undefined> {
   return new Promise((resolve) => {
@@ -174,23 +111,6 @@ function textOf(request: IncomingMessage, maxBytes: number): Promise<string | un
     request.on("close", () => resolve(undefined));
   });
 }
-
-/** The manifest service, as HTTP reaches it. */
-export interface ManifestEndpoint {
-  /** Undefined for paths that are not the manifest service's. */
-  respond(request: ManifestRequest): Promise<HttpResponse> | undefined;
-  stats(): ManifestStats | undefined;
-  status(): ServiceStatus | undefined;
-  close(): Promise<void>;
-}
-
-/** A server without the manifest service. */
-export const NO_MANIFESTS: ManifestEndpoint = {
-  respond: () => undefined,
-  stats: () => undefined,
-  status: () => undefined,
-  close: () => Promise.resolve(),
-};
 
 interface HttpResponderParts {
   readonly routes: Pick<Routes, "respond">;

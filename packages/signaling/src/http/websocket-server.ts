@@ -2,39 +2,26 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { type Server, WebSocketServer } from "ws";
 import type { Admission } from "../admission/admission.ts";
-import { namedClient, type UnknownProxyDetector } from "../admission/client-address.ts";
+import { namedClient, UnknownProxyDetector } from "../admission/client-address.ts";
 import type { TokenRefusal } from "../admission/permissions.ts";
 import type { TokenVerifier } from "../admission/tokens.ts";
-import type { SignalingOptions } from "../config/options.ts";
 import { siteOf } from "../config/page-origin.ts";
 import { pathOf, queryOf } from "../config/request-target.ts";
-import type { NewConnection, SignalingService } from "../connections.ts";
-import type { Counts, Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
+import type { Connections, NewConnection } from "../connections.ts";
+import type { Protocol, UpgradeRefusal } from "../monitoring/counts.ts";
 import type { LogFields } from "../monitoring/logger.ts";
 import type { ConnectionId, Outgoing } from "../outgoing.ts";
-import type { Incoming, Runtime } from "../ports.ts";
-import {
-  ClientSocket,
-  type ClientSocketOptions,
-  destroyOnError,
-  ForwardingWebSocket,
-} from "./client-socket.ts";
+import type { Incoming } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
+import { ClientSocket, destroyOnError, ForwardingWebSocket } from "./client-socket.ts";
 import type { ClientSockets } from "./client-sockets.ts";
-import { rawResponse, refusedUpgrade } from "./routes.ts";
+import { protocolAt, rawResponse } from "./routes.ts";
 
-interface WebSocketsParts {
-  readonly options: ClientSocketOptions & Pick<SignalingOptions, "maxMessageBytes" | "basePath">;
-  readonly runtime: Runtime;
-  readonly service: SignalingService;
+interface WebSocketsParts extends ProtocolParts {
+  readonly connections: Connections;
   readonly clients: ClientSockets;
   readonly admission: Admission;
-  readonly proxyDetector: UnknownProxyDetector;
-  /** The host name under which a request reached this server; absent where nobody needs it. */
-  readonly hostOf?: ((request: IncomingMessage) => string | undefined) | undefined;
   readonly tokens: TokenVerifier;
-  readonly counts: Counts;
-  /** The protocol of each WebSocket path. */
-  readonly paths: ReadonlyMap<string, Protocol>;
   /** Called after everything that may lead to messages for other processes. */
   readonly afterTurn: () => void;
 }
@@ -57,7 +44,7 @@ const FRAGMENTS = { maxFragments: 128, maxBufferedChunks: 4096 };
 /** How much of a page's origin is logged. */
 const MAX_LOGGED_CHARACTERS = 200;
 
-/** Upgrades requests to WebSockets, passes the clients' messages to the service, and delivers its responses. */
+/** Upgrades requests to WebSockets, passes the clients' messages on, and delivers the responses. */
 export class WebSockets {
   readonly #parts: WebSocketsParts;
   readonly #server: Server<typeof ForwardingWebSocket>;
@@ -65,6 +52,13 @@ export class WebSockets {
   readonly #pendingUpgrades = new Set<Duplex>();
   /** Reasons for a refusal that were logged already, or that need no log line. */
   readonly #knownRefusals = new Set<UpgradeRefusal>(["not-found", "draining"]);
+  readonly #proxyDetector = new UnknownProxyDetector((proxy) =>
+    this.#parts.runtime.logger.warn(
+      { proxy },
+      "Clients seem to come through an untrusted proxy: they count as one address and share its limits. " +
+        "If it is yours, add it to --trust-proxy and make it send X-Forwarded-For.",
+    ),
+  );
   #isOpen = true;
   #onEmpty: () => void = () => {};
 
@@ -119,12 +113,12 @@ export class WebSockets {
 
   /** Undefined when the request was refused; the response is sent. */
   async #admit(request: IncomingMessage, socket: Duplex): Promise<Upgrade | undefined> {
-    const { options, runtime, admission, proxyDetector, tokens, paths } = this.#parts;
+    const { options, runtime, admission, tokens, services } = this.#parts;
     const { now, epochNow } = runtime;
-    const protocol = paths.get(pathOf(request.url, options.basePath));
+    const protocol = protocolAt(pathOf(request.url, options.basePath), options);
     const arrival = admission.arrivalOf(request.socket.remoteAddress, request.headers);
     const { address, group, origin } = arrival;
-    proxyDetector.observe(address, request.headers);
+    this.#proxyDetector.observe(address, request.headers);
     if (!protocol) return this.#refuse(socket, { status: 404, code: "not-found" }, { address, origin });
     const refusal = admission.refusal(arrival, protocol, now());
     if (refusal) return this.#refuse(socket, refusal, { address, origin });
@@ -142,7 +136,7 @@ export class WebSockets {
     const { expiresAtMs } = permissions;
     const expiresAt = expiresAtMs === undefined ? undefined : now() + expiresAtMs - epochNow();
     const isForwarded = namedClient(address, request.headers) !== undefined;
-    const host = this.#parts.hostOf?.(request);
+    const host = services.first((service) => service.hostOf?.(request));
     const caller = { address, isForwarded, group, site: siteOf(origin), permissions, host };
     return { outcome: "admitted", protocol, caller, expiresAt, address, onClose };
   }
@@ -152,10 +146,10 @@ export class WebSockets {
     { status, code }: { readonly status: number; readonly code: UpgradeRefusal },
     { address, origin }: { readonly address: string; readonly origin: string | undefined },
   ): undefined {
-    this.#parts.counts.refusedUpgrade(code);
+    this.#parts.counts.upgradesRefused.add(code);
     this.#logRefusal(code, { address, origin: origin?.slice(0, MAX_LOGGED_CHARACTERS) });
     socket.once("finish", () => socket.destroy());
-    socket.end(rawResponse(refusedUpgrade(status, code)));
+    socket.end(rawResponse({ status, body: { code } }));
   }
 
   /** Browsers do not tell a page why it was refused, so the first refusal of each kind is logged for the operator. */
@@ -168,9 +162,9 @@ export class WebSockets {
   }
 
   #open(socket: ForwardingWebSocket, raw: Duplex, upgrade: Upgrade): void {
-    const { service, clients, options, runtime } = this.#parts;
+    const { connections, clients, options, runtime } = this.#parts;
     const { address } = upgrade;
-    const connection = service.nextId();
+    const connection = connections.nextId();
     // From now on the WebSocket's own listener does what this one did.
     raw.off("error", destroyOnError);
     const client = new ClientSocket({ connection, address, socket, raw, options, host: this });
@@ -178,8 +172,8 @@ export class WebSockets {
     clients.add(connection, client);
     this.deliver(
       upgrade.outcome === "admitted"
-        ? service.open(connection, upgrade, runtime.now())
-        : service.refuse(connection, upgrade.protocol, upgrade.refusal),
+        ? connections.open(connection, upgrade, runtime.now())
+        : connections.refuse(connection, upgrade.protocol, upgrade.refusal),
     );
   }
 
@@ -190,12 +184,12 @@ export class WebSockets {
 
   /** An exception costs the sender of the message an error, and nobody else anything. */
   receive(connection: ConnectionId, incoming: Incoming): void {
-    const { service, runtime } = this.#parts;
+    const { connections, runtime } = this.#parts;
     try {
-      this.deliver(service.receive(connection, incoming, runtime.now()));
+      this.deliver(connections.receive(connection, incoming, runtime.now()));
     } catch (error) {
       runtime.logger.error({ error, connection }, "Failed to handle a message.");
-      this.deliver(service.failed(connection));
+      this.deliver(connections.failed(connection));
     }
   }
 
@@ -205,24 +199,24 @@ export class WebSockets {
   }
 
   closed(connection: ConnectionId, address: string): void {
-    const { clients, service, admission, runtime, afterTurn } = this.#parts;
+    const { clients, connections, admission, runtime, afterTurn } = this.#parts;
     const now = runtime.now();
     clients.remove(connection);
     admission.exit(address, now);
-    service.disconnect(connection, now);
+    connections.disconnect(connection, now);
     afterTurn();
     if (clients.size === 0) this.#onEmpty();
   }
 
   /** Accepts no more clients, disconnects all, and resolves when their connections are closed. */
   async close(): Promise<void> {
-    const { clients, service, runtime } = this.#parts;
+    const { clients, connections, runtime } = this.#parts;
     this.#isOpen = false;
     for (const socket of this.#pendingUpgrades) socket.destroy();
     const empty = new Promise<void>((resolve) => {
       this.#onEmpty = resolve;
     });
-    this.deliver(service.drain(Number.POSITIVE_INFINITY, runtime.now()));
+    this.deliver(connections.drain(Number.POSITIVE_INFINITY, runtime.now()));
     if (clients.size > 0) await empty;
   }
 }

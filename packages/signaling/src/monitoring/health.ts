@@ -1,12 +1,4 @@
-export type ServerPhase = "starting" | "serving" | "draining";
-
-export interface Condition {
-  readonly phase: ServerPhase;
-  readonly connections: number;
-  readonly maxConnections: number;
-  /** Whether the other processes can be reached; `none` where there are no others. */
-  readonly backplane: "none" | "up" | "down";
-}
+import type { ServerStats } from "./counts.ts";
 
 interface HealthResponse {
   readonly status: 200 | 503;
@@ -22,21 +14,15 @@ export function liveness(stats: Readonly<Record<string, unknown>>): HealthRespon
  * `/readyz`: whether new clients should be sent here. They should without a backplane too: the process still relays
  * between its own clients.
  */
-export function readiness({ phase, connections, maxConnections, backplane }: Condition): HealthResponse {
-  switch (phase) {
-    case "starting":
-      return notReady("starting", "The server is not listening yet.");
-    case "draining":
-      return notReady("draining", "The server is stopping.");
-    case "serving":
-      if (connections >= maxConnections)
-        return notReady("full", `All ${maxConnections} connections are taken.`);
-      if (backplane === "down")
-        return { status: 200, body: { status: "degraded", reason: "The other processes are unreachable." } };
-      return { status: 200, body: { status: "ready" } };
-    default:
-      return phase satisfies never;
-  }
+export function readiness(
+  { draining, maxConnections, cluster }: ServerStats,
+  admitted: number,
+): HealthResponse {
+  if (draining) return notReady("draining", "The server is stopping.");
+  if (admitted >= maxConnections) return notReady("full", `All ${maxConnections} connections are taken.`);
+  if (cluster?.isUp === false)
+    return { status: 200, body: { status: "degraded", reason: "The other processes are unreachable." } };
+  return { status: 200, body: { status: "ready" } };
 }
 
 function notReady(status: string, reason: string): HealthResponse {

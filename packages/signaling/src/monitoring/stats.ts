@@ -28,7 +28,7 @@ export function summaryOf(
     peers,
     rooms: swarms.rivulet + swarms.webtorrent,
     members: members.rivulet + members.webtorrent,
-    messagesReceived: counts.messagesReceived,
+    messagesReceived: counts.rivulet.messagesReceived + counts.webtorrent.messagesReceived,
     messagesRefused: counts.refusals.total,
     messagesSent: counts.messagesSent,
     connectionsCut: counts.cuts.total,

@@ -102,3 +102,26 @@ export interface ComparedMetric {
   /** With peers, against control. For `stalls` the difference of the shares; otherwise relative: 0.1 is 10 % higher. */
   readonly change?: Interval;
 }
+
+/** The body of `/status.json`. Its format is public. */
+export interface StatusBody extends AudienceStatus {
+  /** Why the responding process could not load the policy file; it keeps the last valid one. */
+  readonly policyError?: string;
+  /** The manifest service of the responding process, if it runs one. */
+  readonly service?: ServiceStatus;
+}
+
+/** The manifest service of one process, for the status page. */
+export interface ServiceStatus {
+  /** Bytes of segments that it has downloaded for pages since the start, and that those got from peers. */
+  readonly fetchedBytes: number;
+  readonly savedBytes: number;
+  /** Those of the last hour, the most frequent first. */
+  readonly problems: readonly ServiceProblem[];
+}
+
+export interface ServiceProblem {
+  /** The cause and the fix. It quotes URLs, which are untrusted text. */
+  readonly message: string;
+  readonly count: number;
+}

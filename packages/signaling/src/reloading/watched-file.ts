@@ -31,12 +31,13 @@ export class WatchedFile {
     this.#parts = parts;
   }
 
-  /** @throws RivuletError `bad-option` when the file is missing or invalid. */
-  async open(): Promise<void> {
+  /** Reads the file, and polls it until `close`. @throws RivuletError `bad-option` when it is missing or invalid. */
+  async open(pollMs = POLL_MS): Promise<void> {
     const { path, subject, load } = this.#parts;
     if (path === undefined) return;
     this.#bytes = await bytesOf(path, subject);
     load(this.#bytes, path);
+    this.#watch(pollMs);
   }
 
   /** Why the file's present content is not in force; undefined when it is. */
@@ -44,12 +45,15 @@ export class WatchedFile {
     return this.#problem;
   }
 
-  /** Polls the file until `close`. */
-  watch(pollMs = POLL_MS): void {
-    if (this.#parts.path === undefined) return;
+  /** Undefined when there is no file. */
+  get isValid(): boolean | undefined {
+    return this.#parts.path === undefined ? undefined : this.#problem === undefined;
+  }
+
+  #watch(pollMs: number): void {
     this.#poll = setTimeout(async () => {
       await this.#read("if-changed");
-      if (this.#poll) this.watch(pollMs);
+      if (this.#poll) this.#watch(pollMs);
     }, pollMs).unref();
   }
 

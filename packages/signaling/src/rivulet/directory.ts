@@ -9,7 +9,7 @@ import {
 import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import { DEFAULTS } from "../config/assemble.ts";
 import type { SignalingOptions } from "../config/options.ts";
-import { type Entry, NO_CLUSTER, type ProcessId } from "../ports.ts";
+import { type ClusterPort, type Entry, NO_CLUSTER, type ProcessId, SWARM_PREFIX } from "../ports.ts";
 import { addressGroupOf, isAddressGroup, type Placement } from "./address-groups.ts";
 import { type Gate, isSameGate } from "./gate.ts";
 import { formatMember, hasNews, parseMember } from "./member-entry.ts";
@@ -19,14 +19,6 @@ import { type Member, parseCoverage, Swarm } from "./swarm.ts";
 export type DirectoryLimits = SwarmBudgetOptions &
   Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer" | "maxPeersPerReply"> &
   Partial<Pick<SignalingOptions, "minAddressGroup">>;
-
-/** What other processes are sent about the members here. */
-export interface DirectoryNews {
-  opened(content: ContentId): void;
-  emptied(content: ContentId): void;
-  put(content: ContentId, peer: PeerId, entry: Entry): void;
-  gone(content: ContentId, peer: PeerId): void;
-}
 
 /** The peer that announces, as the server knows it. */
 interface Announcer {
@@ -61,11 +53,11 @@ const FILE_SHARE = 1 / 2;
 /** Any client can claim to be a seeder, so only this many of a site group's are listed first. */
 const MAX_FIRST_SEEDERS = 2;
 
-/** Who is in which swarm. A swarm's swarm exists exactly as long as a member of it is connected to this process. */
+/** Who is in which swarm. A swarm exists exactly as long as a member of it is connected to this process. */
 export class Directory {
   readonly #limits: DirectoryLimits;
   readonly #choose: PeerChoice;
-  readonly #news: DirectoryNews;
+  readonly #cluster: ClusterPort;
   readonly #swarms = new Map<ContentId, Swarm>();
   readonly #budget: SwarmBudget;
   readonly #contentsOf = new Map<PeerId, readonly ContentId[]>();
@@ -75,11 +67,11 @@ export class Directory {
   /** Called when a peer here has changed its site group. `update` has its new listings. */
   onMoved: (peer: PeerId) => void = () => {};
 
-  constructor(limits: DirectoryLimits, choose: PeerChoice, news: DirectoryNews = NO_CLUSTER) {
+  constructor(limits: DirectoryLimits, choose: PeerChoice, cluster: ClusterPort = NO_CLUSTER) {
     this.#limits = limits;
     this.#budget = new SwarmBudget(limits);
     this.#choose = choose;
-    this.#news = news;
+    this.#cluster = cluster;
   }
 
   get swarms(): number {
@@ -241,7 +233,8 @@ export class Directory {
   }
 
   #publish(content: ContentId, member: Member, now: number): void {
-    if (!member.isLocalOnly) this.#news.put(content, member.peer, formatMember(member, now));
+    if (!member.isLocalOnly)
+      this.#cluster.put(SWARM_PREFIX.rivulet + content, member.peer, formatMember(member, now));
   }
 
   #put(content: ContentId, swarm: Swarm, member: Member): void {
@@ -284,7 +277,7 @@ export class Directory {
     const swarm = new Swarm(address);
     this.#swarms.set(content, swarm);
     this.#budget.opened(address);
-    this.#news.opened(content);
+    this.#cluster.opened(SWARM_PREFIX.rivulet + content);
     return swarm;
   }
 
@@ -297,11 +290,11 @@ export class Directory {
     const contents = this.#contentsOf.get(peer)?.filter((other) => other !== content) ?? [];
     if (contents.length === 0) this.#contentsOf.delete(peer);
     else this.#contentsOf.set(peer, contents);
-    if (!member.isLocalOnly) this.#news.gone(content, peer);
+    if (!member.isLocalOnly) this.#cluster.gone(SWARM_PREFIX.rivulet + content, peer);
     if (swarm.localSize > 0) return;
     this.#swarms.delete(content);
     this.#budget.closed(swarm.openedBy);
-    this.#news.emptied(content);
+    this.#cluster.emptied(SWARM_PREFIX.rivulet + content);
   }
 
   /** Leaves every swarm. */
@@ -353,7 +346,7 @@ export class Directory {
     this.#groupByAddress(swarm, member, news.now);
   }
 
-  goneElsewhere(home: ProcessId, content: ContentId, peer: PeerId): void {
+  goneElsewhere(home: ProcessId, content: ContentId, peer: string): void {
     const swarm = this.#swarms.get(content);
     const member = swarm?.get(peer);
     if (swarm && member?.home === home) this.#remove(content, swarm, member);

@@ -44,3 +44,14 @@ export function parseGate(value: unknown): Gate | undefined {
   const isValid = typeof site === "string" && typeof minViewers === "number" && typeof isBarred === "boolean";
   return isValid ? { site, minViewers, isBarred } : BARRED;
 }
+
+export function isSamePolicy(a: SitePolicy, b: SitePolicy): boolean {
+  return (
+    a.mode === b.mode &&
+    a.sharePercent === b.sharePercent &&
+    a.controlPercent === b.controlPercent &&
+    a.uploads === b.uploads &&
+    a.minViewers === b.minViewers &&
+    a.bySiteGroup === b.bySiteGroup
+  );
+}

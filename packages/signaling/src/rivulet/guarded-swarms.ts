@@ -15,15 +15,14 @@ import {
 } from "@rivulet/sdk/protocol";
 import { allows, allowsTitle, type Permissions } from "../admission/permissions.ts";
 import { type Outgoing, send } from "../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
+import type { Entry, ProcessId } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import type { Directory } from "./directory.ts";
 import type { Sessions } from "./sessions.ts";
 
-interface GuardedSwarmsParts {
+interface GuardedSwarmsParts extends ProtocolParts {
   readonly directory: Directory;
   readonly sessions: Sessions;
-  readonly cluster: ClusterPort;
-  readonly epochNow: () => number;
 }
 
 type Verdict = Pick<VouchedMessage, "swarms" | "expiresInMs">;
@@ -42,7 +41,7 @@ export class GuardedSwarms {
   /** Undefined on a server without tokens. */
   infoFor({ expiresAtMs }: Permissions): GuardInfo | undefined {
     if (expiresAtMs === undefined) return undefined;
-    const leftMs = Math.floor(expiresAtMs - this.#parts.epochNow());
+    const leftMs = Math.floor(expiresAtMs - this.#parts.runtime.epochNow());
     return { expiresInMs: Math.max(0, Math.min(MAX_DURATION_MS, leftMs)) };
   }
 

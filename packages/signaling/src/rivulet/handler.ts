@@ -5,7 +5,6 @@ import {
   type ErrorCode,
   type HelloMessage,
   type IntroduceMessage,
-  type ManifestServiceInfo,
   type PeerId,
   type PingMessage,
   RivuletError,
@@ -14,45 +13,27 @@ import {
 } from "@rivulet/sdk/protocol";
 import { isInside } from "../admission/client-address.ts";
 import type { Caller } from "../admission/permissions.ts";
-import type { SignalingOptions } from "../config/options.ts";
-import type { Counts } from "../monitoring/counts.ts";
 import { type ConnectionId, type Outgoing, type Refusal, refuse, send } from "../outgoing.ts";
-import type { Incoming, ProtocolHandler, Runtime } from "../ports.ts";
-import type { Codes } from "../services/codes/service.ts";
-import type { Audience } from "../services/reports/audience.ts";
-import { kindOf, type SiteGroups } from "../services/site-groups/service.ts";
+import type { Incoming, ProtocolHandler } from "../ports.ts";
+import type { Client, ProtocolParts } from "../service.ts";
 import type { Directory } from "./directory.ts";
 import type { GuardedSwarms } from "./guarded-swarms.ts";
 import type { IceServerIssuer } from "./ice-servers.ts";
 import { type Introductions, introductionOf, scanIntroduction } from "./introductions.ts";
 import type { PolicyEnforcer } from "./policy-enforcer.ts";
-import type { Session, Sessions } from "./sessions.ts";
+import { kindOf, type Session, type Sessions } from "./sessions.ts";
 
-interface RivuletParts {
-  readonly options: Pick<SignalingOptions, "maxMessageBytes" | "heartbeatMs" | "announceIntervalMs">;
+interface RivuletParts extends ProtocolParts {
   readonly directory: Directory;
   readonly sessions: Sessions;
   readonly introductions: Introductions;
   readonly guarded: GuardedSwarms;
-  readonly codes: Codes;
   readonly enforcer: PolicyEnforcer;
-  readonly siteGroups: Pick<SiteGroups, "groupOf">;
   readonly ice: IceServerIssuer;
-  readonly counts: Counts;
-  readonly audience: Audience;
-  readonly peerOfSecret: Runtime["peerOfSecret"];
-  readonly manifests: ManifestServiceInfo | undefined;
 }
 
 /** The connection that a message arrived on. */
-interface Sender extends Session {
-  readonly connection: ConnectionId;
-  readonly now: number;
-  /** The size of its message. */
-  readonly bytes: number;
-}
-
-const REPORT_START = Buffer.from('{"type":"report"');
+type Sender = Session & Omit<Client, "peer">;
 
 /** Rivulet's own protocol: `hello`, `announce`, `introduce`. See docs/protocol/signaling.md. */
 export class RivuletHandler implements ProtocolHandler {
@@ -68,20 +49,8 @@ export class RivuletHandler implements ProtocolHandler {
     this.#parts.sessions.open(connection, caller);
   }
 
-  /** Reports take nothing from the limits that announces and introductions need, unless they break their own. */
   absorb(connection: ConnectionId, incoming: Incoming, now: number): boolean {
-    const { audience, sessions, options } = this.#parts;
-    const { data } = incoming;
-    if (!REPORT_START.every((byte, at) => data[at] === byte)) return false;
-    const session = sessions.get(connection);
-    if (session?.peer === undefined || !audience.expects(connection, data.length, now)) return false;
-    const read = readMessage(incoming, options.maxMessageBytes);
-    if ("refusal" in read || read.message.type !== "report") {
-      audience.count("malformed");
-      return false;
-    }
-    audience.receive(connection, { caller: session.caller, report: read.message, bytes: data.length }, now);
-    return true;
+    return this.#parts.services.first((service) => service.absorb?.(connection, incoming, now)) ?? false;
   }
 
   receive(connection: ConnectionId, incoming: Incoming, now: number): Outgoing[] {
@@ -115,20 +84,14 @@ export class RivuletHandler implements ProtocolHandler {
         return this.#introduce(connection, peer, message);
       case "vouch":
         return this.#parts.guarded.vouch(peer, message.peer);
-      case "code-open":
-      case "code-guess":
-      case "code-data":
-        return this.#parts.codes.receive({ ...sender, peer }, message);
-      case "report": {
-        const { caller, bytes, now } = sender;
-        this.#parts.audience.receive(connection, { caller, report: message, bytes }, now);
-        return [];
-      }
       case "leave":
         this.#parts.directory.leave(peer, message.content);
         return [];
       default:
-        return message satisfies never;
+        return (
+          this.#parts.services.first((service) => service.receive?.({ ...sender, peer }, message)) ??
+          this.#refuse(connection, { code: "unknown-type", message: `This server takes no ${message.type}.` })
+        );
     }
   }
 
@@ -142,12 +105,12 @@ export class RivuletHandler implements ProtocolHandler {
 
   #greet({ connection, caller, peer: known, now }: Sender, hello: HelloMessage): Outgoing[] {
     const { version, peer, secret } = hello;
-    const { options, sessions, ice, peerOfSecret, manifests } = this.#parts;
+    const { options, sessions, ice, runtime, services } = this.#parts;
     if (version !== SIGNAL_VERSION) {
       const message = `This server supports protocol version ${SIGNAL_VERSION}, not ${version}.`;
       return this.#refuse(connection, { code: "version", message });
     }
-    if (peerOfSecret(secret) !== peer) {
+    if (runtime.peerOfSecret(secret) !== peer) {
       return this.#refuse(connection, {
         code: "bad-secret",
         message: "The secret does not match the peer id.",
@@ -163,17 +126,14 @@ export class RivuletHandler implements ProtocolHandler {
       known === undefined ? sessions.greet(connection, peer, kindOf(hello, caller.site)) : undefined;
     const farewell = replaced === undefined ? [] : this.#replace(replaced, peer);
     const policy = this.#parts.enforcer.greet(connection, caller, hello);
-    const { reportMs } = this.#parts.audience;
     const welcome = send(connection, {
       type: "welcome",
       version: SIGNAL_VERSION,
       heartbeatMs: options.heartbeatMs,
       ...(servers && { ice: servers }),
       ...(guard && { guard }),
-      ...(manifests && { manifests }),
       ...(policy && { policy }),
-      ...(reportMs && { reportMs }),
-      ...(this.#parts.codes.isOn && { codes: true }),
+      ...services.merged((service) => service.welcome),
     });
     return [...farewell, ...welcome];
   }
@@ -215,9 +175,8 @@ export class RivuletHandler implements ProtocolHandler {
   #grouping({ caller, kind }: Sender, { free }: AnnounceMessage) {
     // Of a released page's announces, only a room's lack `free`.
     if (kind === "exempt" || (kind === "released-page" && free === undefined)) return { isUngrouped: true };
-    const group = this.#parts.siteGroups.groupOf(caller);
     return {
-      siteGroup: group?.downloadFrom ?? group?.name,
+      siteGroup: this.#parts.services.first((service) => service.groupOf?.(caller)),
       isSeeder: kind === "seeder",
       isUngrouped: kind === "released-page" || caller.isForwarded || isInside(caller.address),
     };
@@ -241,10 +200,7 @@ export class RivuletHandler implements ProtocolHandler {
 
   /** Closes a peer's old connection and forgets its announces. The new connection has its own. */
   #replace(connection: ConnectionId, peer: PeerId): Outgoing[] {
-    this.#forget(peer);
-    this.#parts.ice.forget(connection);
-    this.#parts.audience.close(connection);
-    this.#parts.codes.forget(connection);
+    this.#forget(connection, peer);
     const message = "The same peer has connected again.";
     return [
       ...refuse(connection, { code: "replaced", message }),
@@ -258,22 +214,22 @@ export class RivuletHandler implements ProtocolHandler {
 
   /** No member expires: it stays until it sends `leave` or its connection closes. */
   sweep(now: number): Outgoing[] {
-    this.#parts.audience.sweep(now);
-    return [...this.#parts.ice.renew(now), ...this.#parts.codes.sweep(now)];
+    const { ice, services } = this.#parts;
+    return [...ice.renew(now), ...services.all.flatMap((service) => service.sweep?.(now) ?? [])];
   }
 
   close(connection: ConnectionId): void {
-    this.#reported.delete(connection);
-    this.#parts.audience.close(connection);
-    this.#parts.ice.forget(connection);
-    this.#parts.codes.forget(connection);
     const peer = this.#parts.sessions.close(connection)?.peer;
-    if (peer !== undefined) this.#forget(peer);
+    if (peer !== undefined) this.#forget(connection, peer);
   }
 
-  #forget(peer: PeerId): void {
-    this.#parts.enforcer.forget(peer);
-    this.#parts.directory.forget(peer);
+  #forget(connection: ConnectionId, peer: PeerId): void {
+    const { ice, enforcer, directory, services } = this.#parts;
+    this.#reported.delete(connection);
+    ice.forget(connection);
+    enforcer.forget(peer);
+    directory.forget(peer);
+    for (const service of services.all) service.forget?.(connection);
   }
 
   refuse(connection: ConnectionId, refusal: Refusal): Outgoing[] {
@@ -282,7 +238,7 @@ export class RivuletHandler implements ProtocolHandler {
 
   /** Refuses a message, and counts it. */
   #refuse(connection: ConnectionId, refusal: Refusal): Outgoing[] {
-    this.#parts.counts.refused(refusal.code);
+    this.#parts.counts.refusals.add(refusal.code);
     return refuse(connection, refusal);
   }
 }
@@ -294,7 +250,7 @@ const DECODE_ERRORS: ReadonlyMap<ErrorCode, SignalErrorCode> = new Map([
   ["message-unknown-type", "unknown-type"],
 ]);
 
-function readMessage(
+export function readMessage(
   incoming: Incoming,
   maxBytes: number,
 ): { readonly message: ClientMessage } | { readonly refusal: Refusal } {

@@ -8,9 +8,10 @@ import {
   second,
 } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
-import type { Counts } from "../monitoring/counts.ts";
+import type { Logger } from "../monitoring/logger.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
 import type { Runtime } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 
 type IceOptions = Pick<SignalingOptions, "stunUrls" | "turnUrls" | "turnSecret" | "turnTtlMs">;
 
@@ -30,14 +31,17 @@ export function checkIceOptions({ stunUrls, turnUrls, turnSecret }: IceOptions):
   }
 }
 
-interface IssuerParts {
-  readonly options: IceOptions;
-  readonly runtime: Pick<Runtime, "epochNow" | "hmacSha1">;
-  readonly counts: Counts;
-  /** The built-in STUN server, where clients are to reach it under the host name of this one. */
-  readonly ownStun?: { readonly port: number } | undefined;
-  /** The built-in STUN server's second port. */
-  readonly altStun?: { readonly port: number } | undefined;
+/** A TURN server tells clients their public addresses too. */
+export function reportMissingStun(options: SignalingOptions, logger: Logger): void {
+  const { stunPort, stunUrls, turnUrls, host, trustProxy, allowOrigins } = options;
+  if (stunPort !== undefined || stunUrls.length + turnUrls.length > 0) return;
+  // On a developer's machine nobody is behind a NAT.
+  const isLocal = /^(127\.|::1$|localhost$)/.test(host) && trustProxy.length + allowOrigins.length === 0;
+  logger[isLocal ? "info" : "warn"](
+    {},
+    "No STUN server is set: peers behind different NATs cannot connect, unless their pages set iceServers. " +
+      "Add --stun-port 3478 and open that UDP port, or set --stun-urls.",
+  );
 }
 
 interface IceClient {
@@ -48,32 +52,25 @@ interface IceClient {
 
 /** Gives clients their ICE servers: with the welcome, and again before the TURN credentials expire. */
 export class IceServerIssuer {
-  readonly #parts: IssuerParts;
+  readonly #parts: ProtocolParts;
   /** When half of the lifetime of a connection's credentials is over, ms. All live equally long, so the first is due first. */
   readonly #renewals = new Map<ConnectionId, { readonly client: IceClient; readonly at: number }>();
 
-  constructor(parts: IssuerParts) {
+  constructor(parts: ProtocolParts) {
     this.#parts = parts;
   }
 
   /** Undefined when the server has no ICE servers to offer. */
   issue(connection: ConnectionId, client: IceClient, now: number): IceHandout | undefined {
     const { peer, host } = client;
-    const { options, runtime, counts, ownStun, altStun } = this.#parts;
-    const { turnUrls, turnSecret, turnTtlMs } = options;
-    const stunUrls = ownStun && host ? [`stun:${host}:${ownStun.port}`] : options.stunUrls;
-    const ice = iceServersFor(
-      { stunUrls, turnUrls, turnSecret, turnTtlMs },
-      { peer, epochNow: runtime.epochNow(), hmacSha1: runtime.hmacSha1 },
-    );
+    const { options, runtime, counts, services } = this.#parts;
+    const ice = iceServersFor(options, { peer, epochNow: runtime.epochNow(), hmacSha1: runtime.hmacSha1 });
     if (ice?.expiresInMs !== undefined) {
       counts.iceCredentials += 1;
       this.#renewals.delete(connection);
       this.#renewals.set(connection, { client, at: now + ice.expiresInMs / 2 });
     }
-    // A proxy may have rewritten the host. With the port, a client can use the name that it dialled.
-    const handout = ownStun ? { servers: [], ...ice, stunPort: ownStun.port } : ice;
-    return handout && altStun ? { ...handout, stunAltPort: altStun.port } : handout;
+    return services.all.reduce((handout, service) => service.ice?.(handout, host) ?? handout, ice);
   }
 
   /** Sends new credentials to the clients that are due. It waits for no announce: those may be rarer, or never come. */

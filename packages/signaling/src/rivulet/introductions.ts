@@ -8,7 +8,7 @@ import {
   parsePeerId,
 } from "@rivulet/sdk/protocol";
 import { JsonScanner, type JsonVisitor, MALFORMED, NameTable } from "../json/scan.ts";
-import { type Counts, type IntroductionStep, stepOf } from "../monitoring/counts.ts";
+import { type IntroductionStep, stepOf } from "../monitoring/counts.ts";
 import {
   asWireText,
   type ConnectionId,
@@ -21,7 +21,8 @@ import {
   wireBytes,
   wireText,
 } from "../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
+import type { Entry, ProcessId } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import type { Directory } from "./directory.ts";
 import type { PolicyEnforcer } from "./policy-enforcer.ts";
 import type { Sessions } from "./sessions.ts";
@@ -38,12 +39,10 @@ interface Introduction {
   readonly step: IntroductionStep;
 }
 
-interface IntroductionsParts {
+interface IntroductionsParts extends ProtocolParts {
   readonly directory: Directory;
   readonly sessions: Sessions;
   readonly enforcer: Pick<PolicyEnforcer, "catchUp">;
-  readonly cluster: ClusterPort;
-  readonly counts: Counts;
 }
 
 const BEFORE_FROM = wireBytes(`{"type":"introduce","from":"`);

@@ -7,13 +7,11 @@ import {
   second,
 } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
-import type { SignalingOptions } from "../config/options.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
-import { isSamePolicy } from "../services/policy/policy-table.ts";
-import type { Policies } from "../services/policy/service.ts";
-import { kindOf, type SiteGroups } from "../services/site-groups/service.ts";
+import type { ProtocolParts } from "../service.ts";
 import type { Directory } from "./directory.ts";
-import { type Gate, gateOf, type Page } from "./gate.ts";
+import { type Gate, gateOf, isSamePolicy, type Page } from "./gate.ts";
+import { kindOf } from "./sessions.ts";
 
 /** The time between two calls of `step` while there is work. */
 export const POLICY_STEP_MS = 25;
@@ -25,12 +23,8 @@ const LEAST_TOLD_PER_STEP = 10;
 /** Pages are told that a swarm has shrunk only if it still has after this time: a reload must not disconnect them all. */
 const SHRINK_GRACE_MS = 15 * second;
 
-interface EnforcerParts {
-  readonly options: Pick<SignalingOptions, "announceIntervalMs">;
-  readonly policies: Pick<Policies, "policyOf">;
-  readonly siteGroups: Pick<SiteGroups, "restrict">;
+interface EnforcerParts extends ProtocolParts {
   readonly directory: Directory;
-  readonly now: () => number;
 }
 
 interface OpenPage extends Page {
@@ -61,14 +55,14 @@ export class PolicyEnforcer {
   /** When each swarm's grace ends, the earliest first. */
   readonly #shrunk = new Map<ContentId, number>();
   /** Called when `step` has work. */
-  onWork: () => void = () => {};
+  onWork: (isUrgent?: boolean) => void = () => {};
 
   constructor(parts: EnforcerParts) {
     this.#parts = parts;
     parts.directory.onThreshold = (content, change) => {
       this.#shrunk.delete(content);
       if (change === "grown") this.#grown.add(content);
-      else this.#shrunk.set(content, parts.now() + SHRINK_GRACE_MS);
+      else this.#shrunk.set(content, parts.runtime.now() + SHRINK_GRACE_MS);
       this.onWork();
     };
     parts.directory.onMoved = (peer) => {
@@ -91,13 +85,13 @@ export class PolicyEnforcer {
     const gate = gateOf({ peer, site, followsPolicy }, policy);
     this.#pages.set(peer, { peer, site, followsPolicy, connection, caller, policy, gate, told: policy });
     // A repeated hello finds the peer in swarms.
-    directory.setGate(peer, gate, this.#parts.now());
+    directory.setGate(peer, gate, this.#parts.runtime.now());
     return followsPolicy && policy !== OPEN_POLICY ? policy : undefined;
   }
 
   #policyOf(caller: Caller): SitePolicy {
-    const { policies, siteGroups } = this.#parts;
-    return siteGroups.restrict(policies.policyOf(caller.site), caller);
+    const { all } = this.#parts.services;
+    return all.reduce((policy, service) => service.restrict?.(policy, caller) ?? policy, OPEN_POLICY);
   }
 
   forget(peer: PeerId): void {
@@ -112,6 +106,7 @@ export class PolicyEnforcer {
 
   policiesChanged(): void {
     this.#needsPass = true;
+    this.onWork(true);
   }
 
   get hasWork(): boolean {
@@ -120,7 +115,7 @@ export class PolicyEnforcer {
   }
 
   step(): Outgoing[] {
-    const now = this.#parts.now();
+    const now = this.#parts.runtime.now();
     this.#continuePass(now);
     // A site's viewers are counted by their gates, so the counts are too low until the pass ends.
     if (this.#unchecked && !this.#isBehind) return [];
@@ -137,13 +132,13 @@ export class PolicyEnforcer {
   /** What a page must know before it gets an SDP offer, which it would otherwise refuse. */
   catchUp(peer: PeerId): Outgoing[] {
     const page = this.#pages.get(peer);
-    return page ? this.#tell(page, this.#parts.now()) : [];
+    return page ? this.#tell(page, this.#parts.runtime.now()) : [];
   }
 
   /** The same before the response to an announce, which is made under the new policy. */
   catchUpOnPolicy(peer: PeerId): Outgoing[] {
     const page = this.#due.size === 0 ? undefined : this.#pages.get(peer);
-    return page && page.told !== page.policy ? this.#tell(page, this.#parts.now()) : [];
+    return page && page.told !== page.policy ? this.#tell(page, this.#parts.runtime.now()) : [];
   }
 
   /** A pass is never restarted, so frequent changes cannot keep it from the last pages. */

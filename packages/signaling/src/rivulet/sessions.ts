@@ -1,7 +1,15 @@
-import type { PeerId } from "@rivulet/sdk/protocol";
+import type { HelloMessage, PeerId } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import type { ConnectionId } from "../outgoing.ts";
-import type { ClientKind } from "../services/site-groups/service.ts";
+
+/** `released-page`: of a release up to 0.2.0, which may as well be a room or a share. `exempt`: all other programs. */
+export type ClientKind = "page" | "seeder" | "released-page" | "exempt";
+
+export function kindOf({ policy, seeder }: HelloMessage, site: string): ClientKind {
+  if (policy === undefined) return site === "" ? "exempt" : "released-page";
+  if (policy) return "page";
+  return seeder ? "seeder" : "exempt";
+}
 
 /** One open connection. */
 export interface Session {

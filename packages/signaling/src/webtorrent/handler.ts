@@ -1,9 +1,8 @@
-import { minute, type Random, second } from "@rivulet/sdk/protocol";
+import { minute, second } from "@rivulet/sdk/protocol";
 import { allows, type Caller } from "../admission/permissions.ts";
-import type { SignalingOptions } from "../config/options.ts";
-import type { Counts } from "../monitoring/counts.ts";
 import type { ConnectionId, Outgoing, Refusal, WireText } from "../outgoing.ts";
 import type { Incoming, ProtocolHandler } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import {
   type AnnounceMessage,
   type AnswerMessage,
@@ -13,18 +12,15 @@ import {
   type TrackerRefusal,
 } from "./messages.ts";
 import type { OfferCarrier } from "./offers.ts";
-import { type ReadLimits, readTrackerMessage } from "./parse.ts";
+import { readTrackerMessage } from "./parse.ts";
 import type { Identities, Identity } from "./peers.ts";
 import type { Swarms } from "./swarms.ts";
 import { announceReply, type Counted, failure, idText, scrapeReply } from "./write.ts";
 
-interface TrackerParts {
-  readonly options: ReadLimits & Pick<SignalingOptions, "webTorrent" | "webTorrentIntervalMs">;
+interface TrackerParts extends ProtocolParts {
   readonly identities: Identities;
   readonly swarms: Swarms;
   readonly offers: OfferCarrier;
-  readonly counts: Counts;
-  readonly random: Random;
 }
 
 /** After how many intervals without an announce a member is removed: it has missed two, and half an interval more. */
@@ -76,7 +72,7 @@ export class WebTorrentHandler implements ProtocolHandler {
 
   #announce(connection: ConnectionId, message: AnnounceMessage, now: number): Outgoing[] {
     if (message.event === "stopped") return this.#stop(connection, message);
-    const { identities, swarms, offers, counts, random } = this.#parts;
+    const { identities, swarms, offers, counts, runtime } = this.#parts;
     const { infoHash } = message;
     const claim = identities.claim(connection, message.peerId);
     if (claim.outcome === "refused") {
@@ -101,7 +97,7 @@ export class WebTorrentHandler implements ProtocolHandler {
     counts.webtorrent.announces += 1;
     const outgoing = [this.#reply(connection, swarm)];
     if (message.offers.length === 0) return outgoing;
-    const receivers = swarm.draw(member, message.offers.length, random);
+    const receivers = swarm.draw(member, message.offers.length, runtime.random);
     offers.handOut({ identity, swarm, message, receivers, now }, outgoing);
     return outgoing;
   }
@@ -189,7 +185,7 @@ export class WebTorrentHandler implements ProtocolHandler {
 
   /** Refuses a message, and counts it. */
   #refuse(connection: ConnectionId, refusal: TrackerRefusal): Outgoing[] {
-    this.#parts.counts.refused(refusal.code);
+    this.#parts.counts.refusals.add(refusal.code);
     return [sending(connection, failure(refusal))];
   }
 }

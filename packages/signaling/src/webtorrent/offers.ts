@@ -1,26 +1,22 @@
-import type { Counts } from "../monitoring/counts.ts";
 import { asWireText, joined, type Outgoing, type WireMessage } from "../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../ports.ts";
+import type { Entry, ProcessId } from "../ports.ts";
+import type { ProtocolParts } from "../service.ts";
 import {
   type AnnounceMessage,
   type AnswerMessage,
   type BinaryId,
-  bytesOfHex,
-  hexOf,
   isBinaryId,
   type TrackerRefusal,
 } from "./messages.ts";
 import { idHash } from "./parse.ts";
 import type { Identities, Identity } from "./peers.ts";
 import type { MemberLocation, Swarm, SwarmMember } from "./swarm.ts";
-import type { SwarmNews, Swarms } from "./swarms.ts";
+import type { Swarms } from "./swarms.ts";
 import { answerText, idText, offerHead, offerText } from "./write.ts";
 
-interface OfferCarrierParts {
+interface OfferCarrierParts extends ProtocolParts {
   readonly identities: Identities;
   readonly swarms: Swarms;
-  readonly cluster: ClusterPort;
-  readonly counts: Counts;
 }
 
 interface HandingOut {
@@ -128,69 +124,5 @@ export class OfferCarrier {
     if (!offerer) return undefined;
     counts.webtorrent.introduced("answer");
     return { type: "send", to: offerer.connection, text };
-  }
-}
-
-/** Reports the members here to other processes. `swarmOf` names the swarm of an info hash, which is given in hex. */
-export function swarmNews(cluster: ClusterPort, swarmOf: (hex: string) => string): SwarmNews {
-  return {
-    opened: (infoHash) => cluster.opened(swarmOf(hexOf(infoHash))),
-    emptied: (infoHash) => cluster.emptied(swarmOf(hexOf(infoHash))),
-    put: (infoHash, { number }, member) =>
-      cluster.put(swarmOf(hexOf(infoHash)), String(number), entryOf(member, number)),
-    gone: (infoHash, { number }) => cluster.gone(swarmOf(hexOf(infoHash)), String(number)),
-  };
-}
-
-function entryOf({ peerId, isSeeder }: SwarmMember, number: number): Entry {
-  return { peerId: hexOf(peerId), number, seeder: isSeeder };
-}
-
-/** Receives what other processes report about swarms that have members here. Info hashes are given in hex. */
-export class RemoteMembers {
-  readonly #swarms: Swarms;
-  readonly #offers: OfferCarrier;
-
-  constructor(parts: {
-    readonly swarms: Swarms;
-    readonly offers: OfferCarrier;
-  }) {
-    this.#swarms = parts.swarms;
-    this.#offers = parts.offers;
-  }
-
-  entries(hex: string): { readonly peer: string; readonly entry: Entry }[] {
-    return (this.#swarms.get(bytesOfHex(hex))?.here ?? []).map((member) => {
-      const { number } = member.location;
-      return { peer: String(number), entry: entryOf(member, number) };
-    });
-  }
-
-  put(home: ProcessId, hex: string, entry: unknown): void {
-    if (typeof entry !== "object" || entry === null) return;
-    const { peerId, number, seeder }: Entry = { ...entry };
-    if (typeof peerId !== "string" || typeof number !== "number" || typeof seeder !== "boolean") return;
-    const id = bytesOfHex(peerId);
-    if (!isBinaryId(id)) return;
-    const location = { kind: "elsewhere", home, number } as const;
-    this.#swarms.putElsewhere(bytesOfHex(hex), {
-      peerId: id,
-      location,
-      isSeeder: seeder,
-      announcedAt: 0,
-      position: 0,
-    });
-  }
-
-  gone(home: ProcessId, hex: string, peer: string): void {
-    this.#swarms.goneElsewhere(bytesOfHex(hex), home, Number(peer));
-  }
-
-  lost(home: ProcessId): void {
-    this.#swarms.lostProcess(home);
-  }
-
-  carried(home: ProcessId, payload: Entry, now: number): Outgoing[] {
-    return this.#offers.carried(home, payload, now);
   }
 }

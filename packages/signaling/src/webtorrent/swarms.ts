@@ -1,21 +1,13 @@
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
 import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/options.ts";
-import type { ProcessId } from "../ports.ts";
-import type { BinaryId } from "./messages.ts";
+import { type ClusterPort, type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
+import { type BinaryId, bytesOfHex, hexOf, isBinaryId } from "./messages.ts";
 import type { Identity } from "./peers.ts";
 import { Swarm, type SwarmMember } from "./swarm.ts";
 import { idText } from "./write.ts";
 
 type SwarmLimits = SwarmBudgetOptions & Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer">;
-
-/** What other processes are sent about the members here. */
-export interface SwarmNews {
-  opened(infoHash: BinaryId): void;
-  emptied(infoHash: BinaryId): void;
-  put(infoHash: BinaryId, identity: Identity, member: SwarmMember): void;
-  gone(infoHash: BinaryId, identity: Identity): void;
-}
 
 interface Joining {
   readonly infoHash: BinaryId;
@@ -32,15 +24,15 @@ type Joined =
 /** Who is in which swarm. A swarm exists exactly as long as a member of it is connected to this process. */
 export class Swarms {
   readonly #limits: SwarmLimits;
-  readonly #news: SwarmNews;
+  readonly #cluster: ClusterPort;
   readonly #budget: SwarmBudget;
   readonly #swarms = new Map<BinaryId, Swarm>();
   #members = 0;
 
-  constructor(limits: SwarmLimits, news: SwarmNews) {
+  constructor(limits: SwarmLimits, cluster: ClusterPort) {
     this.#limits = limits;
     this.#budget = new SwarmBudget(limits);
-    this.#news = news;
+    this.#cluster = cluster;
   }
 
   get size(): number {
@@ -76,7 +68,7 @@ export class Swarms {
     joined.add(member);
     identity.memberships.set(joined.infoHash, member);
     if (!known) this.#members += 1;
-    this.#news.put(infoHash, identity, member);
+    this.#cluster.put(keyOf(infoHash), String(identity.number), entryOf(member));
     return { outcome: "joined", swarm: joined, member };
   }
 
@@ -97,7 +89,7 @@ export class Swarms {
     const swarm = new Swarm(infoHash, idText(infoHash), address);
     this.#swarms.set(infoHash, swarm);
     this.#budget.opened(address);
-    this.#news.opened(infoHash);
+    this.#cluster.opened(keyOf(infoHash));
     return swarm;
   }
 
@@ -108,11 +100,11 @@ export class Swarms {
     identity.memberships.delete(infoHash);
     swarm.remove(member);
     this.#members -= 1;
-    this.#news.gone(infoHash, identity);
+    this.#cluster.gone(keyOf(infoHash), String(identity.number));
     if (swarm.localSize > 0) return;
     this.#swarms.delete(infoHash);
     this.#budget.closed(swarm.openedBy);
-    this.#news.emptied(infoHash);
+    this.#cluster.emptied(keyOf(infoHash));
   }
 
   /** Leaves every swarm. */
@@ -126,11 +118,20 @@ export class Swarms {
       if (announcedAt < since) this.leave(identity, infoHash);
   }
 
+  /** The members of a swarm that are connected here, as other processes are sent them. */
+  entries(infoHash: BinaryId): { readonly peer: string; readonly entry: Entry }[] {
+    const here = this.#swarms.get(infoHash)?.here ?? [];
+    return here.map((member) => ({ peer: String(member.location.number), entry: entryOf(member) }));
+  }
+
   /** A member of another process has joined or changed. Ignored where nobody here is in the swarm. */
-  putElsewhere(infoHash: BinaryId, member: SwarmMember): void {
+  putElsewhere(infoHash: BinaryId, home: ProcessId, { peerId, number, seeder }: Entry): void {
     const swarm = this.#swarms.get(infoHash);
-    if (!swarm || member.location.kind === "here") return;
-    const known = swarm.atElsewhere(member.location);
+    const id = typeof peerId === "string" && bytesOfHex(peerId);
+    if (!swarm || !isBinaryId(id) || typeof number !== "number" || typeof seeder !== "boolean") return;
+    const location = { kind: "elsewhere", home, number } as const;
+    const member = { peerId: id, location, isSeeder: seeder, announcedAt: 0, position: 0 };
+    const known = swarm.atElsewhere(location);
     if (known) swarm.remove(known);
     if (known || swarm.size < this.#limits.maxMembersPerRoom) swarm.add(member);
   }
@@ -151,4 +152,12 @@ export class Swarms {
 
 function refused(code: SignalErrorCode, message: string): Joined {
   return { outcome: "refused", code, message };
+}
+
+function keyOf(infoHash: BinaryId): string {
+  return SWARM_PREFIX.webtorrent + hexOf(infoHash);
+}
+
+function entryOf({ peerId, location, isSeeder }: SwarmMember): Entry {
+  return { peerId: hexOf(peerId), number: location.number, seeder: isSeeder };
 }

@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConnectionId, Outgoing } from "#signaling/outgoing.ts";
+import { Codes } from "#signaling/services/codes/service.ts";
 import { identity } from "#test/support/signaling/identities.ts";
 import { type Newcomer, readText, Stage } from "#test/support/signaling/stage.ts";
 
 const LIFETIME_MS = 600_000;
+
+class CodeStage extends Stage {
+  readonly codes = this.core.services.add(new Codes(this.core));
+}
 
 function greet(stage: Stage, who: number, newcomer: Newcomer = {}): ConnectionId {
   const connection = stage.connect(newcomer);
@@ -27,7 +32,7 @@ function guess(stage: Stage, receiver: ConnectionId, number: number): string {
 }
 
 test("a number takes one guess, and each end may send two messages", () => {
-  const stage = new Stage();
+  const stage = new CodeStage();
   const [sender, receiver, other] = [greet(stage, 1), greet(stage, 2), greet(stage, 3)];
   const number = open(stage, sender);
   const data = (from: ConnectionId): string => outcome(stage.send(from, { type: "code-data", data: "AA" }));
@@ -44,7 +49,7 @@ test("a number takes one guess, and each end may send two messages", () => {
 });
 
 test("a code expires, and its number goes to nobody else for another lifetime", () => {
-  const stage = new Stage();
+  const stage = new CodeStage();
   const [sender, other] = [greet(stage, 1), greet(stage, 2)];
   const number = open(stage, sender);
   const claimAt = (now: number): string => {
@@ -59,7 +64,7 @@ test("a code expires, and its number goes to nobody else for another lifetime", 
 });
 
 test("a sender that reconnects gets its number back, even before its old connection has closed", () => {
-  const stage = new Stage();
+  const stage = new CodeStage();
   const [old, receiver] = [greet(stage, 1), greet(stage, 2)];
   const number = open(stage, old);
   const sender = greet(stage, 1);
@@ -70,7 +75,7 @@ test("a sender that reconnects gets its number back, even before its old connect
 });
 
 test("numbers differ, and have three digits until a hundred are reserved", () => {
-  const stage = new Stage({ codesPerMinute: 1000 });
+  const stage = new CodeStage({ codesPerMinute: 1000 });
   const sender = greet(stage, 1);
   const numbers = Array.from({ length: 400 }, () => open(stage, sender));
   assert.equal(new Set(numbers).size, 400);
@@ -79,7 +84,7 @@ test("numbers differ, and have three digits until a hundred are reserved", () =>
 });
 
 test("guesses are limited per address and per token holder, across connections", () => {
-  const stage = new Stage({ codeGuessesPerMinute: 2 });
+  const stage = new CodeStage({ codeGuessesPerMinute: 2 });
   let who = 0;
   const attempt = (address: string, holder?: string): string | undefined =>
     guess(stage, greet(stage, ++who, { address, permissions: { holder } }), 5).split(" ")[1];
@@ -100,7 +105,7 @@ test("guesses are limited per address and per token holder, across connections",
 });
 
 test("messages about codes need a hello, a valid number and base64url", () => {
-  const stage = new Stage();
+  const stage = new CodeStage();
   const stranger = stage.connect();
   assert.equal(outcome(stage.send(stranger, { type: "code-open" })), `${stranger} not-greeted`);
   const client = greet(stage, 1);

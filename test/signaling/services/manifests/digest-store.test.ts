@@ -12,6 +12,7 @@ import {
 import { httpUrl, runningServer } from "#test/support/signaling/running-server.ts";
 import { cdn, hashOf, storeFolder, titleStage, vod } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
+import { sampleOf } from "../../../support/signaling/figures.ts";
 
 function digest(n: number): StoredDigest {
   const hash = new Uint8Array(32).fill(n);
@@ -84,8 +85,8 @@ test("with a folder that cannot be written the service works, counts it and warn
   const origin = await cdn(t, ({ pathname }) => (pathname === "/index.m3u8" ? vod(4) : pathname));
   const { names, service, warnings } = await titleStage(t, [origin.url], { manifestStore });
   assert.equal((await names("/index.m3u8", "/0.ts")).length, 4);
-  await service.close();
-  assert.equal(service.stats().storeErrors, 4);
+  await service.stop();
+  assert.equal(sampleOf(service, "rivulet_manifest_store_errors_total"), 4);
   assert.equal(warnings.filter((line) => line.includes("--manifest-store")).length, 1);
 });
 
@@ -100,7 +101,7 @@ test("a segment that was replaced while the server was down is hashed again, and
     const list = () => hashes(`/index.m3u8?token=secret${run}`, "/0.ts");
     assert.ok((await list()).every((hash) => bytes.map(hashOf).includes(hash)));
     assert.deepEqual(await list(), bytes.map(hashOf));
-    await service.close();
+    await service.stop();
     bytes[2] = "new";
   }
   assert.deepEqual(origin.downloads(), ["/0.ts", "/1.ts", "/2.ts", "/2.ts", "/3.ts"]);

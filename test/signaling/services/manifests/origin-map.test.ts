@@ -37,7 +37,7 @@ test("a mapped folder is hashed without a download, without --origins and withou
     "/video/0.ts?token=ann": hashOf(bytesOf("0.ts")),
     "/video/1.ts?token=ann": hashOf(bytesOf("1.ts")),
   });
-  assert.deepEqual([origin.downloads(), service.status().fetchedBytes], [[], 0]);
+  assert.deepEqual([origin.downloads(), service.status().service.fetchedBytes], [[], 0]);
   assert.equal(await post(["/other/0.ts?token=ann"]), "403 resource-origin-not-allowed");
 });
 

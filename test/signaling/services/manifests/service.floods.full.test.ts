@@ -8,7 +8,7 @@ import { httpUrl, runningServer } from "#test/support/signaling/running-server.t
 import { TestClient } from "#test/support/signaling/test-client.ts";
 import { cdn, vod } from "#test/support/signaling/title-stage.ts";
 
-const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 test("floods of unknown URLs, titles, segments and viewer ids from many addresses fit into a small heap", async () => {
   const flags = ["--max-old-space-size=96", "--conditions=rivulet-source", "--import", "tsx"];

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTest } from "#test/support/full.ts";
 import { cdn, multivariant, type Site, titleStage, vod } from "#test/support/signaling/title-stage.ts";
+import { sampleOf } from "../../../support/signaling/figures.ts";
 
 const titles =
   (segments: number): Site =>
@@ -20,7 +21,8 @@ for (const path of ["unknown", "known"])
     assert.equal(await failure(`/${path}/5/i.m3u8`, "/0.ts"), "429 too-many-fetches-from-address");
     assert.equal(origin.playlists().length, 5);
     assert.deepEqual(await names("/i.m3u8", "/0.ts", { address: "192.0.2.2" }), ["/0.ts"]);
-    const { segmentRequests, failures } = service.stats();
+    const segmentRequests = sampleOf(service, "rivulet_manifest_segment_requests_total");
+    const failures = sampleOf(service, "rivulet_manifest_failures_total");
     assert.deepEqual([segmentRequests, failures], [7, path === "known" ? 1 : 6]);
   });
 

@@ -4,6 +4,7 @@ import { parseManifest } from "#sdk/content/manifest.ts";
 import { mediaPlaylist, pathsOf, serve } from "#test/support/signaling/manifest-stage.ts";
 import { httpUrl, keptLog, runningServer } from "#test/support/signaling/running-server.ts";
 import { cdn, hashOf, titleStage, vod } from "#test/support/signaling/title-stage.ts";
+import { sampleOf } from "../../../support/signaling/figures.ts";
 
 const byPath = ({ pathname }: URL) => pathname.padEnd(1000);
 const names = (from: number, to: number, query = "") =>
@@ -28,7 +29,14 @@ test("reading ahead is paid from savings", async (t) => {
   const { post, postSecond, service } = await titleStage(t, [origin.url]);
   await postSecond(names(0, 6));
   assert.deepEqual(Object.keys(await post(names(1, 7), saved(origin.url, 9000))), names(1, 5));
-  assert.deepEqual(service.status(), { fetchedBytes: 5000, savedBytes: 9000, problems: [] });
+  assert.deepEqual(service.status().service, { fetchedBytes: 5000, savedBytes: 9000, problems: [] });
+  assert.deepEqual(
+    [
+      sampleOf(service, "rivulet_manifest_origin_bytes_total"),
+      sampleOf(service, "rivulet_manifest_saved_bytes_total"),
+    ],
+    [5000, 9000],
+  );
 });
 
 test("hashing pauses for a title that saves nothing, says so once, and resumes as viewers play on", async (t) => {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
+import { sampleOf } from "../../../support/signaling/figures.ts";
 import { codeOf, mediaPlaylist, serve } from "../../../support/signaling/manifest-stage.ts";
 import { mpd, NUMBERED, period } from "../../../support/signaling/reader-stage.ts";
 import { cdn, hashOf, titleStage, vod } from "../../../support/signaling/title-stage.ts";
@@ -64,10 +65,10 @@ test("no queued fetch starts after closing", async (t) => {
   const { ask, service } = await titleStage(t, [origin.url], { manifestConcurrentFetches: 1 });
   const asked = ask("/i.m3u8", "/0.ts");
   await waitFor(() => service.load().fetchesWaiting === 2, { otherwise: "Nothing is queued" });
-  const { originFetches } = service.stats();
-  await service.close();
+  const originFetches = sampleOf(service, "rivulet_manifest_fetches_total");
+  await service.stop();
   await waitFor(() => service.load().fetchesWaiting < 2, { otherwise: "The queue stays" });
-  assert.equal(service.stats().originFetches, originFetches);
+  assert.equal(sampleOf(service, "rivulet_manifest_fetches_total"), originFetches);
   await asked;
   assert.deepEqual([service.load().fetchesRunning, service.load().fetchesWaiting], [0, 0]);
 });

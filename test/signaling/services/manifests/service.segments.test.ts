@@ -38,7 +38,7 @@ test("a video of 3 hours in 6 renditions costs the origin what is watched and th
       assert.equal(Buffer.from(segments[1]?.hashes ?? []).toString("hex"), hashOf(segment));
       clock.pass(4000);
     }
-    await service.close();
+    await service.stop();
     assert.deepEqual(origin.downloads(), expected.sort());
     const playlists = ["/1080p/index.m3u8", "/720p/index.m3u8", "/master.m3u8"];
     assert.deepEqual(

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { DEFAULTS } from "#signaling/config/assemble.ts";
+import { createCore } from "#signaling/core.ts";
+import { nodeRuntime } from "#signaling/ports.ts";
 import { Policies } from "#signaling/services/policy/service.ts";
 import { plant } from "../../../support/cli/run-cli.ts";
 import { complains } from "../../../support/signaling/bad-option.ts";
@@ -13,10 +16,12 @@ const share = (sharePercent: number) => JSON.stringify({ "*": { sharePercent } }
 
 async function watched(t: TestContext, policyFile: string) {
   const { logger, lines } = keptLog();
-  const policies = await Policies.open({ policyFile, allowOrigins: [] }, logger);
-  policies.watch(() => {}, 1);
-  t.after(() => policies.close());
-  const reaches = (percent: number) => waitFor(() => policies.policyOf(SITE).sharePercent === percent);
+  const policies = new Policies(
+    createCore({ ...DEFAULTS, policyFile }, { ...nodeRuntime("silent"), logger }),
+  );
+  await policies.file.open(1);
+  t.after(() => policies.stop());
+  const reaches = (percent: number) => waitFor(() => policies.api().policyOf(SITE).sharePercent === percent);
   return { policies, lines, reaches };
 }
 
@@ -46,9 +51,9 @@ test("polling notices a missing file, and its return with the same content", asy
   const folder = plant(t, { "policy.json": share(1) });
   const { policies, lines } = await watched(t, join(folder, "policy.json"));
   renameSync(join(folder, "policy.json"), join(folder, "away"));
-  await waitFor(() => policies.problem?.includes("ENOENT"));
+  await waitFor(() => policies.file.problem?.includes("ENOENT"));
   renameSync(join(folder, "away"), join(folder, "policy.json"));
-  await waitFor(() => policies.problem === undefined);
+  await waitFor(() => policies.file.problem === undefined);
   assert.equal(lines.length, 1);
 });
 

@@ -7,7 +7,8 @@ import { checkPolicies, readPolicyFile } from "#signaling/services/policy/read-p
 import { complains } from "../../../support/signaling/bad-option.ts";
 
 const read = (text: string) => readPolicyFile(Buffer.from(text), "p.json");
-const repositoryFile = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+const repositoryFile = (path: string) =>
+  readFileSync(new URL(`../../../../${path}`, import.meta.url), "utf8");
 
 test("each field comes from the most specific entry that has it, whatever their order", () => {
   const table = new PolicyTable({

@@ -82,7 +82,7 @@ test("figures leave the hour and then the day, and the series has the viewers of
   stage.pass(hour, minute);
   assert.deepEqual(bytes(), [0, 100]);
   stage.pass(24 * hour, hour);
-  assert.deepEqual([bytes(), stage.rivulet.audience.ledger.isEmpty], [[0, 0], true]);
+  assert.deepEqual([bytes(), stage.audience.ledger.isEmpty], [[0, 0], true]);
 });
 
 test("a visit that reports before it plays counts for its first title", () => {
@@ -109,7 +109,7 @@ test("a long visit counts for the verdict once, and while it lasts", () => {
     });
     assert.deepEqual(stage.status().verdict.visits, { treatment: 1, control: 0 });
   }
-  const [stratum, ...others] = stage.rivulet.audience.ledger.strata.all;
+  const [stratum, ...others] = stage.audience.ledger.strata.all;
   const bytes = { originDecodedBytes: 30, peerBytes: 90, storeBytes: 0 };
   const expected = sumsOf({ ...bytes, playedMs: 3000, stalledMs: 0, bitrate: 3e6, startMs: 400, lcpMs: 900 });
   assert.deepEqual([stratum?.hour, others], [0, []]);
@@ -174,10 +174,10 @@ test("the metrics count by site, group, reason and title, in base units", () => 
 test("public metrics with many series are computed at most every 2 s, and small ones each time", () => {
   const stage = new AudienceStage();
   const scrape = publicAudienceMetrics(
-    () => stage.rivulet.audience.counters(),
+    () => stage.audience.counters(),
     () => stage.now,
   );
-  const accepted = () => /"accepted"} (\d+)/.exec(scrape())?.[1];
+  const accepted = () => /"accepted"} (\d+)/.exec(scrape().join(""))?.[1];
   assert.equal(accepted(), "0");
   for (let n = 0; n < 40; n++) stage.page({ site: `https://site-${n}.example` }).report();
   assert.equal(accepted(), "40");

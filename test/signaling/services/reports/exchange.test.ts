@@ -135,7 +135,7 @@ test("the metrics name titles only when a token protects them", async (t) => {
 test("a message of another version, or with a wrong number or name, is ignored", () => {
   const stage = new AudienceStage();
   stage.page({ group: "control", title: "cdn/a" }).report({ peerBytes: 4711 });
-  const message = { type: "part", id: 1, part: stage.rivulet.audience.part({ period: "hour" }) } as const;
+  const message = { type: "part", id: 1, part: stage.audience.part({ period: "hour" }) } as const;
   const from = "0123456789abcdef";
   const text = encodeAudienceMessage(from, message);
   assert.deepEqual(decodeAudienceMessage(text), { from, message });

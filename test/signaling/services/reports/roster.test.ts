@@ -42,9 +42,9 @@ for (const kind of ["sites", "titles"] as const) {
     const totalsOf = (title: string) => titles.find(({ name }) => name === title)?.totals;
     assert.deepEqual([totalsOf("cdn/past")?.peerBytes, totalsOf("cdn/hall")?.viewers], [300, 2]);
     assert.deepEqual([totals.peerBytes, totals.wastedBytes], [306, 900]);
-    assert.ok([...stage.rivulet.audience.ledger.rows].length <= MAX_SITES + MAX_TITLES + 1);
+    assert.ok([...stage.audience.ledger.rows].length <= MAX_SITES + MAX_TITLES + 1);
 
-    const { groups, titles: labelled } = stage.rivulet.audience.counters();
+    const { groups, titles: labelled } = stage.audience.counters();
     assert.ok(groups.length <= MAX_LABELS + 1 && labelled.length <= MAX_LABELS);
     stage.pass(10 * minute, minute);
     assert.equal(stage.sample(`rivulet_audience_viewers{site="${site}",group="peers"}`), 2);

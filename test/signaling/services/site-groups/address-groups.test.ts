@@ -128,7 +128,7 @@ test("a seeder at the address is listed first and as near, and serves others aga
 
 test("a small group in a large swarm is listed completely, and `minViewers` counts the whole audience", () => {
   const stage = new GroupStage();
-  stage.policies.set({ "*": { minViewers: 20 } });
+  stage.policies.setPolicies({ "*": { minViewers: 20 } });
   for (let n = 0; n < 200; n++) stage.at(`192.0.2.${n}`);
   const colleagues = stage.several(9, ELSEWHERE);
   const { peers, members } = stage.announce(stage.at(ELSEWHERE));

@@ -8,7 +8,7 @@ import { GroupStage } from "../../../support/signaling/group-stage.ts";
 import { bindingRequest } from "../../../support/signaling/stun-client.ts";
 
 const [OFFICE, HOME] = ["203.0.113.1", "198.51.100.1"];
-const { scaleOf } = new GroupStage({ hq: { networks: [OFFICE], maxViewersPerAddress: 1000 } }).siteGroups;
+const { scaleOf } = new GroupStage({ hq: { networks: [OFFICE], maxViewersPerAddress: 1000 } }).core;
 
 /** How often the office and another address may do this in one moment. */
 function bursts(attempt: (address: string) => boolean): number[] {

@@ -56,7 +56,7 @@ test("a group that only downloads meets its seeder, or the group that it names",
 
 test("a group never lifts the site's policy", () => {
   const stage = new GroupStage(TABLE);
-  stage.policies.set({ "*": { mode: "off", uploads: false } });
+  stage.policies.setPolicies({ "*": { mode: "off", uploads: false } });
   for (const address of ["10.0.0.1", "10.8.0.1", "10.9.0.1"])
     assert.deepEqual(stage.at(address).policy, { ...OPEN_POLICY, mode: "off", uploads: false });
 });

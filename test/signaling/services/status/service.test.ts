@@ -92,7 +92,7 @@ test("requests with the right token or with none are no guesses", async (t) => {
 });
 
 test("the package has the licences of the libraries in the page", async () => {
-  const file = new URL("../../../packages/signaling/dist/THIRD-PARTY-LICENSES.txt", import.meta.url);
+  const file = new URL("../../../../packages/signaling/dist/THIRD-PARTY-LICENSES.txt", import.meta.url);
   assert.match(
     await readFile(file, "utf8"),
     /^preact\n.*Permission is hereby.*\nuplot\n.*Permission is hereby/s,

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { seededRandom } from "@rivulet/sdk/protocol";
 import { DEFAULTS } from "#signaling/config/assemble.ts";
-import { Counts } from "#signaling/monitoring/counts.ts";
+import { WordCounts } from "#signaling/monitoring/counts.ts";
 import { nodeRuntime } from "#signaling/ports.ts";
 import { StunListener } from "#signaling/services/stun/listener.ts";
+import { STUN_RESULTS, StunResponder } from "#signaling/services/stun/responder.ts";
 import { keptLog } from "../../../support/signaling/running-server.ts";
 import { requestBinding, udpSocket } from "../../../support/signaling/stun-client.ts";
 import { waitFor } from "../../../support/wait-for.ts";
@@ -13,7 +15,9 @@ async function listening(t: TestContext, given: Partial<ConstructorParameters<ty
     port: 0,
     options: DEFAULTS,
     runtime: nodeRuntime("silent"),
-    counts: new Counts(),
+    flag: "--stun-port",
+    responder: new StunResponder(DEFAULTS, seededRandom(1)),
+    results: new WordCounts(STUN_RESULTS),
     isClustered: false,
     localAddresses: () => ["127.0.0.1"],
     rescanMs: 5,

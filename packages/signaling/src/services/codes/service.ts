@@ -1,27 +1,12 @@
-import type { CodeClientMessage, PeerId, Random, SignalErrorCode } from "@rivulet/sdk/protocol";
-import type { Caller } from "../../admission/permissions.ts";
-import { type LimitScale, MinuteAllowance } from "../../admission/rate-limits.ts";
-import type { SignalingOptions } from "../../config/options.ts";
-import type { Counts } from "../../monitoring/counts.ts";
+import type { ClientMessage, SignalErrorCode, WelcomeMessage } from "@rivulet/sdk/protocol";
+import { MinuteAllowance } from "../../admission/rate-limits.ts";
+import type { Core } from "../../core.ts";
+import { metric } from "../../monitoring/metrics.ts";
 import { type ConnectionId, type Outgoing, refuse, send } from "../../outgoing.ts";
-import type { ClusterPort, Entry, ProcessId } from "../../ports.ts";
+import type { Entry, ProcessId } from "../../ports.ts";
+import type { Client, Service } from "../../service.ts";
 import { CodeLookups } from "./code-lookups.ts";
 import { CodeNumbers } from "./code-numbers.ts";
-
-interface CodesParts {
-  readonly options: Pick<SignalingOptions, "codesPerMinute" | "codeGuessesPerMinute" | "codeLifetimeMs">;
-  readonly cluster: ClusterPort;
-  readonly counts: Counts;
-  readonly random: Random;
-  readonly scaleOf: LimitScale;
-}
-
-interface Client {
-  readonly connection: ConnectionId;
-  readonly caller: Caller;
-  readonly peer: PeerId;
-  readonly now: number;
-}
 
 /** A connection of any process. `home` is undefined for this one. */
 interface Endpoint {
@@ -45,30 +30,38 @@ type Relayed =
 const MESSAGES_PER_END = 2;
 
 /** Gives out the numbers of short codes, pairs each with its first guess, and relays their key exchange unread. */
-export class Codes {
-  readonly #parts: CodesParts;
+export class Codes implements Service {
+  readonly welcome: Pick<WelcomeMessage, "codes">;
+  readonly #parts: Core;
   readonly #numbers: CodeNumbers;
   readonly #lookups: CodeLookups;
   readonly #opens: MinuteAllowance;
   readonly #guesses: MinuteAllowance;
   readonly #roles = new Map<ConnectionId, Role>();
+  #opened = 0;
+  #paired = 0;
 
-  constructor(parts: CodesParts) {
-    const { options, random, cluster, scaleOf } = parts;
+  constructor(parts: Core) {
+    const { options, runtime, cluster, scaleOf } = parts;
     this.#parts = parts;
-    this.#numbers = new CodeNumbers(options.codeLifetimeMs, random);
+    this.welcome = options.codesPerMinute > 0 ? { codes: true } : {};
+    this.#numbers = new CodeNumbers(options.codeLifetimeMs, runtime.random);
     this.#lookups = new CodeLookups(this.#numbers, cluster);
     this.#opens = new MinuteAllowance(options.codesPerMinute, scaleOf);
     this.#guesses = new MinuteAllowance(options.codeGuessesPerMinute, scaleOf);
   }
 
-  get isOn(): boolean {
-    return this.#parts.options.codesPerMinute > 0;
+  metrics(): string[] {
+    return [
+      metric("rivulet_codes_opened_total", "Short codes given a number.", this.#opened),
+      metric("rivulet_codes_paired_total", "Short codes paired with a guess.", this.#paired),
+    ];
   }
 
-  receive(client: Client, message: CodeClientMessage): Outgoing[] {
+  receive(client: Client, message: ClientMessage): Outgoing[] | undefined {
     const { connection, caller, now } = client;
-    if (!this.isOn) return this.#refuse(connection, "unknown-type", "Codes are turned off on this server.");
+    if (!this.welcome.codes && message.type.startsWith("code-"))
+      return this.#refuse(connection, "unknown-type", "Codes are turned off on this server.");
     switch (message.type) {
       case "code-open":
         return this.#opens.take(caller, now)
@@ -85,14 +78,14 @@ export class Codes {
         return this.#relay({ from: connection, to: role.partner }, { step: "data", data: message.data }, now);
       }
       default:
-        return message satisfies never;
+        return undefined;
     }
   }
 
-  /** A payload from another process. */
-  carried(home: ProcessId, payload: Entry, now: number): Outgoing[] {
-    if (payload.kind !== "code-relay") return this.#lookups.carried(home, payload, now);
-    const { from, to } = payload;
+  carried(home: ProcessId, payload: Entry, now: number): Outgoing[] | undefined {
+    const { kind, from, to } = payload;
+    if (kind === "code-lookup" || kind === "code-holder") return this.#lookups.carried(home, payload, now);
+    if (kind !== "code-relay") return undefined;
     const relayed = readRelayed(payload);
     if (typeof from !== "number" || typeof to !== "number" || !relayed) return [];
     const route = { from: { home, connection: from as ConnectionId }, to: to as ConnectionId };
@@ -116,7 +109,7 @@ export class Codes {
     client: Client,
     pick: { readonly wanted: number | undefined; readonly collisions: number },
   ): Outgoing[] {
-    const { options, cluster, counts } = this.#parts;
+    const { options, cluster } = this.#parts;
     const { connection, peer } = client;
     const { wanted, collisions } = pick;
     const taken = () =>
@@ -132,7 +125,7 @@ export class Codes {
       if (holder) return this.#open({ ...client, now }, { wanted, collisions: collisions + 1 });
       this.#assign(connection, { state: "open", number });
       this.#numbers.open(number, connection);
-      counts.codesOpened += 1;
+      this.#opened += 1;
       return send(connection, { type: "code-opened", number, expiresInMs: options.codeLifetimeMs });
     });
   }
@@ -175,7 +168,7 @@ export class Codes {
       if (this.#numbers.senderOf(relayed.number, now) !== to)
         return this.#relay({ from: to, to: from }, { step: "unknown" }, now);
       this.#assign(to, { state: "paired", partner: from, messagesLeft: MESSAGES_PER_END });
-      this.#parts.counts.codesPaired += 1;
+      this.#paired += 1;
     }
     const role = this.#roles.get(to);
     if (role?.state !== "paired") return [];
@@ -196,7 +189,7 @@ export class Codes {
   }
 
   #refuse(connection: ConnectionId, code: SignalErrorCode, message: string): Outgoing[] {
-    this.#parts.counts.refused(code);
+    this.#parts.counts.refusals.add(code);
     return refuse(connection, { code, message });
   }
 }

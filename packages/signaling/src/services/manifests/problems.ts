@@ -1,5 +1,5 @@
 import { minute } from "@rivulet/sdk/protocol";
-import type { ServiceProblem } from "../../monitoring/counts.ts";
+import type { ServiceProblem } from "../../monitoring/status.ts";
 import { quoted } from "./allowed-origins.ts";
 import type { Clock } from "./clock.ts";
 import type { Failure, FailureCode } from "./failure.ts";

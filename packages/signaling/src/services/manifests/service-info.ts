@@ -11,7 +11,7 @@ import { servedOrigins } from "../../config/origin-mapping.ts";
 /** The rest of a welcome is for its ICE servers. */
 const MAX_INFO_BYTES = MAX_SIGNAL_MESSAGE_BYTES / 4;
 
-/** What the welcome says about the manifest service. Undefined without one, and when pages would refuse so much. */
+/** What the welcome says about the manifest service. Undefined when pages would refuse so much. */
 export function serviceInfoOf(options: SignalingOptions): ManifestServiceInfo | undefined {
   const {
     manifestIgnoreQuery: ignoreQuery,
@@ -19,7 +19,6 @@ export function serviceInfoOf(options: SignalingOptions): ManifestServiceInfo | 
     manifestExclude: exclude,
   } = options;
   const origins = servedOrigins(options);
-  if (origins.length === 0) return undefined;
   const manifests = { origins, ignoreQuery, ignorePath, named: true, ...(exclude.length > 0 && { exclude }) };
   const welcome = { type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 1, manifests } as const;
   try {

@@ -1,15 +1,21 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { formatSegmentList, MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
+import type { ManifestServiceInfo, WelcomeMessage } from "@rivulet/sdk/protocol";
 import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
 import type { TokenVerifier } from "../../admission/tokens.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { readOriginMapping } from "../../config/origin-mapping.ts";
 import { siteOf } from "../../config/page-origin.ts";
-import type { ManifestStats, ServiceStatus } from "../../monitoring/counts.ts";
+import type { ServiceContext } from "../../core.ts";
+import { metric } from "../../monitoring/metrics.ts";
+import type { ServiceStatus } from "../../monitoring/status.ts";
+import type { HttpRequest } from "../../ports.ts";
+import type { Service } from "../../service.ts";
 import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
 import { type ByteCache, byteCache, keyFor } from "./cache.ts";
 import { type Caller, Session } from "./caller.ts";
 import { type Clock, nodeClock, within } from "./clock.ts";
+import { defaultStoreFolder } from "./digest-store.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
 import { canonicalizer } from "./naming.ts";
@@ -29,6 +35,7 @@ import {
 } from "./response.ts";
 import { readListRequest, readNamedRequest } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
+import { serviceInfoOf } from "./service-info.ts";
 import { ManifestSigner } from "./signer.ts";
 import { notInToken, TokenGuard } from "./token-guard.ts";
 
@@ -41,20 +48,8 @@ interface ManifestServiceParts extends Omit<AssemblyParts, "signer" | "clock" | 
   readonly tokens?: TokenVerifier;
   readonly scaleOf?: LimitScale;
   readonly clock?: Clock;
-}
-
-/** What the service needs of an HTTP request. */
-interface ManifestCall {
-  readonly method: string;
-  /** Without the query. */
-  readonly path: string;
-  /** As it was sent, without its question mark. */
-  readonly query: string;
-  readonly headers: IncomingHttpHeaders;
-  /** The client's rate-limit key; see `addressKey`. */
-  readonly address: string;
-  /** Undefined if it is longer, or breaks off. */
-  readonly readBody?: (maxBytes: number) => Promise<string | undefined>;
+  /** For the welcome. */
+  readonly info?: ManifestServiceInfo | undefined;
 }
 
 const MANIFEST_PATH = "/manifest";
@@ -63,11 +58,27 @@ const SEGMENTS_PATH = "/segments";
 /** A report of this many segments counts as a further request. */
 const FILES_PER_REQUEST = 128;
 
+/** Without origins the service does nothing. */
+export async function openManifests({ options, runtime, tokens, scaleOf }: ServiceContext): Promise<Service> {
+  const { origins, originMap, allowOrigins: pageOrigins } = options;
+  if (origins.length + originMap.length === 0) return {};
+  const warn = (line: string) => runtime.logger.warn({}, line);
+  const info = serviceInfoOf(options);
+  if (!info)
+    warn(
+      "--origins, --manifest-exclude, --manifest-ignore-query and --manifest-ignore-path are too long to be sent to pages, " +
+        "so players do not find the manifest service by themselves. Shorten these lists.",
+    );
+  const sources = { origins, originMap, storeFolder: defaultStoreFolder(process) };
+  return ManifestService.open({ ...sources, pageOrigins, options, warn, tokens, scaleOf, info });
+}
+
 /**
  * Makes manifests and segment lists of what is on allowed origins: fetches it, hashes its pieces and signs the result.
  * The manifest of files depends on nothing but the files, so all processes serve the same bytes.
  */
-export class ManifestService {
+export class ManifestService implements Service {
+  readonly welcome: Partial<WelcomeMessage>;
   readonly #options: ManifestOptions;
   readonly #clock: Clock;
   readonly #warn: (line: string) => void;
@@ -101,6 +112,7 @@ export class ManifestService {
 
   private constructor(parts: ManifestServiceParts & AssemblyParts) {
     const { options, scaleOf } = parts;
+    this.welcome = parts.info ? { manifests: parts.info } : {};
     this.#options = options;
     this.#clock = parts.clock;
     this.#warn = parts.warn;
@@ -115,29 +127,37 @@ export class ManifestService {
   }
 
   /** Undefined when the path is not one of this service. Never rejects. */
-  respond(call: ManifestCall): Promise<ManifestResponse> | undefined {
+  respond(call: HttpRequest): Promise<ManifestResponse> | undefined {
     if (![MANIFEST_PATH, KEY_PATH, SEGMENTS_PATH].includes(call.path)) return undefined;
     this.#counts.requests += 1;
     if (call.path === SEGMENTS_PATH) this.#counts.segmentRequests += 1;
     return this.#respond(call);
   }
 
-  stats(): ManifestStats {
+  metrics(): string[] {
     const { client, store, digests, ledger, problems } = this.#parts;
-    return {
-      ...this.#counts,
-      storeErrors: store?.errors ?? 0,
-      originFetches: client.fetches,
-      cacheHits: digests.hits,
-      originBytes: client.bytes,
-      savedBytes: ledger.totals.savedBytes,
-      problems: problems.current.length,
-    };
+    const { requests, segmentRequests, failures } = this.#counts;
+    const own = (name: string, help: string, value = 0) => metric(`rivulet_manifest_${name}`, help, value);
+    return [
+      own("requests_total", "Requests for a manifest.", requests),
+      own("segment_requests_total", "Requests for a segment list.", segmentRequests),
+      own("failures_total", "Requests that got an error.", failures),
+      own("store_errors_total", "Hashes not written to disk.", store?.errors),
+      own("fetches_total", "Fetches from origins.", client.fetches),
+      own("cache_hits_total", "Files whose hashes were cached.", digests.hits),
+      own("origin_bytes_total", "Bytes received from origins.", client.bytes),
+      own("saved_bytes_total", "Bytes from peers by segment lists.", ledger.totals.savedBytes),
+      own(
+        "problems",
+        "Causes that kept streams from being shared in the last hour.",
+        problems.current.length,
+      ),
+    ];
   }
 
-  status(): ServiceStatus {
+  status(): { readonly service: ServiceStatus } {
     const { ledger, problems } = this.#parts;
-    return { ...ledger.totals, problems: problems.current };
+    return { service: { ...ledger.totals, problems: problems.current } };
   }
 
   /** What is running and held in memory now. */
@@ -151,12 +171,12 @@ export class ManifestService {
   }
 
   /** Ends all fetches. Resolves when the hashes are on disk. */
-  async close(): Promise<void> {
+  async stop(): Promise<void> {
     this.#parts.client.close();
     await this.#parts.store?.flush();
   }
 
-  async #respond(call: ManifestCall): Promise<ManifestResponse> {
+  async #respond(call: HttpRequest): Promise<ManifestResponse> {
     const found = await this.#respondToPage(call).catch((error) => this.#internal(error));
     const response = "type" in found ? failureResponse(found) : found;
     const { status, headers, body } = this.#guard ? asPrivate(response) : response;
@@ -164,7 +184,7 @@ export class ManifestService {
     return { status, headers: { ...this.#pages.headersFor(call.headers.origin), ...headers }, body };
   }
 
-  async #respondToPage(call: ManifestCall): Promise<ManifestResponse | Failure> {
+  async #respondToPage(call: HttpRequest): Promise<ManifestResponse | Failure> {
     const { method, path, headers, address } = call;
     const refusal = this.#pages.refusal(headers);
     if (refusal) return refusal;
@@ -182,7 +202,7 @@ export class ManifestService {
   }
 
   async #listSegments(
-    { method, query, readBody }: ManifestCall,
+    { method, query, readBody }: HttpRequest,
     page: Caller,
   ): Promise<ManifestResponse | Failure> {
     const { origins, documents, lists, problems } = this.#parts;

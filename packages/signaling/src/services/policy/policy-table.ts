@@ -1,11 +1,10 @@
 import { OPEN_POLICY, type SitePolicy } from "@rivulet/sdk/protocol";
+import type { SitePolicies } from "../../api.ts";
 import { PageOriginList } from "../../config/page-origin.ts";
+import { isSamePolicy } from "../../rivulet/gate.ts";
 
 /** What an operator sets for a site. */
 export type PolicyFields = Omit<SitePolicy, "bySiteGroup">;
-
-/** Policies by site: an origin, an origin with a `*` in its host, or `*` for all sites. Every field is optional. */
-export type SitePolicies = Readonly<Record<string, Partial<Omit<SitePolicy, "bySiteGroup">>>>;
 
 export const ALL_SITES = "*";
 
@@ -32,15 +31,4 @@ export class PolicyTable {
     Object.assign(policy, this.#entries.get(site));
     return isSamePolicy(policy, OPEN_POLICY) ? OPEN_POLICY : policy;
   }
-}
-
-export function isSamePolicy(a: SitePolicy, b: SitePolicy): boolean {
-  return (
-    a.mode === b.mode &&
-    a.sharePercent === b.sharePercent &&
-    a.controlPercent === b.controlPercent &&
-    a.uploads === b.uploads &&
-    a.minViewers === b.minViewers &&
-    a.bySiteGroup === b.bySiteGroup
-  );
 }

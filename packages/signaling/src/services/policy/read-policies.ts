@@ -1,10 +1,11 @@
 import { meantName, POLICY_MODES } from "@rivulet/sdk/protocol";
+import type { SitePolicies } from "../../api.ts";
 import { shown } from "../../config/option-kinds.ts";
 import { badOption } from "../../config/option-names.ts";
 import { pageOrigin } from "../../config/page-origin.ts";
 import { SWITCH_WORDS } from "../../config/sources.ts";
 import { byName, isAlike, isObject, membersOfFile, type Written } from "../../reloading/written.ts";
-import { ALL_SITES, type PolicyFields, type SitePolicies } from "./policy-table.ts";
+import { ALL_SITES, type PolicyFields } from "./policy-table.ts";
 
 const EXAMPLE = `{ "*": { "mode": "off" } }`;
 

@@ -1,4 +1,5 @@
 import { minute, type VisitGroup } from "@rivulet/sdk/protocol";
+import { WordCounts } from "../../monitoring/counts.ts";
 import type { Weights } from "./ledger.ts";
 import { keyOf, type Place } from "./names.ts";
 import { Roster } from "./roster.ts";
@@ -7,7 +8,7 @@ import { addTo, emptyTally, type Tally } from "./tally.ts";
 /** Of sites, and of titles. */
 export const MAX_LABELS = 50;
 
-export const REPORT_RESULTS = ["accepted", "rate-limited", "too-large", "malformed", "implausible"] as const;
+const REPORT_RESULTS = ["accepted", "rate-limited", "too-large", "malformed", "implausible"] as const;
 export type ReportResult = (typeof REPORT_RESULTS)[number];
 
 export interface Counter {
@@ -17,7 +18,7 @@ export interface Counter {
 }
 
 export interface CounterValues {
-  readonly results: Readonly<Record<ReportResult, number>>;
+  readonly results: ReadonlyMap<ReportResult, number>;
   /** By `site` and `group`. */
   readonly groups: readonly Counter[];
   /** By `site` and `title`. */
@@ -31,10 +32,7 @@ export interface Viewer extends Place {
 
 /** This process's reports since its start, for Prometheus. A counter only grows, until it loses its label. */
 export class Counters {
-  readonly #results = Object.fromEntries(REPORT_RESULTS.map((one) => [one, 0])) as Record<
-    ReportResult,
-    number
-  >;
+  readonly #results = new WordCounts(REPORT_RESULTS);
   readonly #groups = new Map<string, Counter>();
   readonly #titles = new Map<string, Counter>();
   readonly #siteLabels = new Roster({ size: MAX_LABELS, admitEveryMs: 10 * minute });
@@ -45,7 +43,7 @@ export class Counters {
   }
 
   count(result: ReportResult): void {
-    this.#results[result] += 1;
+    this.#results.add(result);
   }
 
   add(viewer: Viewer, tally: Tally, now: number): void {

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { second } from "@rivulet/sdk/protocol";
-import { type Backplane, Channels, type ConnectBackplane } from "../../cluster/backplane.ts";
+import type { Core } from "../../core.ts";
 import type { AudienceStatus, Selection } from "../../monitoring/status.ts";
-import type { ProcessId, Runtime } from "../../ports.ts";
+import type { ProcessId } from "../../ports.ts";
 import type { Audience } from "./audience.ts";
 import {
   type AudienceMessage,
@@ -19,12 +19,8 @@ const RESPONSE_MS = 1 * second;
 const CACHE_MS = 2 * second;
 const MAX_SELECTIONS = 16;
 
-interface ExchangeParts {
+interface ExchangeParts extends Core {
   readonly audience: Audience;
-  readonly runtime: Pick<Runtime, "processId" | "now" | "epochNow">;
-  readonly prefix: string;
-  /** How many other processes are within reach. */
-  readonly others: () => number;
 }
 
 /** The parts of all processes, this one included, from one moment: so nothing that moves between them counts twice. */
@@ -39,59 +35,38 @@ interface Snapshot {
  */
 export class AudienceExchange {
   readonly #parts: ExchangeParts;
-  readonly #channels: Channels;
   readonly #startedAt: number;
   readonly #awaited = new Map<number, (from: ProcessId, response: AudienceResponse) => void>();
   readonly #snapshots = new Map<string, Snapshot>();
-  #backplane: Backplane | undefined;
-  #phase: "running" | "stopping" | "handed-over" = "running";
+  #hasHandedOver = false;
   #lastId = 0;
 
   constructor(parts: ExchangeParts) {
     this.#parts = parts;
-    this.#channels = new Channels(parts.prefix);
     this.#startedAt = parts.runtime.epochNow();
-  }
-
-  /** Shares the cluster's backplane, and keeps its own channels from the cluster. */
-  tap(connect: ConnectBackplane): ConnectBackplane {
-    const own = [this.#channels.audience(), this.#channels.audience(this.#parts.runtime.processId)];
-    return (events) => {
-      const backplane = connect({
-        ...events,
-        onMessage: (channel, text) =>
-          own.includes(channel) ? this.#receive(text) : events.onMessage(channel, text),
-      });
-      for (const channel of own) backplane.subscribe(channel);
-      this.#backplane = backplane;
-      return backplane;
-    };
+    for (const channel of [this.#channel(), this.#channel(parts.runtime.processId)])
+      parts.runner?.listen(channel, (text) => this.#receive(text));
   }
 
   async status(selection: Selection): Promise<AudienceStatus> {
-    const { audience, others } = this.#parts;
-    return others() === 0
+    const { audience, cluster } = this.#parts;
+    return cluster.others() === 0
       ? audience.status(selection)
       : audience.status(selection, await this.#gather(selection));
   }
 
-  /** From now on this process takes no figures of others. */
-  retire(): void {
-    if (this.#phase === "running") this.#phase = "stopping";
-  }
-
   /** To be called after the last report. The youngest process gets the figures: a rolling restart stops it last, or never. */
   async handOver(): Promise<void> {
-    const { audience, runtime, others } = this.#parts;
-    if (audience.ledger.isEmpty || others() === 0) return;
+    const { audience, runtime, cluster } = this.#parts;
+    if (audience.ledger.isEmpty || cluster.others() === 0) return;
     const responses = await this.#request({ type: "stopping" });
     const [heir] = [...responses]
       .flatMap(([id, one]) =>
         one.type === "heir" && one.startedAt !== undefined ? [{ id, at: one.startedAt }] : [],
       )
       .sort((a, b) => b.at - a.at);
-    if (!heir || this.#phase === "handed-over") return;
-    this.#phase = "handed-over";
+    if (!heir || this.#hasHandedOver) return;
+    this.#hasHandedOver = true;
     for (const row of audience.ledger.handOver(runtime.epochNow()))
       this.#send({ type: "inherit", rows: [row], strata: [] }, heir.id);
     this.#send({ type: "inherit", rows: [], strata: audience.ledger.strata.all }, heir.id);
@@ -129,7 +104,7 @@ export class AudienceExchange {
       const deadline = setTimeout(finish, RESPONSE_MS);
       this.#awaited.set(id, (from, response) => {
         responses.set(from, response);
-        if (responses.size >= this.#parts.others()) finish();
+        if (responses.size >= this.#parts.cluster.others()) finish();
       });
       this.#send({ ...request, id });
     });
@@ -138,13 +113,13 @@ export class AudienceExchange {
   #receive(text: string): void {
     const { audience, runtime } = this.#parts;
     const received = decodeAudienceMessage(text);
-    if (!received || received.from === runtime.processId || this.#phase === "handed-over") return;
+    if (!received || received.from === runtime.processId || this.#hasHandedOver) return;
     const { from, message } = received;
     switch (message.type) {
       case "status":
         return this.#send({ type: "part", id: message.id, part: audience.part(message.selection) }, from);
       case "stopping": {
-        const offer = this.#phase === "running" && { startedAt: this.#startedAt };
+        const offer = !this.#parts.admission.isDraining && { startedAt: this.#startedAt };
         return this.#send({ type: "heir", id: message.id, ...offer }, from);
       }
       case "part":
@@ -159,6 +134,11 @@ export class AudienceExchange {
 
   #send(message: AudienceMessage, to?: ProcessId): void {
     const text = encodeAudienceMessage(this.#parts.runtime.processId, message);
-    this.#backplane?.publish(this.#channels.audience(to), text);
+    this.#parts.runner?.publish(this.#channel(to), text);
+  }
+
+  /** For requests; with an id, for what is sent to that process. Earlier releases use neither. */
+  #channel(id?: ProcessId): string {
+    return `${this.#parts.options.redisPrefix}:audience${id === undefined ? "" : `:${id}`}`;
   }
 }

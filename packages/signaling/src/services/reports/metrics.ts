@@ -1,17 +1,9 @@
 import { FALLBACK_REASONS, second, VISIT_GROUPS } from "@rivulet/sdk/protocol";
-import { type Counter, type CounterValues, REPORT_RESULTS } from "./counters.ts";
+import { by, metric, type Sample } from "../../monitoring/metrics.ts";
+import type { Counter, CounterValues } from "./counters.ts";
 import { AT, BUCKETS_MS, bucketsOf, type HistogramName, type Tally } from "./tally.ts";
 
-type Labels = Counter["labels"];
-type Sample = readonly [labels: Labels, value: number, suffix?: string];
 type Read = (counter: Counter) => Sample[];
-
-interface Family {
-  readonly name: string;
-  readonly kind: "counter" | "gauge" | "histogram";
-  readonly help: string;
-  readonly read: (counters: CounterValues) => readonly Sample[];
-}
 
 /** Fewer buckets than the status page has, as each is a series. 2.5 s and 4 s are the thresholds of LCP. */
 const EXPORTED_BUCKETS_MS = new Set([100, 250, 500, 1000, 1500, 2500, 4000, 6000, 10_000, 30_000]);
@@ -51,64 +43,39 @@ function histogram(name: HistogramName): Read {
   };
 }
 
-function family(name: string, help: string, read: Family["read"]): Family {
-  const kind = name.endsWith("_total") ? "counter" : name.endsWith("_seconds") ? "histogram" : "gauge";
-  return { name, kind, help, read };
-}
-
 function samplesOf(counters: readonly Counter[], read: Read): Sample[] {
   return counters.flatMap((counter) =>
     read(counter).map(([own, ...rest]): Sample => [{ ...counter.labels, ...own }, ...rest]),
   );
 }
 
-function ofGroups(name: string, help: string, read: Read): Family {
-  return family(`rivulet_audience_${name}`, help, ({ groups }) => samplesOf(groups, read));
-}
-
-function ofTitles(name: string, help: string, read: Read): Family {
-  return family(`rivulet_title_${name}`, help, ({ titles }) => samplesOf(titles, read));
-}
-
-const FAMILIES: readonly Family[] = [
-  family("rivulet_reports_total", "Reports of pages.", ({ results }) =>
-    REPORT_RESULTS.map((result) => [{ result }, results[result]]),
-  ),
-  ofGroups("viewers", "Open pages that have reported.", viewers),
-  ofGroups("visits_total", "Visits that began to report.", visits),
-  ofGroups("delivered_bytes_total", "Decoded bytes that pages received.", bySource),
-  ofGroups("origin_bytes_total", "Bytes from the origin, as on the wire.", byReason),
-  ofGroups("uploaded_bytes_total", "Bytes uploaded to peers.", count(AT.uploadedBytes)),
-  ofGroups("wasted_bytes_total", "Bytes received and not used.", count(AT.wastedBytes)),
-  ofGroups("dials_total", "Attempts to connect to a peer.", count(AT.dials)),
-  ofGroups("dials_opened_total", "Attempts that succeeded.", count(AT.dialsOpened)),
-  ofGroups("played_seconds_total", "Time of video played.", seconds(AT.playedMs)),
-  ofGroups("stalled_seconds_total", "Time spent rebuffering.", seconds(AT.stalledMs)),
-  ofGroups("stalls_total", "Rebuffering events.", count(AT.stalls)),
-  ofGroups("rated_seconds_total", "Time played at a known bit rate.", seconds(AT.ratedMs)),
-  ofGroups("rated_bytes_total", "Bytes played in that time.", count(AT.playedBits, 8)),
-  ofGroups("start_seconds", "Time to first frame.", histogram("startMs")),
-  ofGroups("lcp_seconds", "Largest Contentful Paint.", histogram("lcpMs")),
-  ofTitles("viewers", "Open pages that play the title.", viewers),
-  ofTitles("delivered_bytes_total", "Decoded bytes that these pages received.", bySource),
-  ofTitles("played_seconds_total", "Time of video played.", seconds(AT.playedMs)),
-  ofTitles("stalled_seconds_total", "Time spent rebuffering.", seconds(AT.stalledMs)),
-];
-
-/**
- * In Prometheus' text format; prom-client's histograms take single samples only, not counts by bucket. A title is a URL,
- * perhaps of an unlisted video, so public metrics have none.
- */
-export function audienceMetrics({ results, groups, titles }: CounterValues, isPublic: boolean): string {
-  const counters = { results, groups, titles: isPublic ? [] : titles };
-  const lines = FAMILIES.flatMap(({ name, kind, help, read }) => [
-    `# HELP ${name} ${help}`,
-    `# TYPE ${name} ${kind}`,
-    ...read(counters).map(
-      ([labels, value, suffix = ""]) => `${name}${suffix}{${labelText(labels)}} ${value}`,
-    ),
-  ]);
-  return `${lines.join("\n")}\n`;
+export function audienceMetrics({ results, groups, titles }: CounterValues): string[] {
+  const ofGroups = (name: string, help: string, read: Read) =>
+    metric(`rivulet_audience_${name}`, help, samplesOf(groups, read));
+  const ofTitles = (name: string, help: string, read: Read) =>
+    metric(`rivulet_title_${name}`, help, samplesOf(titles, read));
+  return [
+    metric("rivulet_reports_total", "Reports of pages.", by("result", results)),
+    ofGroups("viewers", "Open pages that have reported.", viewers),
+    ofGroups("visits_total", "Visits that began to report.", visits),
+    ofGroups("delivered_bytes_total", "Decoded bytes that pages received.", bySource),
+    ofGroups("origin_bytes_total", "Bytes from the origin, as on the wire.", byReason),
+    ofGroups("uploaded_bytes_total", "Bytes uploaded to peers.", count(AT.uploadedBytes)),
+    ofGroups("wasted_bytes_total", "Bytes received and not used.", count(AT.wastedBytes)),
+    ofGroups("dials_total", "Attempts to connect to a peer.", count(AT.dials)),
+    ofGroups("dials_opened_total", "Attempts that succeeded.", count(AT.dialsOpened)),
+    ofGroups("played_seconds_total", "Time of video played.", seconds(AT.playedMs)),
+    ofGroups("stalled_seconds_total", "Time spent rebuffering.", seconds(AT.stalledMs)),
+    ofGroups("stalls_total", "Rebuffering events.", count(AT.stalls)),
+    ofGroups("rated_seconds_total", "Time played at a known bit rate.", seconds(AT.ratedMs)),
+    ofGroups("rated_bytes_total", "Bytes played in that time.", count(AT.playedBits, 8)),
+    ofGroups("start_seconds", "Time to first frame.", histogram("startMs")),
+    ofGroups("lcp_seconds", "Largest Contentful Paint.", histogram("lcpMs")),
+    ofTitles("viewers", "Open pages that play the title.", viewers),
+    ofTitles("delivered_bytes_total", "Decoded bytes that these pages received.", bySource),
+    ofTitles("played_seconds_total", "Time of video played.", seconds(AT.playedMs)),
+    ofTitles("stalled_seconds_total", "Time spent rebuffering.", seconds(AT.stalledMs)),
+  ];
 }
 
 /** With this many series and viewers together, the text takes milliseconds. */
@@ -116,21 +83,15 @@ const COSTLY = 2000;
 const REUSE_MS = 2 * second;
 
 /** For metrics without a token. Anybody can request them in a loop, so a costly text is reused. */
-export function publicAudienceMetrics(read: () => CounterValues, now: () => number): () => string {
+export function publicAudienceMetrics(read: () => CounterValues, now: () => number): () => string[] {
   let last = { text: "", until: Number.NEGATIVE_INFINITY };
   return () => {
-    if (now() < last.until) return last.text;
+    if (now() < last.until) return [last.text];
     const counters = read();
-    const text = audienceMetrics(counters, true);
+    // A title is a URL, perhaps of an unlisted video.
+    const text = audienceMetrics({ ...counters, titles: [] }).join("");
     const cost = counters.groups.reduce((sum, counter) => sum + counter.viewers, text.split("\n").length);
     last = { text, until: cost < COSTLY ? Number.NEGATIVE_INFINITY : now() + REUSE_MS };
-    return text;
+    return [text];
   };
-}
-
-/** Names have no control characters. */
-function labelText(labels: Labels): string {
-  return Object.entries(labels)
-    .map(([name, value]) => `${name}="${value.replace(/["\\]/g, "\\$&")}"`)
-    .join(",");
 }

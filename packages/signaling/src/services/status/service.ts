@@ -1,42 +1,44 @@
-import type { ServiceStatus } from "../../monitoring/counts.ts";
-import type { AudienceStatus, Selection } from "../../monitoring/status.ts";
-import type { StatusBody } from "./body.ts";
+import type { ServiceContext } from "../../core.ts";
+import { unlessGet } from "../../http/routes.ts";
+import type { HttpRequest, HttpResponse } from "../../ports.ts";
+import type { Service } from "../../service.ts";
 import { type PageFile, readPageFile } from "./page-file.ts";
 import { selectionOf } from "./selection.ts";
 
-interface StatusParts {
-  readonly status: (selection: Selection) => Promise<AudienceStatus>;
-  readonly policyError: () => string | undefined;
-  readonly service: () => ServiceStatus | undefined;
-}
-
+/** Proxies pass the status page on, so it is never open as `/metrics` may be. */
+const NO_TOKEN_SET: HttpResponse = {
+  status: 403,
+  body: { code: "no-token-set", message: "The status page is off. Start the server with --metrics-token." },
+};
 const NO_SNIFFING = { "x-content-type-options": "nosniff" };
 
-/** The responses of `/status` and `/status.json`. The caller checks the token. */
-export class StatusEndpoint {
-  readonly #parts: StatusParts;
+/** `/status`, which is public and has no data, and `/status.json`, with what the other services provide. */
+export class StatusPage implements Service {
+  readonly #context: ServiceContext;
   #file: PageFile | undefined;
 
-  constructor(parts: StatusParts) {
-    this.#parts = parts;
+  constructor(context: ServiceContext) {
+    this.#context = context;
   }
 
-  async page() {
+  respond(request: HttpRequest): HttpResponse | Promise<HttpResponse> | undefined {
+    if (request.path === "/status") return unlessGet(request) ?? this.#page();
+    if (request.path !== "/status.json") return undefined;
+    return unlessGet(request) ?? this.#context.operatorToken.refusal(request) ?? this.#json(request);
+  }
+
+  async #page(): Promise<HttpResponse> {
     this.#file ??= await readPageFile();
     return { status: 200, body: this.#file.body, headers: { ...this.#file.headers, ...NO_SNIFFING } };
   }
 
-  async json(query: URLSearchParams) {
-    const selection = selectionOf(query);
+  async #json({ query }: HttpRequest): Promise<HttpResponse> {
+    const { options, services } = this.#context;
+    if (options.metricsToken === undefined) return NO_TOKEN_SET;
+    const selection = selectionOf(new URLSearchParams(query));
     if (typeof selection === "string")
       return { status: 400, body: { code: "bad-request", message: selection } };
-    const policyError = this.#parts.policyError();
-    const service = this.#parts.service();
-    const body: StatusBody = {
-      ...(await this.#parts.status(selection)),
-      ...(policyError && { policyError }),
-      ...(service && { service }),
-    };
-    return { status: 200, body: JSON.stringify(body), headers: NO_SNIFFING };
+    const body = { ...(await services.api().status(selection)), ...services.merged((one) => one.status?.()) };
+    return { status: 200, body, headers: NO_SNIFFING };
   }
 }

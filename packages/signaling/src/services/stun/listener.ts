@@ -3,25 +3,23 @@ import { once } from "node:events";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { RivuletError, second } from "@rivulet/sdk/protocol";
-import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
-import type { Counts } from "../../monitoring/counts.ts";
+import type { WordCounts } from "../../monitoring/counts.ts";
 import type { Runtime } from "../../ports.ts";
-import { type StunRates, StunResponder } from "./responder.ts";
+import type { StunResponder, StunResult } from "./responder.ts";
 import { isHeldBySibling } from "./sibling.ts";
 
 export interface StunListenerParts {
   readonly port: number;
-  /** The flag that set the port, for error messages. Default: `--stun-port`. */
-  readonly flag?: string;
-  /** Shared by the listeners of several ports, and with it the rate limits. Default: one of its own. */
-  readonly responder?: StunResponder;
-  readonly options: StunRates & Pick<SignalingOptions, "stunListen">;
-  readonly runtime: Pick<Runtime, "now" | "logger" | "random">;
-  readonly counts: Counts;
+  /** The flag that set the port, for error messages. */
+  readonly flag: string;
+  /** Shared by the listeners of several ports, and with it the rate limits. */
+  readonly responder: StunResponder;
+  readonly results: WordCounts<StunResult>;
+  readonly options: Pick<SignalingOptions, "stunListen">;
+  readonly runtime: Pick<Runtime, "now" | "logger">;
   /** Other processes share the swarms of this one, and one of them may hold the port. */
   readonly isClustered: boolean;
-  readonly scaleOf?: LimitScale;
   /** Default: those of the network interfaces. */
   readonly localAddresses?: () => readonly string[];
   readonly rescanMs?: number;
@@ -40,7 +38,6 @@ const MAX_QUEUED_RESPONSES = 1024;
  */
 export class StunListener {
   readonly #parts: StunListenerParts;
-  readonly #responder: StunResponder;
   readonly #sockets = new Map<string, Socket>();
   #port: number;
   #timer: NodeJS.Timeout | undefined;
@@ -52,8 +49,6 @@ export class StunListener {
   constructor(parts: StunListenerParts) {
     this.#parts = parts;
     this.#port = parts.port;
-    this.#responder =
-      parts.responder ?? new StunResponder(parts.options, parts.runtime.random, parts.scaleOf);
   }
 
   get port(): number {
@@ -151,10 +146,10 @@ export class StunListener {
   }
 
   #receive(socket: Socket, bytes: Buffer, source: RemoteInfo): void {
-    const { counts, runtime } = this.#parts;
-    if (socket.getSendQueueCount() >= MAX_QUEUED_RESPONSES) return counts.stunRequests.add("rate-limited");
-    const { result, response } = this.#responder.respond(bytes, source, runtime.now());
-    counts.stunRequests.add(result);
+    const { responder, results, runtime } = this.#parts;
+    if (socket.getSendQueueCount() >= MAX_QUEUED_RESPONSES) return results.add("rate-limited");
+    const { result, response } = responder.respond(bytes, source, runtime.now());
+    results.add(result);
     if (response) socket.send(response, source.port, source.address);
   }
 }
@@ -177,7 +172,7 @@ function cannotListen(
   address: string,
   port: number,
   cause: NodeJS.ErrnoException,
-  flag = "--stun-port",
+  flag: string,
 ): RivuletError {
   const why = ADVICE[cause.code ?? ""]?.replace("--stun-port", flag) ?? cause.message;
   const message = `Cannot serve STUN on UDP port ${port} of ${address}: ${why}.`;

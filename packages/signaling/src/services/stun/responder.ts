@@ -2,7 +2,6 @@ import type { Random } from "@rivulet/sdk/protocol";
 import { addressKey, plainAddress } from "../../admission/client-address.ts";
 import { type LimitScale, TokenBucket, UNSCALED } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
-import type { StunResult } from "../../monitoring/counts.ts";
 import { decodeBindingRequest, encodeBindingResponse } from "./binding.ts";
 
 export type StunRates = Pick<SignalingOptions, "stunRate" | "stunAddressRate">;
@@ -12,6 +11,10 @@ const BUCKET_BITS = 16;
 /** A burst is what the rate allows in this time: a page opens all its connections together. */
 const ADDRESS_BURST_SECONDS = 2;
 const FNV_PRIME = 0x01000193;
+
+/** What became of a datagram to the STUN port. The last two get no response. */
+export const STUN_RESULTS = ["success", "unknown-attribute", "rate-limited", "malformed"] as const;
+export type StunResult = (typeof STUN_RESULTS)[number];
 
 interface StunVerdict {
   readonly result: StunResult;

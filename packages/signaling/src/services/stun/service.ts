@@ -1,16 +1,19 @@
-import { RivuletError } from "@rivulet/sdk/protocol";
+import type { IncomingMessage } from "node:http";
+import { type IceHandout, RivuletError } from "@rivulet/sdk/protocol";
+import type { SignalingServer } from "../../api.ts";
 import type { SignalingOptions } from "../../config/options.ts";
-import { StunListener, type StunListenerParts } from "./listener.ts";
-import { StunResponder } from "./responder.ts";
-
-interface StunServerParts extends Pick<StunListenerParts, "runtime" | "counts" | "scaleOf" | "isClustered"> {
-  readonly options: StunListenerParts["options"] & Pick<SignalingOptions, "stunPort" | "stunAltPort">;
-}
+import type { Core } from "../../core.ts";
+import { WordCounts } from "../../monitoring/counts.ts";
+import { by, metric } from "../../monitoring/metrics.ts";
+import type { Service } from "../../service.ts";
+import { StunListener } from "./listener.ts";
+import { PublicHosts } from "./public-host.ts";
+import { STUN_RESULTS, StunResponder } from "./responder.ts";
 
 const DEFAULT_STUN_PORT = 3478;
 
 /** @throws RivuletError `bad-option` for a second port that pages cannot compare with a first one. */
-export function checkStunPorts({ stunPort, stunAltPort, stunUrls: [url] }: SignalingOptions): void {
+function checkStunPorts({ stunPort, stunAltPort, stunUrls: [url] }: SignalingOptions): void {
   if (stunAltPort === undefined) return;
   const first = url ? Number(/:(\d+)$/.exec(url)?.[1] ?? DEFAULT_STUN_PORT) : stunPort;
   if (first === undefined)
@@ -26,34 +29,57 @@ export function checkStunPorts({ stunPort, stunAltPort, stunUrls: [url] }: Signa
 }
 
 /** The built-in STUN server: a listener for each port that is set, under one set of rate limits. */
-export class StunServer {
-  readonly main: StunListener | undefined;
-  readonly alt: StunListener | undefined;
+export class StunServer implements Service {
+  readonly #main: StunListener | undefined;
+  readonly #alt: StunListener | undefined;
+  /** Set where clients are to reach the main port under the host name of this server. */
+  readonly #hosts: PublicHosts | undefined;
+  readonly #results = new WordCounts(STUN_RESULTS);
 
-  constructor(parts: StunServerParts) {
-    const { options, runtime } = parts;
-    let responder: StunResponder | undefined;
-    const listenerOn = (port: number | undefined, flag: string) => {
-      if (port === undefined) return undefined;
-      responder ??= new StunResponder(options, runtime.random, parts.scaleOf);
-      return new StunListener({ ...parts, responder, port, flag });
-    };
-    this.main = listenerOn(options.stunPort, "--stun-port");
-    this.alt = listenerOn(options.stunAltPort, "--stun-alt-port");
-  }
-
-  /** On how many addresses this process responds; undefined without a port. */
-  get addressCount(): number | undefined {
-    return (this.main ?? this.alt)?.addresses.length;
+  constructor({ options, runtime, scaleOf, runner }: Core) {
+    checkStunPorts(options);
+    const responder = new StunResponder(options, runtime.random, scaleOf);
+    const parts = { options, runtime, responder, results: this.#results, isClustered: runner !== undefined };
+    const listenerOn = (port: number | undefined, flag: string) =>
+      port === undefined ? undefined : new StunListener({ ...parts, port, flag });
+    this.#main = listenerOn(options.stunPort, "--stun-port");
+    this.#alt = listenerOn(options.stunAltPort, "--stun-alt-port");
+    if (this.#main && options.stunUrls.length === 0)
+      this.#hosts = new PublicHosts(options.trustProxy, runtime.logger);
   }
 
   /** @throws RivuletError `connection-failed` when a port cannot be listened on. */
-  async listen(): Promise<void> {
-    await this.main?.listen();
-    await this.alt?.listen();
+  async start(): Promise<void> {
+    await this.#main?.listen();
+    await this.#alt?.listen();
   }
 
-  async close(): Promise<void> {
-    await Promise.all([this.main?.close(), this.alt?.close()]);
+  async stop(): Promise<void> {
+    await Promise.all([this.#main?.close(), this.#alt?.close()]);
+  }
+
+  hostOf({ socket, headers }: IncomingMessage): string | undefined {
+    return this.#hosts?.of(socket.remoteAddress, headers);
+  }
+
+  ice(given: IceHandout | undefined, host: string | undefined): IceHandout | undefined {
+    const stunPort = this.#hosts && this.#main?.port;
+    const own = host ? [{ urls: [`stun:${host}:${stunPort}`] }] : [];
+    // A proxy may have rewritten the host. With the port, a client can use the name that it dialled.
+    const handout = stunPort ? { ...given, servers: [...own, ...(given?.servers ?? [])], stunPort } : given;
+    return handout && this.#alt ? { ...handout, stunAltPort: this.#alt.port } : handout;
+  }
+
+  metrics(): string[] {
+    const listener = this.#main ?? this.#alt;
+    if (!listener) return [];
+    return [
+      metric("rivulet_stun_addresses", "Addresses on which STUN is served.", listener.addresses.length),
+      metric("rivulet_stun_requests_total", "Datagrams to the STUN port.", by("result", this.#results)),
+    ];
+  }
+
+  api(): Partial<SignalingServer> {
+    return { stunPort: this.#main?.port, stunAltPort: this.#alt?.port };
   }
 }

@@ -1,5 +1,4 @@
-import type { Selection } from "../../../monitoring/status.ts";
-import type { StatusBody } from "../body.ts";
+import type { Selection, StatusBody } from "../../../monitoring/status.ts";
 import type { Result } from "./request.ts";
 
 export type State =

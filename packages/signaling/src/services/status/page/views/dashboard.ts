@@ -1,6 +1,5 @@
 import { Fragment, h } from "preact";
-import type { Selection } from "../../../../monitoring/status.ts";
-import type { StatusBody } from "../../body.ts";
+import type { Selection, StatusBody } from "../../../../monitoring/status.ts";
 import { clockTime } from "../format.ts";
 import { deliveredBytes, sum } from "../ratios.ts";
 import type { Actions, State } from "../state.ts";

@@ -1,5 +1,5 @@
 import { h } from "preact";
-import type { ServiceStatus } from "../../../../monitoring/counts.ts";
+import type { ServiceStatus } from "../../../../monitoring/status.ts";
 import { bytes, counted } from "../format.ts";
 import { card, type View } from "./parts.ts";
 
