@@ -44,6 +44,22 @@ test("a sound tree breaks no rule", () => {
   assert.deepEqual(broken, []);
 });
 
+test("only the registry names a plugin, and only the host takes the registry", () => {
+  const sound = {
+    "sdk/client/plugins/a/index.ts": 'export * from "./part.ts";',
+    "sdk/client/plugins/a/part.ts": "export const a = {};",
+    "sdk/client/plugins/index.ts": 'export { a } from "./a/index.ts";',
+    "sdk/client/plugin-host.ts": 'import * as registry from "./plugins/index.ts";',
+  };
+  assert.deepEqual(check(sound), []);
+  for (const [file, target, rule] of [
+    ["sdk/client/session.ts", "./plugins/a/part.ts", /imports the plugin a/],
+    ["sdk/client/plugins/b/index.ts", "../a/index.ts", /imports the plugin a/],
+    ["sdk/site/site.ts", "../client/plugins/index.ts", /imports the registry/],
+  ] as const)
+    assertOne(check({ ...sound, [file]: `import type { a } from "${target}";` }), rule);
+});
+
 const UPWARD: Readonly<Record<string, string>> = {
   "a value import": 'import { b } from "../engine/b.ts";',
   "a type import": 'import type { B } from "../engine/b.ts";',

@@ -46,11 +46,16 @@ export type {
   SegmentTiming,
   SentRequest,
 } from "./client/playback.ts";
-export type { PrefetchStats } from "./client/plugins/prefetch/ledger.ts";
 export type { PlayerState } from "./client/quality/measured-media.ts";
 export type { QualityStats } from "./client/quality/quality-stats.ts";
 export { Rivulet } from "./client/rivulet.ts";
 export type { Sharing, SharingPolicy } from "./client/sharing.ts";
-export type { BytesBySource, PeerStats, ResourceStats, RivuletStats } from "./client/statistics.ts";
+export type {
+  BytesBySource,
+  PeerStats,
+  PrefetchStats,
+  ResourceStats,
+  RivuletStats,
+} from "./client/statistics.ts";
 export type { SearchHit } from "./protocol/network-frame.ts";
 export type { FallbackReason, OriginBytesByReason } from "./protocol/signaling/report.ts";

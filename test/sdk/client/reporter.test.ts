@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { DialId, PeerId } from "#sdk/base/ids.ts";
 import { Account, type Counts } from "#sdk/client/account.ts";
 import { checkOptions } from "#sdk/client/option-checks.ts";
-import { DialCounts } from "#sdk/client/plugins/reports/index.ts";
 import { QualityLog } from "#sdk/client/quality/quality-log.ts";
 import { Reporter } from "#sdk/client/reporter.ts";
 import { reportedTitle } from "#sdk/client/streams/reported-title.ts";
-import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import {
   decodeClientMessage,
   encodeClientMessage,
@@ -30,7 +27,6 @@ function visit(t: TestContext, account = new Account()) {
     },
   };
   const reporter = new Reporter({ now: Date.now, policy, quality, account });
-  const dials = new DialCounts(account, Date.now);
   const channel = {
     everyMs: EVERY_MS,
     isOpen: true,
@@ -38,18 +34,12 @@ function visit(t: TestContext, account = new Account()) {
     send: (report: ReportMessage) =>
       reports.push(decodeClientMessage(encodeClientMessage(report)) as ReportMessage),
   };
-  const events = dials.watch({
-    onIntroduction() {},
-    onUnknownPeer() {},
-  } as unknown as TrackerEvents);
-  reporter.start((isEnd) => dials.settle(isEnd));
+  reporter.start();
   return {
     reporter,
     reports,
     quality,
     channel,
-    events,
-    dials,
     tick: (ms = EVERY_MS) => t.mock.timers.tick(ms),
     count(totals: Counts) {
       Object.assign(account.totals, totals);
@@ -58,8 +48,6 @@ function visit(t: TestContext, account = new Account()) {
       policy.group = group;
       onChange();
     },
-    signal: (from: string, type: string) =>
-      events.onIntroduction({ from, signal: { type } } as Parameters<TrackerEvents["onIntroduction"]>[0]),
   };
 }
 
@@ -179,28 +167,6 @@ test("a wall of players does not cause a report for each segment", (t) => {
     tick(100);
   }
   assert.ok(reports.length <= 1 + 12 + 4, `${reports.length} reports in a minute`);
-});
-
-test("a dial counts once it is answered and has an outcome", (t) => {
-  const { reporter, reports, channel, events, dials, tick, signal } = visit(t);
-  reporter.welcomed(channel);
-  for (const peer of ["opens", "fails", "leaves"]) signal(peer, "answer");
-  signal("refuses", "refuse");
-  signal("dials us", "offer");
-  for (const peer of ["opens", "dials us"]) dials.connected(peer as PeerId);
-  events.onUnknownPeer("leaves" as PeerId, "" as DialId);
-  tick();
-  signal("fails at the end", "answer");
-  tick(6000);
-  signal("has had no time", "answer");
-  reporter.close();
-  assert.deepEqual(
-    reports.slice(1).map(({ dials, dialsOpened }) => [dials, dialsOpened]),
-    [
-      [2, 1],
-      [1, 0],
-    ],
-  );
 });
 
 test("a title has no query, credentials or declared token, and fits into a report", () => {

@@ -7,7 +7,7 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
-import { memoryPolicyStorage } from "../../support/client/policy-storage.ts";
+import { memoryStorage } from "../../support/client/policy-storage.ts";
 import { bytesOf, liveManifestOf, manifestOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";
@@ -172,11 +172,11 @@ test("a live stream is kept in memory only: what the page may keep for its next 
 
 test("a control visit does not wait for a manifest that lists its segment", async (t) => {
   const { origin, visit } = await streaming(t);
-  const policyStorage = memoryPolicyStorage({
+  const storage = memoryStorage({
     "site policy": JSON.stringify({ ...OPEN_POLICY, controlPercent: 100 }),
   });
   // While the clock stands still, a wait would never end.
-  const { rivulet } = await visit({ environment: { policyStorage, now: () => 0 } });
+  const { rivulet } = await visit({ environment: { storage, now: () => 0 } });
   origin.files.set("/1.ts", segment(1));
   assert.deepEqual(await bytesIn(await rivulet.fetch("/1.ts", SOON)), segment(1));
 });

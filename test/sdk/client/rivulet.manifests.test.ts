@@ -5,6 +5,7 @@ import { parseContentId } from "#sdk/base/ids.ts";
 import { MAX_MANIFESTS } from "#sdk/client/manifests.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 import { bytesOf, deferred, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "#test/support/client/site.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -211,16 +212,12 @@ test("a part that is missing or altered is reported once, and its files come fro
 
 test("the next page loads the parts that were used last, unless nothing may be stored", async (t) => {
   const { visit, loaded } = await splitSite(t, 3);
-  let paths: readonly string[] = [];
-  const write = (written: readonly string[]) => {
-    paths = written;
-  };
-  const environment = { recentParts: { read: () => paths, write } };
+  const environment = { storage: memoryStorage() };
   await visit({ ...PATIENT, environment }).rivulet.lookUp(`/${pathOf(2)}`);
   await visit({ options: { patienceMs: 60_000, store: "memory" }, environment }).rivulet.lookUp(
     `/${pathOf(1)}`,
   );
-  assert.deepEqual([loaded(), paths], [[1, 2], [pathOf(2)]]);
+  assert.deepEqual([loaded(), environment.storage.read("manifest parts")], [[1, 2], pathOf(2)]);
   const { rivulet } = visit({ environment });
   await waitFor(() => rivulet.catalogue().entries.length === 1);
   assert.ok(rivulet.lists(`/${pathOf(2)}`));

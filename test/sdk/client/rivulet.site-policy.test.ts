@@ -5,7 +5,7 @@ import type { RivuletOptions } from "#sdk/client/options.ts";
 import type { SitePolicy } from "#sdk/protocol/signaling/policy.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { ChangingConditions } from "#test/support/client/changing-conditions.ts";
-import { memoryPolicyStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 import { bytesIn, VIDEO, type Visitor } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
 import { casesOf } from "#test/support/full.ts";
@@ -83,15 +83,12 @@ test("pages meet again as soon as the policy is lifted", async (t) => {
 
 test("the last policy holds while the server is unreachable, also on the next page", async (t) => {
   const { visit, viewer, set, server } = await openPolicySite(t);
-  const policyStorage = memoryPolicyStorage();
+  const storage = memoryStorage();
   set({ mode: "off" });
-  const first = await visit({}, { policyStorage });
+  const first = await visit({}, { storage });
   await server.close();
   await waitFor(() => first.rivulet.stats.tracker === "down");
-  const [next, forgetful] = [
-    viewer(FILES, { policyStorage }),
-    viewer({ ...FILES, store: "memory" }, { policyStorage }),
-  ];
+  const [next, forgetful] = [viewer(FILES, { storage }), viewer({ ...FILES, store: "memory" }, { storage })];
   await Promise.all([next.rivulet.ready, forgetful.rivulet.ready]);
   assert.deepEqual(
     [first, next, forgetful].map(({ rivulet }) => rivulet.stats.group),

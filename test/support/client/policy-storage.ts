@@ -1,9 +1,9 @@
-import type { PolicyEntry, PolicyStorage } from "#sdk/client/page-storage.ts";
+import type { PageStorage, StoredEntry } from "#sdk/client/page-storage.ts";
 
 /** One visitor's storage. */
-export function memoryPolicyStorage(
-  given: Partial<Record<PolicyEntry, string>> = {},
-): PolicyStorage & { readonly entries: Map<string, string> } {
+export function memoryStorage(
+  given: Partial<Record<StoredEntry, string>> = {},
+): PageStorage & { readonly entries: Map<string, string> } {
   const entries = new Map(Object.entries(given));
   return {
     entries,

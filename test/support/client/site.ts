@@ -54,6 +54,8 @@ export interface Site {
   visit(given?: {
     readonly options?: Partial<RivuletOptions>;
     readonly environment?: Partial<Environment>;
+    /** Another build of the class. */
+    readonly build?: typeof Rivulet;
     /** Called before anything has happened. */
     readonly onMade?: (rivulet: Rivulet) => void;
   }): Visitor;
@@ -91,7 +93,7 @@ export async function openSite(
   return {
     origin,
     network,
-    visit({ options = {}, environment = {}, onMade } = {}) {
+    visit({ options = {}, environment = {}, build = Rivulet, onMade } = {}) {
       const plain: string[] = [];
       const fetchPlainly = (input: RequestInfo | URL, init?: RequestInit) => {
         const url = input instanceof Request ? input.url : String(new URL(String(input), origin.url));
@@ -105,7 +107,7 @@ export async function openSite(
         fetch: fetchPlainly,
         ...environment,
       };
-      const rivulet = new Rivulet(given, platform);
+      const rivulet = new build(given, platform);
       visitors.push(rivulet);
       onMade?.(rivulet);
       const moveTo = (path: string) => Object.assign(platform, { pageUrl: origin.url + path });

@@ -4,6 +4,7 @@ import { WebSocket } from "ws";
 import { seededRandom } from "#sdk/base/random.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
+import { Rivulet } from "#sdk/client/rivulet.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { TrackerClient } from "#sdk/platform/tracker/client.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
@@ -70,11 +71,16 @@ export async function openStreamSite(
     files.set(`${folder}/rivulet.json`, encode(formatManifest({ base, resources })));
   }
 
-  function viewer(options: Partial<RivuletOptions> = {}, environment: Partial<Environment> = {}) {
+  function viewer(
+    options: Partial<RivuletOptions> = {},
+    environment: Partial<Environment> = {},
+    build = Rivulet,
+  ) {
     const given = { signal: server.url, manifest: undefined, patienceMs: 60_000, ...options };
     const visitor = site.visit({
       options: given as Partial<RivuletOptions>,
       environment: { tracker, ...environment },
+      build,
     });
     const { rivulet } = visitor;
     const counted = () => rivulet.stats.originBytes + rivulet.stats.peerBytes + rivulet.stats.storeBytes;

@@ -2,7 +2,6 @@ import { formatBytes } from "../base/bytes.ts";
 import type { PeerId } from "../base/ids.ts";
 import { GuardedTracker } from "../client/admission/guarded-tracker.ts";
 import { Tokens } from "../client/admission/tokens.ts";
-import type { OpenTracker } from "../client/extensions/overlay/combined-tracker.ts";
 import type { NamedFile } from "../client/extensions/overlay/files.ts";
 import { openSuperPeer } from "../client/extensions/overlay/super-peer.ts";
 import type { EngineEvent } from "../engine/io.ts";
@@ -11,7 +10,8 @@ import { createIdentity } from "../platform/crypto.ts";
 import { hasGzip } from "../platform/gzip.ts";
 import { type NodePlatform, syncSha256 } from "../platform/node/peer-platform.ts";
 import type { TrackerClientOptions } from "../platform/tracker/client.ts";
-import { openTracker } from "../platform/tracker/discovery.ts";
+import type { OpenTracker } from "../platform/tracker/discovery.ts";
+import { Discovery } from "../platform/tracker/discovery.ts";
 import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { SwarmSession, type SwarmSessionParts } from "../runtime/swarm-session.ts";
 import { type SwarmOptions, watchToken } from "./node-client.ts";
@@ -98,10 +98,10 @@ export async function openSeedPeer(parts: SeedPeerParts): Promise<SeedPeer> {
   const failed = new AbortController();
   const reportViewers = (sentence?: string) =>
     report({ type: "viewers", connected: session.peers().length, uploadedBytes }, sentence);
-  const signaling = openTracker(superPeer?.tracker ?? server);
-  const { announce } = signaling.tracker;
+  const signaling = new Discovery(superPeer?.tracker ?? server);
+  const announce = signaling.announce.bind(signaling);
   if (parts.isSource)
-    signaling.tracker.announce = (content, fields) => announce(content, { ...fields, complete: true });
+    signaling.announce = (content, fields) => announce(content, { ...fields, complete: true });
   const session: SwarmSession = new SwarmSession({
     self,
     options: { ...parts.options, uploadBytesPerSecond, gzip: hasGzip(), guarded: titleOf !== undefined },

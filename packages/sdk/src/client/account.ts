@@ -11,9 +11,11 @@ export class Account {
   readonly totals: Counts = {};
   /** The totals at the last report to the signaling server, whoever sent it. */
   reported: Counts = {};
+  onChange: (() => void) | undefined;
 
   add(counter: Counter, amount: number): void {
     this.totals[counter] = (this.totals[counter] ?? 0) + amount;
+    this.onChange?.();
   }
 
   addOrigin(reason: FallbackReason, wireBytes: number, decodedBytes = wireBytes): void {

@@ -1,7 +1,7 @@
 import type { Random } from "../base/random.ts";
 import type { SitePolicy } from "../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../protocol/signaling/report.ts";
-import type { PolicyStorage } from "./page-storage.ts";
+import type { PageStorage } from "./page-storage.ts";
 
 /** Fine enough for a rollout in steps of 0.1 %, and too coarse to identify a visitor. */
 const ROLLOUT_LOTS = 1000;
@@ -9,11 +9,11 @@ const ROLLOUT_LOTS = 1000;
 /** A visit's two independent lots. Each is drawn once, when a policy first needs it, so a higher share only adds visits. */
 export class CohortAssignment {
   readonly #random: Pick<Random, "next">;
-  readonly #storage: PolicyStorage | undefined;
+  readonly #storage: PageStorage | undefined;
   #rollout: number | undefined;
   #control: number | undefined;
 
-  constructor(random: Pick<Random, "next">, storage: PolicyStorage | undefined) {
+  constructor(random: Pick<Random, "next">, storage: PageStorage | undefined) {
     this.#random = random;
     this.#storage = storage;
   }

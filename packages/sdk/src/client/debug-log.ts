@@ -1,7 +1,5 @@
-import type { Emitter } from "../base/emitter.ts";
 import { RivuletError } from "../base/errors.ts";
 import { warnInConsole } from "../platform/console.ts";
-import type { RivuletEvents } from "./events.ts";
 
 const NAMESPACES = ["origin", "response", "peers", "manifest"] as const;
 
@@ -17,7 +15,7 @@ export class DebugLog {
 
   /** `setting`: namespaces, separated by commas, or `*` for all. Without one, `localStorage` decides. */
   constructor(setting: unknown, now: () => number) {
-    const given: string[] = String(setting || storedSetting()).match(/[^\s,]+/g) ?? [];
+    const given: string[] = debugSetting(setting).match(/[^\s,]+/g) ?? [];
     this.#enabled = new Set(given.includes("*") ? NAMESPACES : given);
     this.#now = now;
     // No fatal error: other scripts on the page may use the attribute `data-debug` too.
@@ -43,20 +41,9 @@ export class DebugLog {
   }
 }
 
-/** Writes the events of the signaling connection and of peers. */
-export function logPeers(log: DebugLog, emitter: Emitter<RivuletEvents>): void {
-  if (!log.has("peers")) return;
-  emitter.on("tracker", ({ state }) => log.write("peers", `signaling server: ${state}`));
-  emitter.on("peer-connected", ({ peer }) => log.write("peers", `${peer.slice(0, 8)} connected`));
-  for (const name of ["disconnected", "banned"] as const)
-    emitter.on(`peer-${name}`, ({ peer, reason }) =>
-      log.write("peers", `${peer.slice(0, 8)} ${name}: ${reason}`),
-    );
-}
-
-function storedSetting(): string {
+export function debugSetting(option: unknown): string {
   try {
-    return localStorage.getItem(STORAGE_KEY) ?? "";
+    return String(option || localStorage.getItem(STORAGE_KEY) || "");
   } catch {
     return "";
   }

@@ -6,18 +6,18 @@ import type { SessionParts } from "./session-parts.ts";
  * whoever introduced them. Returns a function that stops following them.
  */
 export function enforceLimits(
-  parts: Pick<SessionParts, "options" | "conditions" | "policy" | "signaling">,
+  parts: Pick<SessionParts, "options" | "conditions" | "policy" | "discovery">,
   { input, connections }: Pick<RunningEngine, "input" | "connections">,
 ): () => void {
-  const { options, conditions, policy, signaling } = parts;
-  let siteUploaded = policy.site.uploads;
+  const { options, conditions, policy, discovery } = parts;
+  let siteUploaded = !policy.uploadLimit;
   const enforce = () => {
     const { sharingLimit } = conditions;
-    const { uploads } = policy.site;
+    const uploads = !policy.uploadLimit;
     const mayHavePeers = sharingLimit !== "no-peers";
     input({ type: "upload-allowed", allowed: sharingLimit === "none" && options.upload && uploads });
     // Discovery ends first, or the engine would dial new peers when its own are gone.
-    signaling.allow(mayHavePeers);
+    discovery.allow(mayHavePeers);
     if (!policy.connects) input({ type: "peers-allowed", allowed: false });
     connections.allow(mayHavePeers && policy.connects);
     if (policy.connects) input({ type: "peers-allowed", allowed: true });

@@ -16,16 +16,12 @@ import type { CohortAssignment } from "./cohort.ts";
 import type { LoadWorkerScript } from "./engine-worker/bundled.ts";
 import type { OpenStore } from "./engine-worker/messages.ts";
 import type { LoadExtension } from "./extensions/index.ts";
-import { type RecentParts, storedRecentParts } from "./manifest/recent-parts.ts";
+import type { PrefetchSite } from "./next-page/wishes.ts";
 import type { CheckedOptions } from "./options.ts";
-import { type PolicyStorage, storedPolicy } from "./page-storage.ts";
-import type { ProbeNat } from "./plugins/nat/page-nat.ts";
-import { type NatStorage, storedNat } from "./plugins/nat/stored-nat.ts";
-import { storedUnused, type UnusedStorage } from "./plugins/prefetch/ledger.ts";
-import type { PrefetchSite } from "./plugins/prefetch/prefetcher.ts";
+import { type PageStorage, pageStorage } from "./page-storage.ts";
+import type { PluginNeed } from "./plugin-needs.ts";
 import { pageQuality, type QualityReader } from "./quality/page-quality.ts";
 import { type StartedWorker, startWorker } from "./start-worker.ts";
-import { type StoredSegments, storedSegments } from "./streams/stored-segments.ts";
 import { storedUnreachable, type Unreachable } from "./unreachable.ts";
 
 /** What `Rivulet` needs from its page, and the adapter for each port of the engine. Tests give their own. */
@@ -47,22 +43,20 @@ export interface Environment {
   /** Undefined: nothing is remembered between pages. `rivulet-network.js` of any release reads it by this name. */
   readonly unreached?: Unreachable | undefined;
   readonly bandwidthHistory?: BandwidthHistory | undefined;
-  readonly unusedPrefetches?: UnusedStorage | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;
-  readonly recentParts?: RecentParts | undefined;
-  readonly storedSegments?: StoredSegments | undefined;
-  readonly policyStorage?: PolicyStorage | undefined;
-  readonly natStorage?: NatStorage | undefined;
+  readonly storage?: PageStorage | undefined;
   /** Undefined: the kind of NAT stays unknown. */
-  readonly probeNat?: ProbeNat | undefined;
+  readonly probeNat?: typeof probeNat | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
   /** For an engine in the page. Undefined: the one that was imported with this code. */
   readonly workerScript?: LoadWorkerScript | undefined;
+  /** Loads the script with the plugins for a need. It is called only by a build that has no plugins of its own. */
+  readonly plugins?: ((need: PluginNeed) => Promise<{ readonly plugins: object }>) | undefined;
   /** Starts the engine's worker, by the option `engineWorker` or by default. Undefined: the engine runs in the page. */
   worker?(url: string | undefined): StartedWorker | undefined;
   /** Undefined: nothing is measured. `sizeOf`: see `MediaPage`. */
-  quality?(sizeOf: (url: string) => number | undefined): QualityReader | undefined;
+  quality?(sizeOf: (url: string) => number | undefined, onChange: () => void): QualityReader | undefined;
   conditions(policy: ConditionPolicy): Conditions;
   /** The page's own ICE servers, and those that the signaling server named last. */
   iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
@@ -90,14 +84,10 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     dialledAt,
     unreached: storedUnreachable,
     bandwidthHistory: browserBandwidthHistory,
-    unusedPrefetches: storedUnused,
-    recentParts: storedRecentParts,
-    storedSegments,
-    policyStorage: storedPolicy,
-    natStorage: storedNat,
+    storage: pageStorage,
     probeNat,
     worker: (url) => (url ? startWorker(url) : undefined),
-    quality: (sizeOf) => pageQuality()?.reader(sizeOf),
+    quality: (sizeOf, onChange) => pageQuality()?.reader(sizeOf, onChange),
     conditions: (policy) => browserConditions(policy),
     iceServers: (own) => () => [...own, ...assignedIceServers()],
     hasher: webCryptoSha256,

@@ -39,25 +39,44 @@ export function pageEmitter(): Emitter<RivuletEvents> {
 }
 
 const STATS_INTERVAL_MS = second / 2;
+/** Peers' rates still fall for four seconds after the last byte. */
+const QUIET_TICKS = 10;
 
 /** The durations grow all the time, and would make a page that plays from its buffer emit `stats` for ever. */
 function eventsOf({ stalls, starts, pageViews }: QualityStats): readonly number[] {
   return [stalls, starts, pageViews];
 }
 
-/** Emits `stats` when they changed and there is a listener; not while `current` has none. Returns a function that stops it. */
+/**
+ * Emits `stats` when they changed and there is a listener; not while `current` has none. Returns a function to call when they
+ * may have changed or a listener was added: no timer runs in between.
+ */
 export function emitStats(
   emitter: Emitter<RivuletEvents>,
   current: () => RivuletStats | undefined,
 ): () => void {
   let emitted = "";
-  const timer = setInterval(() => {
-    if (!emitter.has("stats")) return;
-    const stats = current();
-    if (!stats) return;
-    const text = JSON.stringify({ ...stats, quality: stats.quality && eventsOf(stats.quality) });
-    if (text !== emitted) emitter.emit("stats", stats);
+  let ticksLeft = 0;
+  let timer: ReturnType<typeof setInterval> | undefined;
+  const wake = () => {
+    ticksLeft = emitter.has("stats") ? QUIET_TICKS : 0;
+    if (ticksLeft > 0) timer ??= setInterval(tick, STATS_INTERVAL_MS);
+    else stop();
+  };
+  const stop = () => {
+    clearInterval(timer);
+    timer = undefined;
+  };
+  const tick = () => {
+    if (--ticksLeft === 0) stop();
+    const stats = emitter.has("stats") && current();
+    const text = stats && JSON.stringify({ ...stats, quality: stats.quality && eventsOf(stats.quality) });
+    if (!stats || !text || text === emitted) return;
     emitted = text;
-  }, STATS_INTERVAL_MS);
-  return () => clearInterval(timer);
+    wake();
+    emitter.emit("stats", stats);
+  };
+  for (const name of ["piece", "peer-connected", "peer-disconnected", "tracker", "manifests"] as const)
+    emitter.on(name, wake);
+  return wake;
 }

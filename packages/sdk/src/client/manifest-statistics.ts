@@ -3,7 +3,7 @@ import type { PieceSource } from "../engine/io.ts";
 import { ENGINE_DEFAULTS } from "../engine/options.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
-import type { Cause } from "./reasons/cause.ts";
+import { CAUSES, type Cause, type TransferReason } from "./reasons/cause.ts";
 import type { OriginLedger } from "./reasons/ledger.ts";
 import type { BytesBySource, ResourceStats } from "./statistics.ts";
 
@@ -14,6 +14,22 @@ export interface Delivered {
   readonly source: PieceSource;
   /** For bytes from the engine: their piece, and where in the resource they start. */
   readonly part?: { readonly piece: number; readonly start: number };
+}
+
+/** A request to the origin for a listed resource; without `range`, for the whole file. */
+export interface OriginRequest {
+  readonly resource: number;
+  readonly reason: TransferReason;
+  /** The reason that its bytes are likely to be counted under. */
+  readonly counted: FallbackReason;
+  readonly range?: { readonly start: number; readonly end: number } | undefined;
+}
+
+export interface TransferHooks {
+  onOriginRequest?(manifest: ManifestIndex, request: OriginRequest): void;
+  onDelivered?(manifest: ManifestIndex, delivered: Delivered): void;
+  /** Bytes of a request that the engine did not see. They may be reported in parts. */
+  onBypassed?(manifest: ManifestIndex, request: OriginRequest, bytes: number): void;
 }
 
 type Counts = { -readonly [Key in keyof BytesBySource]: number };
@@ -35,11 +51,13 @@ export class ManifestStatistics {
   onDelivered: ((delivered: Delivered) => void) | undefined;
   readonly #manifest: ManifestIndex;
   readonly #ledger: OriginLedger;
+  readonly #hooks: readonly TransferHooks[];
   /** The cause of each resource's last origin request. */
   readonly #causes = new Map<number, Cause>();
   readonly #resources = new Map<number, ResourceState>();
 
-  constructor(manifest: ManifestIndex, ledger: OriginLedger) {
+  constructor(manifest: ManifestIndex, ledger: OriginLedger, hooks: readonly TransferHooks[] = []) {
+    this.#hooks = hooks;
     this.#manifest = manifest;
     this.#ledger = ledger;
   }
@@ -54,6 +72,11 @@ export class ManifestStatistics {
   requested(resource: number, cause: Cause | undefined): FallbackReason {
     if (cause) this.#causes.set(resource, cause);
     return this.#ledger.reasonOf(this.#causeOf(resource));
+  }
+
+  originRequest(resource: number, reason: TransferReason, range?: OriginRequest["range"]): void {
+    const request = { resource, reason, range, counted: this.requested(resource, CAUSES[reason]) };
+    for (const hook of this.#hooks) hook.onOriginRequest?.(this.#manifest, request);
   }
 
   /** The origin has sent the whole piece, however little of it the page reads. */
@@ -76,6 +99,7 @@ export class ManifestStatistics {
 
   delivered({ resource, bytes, source, part }: Delivered): void {
     this.onDelivered?.({ resource, bytes, source });
+    for (const hook of this.#hooks) hook.onDelivered?.(this.#manifest, { resource, bytes, source });
     const state = this.#stateOf(resource);
     let newBytes = source.from === "store" ? 0 : bytes;
     if (part && newBytes > 0) {
@@ -93,6 +117,8 @@ export class ManifestStatistics {
 
   /** The browser or a player has loaded these bytes from the origin itself; see `OriginLedger.addReported`. */
   bypassed(resource: number, bytes: OriginBytes): void {
+    const request = { resource, reason: "bypassed", counted: this.requested(resource, undefined) } as const;
+    for (const hook of this.#hooks) hook.onBypassed?.(this.#manifest, request, bytes.plainBytes);
     this.#ledger.addReported(bytes.wireBytes, this.#causeOf(resource), () =>
       this.#noteOrigin(this.#stateOf(resource), bytes),
     );

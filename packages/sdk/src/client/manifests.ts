@@ -4,9 +4,9 @@ import type { Random } from "../base/random.ts";
 import { within } from "../platform/timers.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
-import type { RecentParts } from "./manifest/recent-parts.ts";
 import type { OpenManifest } from "./open-manifest.ts";
 import { OpenParts } from "./open-parts.ts";
+import type { PageStorage } from "./page-storage.ts";
 import { StreamRenewal } from "./stream-renewal.ts";
 
 /** With the open parts and the manifests that are draining, this stays below the 64 contents that a peer accepts. */
@@ -22,7 +22,7 @@ interface Named {
   readonly renewal: StreamRenewal;
 }
 
-interface ManifestsPorts {
+export interface ManifestsPorts {
   readonly sources: ManifestSources;
   /** Joins the manifest's swarm. */
   readonly open: (source: ManifestSource) => Promise<OpenManifest>;
@@ -35,7 +35,7 @@ interface ManifestsPorts {
   readonly random: Random;
   /** How long all requests together wait for a manifest or a part, ms. */
   readonly waitMs: number;
-  readonly recent: RecentParts | undefined;
+  readonly storage: PageStorage | undefined;
 }
 
 /** The manifests that a session uses, and which of them a URL belongs to. */

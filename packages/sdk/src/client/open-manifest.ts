@@ -1,4 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
+import type { ContentId } from "../base/ids.ts";
 import type { EngineEvent, Input } from "../engine/io.ts";
 import { keyOf, webHost } from "../platform/urls.ts";
 import type { RunningContent } from "../runtime/running-content.ts";
@@ -10,12 +11,9 @@ import { Lookup } from "./manifest/lookup.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest/manifest-loader.ts";
 import type { ManifestSource } from "./manifest/manifest-sources.ts";
-import { ManifestStatistics } from "./manifest-statistics.ts";
+import { ManifestStatistics, type TransferHooks } from "./manifest-statistics.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { PlayedTrack } from "./playing.ts";
-import type { MeetingSwarms } from "./plugins/admission/titles.ts";
-import { TransferLog } from "./plugins/debug/index.ts";
-import type { Prefetcher } from "./plugins/prefetch/prefetcher.ts";
 import { type Predictor, SegmentPredictor } from "./prefetch.ts";
 import type { OriginLedger } from "./reasons/ledger.ts";
 import { Adoption } from "./responses/adoption.ts";
@@ -35,14 +33,23 @@ export interface OpenManifestParts
   readonly engine: RunningContent;
   readonly streams: OpenStreams;
   readonly ledger: OriginLedger;
-  readonly prefetcher: Pick<Prefetcher, "onPiece" | "onDelivered">;
+  readonly hooks: readonly ContentHooks[];
   readonly estimator: BandwidthEstimator;
   /** The page's bandwidth estimate, with its default. */
   readonly bandwidth: () => Line | undefined;
-  /** Called when the manifest's URL serves a different live stream. */
-  readonly onReplaced: (open: OpenManifest) => void;
-  /** Called when a live stream has listed a requested segment. */
-  readonly onPlayed: (open: OpenManifest) => void;
+}
+
+export interface ContentHooks extends TransferHooks {
+  /** The manifest's URL serves a different live stream. */
+  onReplaced?(open: OpenManifest): void;
+  /** A live stream has listed a requested segment. */
+  onLivePlayed?(open: OpenManifest): void;
+}
+
+/** The swarms in which a growing content meets its peers. */
+interface MeetingSwarms {
+  readonly title: ContentId | undefined;
+  readonly names: ReadonlyMap<ContentId, string>;
 }
 
 /** One manifest of a session: serves the requests for its files, and performs the engine's effects for its content. */
@@ -59,7 +66,6 @@ export class OpenManifest {
   /** Its meeting swarms with their names, and which of them is the title's. */
   meeting: MeetingSwarms | undefined;
   readonly #parts: OpenManifestParts;
-  readonly #log: TransferLog;
   readonly #lookup: Lookup;
   readonly #predictor: Predictor;
   readonly #responder: Responder;
@@ -78,16 +84,9 @@ export class OpenManifest {
     this.file = file;
     this.manifest = manifest;
     this.engine = engine;
-    const statistics = new ManifestStatistics(manifest, parts.ledger);
+    const statistics = new ManifestStatistics(manifest, parts.ledger, parts.hooks);
     this.statistics = statistics;
-    statistics.onDelivered = (delivered) => {
-      const { resource, bytes, source } = delivered;
-      parts.onDelivered?.(delivered);
-      if (source.from !== "origin" && !manifest.live)
-        parts.prefetcher.onDelivered(manifest.listedUrl(resource), bytes);
-    };
-    const log = new TransferLog(parts.debug, manifest, statistics);
-    this.#log = log;
+    statistics.onDelivered = parts.onDelivered;
     this.#predictor = parts.predictor ?? new SegmentPredictor(manifest.geometry);
     this.origin = new OriginDownloads({
       origin: parts.origin,
@@ -104,13 +103,11 @@ export class OpenManifest {
       bandwidth: estimator,
       statistics,
       now,
-      log,
     });
     this.adoption = new Adoption({
       manifest,
       engine,
       statistics,
-      log,
       find: (url) => manifest.find(url),
       onMidPiece: (piece, url) => this.#completion.add(piece, url),
     });
@@ -138,7 +135,6 @@ export class OpenManifest {
       requests,
       adoption: this.adoption,
       statistics,
-      log,
       bandwidth: (playback) => estimator.estimate ?? playback.line ?? parts.bandwidth(),
       onSegment: (segment, playlist) => {
         this.#buffering = { playlist };
@@ -151,7 +147,10 @@ export class OpenManifest {
         this.#prefetch();
       },
     });
-    this.#lookup = new Lookup({ ...parts, input, now, random, onReplaced: () => parts.onReplaced(this) });
+    const onReplaced = () => {
+      for (const hook of parts.hooks) hook.onReplaced?.(this);
+    };
+    this.#lookup = new Lookup({ ...parts, input, now, random, onReplaced });
   }
 
   /** False for the index of a split manifest. */
@@ -194,7 +193,7 @@ export class OpenManifest {
     // Playback continued while a live segment was looked up.
     const playback = request.playback && later(request.playback, now() - since);
     if (index === undefined) this.#parts.debug.toOrigin(request.url, "the manifest does not list it");
-    else if (this.live) this.#parts.onPlayed(this);
+    else if (this.live) for (const hook of this.#parts.hooks) hook.onLivePlayed?.(this);
     return index === undefined ? undefined : this.respond(index, { ...request, playback });
   }
 
@@ -211,7 +210,6 @@ export class OpenManifest {
     if (resource === undefined) return false;
     if (!isCounted) {
       this.statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
-      this.#log.delivered({ resource, bytes: bytes.byteLength, source: { from: "origin" } }, true);
     }
     await this.adoption.adoptFrom(resource, { url, bytes, offset });
     return true;
@@ -252,12 +250,6 @@ export class OpenManifest {
         this.statistics.pieceArrived(event);
         const path = this.manifest.nameOf(event.resource);
         if (event.source.from === "peer") this.origin.peerDelivered(event.resource);
-        if (!this.live)
-          this.#parts.prefetcher.onPiece(
-            this.manifest.listedUrl(event.resource),
-            event.bytes,
-            event.source.from === "peer",
-          );
         return emitter.emit("piece", { path, bytes: event.bytes, source: event.source });
       }
       case "company":
@@ -285,7 +277,6 @@ export class OpenManifest {
 
   /** Fails the responses in flight. */
   stop(error: RivuletError): void {
-    this.#log.close();
     this.requests.failAll(error);
     this.#isClosed = true;
     this.origin.close();

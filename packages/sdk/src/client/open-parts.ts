@@ -2,8 +2,8 @@ import type { RivuletError } from "../base/errors.ts";
 import { minute, second } from "../base/time.ts";
 import { type ManifestPart, partFor } from "../content/manifest-parts.ts";
 import { within } from "../platform/timers.ts";
-import type { RecentParts } from "./manifest/recent-parts.ts";
 import type { OpenManifest } from "./open-manifest.ts";
+import type { PageStorage } from "./page-storage.ts";
 
 /** Beyond this number the least recently used part is dropped. */
 const MAX_OPEN = 16;
@@ -35,7 +35,8 @@ interface OpenPartsPorts {
   readonly waitMs: number;
   readonly now: () => number;
   /** Undefined where nothing may be kept for the next page. */
-  readonly recent: RecentParts | undefined;
+  /** Has the first paths of the parts that earlier pages used last. Their files are probably in the store. */
+  readonly storage: PageStorage | undefined;
 }
 
 /** The parts of split manifests that a page has loaded: those of the URLs that it used last. */
@@ -67,7 +68,7 @@ export class OpenParts {
   restore(index: OpenManifest): void {
     const { parts } = index.manifest;
     if (parts.length === 0) return;
-    for (const path of this.#ports.recent?.read().slice(-REMEMBERED) ?? []) {
+    for (const path of this.#ports.storage?.read("manifest parts")?.split(" ").slice(-REMEMBERED) ?? []) {
       const listed = partFor(parts, path);
       if (listed) void this.#need(index, listed);
     }
@@ -93,12 +94,13 @@ export class OpenParts {
   }
 
   #load(index: OpenManifest, listed: ManifestPart): Part {
-    const { open, drop, onChange, problem, now, recent } = this.#ports;
+    const { open, drop, onChange, problem, now, storage } = this.#ports;
     const done = open(index, listed).then(
       (opened) => {
         if (this.#parts.get(listed) !== part) return drop(opened);
         part.state = { is: "open", open: opened };
-        recent?.write(Array.from(this.#parts.keys(), ({ from }) => from).slice(-REMEMBERED));
+        const recent = Array.from(this.#parts.keys(), ({ from }) => from).slice(-REMEMBERED);
+        storage?.write("manifest parts", recent.length > 0 ? recent.join(" ") : undefined);
         onChange();
       },
       (error: RivuletError) => {

@@ -1,15 +1,26 @@
-/** What the next page needs of the site's policy, as strings. Undefined: there is none, and `write` removes it. */
-export interface PolicyStorage {
-  read(entry: PolicyEntry): string | undefined;
-  write(entry: PolicyEntry, value: string | undefined): void;
+/** What a page leaves for the next one, as strings. Undefined: there is none, and `write` removes it. */
+export interface PageStorage {
+  read(entry: StoredEntry): string | undefined;
+  write(entry: StoredEntry, value: string | undefined): void;
 }
 
-/** The last policy, and the visitor's lot for `sharePercent`. */
-export const POLICY_ENTRIES = ["site policy", "rollout lot"] as const;
-export type PolicyEntry = (typeof POLICY_ENTRIES)[number];
+/** All entries, so that `forget` removes those of plugins that this page has not loaded. */
+export const STORED_ENTRIES = [
+  "site policy",
+  "rollout lot",
+  "nat",
+  "origin bandwidth",
+  "manifest parts",
+  "prefetched",
+  "segments",
+  "tracker out of reach",
+  "peers out of reach",
+  "others out of reach",
+] as const;
+export type StoredEntry = (typeof STORED_ENTRIES)[number];
 
-/** Kept in `localStorage`. Where that is forbidden, each page draws its own lot, and waits for the server's policy. */
-export const storedPolicy: PolicyStorage = {
+/** Kept in `localStorage`. Where that is forbidden or full, each page starts as the visitor's first one does. */
+export const pageStorage: PageStorage = {
   read(entry) {
     try {
       return localStorage.getItem(`rivulet: ${entry}`) ?? undefined;

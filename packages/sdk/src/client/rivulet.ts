@@ -8,7 +8,7 @@ import type { SearchHit } from "../protocol/network-frame.ts";
 import { Account } from "./account.ts";
 import { Logins } from "./admission/logins.ts";
 import { later, setupWaitMs } from "./deadlines.ts";
-import { DebugLog, logPeers } from "./debug-log.ts";
+import { DebugLog } from "./debug-log.ts";
 import { browserEnvironment, type Environment } from "./environment.ts";
 import { emitStats, pageEmitter, type RivuletEvents } from "./events.ts";
 import { loadExtension } from "./extensions/index.ts";
@@ -22,6 +22,7 @@ import type { OpenManifest } from "./open-manifest.ts";
 import { checkManifestUrl } from "./option-checks.ts";
 import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "./playback.ts";
+import { provided } from "./plugin.ts";
 import { checkMeasured, type PlayerState } from "./quality/measured-media.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
 import { QualityLog } from "./quality/quality-log.ts";
@@ -59,17 +60,20 @@ export class Rivulet {
   readonly #wishes = new Map<object, Wishes>();
   #hints: UrlHints | undefined;
   #ipfs: Ipfs | undefined;
-  #stopStats = (): void => undefined;
+  readonly #statsChanged = emitStats(this.#emitter, () =>
+    this.#session?.ledger.wouldGuess === false ? this.stats : undefined,
+  );
 
   /** Never throws: for a bad option `ready` rejects, and a `problem` event and one line on the console say why. */
   constructor(options: GivenOptions, environment: Environment = browserEnvironment()) {
     this.#environment = environment;
     this.#options = options;
     this.#account = environment.account ?? new Account();
+    this.#account.onChange = this.#statsChanged;
     this.#debug = new DebugLog(options?.debug, environment.now);
-    logPeers(this.#debug, this.#emitter);
     this.#qualityReader = environment.quality?.(
       (url) => this.#session && (this.#listed(url, (open, href) => open.sizeOf(href)) ?? 0),
+      this.#statsChanged,
     );
     this.#quality = new QualityLog(this.#qualityReader?.take);
     this.#lifecycle = new Lifecycle(options, {
@@ -77,11 +81,13 @@ export class Rivulet {
       emitter: this.#emitter,
       account: this.#account,
       debug: this.#debug,
+      wishes: this.#wishes,
+      statsChanged: this.#statsChanged,
       logins: this.#logins,
       quality: this.#quality,
       problem: (error) => this.#problem(error),
       ipfs: () => this.#openIpfs(),
-      onRunning: (session, checked) => this.#onRunning(session, checked),
+      onRunning: (checked) => this.#onRunning(checked),
     });
     this.ready = this.#lifecycle.ready;
   }
@@ -131,7 +137,7 @@ export class Rivulet {
       ...request,
       playback: playback && later(playback, now() - since),
     });
-    const isDiscovered = playback && this.#session?.streams.isDiscovered(request.url, playback);
+    const isDiscovered = playback && this.#session?.segments?.isDiscovered(request.url, playback);
     if (!response && !isDiscovered) this.#missed(request.url, playback !== undefined);
     return response;
   }
@@ -145,7 +151,7 @@ export class Rivulet {
     const href = checkManifestUrl(url, this.#environment.pageUrl);
     if (this.state === "starting") await this.ready;
     if (!this.#session) throw this.error ?? new RivuletError("destroyed", "Rivulet was destroyed.");
-    await this.#session.manifests.add(href);
+    await this.#session.addManifest(href);
   }
 
   /** Stops using a manifest. Its responses in flight complete, and the store keeps its pieces. */
@@ -168,7 +174,8 @@ export class Rivulet {
    */
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
     await this.#lifecycle.waitForStart();
-    return this.#session?.search(words, options) ?? [];
+    const session = this.#session;
+    return (session && provided(session.hooks, "search")?.(session, words, options)) ?? [];
   }
 
   /**
@@ -186,7 +193,7 @@ export class Rivulet {
   prefetchFor(tab: object, wishes: Wishes | undefined): void {
     if (wishes) this.#wishes.set(tab, wishes);
     else this.#wishes.delete(tab);
-    this.#session?.prefetcher.want(tab, wishes);
+    for (const hook of this.#session?.hooks ?? []) hook.onWishes?.(tab, wishes);
   }
 
   /** Current stats: bytes by source, by peer and by resource. */
@@ -316,6 +323,7 @@ export class Rivulet {
   /** Adds what another tab has measured to `stats.quality`. */
   measured(period: QualityStats): void {
     this.#quality.add(period);
+    this.#statsChanged();
   }
 
   /** Verified bytes that are not stored yet: a page that closes hands them to another one, which adopts them. */
@@ -349,7 +357,9 @@ export class Rivulet {
     name: Name,
     listener: (event: RivuletEvents[Name]) => void,
   ): () => void {
-    return this.#emitter.on(name, listener);
+    const off = this.#emitter.on(name, listener);
+    if (name === "stats") this.#statsChanged();
+    return off;
   }
 
   off<Name extends keyof RivuletEvents>(name: Name, listener: (event: RivuletEvents[Name]) => void): void {
@@ -358,10 +368,11 @@ export class Rivulet {
 
   /** Closes all connections and streams. Afterwards `fetch` forwards to the global one. */
   async destroy(): Promise<void> {
-    this.#stopStats();
     await this.#lifecycle.destroy();
     this.#qualityReader?.close();
     this.#emitter.clear();
+    // Without listeners, this stops its timer.
+    this.#statsChanged();
   }
 
   get #session(): Session | undefined {
@@ -396,7 +407,7 @@ export class Rivulet {
 
   #countUnlisted(bytes: number, cause: Cause): void {
     if (this.state === "starting") void this.ready.then(() => this.#countUnlisted(bytes, cause), Boolean);
-    else if (bytes > 0) this.#session?.bypassed(bytes, cause);
+    else if (bytes > 0) this.#session?.ledger.addUnlisted(bytes, cause);
   }
 
   #missed(url: string, mayBeMedia: boolean): void {
@@ -404,11 +415,10 @@ export class Rivulet {
     for (const { manifest } of this.#manifests) this.#hints?.missed(manifest, url, mayBeMedia);
   }
 
-  #onRunning(session: Session, { manifest }: CheckedOptions): void {
-    for (const [tab, wishes] of this.#wishes) session.prefetcher.want(tab, wishes);
+  #onRunning({ manifest }: CheckedOptions): void {
     this.#hints = new UrlHints(manifest || this.#environment.pageUrl);
     if (this.#first) this.#debug.write("manifest", `loaded, files: ${this.#first.manifest.size}`);
-    this.#stopStats = emitStats(this.#emitter, () => (session.isJudging ? undefined : this.stats));
+    this.#statsChanged();
   }
 
   async #openIpfs(): Promise<Ipfs> {

@@ -1,11 +1,9 @@
 import type { EngineEvent } from "../engine/io.ts";
 import { ENGINE_DEFAULTS } from "../engine/options.ts";
-import { isPageEnding, watchPageEnd } from "../platform/page-lifecycle.ts";
+import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import { abortable, within } from "../platform/timers.ts";
-import type { SearchHit } from "../protocol/network-frame.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
-import type { Counts } from "./account.ts";
 import { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "./bandwidth/origin-capacity.ts";
 import {
@@ -18,25 +16,19 @@ import {
 } from "./deadlines.ts";
 import { enforceLimits } from "./enforce-limits.ts";
 import { isSegment, type PlainGet } from "./http.ts";
-import { Manifests } from "./manifests.ts";
+import type { ManifestSources } from "./manifest/manifest-sources.ts";
+import { Manifests, type ManifestsPorts } from "./manifests.ts";
 import { OpenContents } from "./open-contents.ts";
 import { OpenManifest } from "./open-manifest.ts";
-import type { SearchOptions } from "./options.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
-import { titleOf } from "./plugins/admission/titles.ts";
-import { FollowedChain } from "./plugins/chain/index.ts";
-import { startPrefetcher } from "./plugins/prefetch/index.ts";
-import type { Prefetcher } from "./plugins/prefetch/prefetcher.ts";
-import { ManifestsSource } from "./plugins/prefetch/source.ts";
-import { Streams } from "./plugins/streams/streams.ts";
-import type { Cause } from "./reasons/cause.ts";
-import { Situation } from "./reasons/fallback-classifier.ts";
+import { type Hooks, type PluginSession, provided, type SegmentSource } from "./plugin.ts";
+import type { PluginHost } from "./plugin-host.ts";
+import { FallbackClassifier } from "./reasons/fallback-classifier.ts";
 import { OriginLedger } from "./reasons/ledger.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
-import { maySeed, type Sharing, sharingOf } from "./sharing.ts";
+import { type Sharing, sharingOf } from "./sharing.ts";
 import { type RivuletStats, statsOf } from "./statistics.ts";
-import { reportedTitle } from "./streams/reported-title.ts";
 import { SignalingTimeoutWatch } from "./unreachable.ts";
 
 /**
@@ -49,34 +41,39 @@ export const UNPACED_UPLINK = 3_000_000;
 const DEFAULT_BANDWIDTH: Line = { bytesPerSecond: 625_000, firstByteMs: 0 };
 
 /** What a page's manifests share: the engine with its connections, the signaling server, the bandwidth estimate and stats. */
-export class Session {
+export class Session implements PluginSession {
+  readonly parts: SessionParts;
+  readonly hooks: readonly Hooks[];
+  readonly engine: RunningEngine;
+  readonly contents: OpenContents;
   readonly manifests: Manifests;
-  readonly streams: Streams;
-  readonly prefetcher: Prefetcher;
-  readonly #parts: SessionParts;
-  readonly #situation: Situation;
-  readonly #ledger: OriginLedger;
+  readonly ledger: OriginLedger;
+  readonly #plugins: PluginHost;
   readonly #estimator: BandwidthEstimator;
-  readonly #engine: RunningEngine;
-  readonly #contents: OpenContents;
-  readonly #chain: FollowedChain;
   readonly #stopWatching: () => void;
   #closing: Promise<void> | undefined;
 
-  constructor(parts: SessionParts) {
-    this.#parts = parts;
-    const { options, environment, signaling, unreachable } = parts;
-    const { now, random } = environment;
+  constructor(parts: SessionParts, plugins: PluginHost) {
+    const { hooks } = plugins;
+    this.hooks = hooks;
+    this.#plugins = plugins;
+    this.parts = parts;
+    const { options, environment, discovery, unreachable } = parts;
+    const { now } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
     const mayStore = options.store === "indexeddb";
-    this.#situation = new Situation({
+    const classifier = new FallbackClassifier({
       now,
       unreachable,
       restriction: () =>
         parts.conditions.sharingLimit === "no-peers" ? "visitor-policy" : parts.policy.reason,
-      isUnpaired: () => parts.nat.limitsPairing && parts.policy.audience.size > 1,
+      isUnpaired: () => !!provided(hooks, "nat")?.limitsPairing && parts.policy.audience.size > 1,
     });
-    this.#ledger = new OriginLedger(parts.account, (cause) => this.#situation.judge(cause));
+    this.ledger = new OriginLedger(parts.account, (cause) => classifier.judge(cause));
+    for (const watcher of [classifier, new SignalingTimeoutWatch(unreachable)]) {
+      watcher.onState(discovery.state);
+      hooks.push(watcher);
+    }
 
     const engineOptions = {
       maxConnections,
@@ -89,7 +86,7 @@ export class Session {
         options.superPeers.length > 0
           ? superPeerTimeoutMs(options)
           : Math.max(ENGINE_DEFAULTS.announceTimeoutMs, minDiscoveryStepMs(options)),
-      guarded: parts.guard !== undefined,
+      guarded: options.authHeaders !== undefined,
       minConnectTimeoutMs: connectTimeoutMs(options),
       peersUnreachable: unreachable?.has("peers") ?? false,
     };
@@ -97,7 +94,7 @@ export class Session {
       { self: parts.peer, options: engineOptions },
       { perform: (effect) => perform(effect), onChunk: (bytes) => this.#estimator.peersSent(bytes) },
     );
-    this.#engine = engine;
+    this.engine = engine;
     const history = environment.bandwidthHistory;
     const stored = mayStore ? history : undefined;
     const capacity = new OriginCapacity((speed) => {
@@ -109,16 +106,11 @@ export class Session {
     const shared = {
       ...parts,
       streams,
-      ledger: this.#ledger,
+      ledger: this.ledger,
       estimator: this.#estimator,
       bandwidth: () => this.bandwidth,
-      onPlayed: (open: OpenManifest) => this.#chain.played(open),
-      onReplaced: (open: OpenManifest) => {
-        this.manifests.renew(open);
-        this.streams.renew(open);
-      },
+      hooks,
     };
-    this.#chain = new FollowedChain(parts, this);
     const contents: OpenContents = new OpenContents({
       engine,
       create: (source, content) => {
@@ -127,36 +119,15 @@ export class Session {
           ? Math.max(history?.ofPage(source.manifest.base) ?? 0, stored?.read() ?? 0)
           : 0;
         if (earlier > 0) capacity.assume(earlier);
-        return new OpenManifest({
-          ...shared,
-          ...source,
-          prefetcher: this.prefetcher,
-          engine: content,
-        });
+        return new OpenManifest({ ...shared, ...source, engine: content });
       },
-      onChange: () => this.#chain.choose(contents.all),
+      onChange: () => {
+        for (const hook of hooks) hook.onContents?.(contents.all);
+      },
     });
-    this.#contents = contents;
-    this.manifests = new Manifests({
-      ...parts,
-      open: (source) => contents.open(source),
-      waitMs: manifestTimeoutMs(options),
-      drop: (open) => contents.drop(open),
-      now,
-      random,
-      recent: mayStore ? environment.recentParts : undefined,
-    });
-    this.streams = new Streams({
-      ...parts,
-      contents,
-      manifests: this.manifests,
-      ledger: this.#ledger,
-      // A dry run, and a page below `minViewers`, must find their swarms to learn of others.
-      mayDownload: () => parts.conditions.sharingLimit !== "no-peers" && parts.policy.announces,
-      mayUpload: () => maySeed(parts),
-      peerCount: () => engine.peers().length,
-    });
-    this.prefetcher = startPrefetcher(parts, new ManifestsSource(this.manifests, engine));
+    this.contents = contents;
+    this.manifests = this.#createManifests(parts);
+    hooks.push({ onReplaced: (open) => this.manifests.renew(open) });
     const perform = performInPage({
       origin: {
         start: (effect) => contents.get(effect.content)?.origin.start(effect),
@@ -164,40 +135,44 @@ export class Session {
           for (const { origin } of contents.all) origin.cancel(fetch);
         },
       },
-      tracker: this.#situation.watchAnnounces(signaling.tracker),
+      tracker: discovery,
       streams,
       onEvent: (event) => this.#onEvent(event),
     });
 
-    parts.guard?.attach({
-      input: engine.input,
-      peers: () => engine.peers(),
-      titleOf: (swarm) => titleOf(swarm, contents.all, parts),
-    });
-    void parts.network.then((network) => this.#closing ?? network?.attach(this, engine, signaling));
     this.#stopWatching = this.#watch();
-    parts.reporter.start((isEnd) => {
-      parts.dials.settle(isEnd);
-      this.#totals();
-    });
+    plugins.start(this);
+  }
+
+  privateManifests(sources: ManifestSources): Manifests {
+    return this.#createManifests({ sources, storage: undefined });
+  }
+
+  async addManifest(url: string): Promise<void> {
+    await Promise.all([this.manifests.add(url), this.#plugins.load("manifest")]);
+  }
+
+  /** Undefined until a player has needed it. */
+  get segments(): SegmentSource | undefined {
+    return provided(this.hooks, "segments");
   }
 
   /** See `OpenManifest.fetch`. A manifest that may list the URL and is still loading gets as long as the first one did. */
   async fetch(request: PlainGet): Promise<Response | undefined> {
-    const { environment, debug } = this.#parts;
+    const { environment, debug } = this.parts;
     const { url, signal } = request;
     let { playback } = request;
     this.#played(isSegment(request) ? playback?.playlist : playback && url);
     // Hashes are worth no wait where no peer may send.
-    if (playback && !this.#parts.policy.connects) playback = { ...playback, dueInMs: 0 };
-    const loading = this.manifests.need(url);
-    if (loading) {
+    if (playback && !this.parts.policy.connects) playback = { ...playback, dueInMs: 0 };
+    const loading = [this.manifests.need(url), isSegment(request) && this.#plugins.load("player")];
+    if (loading.some(Boolean)) {
       const since = environment.now();
-      const waiting = abortable(loading, signal);
+      const waiting = abortable(Promise.all(loading), signal);
       await (playback ? within(setupWaitMs(playback), waiting) : waiting);
       playback &&= later(playback, environment.now() - since);
     }
-    if (playback && isSegment(request)) return this.streams.fetch({ ...request, playback });
+    if (playback && isSegment(request)) return this.segments?.fetch({ ...request, playback });
     const open = this.manifests.listing(url, !!playback) ?? (playback && this.manifests.liveFor(url));
     if (!open) debug.toOrigin(url, "the manifest does not list it");
     return open?.fetch({ ...request, playback });
@@ -207,61 +182,43 @@ export class Session {
   async keep(segment: LoadedSegment): Promise<void> {
     this.#played(segment.playback?.playlist);
     if (segment.timing) this.#estimator.originLoaded(segment.bytes.byteLength, segment.timing);
-    await this.streams.keep(segment);
-    if (!segment.isCounted) await this.#ledger.counted();
-  }
-
-  bypassed(bytes: number, cause: Cause): void {
-    this.#ledger.addUnlisted(bytes, cause);
+    const loading = this.#plugins.load("player");
+    // A player's segments must not pile up behind a script that never loads. Counted ones come one at a time.
+    if (loading) await (segment.isCounted ? loading : within(manifestTimeoutMs(this.parts.options), loading));
+    if (this.segments) await this.segments.keep(segment);
+    else if (!segment.isCounted) this.ledger.addUnlisted(segment.bytes.byteLength, "not-listed");
+    if (!segment.isCounted) await this.ledger.counted();
   }
 
   pausePrefetch(playlist: string | undefined): void {
-    for (const open of this.#contents.all) open.pausePrefetch(playlist);
+    for (const open of this.contents.all) open.pausePrefetch(playlist);
   }
 
   /** The bandwidth estimate; a default while all bytes have come from the store. */
   get bandwidth(): Line | undefined {
-    return (
-      this.#estimator.estimate ?? (this.#parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined)
-    );
+    return this.#estimator.estimate ?? (this.parts.account.totals.storeBytes ? DEFAULT_BANDWIDTH : undefined);
   }
 
   /** Whether any peer is connected or being dialled; undefined while that is unknown. */
   get hasPeers(): boolean | undefined {
-    return this.#contents.all.some(({ hasSwarm }) => hasSwarm) && this.#engine.hasPeers;
+    return this.contents.all.some(({ hasSwarm }) => hasSwarm) && this.engine.hasPeers;
   }
 
   get sharing(): Sharing {
-    return sharingOf(this.#parts);
-  }
-
-  /** True for the moment in which reading `stats` would fix the reason of some bytes by a guess. */
-  get isJudging(): boolean {
-    return this.#ledger.wouldGuess;
-  }
-
-  #totals(): Counts {
-    // This may be the last beacon or report.
-    if (isPageEnding()) this.#ledger.flush();
-    return this.#ledger.read();
+    return sharingOf(this.parts);
   }
 
   get stats(): RivuletStats {
-    const { peer, signaling } = this.#parts;
-    const report = {
-      ...statsOf(this.#totals()),
+    const { peer, discovery, policy } = this.parts;
+    const stats: RivuletStats = {
+      ...statsOf(this.ledger.read()),
       peer,
-      tracker: signaling.state,
-      peers: this.#engine.peers(),
-      resources: this.#contents.all.flatMap(({ statistics }) => statistics.report()),
+      tracker: discovery.state,
+      group: policy.group,
+      peers: this.engine.peers(),
+      resources: this.contents.all.flatMap(({ statistics }) => statistics.report()),
     };
-    const { kind: nat } = this.#parts.nat;
-    return { ...report, group: this.#parts.policy.group, ...(nat && { nat }), ...this.prefetcher.stats };
-  }
-
-  async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
-    const { search } = await this.#parts.extension("network");
-    return search({ network: this.#parts.network, manifests: this.manifests }, words, options);
+    return Object.assign(stats, ...this.hooks.map((hook) => hook.stats?.()));
   }
 
   close(): Promise<void> {
@@ -270,51 +227,55 @@ export class Session {
   }
 
   async #close(): Promise<void> {
-    this.#ledger.flush();
-    this.#parts.reporter.close();
+    this.ledger.flush();
+    this.#plugins.close();
     this.#stopWatching();
-    this.prefetcher.close();
-    this.streams.close();
     this.manifests.close();
-    this.#contents.close();
-    const closing = this.#engine.close();
-    this.#chain.close();
-    this.#parts.signaling.tracker.close();
+    this.contents.close();
+    const closing = this.engine.close();
+    this.parts.discovery.close();
     await closing;
   }
 
-  /** `video`: the URL of a playlist, or of a media element's file. */
+  #createManifests(own: Pick<ManifestsPorts, "sources" | "storage" | "emitter">): Manifests {
+    const { options, environment, problem } = this.parts;
+    return new Manifests({
+      ...own,
+      problem,
+      now: environment.now,
+      random: environment.random,
+      open: (source) => this.contents.open(source),
+      drop: (open) => this.contents.drop(open),
+      waitMs: manifestTimeoutMs(options),
+    });
+  }
+
   #played(video: string | undefined): void {
-    if (video) this.#parts.reporter.played(video, () => reportedTitle(video, this.#parts));
+    if (video) for (const hook of this.hooks) hook.onVideo?.(video);
   }
 
   /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
   #watch(): () => void {
-    const { emitter, problem, offer, signaling, trackerGraceMs, unreachable } = this.#parts;
-    const { input, connections, unsaved } = this.#engine;
-    const timeoutWatch = new SignalingTimeoutWatch(unreachable);
-    signaling.listen(
-      this.#situation.watchResponses(
-        trackerInputs({
-          input,
-          connections,
-          onState: (state) => {
-            timeoutWatch.onState(state);
-            if (state === "down") offer.expectNone();
-            emitter.emit("tracker", { state });
-          },
-          onRefused: problem,
-          timeoutMs: trackerGraceMs,
-        }),
-      ),
+    const { emitter, problem, offer, discovery, trackerGraceMs } = this.parts;
+    const { input, connections, unsaved } = this.engine;
+    discovery.listen(
+      trackerInputs({
+        input,
+        connections,
+        onState: (state) => {
+          if (state === "down") offer.expectNone();
+          emitter.emit("tracker", { state });
+        },
+        onRefused: problem,
+        timeoutMs: trackerGraceMs,
+      }),
     );
     const unwatchPage = watchPageEnd({
       onEnd: () => connections.leave(),
       onHidden: () => void unsaved.flush(),
     });
-    const unwatchLimits = enforceLimits(this.#parts, this.#engine);
+    const unwatchLimits = enforceLimits(this.parts, this.engine);
     return () => {
-      timeoutWatch.close();
       unwatchLimits();
       unwatchPage();
     };
@@ -322,19 +283,16 @@ export class Session {
 
   /** Turns the engine's events into the page's events and stats. */
   #onEvent(event: EngineEvent): void {
-    const { emitter, unreachable } = this.#parts;
-    if ("content" in event) return this.#contents.get(event.content)?.onEvent(event);
-    this.#situation.onEvent(event);
-    this.#chain.onEvent(event);
+    const { emitter, unreachable } = this.parts;
+    for (const hook of this.hooks) hook.onEvent?.(event);
+    if ("content" in event) return this.contents.get(event.content)?.onEvent(event);
     switch (event.type) {
       case "uploaded":
-        return this.#parts.account.add("uploadedBytes", event.bytes);
+        return this.parts.account.add("uploadedBytes", event.bytes);
       case "peers-unreachable":
         return unreachable?.set("peers", true);
       case "peer-connected":
         unreachable?.set("peers", false);
-        this.#parts.nat.connected();
-        this.#parts.dials.connected(event.peer);
         return emitter.emit("peer-connected", { peer: event.peer });
       case "peer-banned":
       case "peer-disconnected":

@@ -1,8 +1,9 @@
+import type { ContentId } from "../base/ids.ts";
 import type { ConditionPolicy, Conditions } from "../platform/conditions.ts";
 import { MAX_CHUNK_BYTES } from "../protocol/limits.ts";
+import type { VisitGroup } from "../protocol/signaling/report.ts";
 import type { Account } from "./account.ts";
 import type { CheckedOptions } from "./options.ts";
-import type { PagePolicy } from "./plugins/policy/page-policy.ts";
 
 /** Whether a page currently exchanges data with peers, and what limits that. */
 export interface Sharing {
@@ -25,11 +26,35 @@ export type SharingPolicy =
   | "control-group"
   | "dry-run";
 
+export type PolicyReason = "site-policy" | "site-group" | "control-group" | "dry-run";
+
+/** What the site's policy means for this visit. It only restricts: the options and the visitor's conditions apply besides. */
+export interface Policy {
+  readonly group: VisitGroup;
+  readonly audience: { readonly size: number };
+  /** Whether the page joins its swarms at the signaling server. */
+  readonly announces: boolean;
+  /** Whether the page offers its pieces, if only to an audience that is still to come. */
+  readonly seeds: boolean;
+  /** Whether the page may have peer connections. */
+  readonly connects: boolean;
+  /** Why it may have none. */
+  readonly limit: PolicyReason | undefined;
+  /** Why it may not upload. */
+  readonly uploadLimit: PolicyReason | undefined;
+  /** Why bytes come from the origin, if the policy is the cause. It is not for a page that is alone anyway. */
+  readonly reason: PolicyReason | undefined;
+  /** Whether the page may meet peers in a swarm, or without one: in any. A swarm of unknown size counts as too small. */
+  admits(swarm?: ContentId): boolean;
+  /** Calls the listener when any of the above has changed. Returns a function that removes it. */
+  onChange(listener: () => void): () => void;
+}
+
 interface SharingParts {
   readonly conditions: Conditions;
   readonly options: CheckedOptions;
   readonly account: Account;
-  readonly policy: PagePolicy;
+  readonly policy: Policy;
 }
 
 export function sharingOf(parts: SharingParts): Sharing {

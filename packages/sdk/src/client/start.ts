@@ -1,24 +1,16 @@
+import { RivuletError } from "../base/errors.ts";
 import type { TrackerEvents } from "../engine/ports.ts";
 import { createIdentity } from "../platform/crypto.ts";
-import { within } from "../platform/timers.ts";
-import { openTracker, type PausableTracker } from "../platform/tracker/discovery.ts";
-import type { Logins } from "./admission/logins.ts";
-import { minDiscoveryStepMs, signalingTimeoutMs, superPeerTimeoutMs } from "./deadlines.ts";
+import { Discovery } from "../platform/tracker/discovery.ts";
+import { minDiscoveryStepMs, signalingTimeoutMs } from "./deadlines.ts";
 import { placeEngine } from "./engine-placement.ts";
 import { loadExtension } from "./extensions/index.ts";
 import type { Ipfs } from "./extensions/ipfs/index.ts";
-import type { PageNetwork } from "./extensions/overlay/index.ts";
 import { ManifestSources } from "./manifest/manifest-sources.ts";
-import { Guard } from "./plugins/admission/index.ts";
-import { natTracker } from "./plugins/nat/index.ts";
-import { PageNat } from "./plugins/nat/page-nat.ts";
-import { PolicyTracker } from "./plugins/policy/index.ts";
-import { PagePolicy } from "./plugins/policy/page-policy.ts";
-import { watchReachability } from "./plugins/reachability/index.ts";
-import { DialCounts } from "./plugins/reports/index.ts";
-import { Reporter } from "./reporter.ts";
+import { type Hooks, provided } from "./plugin.ts";
+import { PluginHost } from "./plugin-host.ts";
 import { Session } from "./session.ts";
-import type { SessionParts } from "./session-parts.ts";
+import type { PageParts, SessionContext } from "./session-parts.ts";
 import { ServiceOffer } from "./streams/service-offer.ts";
 
 interface Attempt {
@@ -33,12 +25,7 @@ interface Attempt {
  * @throws RivuletError when the manifest cannot be used or the browser lacks what is needed.
  */
 export async function startSession(
-  parts: Pick<
-    SessionParts,
-    "options" | "environment" | "emitter" | "debug" | "problem" | "quality" | "account"
-  > & {
-    readonly logins: Logins;
-  },
+  parts: PageParts,
   ipfs: () => Promise<Ipfs>,
   { signal, retry }: Attempt,
 ): Promise<Session> {
@@ -46,23 +33,51 @@ export async function startSession(
   const { extension = loadExtension } = environment;
   const hasher = environment.hasher();
   const conditions = environment.conditions(options);
-  const iceTransportPolicy = conditions.relayOnly ? "relay" : options.iceTransportPolicy;
-  // Nothing is stored for a visitor who has refused peers.
-  const remembers =
-    options.signal && options.store === "indexeddb" && !conditions.because.includes("globalPrivacyControl");
-  const nat = new PageNat({
-    probe: iceTransportPolicy === "relay" ? undefined : environment.probeNat,
-    storage: remembers ? environment.natStorage : undefined,
-    hasOwnServers: options.iceServers.length > 0,
-    debug: parts.debug,
-  });
+  const hooks: Hooks[] = [];
   // Before anything is fetched: this throws in a browser without WebRTC.
   const transport = environment.transport({
     ...options,
-    iceTransportPolicy,
-    isBehindCone: () => nat.kind === "cone",
+    iceTransportPolicy: conditions.relayOnly ? "relay" : options.iceTransportPolicy,
+    isBehindCone: () => provided(hooks, "nat")?.kind === "cone",
   });
-  const guard = options.authHeaders && new Guard({ ...parts, fetch: environment.fetch });
+  const { peer, secret } = environment.identity ?? (await createIdentity(hasher, environment.randomBytes));
+  const offer = new ServiceOffer();
+  if (!options.signal) offer.expectNone();
+  const open = (events: TrackerEvents, token = options.token) =>
+    environment.tracker({
+      url: options.signal,
+      token,
+      peer,
+      secret,
+      events,
+      onManifestService: (info) => offer.welcomed(info),
+      onNatProbeUrls: (urls) => {
+        for (const hook of hooks) hook.onNatProbeUrls?.(urls);
+      },
+      onReportChannel: (channel) => {
+        for (const hook of hooks) hook.onReportChannel?.(channel);
+      },
+    });
+  const discovery = new Discovery((events) => guard?.tracker(open, events) ?? open(events), hooks, false);
+  const storage = options.store === "indexeddb" ? environment.storage : undefined;
+  const signalingStorage =
+    options.signal && !conditions.because.includes("globalPrivacyControl") ? storage : undefined;
+  const context: SessionContext = {
+    ...parts,
+    extension,
+    conditions,
+    peer,
+    offer,
+    discovery,
+    storage,
+    signalingStorage,
+  };
+  const plugins = new PluginHost(context, hooks);
+  await plugins.setUp();
+  signal.throwIfAborted();
+  const [policy, guard] = [provided(hooks, "policy"), provided(hooks, "admission")];
+  if (!policy || (options.authHeaders && !guard))
+    throw new RivuletError("unsupported-browser", "The plugin that decides who may connect did not load.");
   const sources = new ManifestSources({ options, environment, guard, hasher, ipfs });
   const startedAt = environment.now();
   const loading = options.manifest ? sources.load(options.manifest, retry) : Promise.resolve(undefined);
@@ -76,52 +91,10 @@ export async function startSession(
     signal.throwIfAborted();
   }
   const placement = placeEngine({ options, environment, problem, transport, hasher });
-  let signaling: PausableTracker | undefined;
   let session: Session | undefined;
   try {
-    const { peer, secret } = environment.identity ?? (await createIdentity(hasher, environment.randomBytes));
-    const { signal: url } = options;
-    const offer = new ServiceOffer();
-    if (!url) offer.expectNone();
-    const open = (events: TrackerEvents, token = options.token) =>
-      environment.tracker({
-        url,
-        token,
-        peer,
-        secret,
-        events: dials.watch(events),
-        onNatProbeUrls: (urls) => nat.useUrls(urls),
-        onManifestService: (info) => offer.welcomed(info),
-        onReportChannel: (channel) => reporter.welcomed(channel),
-      });
-    const policy = new PagePolicy(
-      environment.random,
-      remembers ? environment.policyStorage : undefined,
-      environment.cohort,
-    );
-    const reporter = new Reporter({ ...parts, now: environment.now, policy });
-    const dials = new DialCounts(parts.account, environment.now);
-    policy.onChange(() => policy.connects || dials.cancelled());
-    const guarded = (events: TrackerEvents) => guard?.tracker(open, events) ?? open(events);
-    const withNat = (events: TrackerEvents) => natTracker({ nat, policy, open: guarded }, events);
-    const server = (events: TrackerEvents) =>
-      new PolicyTracker({ policy, open: withNat, now: environment.now }, events);
-    let loaded: PageNetwork | undefined;
-    const loadNetwork = async () => {
-      if (options.superPeers.length > 0)
-        loaded = new (await extension("network")).PageNetwork({ ...parts, conditions, policy, peer });
-      return loaded;
-    };
-    // The signaling server works without the overlay, whose script may be late or missing.
-    const network = url ? loadNetwork().catch((error) => void problem(error)) : loadNetwork();
-    await (url ? within(superPeerTimeoutMs(options), network) : network);
-    signaling = openTracker(
-      watchReachability(
-        { ...parts, conditions, policy, nat },
-        (events) => loaded?.tracker(events, server) ?? server(events),
-      ),
-      conditions.sharingLimit !== "no-peers",
-    );
+    await Promise.all(hooks.map((hook) => hook.beforeConnect?.({ policy })));
+    discovery.allow(conditions.sharingLimit !== "no-peers");
     const dialledAt = (retry ? undefined : environment.dialledAt) ?? environment.now();
     const source = await loading;
     // A manifest that the page had loaded before came from the browser's cache.
@@ -137,31 +110,18 @@ export async function startSession(
           signalingTimeoutMs({ manifestMs, sinceDialledMs: environment.now() - dialledAt }),
         );
     signal.throwIfAborted();
-    session = new Session({
-      ...parts,
-      extension,
-      conditions,
-      policy,
-      nat,
-      reporter,
-      dials,
-      sources,
-      createEngine,
-      peer,
-      guard,
-      offer,
-      signaling,
-      network,
-      unreachable,
-      trackerGraceMs,
-    });
+    session = new Session(
+      { ...context, policy, sources, createEngine, unreachable, trackerGraceMs },
+      plugins,
+    );
     signal.addEventListener("abort", () => void session?.close());
     if (source) await session.manifests.add(options.manifest, source);
     return session;
   } catch (error) {
     if (session) await session.close();
     else {
-      signaling?.tracker.close();
+      plugins.close();
+      discovery.close();
       placement.close();
     }
     throw error;

@@ -1,7 +1,6 @@
 import type { NatKind } from "../protocol/signaling/nat.ts";
 import { FALLBACK_REASONS, type OriginBytesByReason, type VisitGroup } from "../protocol/signaling/report.ts";
 import type { Counts } from "./account.ts";
-import type { PrefetchStats } from "./plugins/prefetch/ledger.ts";
 import { NO_QUALITY, type QualityStats } from "./quality/quality-stats.ts";
 
 /** Bytes handed to the page, by where they came from. */
@@ -18,6 +17,16 @@ export interface ResourceStats extends BytesBySource {
   readonly sizeBytes: number;
   /** Bytes from each peer, by peer id. */
   readonly peers: Readonly<Record<string, number>>;
+}
+
+/** How much was prefetched for pages that the visitor had not opened yet, and what became of it. */
+export interface PrefetchStats {
+  /** Bytes that this page prefetched from peers. */
+  readonly prefetchedBytes: number;
+  /** Prefetched bytes that this page used, also those that an earlier page prefetched. */
+  readonly prefetchUsedBytes: number;
+  /** Prefetched bytes in this browser that no page has used yet. */
+  readonly prefetchUnusedBytes: number;
 }
 
 export interface PeerStats {

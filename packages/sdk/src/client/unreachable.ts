@@ -1,5 +1,6 @@
 import { second } from "../base/time.ts";
 import type { TrackerStatus } from "../platform/tracker/discovery.ts";
+import { pageStorage } from "./page-storage.ts";
 
 /** What was unreachable. `tracker`: the signaling server. `peers`: every dial failed. `others`: the swarm was empty. */
 export type Party = "tracker" | "peers" | "others";
@@ -10,28 +11,13 @@ export interface Unreachable {
   set(party: Party, isUnreachable: boolean): void;
 }
 
-export const PARTIES: readonly Party[] = ["tracker", "peers", "others"];
-
-const keyOf = (party: Party): string => `rivulet: ${party} out of reach`;
-
 /** Kept in `localStorage` for the whole site, until a connection succeeds. Where that is forbidden, nothing is kept. */
 export const storedUnreachable: Unreachable = {
-  has(party) {
-    try {
-      return localStorage.getItem(keyOf(party)) !== null;
-    } catch {
-      return false;
-    }
-  },
+  has: (party) => pageStorage.read(`${party} out of reach`) !== undefined,
   set(party, isUnreachable) {
     // Each write is an event in the site's other tabs.
     if (isUnreachable === storedUnreachable.has(party)) return;
-    try {
-      if (isUnreachable) localStorage.setItem(keyOf(party), "1");
-      else localStorage.removeItem(keyOf(party));
-    } catch {
-      // Where the storage is full or forbidden, the next page waits again, for a short time.
-    }
+    pageStorage.write(`${party} out of reach`, isUnreachable ? "1" : undefined);
   },
 };
 

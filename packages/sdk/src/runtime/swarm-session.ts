@@ -8,7 +8,7 @@ import type { EngineOptions } from "../engine/options.ts";
 import type { Transport } from "../engine/ports.ts";
 import type { Identity } from "../platform/crypto.ts";
 import { deferred } from "../platform/timers.ts";
-import type { PausableTracker, TrackerStatus } from "../platform/tracker/discovery.ts";
+import type { Discovery, TrackerStatus } from "../platform/tracker/discovery.ts";
 import type { SyncHasher } from "../protocol/knowledge.ts";
 import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
@@ -24,7 +24,7 @@ export interface SwarmSessionParts {
   readonly hash?: SyncHasher;
   readonly randomBytes: (length: number) => Uint8Array;
   readonly transport: Transport;
-  readonly signaling: PausableTracker;
+  readonly signaling: Discovery;
   readonly pieces: Pick<VerifiedPieces, "verify" | "keep" | "read">;
   /** Undefined where no content has an origin. */
   readonly origin?: Parameters<typeof performEffects>[0]["origin"];
@@ -49,7 +49,7 @@ export class SwarmSession {
   readonly #engine: Engine;
   readonly #runner: EngineRunner;
   readonly #connections: PeerConnections;
-  readonly #signaling: PausableTracker;
+  readonly #signaling: Discovery;
   readonly #now: () => number;
   #nextWant = 1;
 
@@ -70,7 +70,7 @@ export class SwarmSession {
       piecesOf: () => parts.pieces,
       connections,
       ...(parts.origin && { origin: parts.origin }),
-      tracker: this.#signaling.tracker,
+      tracker: this.#signaling,
       streams: { get: (want) => ({ deliver, fail: () => parts.onWantFailed?.(want) }) },
       onEvent,
     });
@@ -134,6 +134,6 @@ export class SwarmSession {
   close(): void {
     this.#runner.stop();
     this.#connections.leave();
-    this.#signaling.tracker.close();
+    this.#signaling.close();
   }
 }

@@ -1,14 +1,13 @@
 import type { RivuletError } from "../base/errors.ts";
 import { minute } from "../base/time.ts";
 import type { RivuletEvents } from "../client/events.ts";
-import type { PrefetchStats } from "../client/plugins/prefetch/ledger.ts";
 import {
   addQuality,
   isEmptyQuality,
   NO_QUALITY,
   type QualityStats,
 } from "../client/quality/quality-stats.ts";
-import type { RivuletStats } from "../client/statistics.ts";
+import type { PrefetchStats, RivuletStats } from "../client/statistics.ts";
 import type { FallbackReason, OriginBytesByReason, VisitGroup } from "../protocol/signaling/report.ts";
 
 /** What the beacon reads: a `Rivulet`, or anything of its shape. */

@@ -1,11 +1,5 @@
 import { second } from "../base/time.ts";
-import { browserBandwidthHistory } from "../client/bandwidth/bandwidth-history.ts";
-import { storedRecentParts } from "../client/manifest/recent-parts.ts";
-import { POLICY_ENTRIES, storedPolicy } from "../client/page-storage.ts";
-import { storedNat } from "../client/plugins/nat/stored-nat.ts";
-import { storedUnused } from "../client/plugins/prefetch/ledger.ts";
-import { storedSegments } from "../client/streams/stored-segments.ts";
-import { PARTIES, storedUnreachable } from "../client/unreachable.ts";
+import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./csp.ts";
@@ -51,13 +45,7 @@ export async function forget(current: SharedRivulet | undefined): Promise<void> 
       .filter(({ active }) => hasRivuletName(active))
       .map((registration) => registration.unregister()),
   );
-  for (const party of PARTIES) storedUnreachable.set(party, false);
-  for (const entry of POLICY_ENTRIES) storedPolicy.write(entry, undefined);
-  storedNat.write(undefined);
-  browserBandwidthHistory.write(undefined);
-  storedRecentParts.write([]);
-  storedUnused.write([]);
-  storedSegments.write(undefined);
+  for (const entry of STORED_ENTRIES) pageStorage.write(entry, undefined);
   // Where storage is forbidden there is nothing to remove.
   await clearAll().catch(() => undefined);
 }

@@ -1,8 +1,8 @@
 import { second } from "../base/time.ts";
 import { fixedWaitMs, LAZY_START_MS, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
+import type { PrefetchSite } from "../client/next-page/wishes.ts";
 import type { GivenOptions } from "../client/options.ts";
-import type { PrefetchSite } from "../client/plugins/prefetch/prefetcher.ts";
 import { pageQuality } from "../client/quality/page-quality.ts";
 import type { SiteOptions } from "../client/script-attributes.ts";
 import { startWorker } from "../client/start-worker.ts";

@@ -28,7 +28,7 @@ test("a stall, a start and a page view emit stats, and time that passes does not
   const [emitter, log] = [pageEmitter(), new QualityLog()];
   const listener = t.mock.fn();
   emitter.on("stats", listener);
-  const stop = emitStats(emitter, () => ({ ...NO_STATS, quality: log.stats }));
+  const changed = emitStats(emitter, () => ({ ...NO_STATS, quality: log.stats }));
   const periods = [
     {},
     { playedMs: 500, bitrate: 1000, bitrateKnownMs: 500 },
@@ -39,9 +39,9 @@ test("a stall, a start and a page view emit stats, and time that passes does not
   ];
   const counts = periods.map((period) => {
     log.add(period);
+    changed();
     t.mock.timers.tick(500);
     return listener.mock.callCount();
   });
-  stop();
   assert.deepEqual(counts, [1, 1, 2, 2, 3, 4]);
 });

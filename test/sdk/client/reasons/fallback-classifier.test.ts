@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ContentId, DialId } from "#sdk/base/ids.ts";
 import { Account } from "#sdk/client/account.ts";
-import { Situation } from "#sdk/client/reasons/fallback-classifier.ts";
+import { FallbackClassifier } from "#sdk/client/reasons/fallback-classifier.ts";
 import { OriginLedger } from "#sdk/client/reasons/ledger.ts";
 import type { Party } from "#sdk/client/unreachable.ts";
 import { rankReasons } from "#sdk/protocol/index.ts";
+import { discoveryStage } from "#test/support/client/discovery-stage.ts";
 import { CONTENT, peerId } from "../../../support/client/sample.ts";
 
 const OTHER = peerId("a");
@@ -16,31 +17,18 @@ const TITLE = "b".repeat(64) as ContentId;
 function page(remembered?: Party, isUnpaired = false) {
   const clock = { ms: 0 };
   const nothing = () => undefined;
-  const situation = new Situation({
+  const classifier = new FallbackClassifier({
     now: () => clock.ms,
     restriction: nothing,
     isUnpaired: () => isUnpaired,
     unreachable: { has: (party) => party === remembered },
   });
-  const tracker = situation.watchAnnounces({
-    announce: nothing,
-    leave: nothing,
-    introduce: nothing,
-    close: nothing,
-  });
-  const server = situation.watchResponses({
-    onState: nothing,
-    onReached: nothing,
-    onPeers: nothing,
-    onIntroduction: nothing,
-    onUnknownPeer: nothing,
-    onRefused: nothing,
-  });
+  const { tracker, server } = discoveryStage(() => classifier);
   const announce = (swarm = CONTENT, want = 8) => tracker.announce(swarm, { want, complete: false });
   announce();
   return {
     clock,
-    situation,
+    classifier,
     tracker,
     server,
     announce,
@@ -48,7 +36,7 @@ function page(remembered?: Party, isUnpaired = false) {
       server.onPeers(swarm, others ? [{ peer: OTHER, complete: true }] : [], 1000),
     /** A guess ends in a question mark. */
     verdict: () => {
-      const { reason, isGuess } = situation.judge("not-on-peers");
+      const { reason, isGuess } = classifier.judge("not-on-peers");
       return isGuess ? `${reason}?` : reason;
     },
   };
@@ -66,7 +54,7 @@ test("a server that never welcomes, or responds to no announce, counts as down",
   assert.deepEqual(overTime(page()), ["alone?", "no-signaling?", "no-signaling"]);
   assert.equal(page("tracker").verdict(), "no-signaling?");
   const refused = page();
-  refused.server.onState("up");
+  refused.server.onUp();
   assert.deepEqual(overTime(refused), ["alone?", "no-signaling?", "no-signaling"]);
 });
 
@@ -76,19 +64,19 @@ test("dials that do not open count as failed, and from the start if the last pag
     ["peers", "no-route?"],
   ] as const) {
     const visitor = page(remembered);
-    visitor.server.onState("up");
+    visitor.server.onUp();
     visitor.lists(1);
     assert.deepEqual(overTime(visitor), [first, "no-route?", "no-route"]);
-    visitor.situation.onEvent({ type: "peer-connected", peer: OTHER });
+    visitor.classifier.onEvent({ type: "peer-connected", peer: OTHER });
     assert.equal(visitor.verdict(), "not-on-peers");
-    visitor.server.onState("down");
+    visitor.server.onDown();
     assert.equal(visitor.verdict(), "not-on-peers", "Connected peers need no server.");
   }
 });
 
 test("a page that is dialled in vain has no route either", () => {
   const visitor = page();
-  visitor.server.onState("up");
+  visitor.server.onUp();
   visitor.lists(0);
   assert.equal(visitor.verdict(), "alone");
   visitor.server.onIntroduction({ from: OTHER, content: CONTENT, dial: DIAL, signal: { type: "offer" } });
@@ -103,7 +91,7 @@ test("a page is alone again when the others have left, and not because it asked 
   ];
   for (const leave of leavings) {
     const visitor = page();
-    visitor.server.onState("up");
+    visitor.server.onUp();
     visitor.lists(0);
     visitor.announce(TITLE);
     assert.equal(visitor.verdict(), "alone?");
@@ -118,14 +106,14 @@ test("a page is alone again when the others have left, and not because it asked 
 });
 
 test("reading the counts fixes a guess for bytes that the page has, and a closing page loses none", () => {
-  const { situation, server, lists } = page();
-  const ledger = new OriginLedger(new Account(), (cause) => situation.judge(cause));
+  const { classifier, server, lists } = page();
+  const ledger = new OriginLedger(new Account(), (cause) => classifier.judge(cause));
   ledger.add(1, "too-early");
   ledger.addReported(10, "alone", () => undefined);
   assert.ok(ledger.wouldGuess);
   assert.deepEqual(rankReasons(ledger.read()), [["alone", 1]]);
   assert.ok(!ledger.wouldGuess);
-  server.onState("up");
+  server.onUp();
   lists(1);
   ledger.flush();
   assert.deepEqual(Object.fromEntries(rankReasons(ledger.read())), { alone: 1, "too-early": 10 });
@@ -134,7 +122,7 @@ test("reading the counts fixes a guess for bytes that the page has, and a closin
 test("a page from which the server hides all peers because of its NAT is not alone, but has no route", () => {
   const verdicts = [false, true].map((isUnpaired) => {
     const { server, lists, verdict } = page(undefined, isUnpaired);
-    server.onState("up");
+    server.onUp();
     lists(0);
     return verdict();
   });

@@ -46,13 +46,12 @@ async function withStage(run: (stage: Stage) => Promise<void>, make?: () => Orig
     wake();
   };
   const downloads = new OriginDownloads({
-    log: { originRequest: () => undefined },
     origin,
     manifest,
     requests: new PageRequests(),
     has: () => false,
     read: async () => undefined,
-    statistics: { originCompressed: () => undefined },
+    statistics: { originRequest: () => undefined, originCompressed: () => undefined },
     input,
     bandwidth: new BandwidthEstimator(() => 0),
     now: () => 0,
@@ -233,13 +232,12 @@ test("each response is measured from its request to its end, however it ends, an
     };
     const bandwidth = new Noted(() => now);
     const downloads = new OriginDownloads({
-      log: { originRequest: () => undefined },
       origin,
       manifest,
       requests: new PageRequests(),
       has: () => false,
       read: async () => undefined,
-      statistics: { originCompressed: () => undefined },
+      statistics: { originRequest: () => undefined, originCompressed: () => undefined },
       input: () => undefined,
       bandwidth,
       now: () => now,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { parseContentId } from "#sdk/base/ids.ts";
 import type { Tracker, TrackerEvents } from "#sdk/engine/ports.ts";
-import { openTracker, type TrackerListener } from "#sdk/platform/tracker/discovery.ts";
+import { Discovery, type TrackerListener } from "#sdk/platform/tracker/discovery.ts";
 import { CONTENT, dialId, peerId } from "../../../support/client/sample.ts";
 
 const OTHER = parseContentId("d".repeat(64));
@@ -17,7 +17,7 @@ const TRACKER: Tracker = {
 
 function open() {
   const found: { events?: TrackerEvents } = {};
-  const line = openTracker((events) => {
+  const line = new Discovery((events) => {
     found.events = events;
     return TRACKER;
   });
@@ -87,14 +87,14 @@ test("every event is passed on to the listener", () => {
   received.length = 0;
   const candidates = [{ peer: peerId("b"), complete: true }];
   events.onUp();
-  events.onPeers(CONTENT, candidates, 1000);
+  events.onPeers(CONTENT, candidates, 1000, 2);
   events.onIntroduction(INTRODUCTION);
   events.onUnknownPeer(peerId("b"), dialId("1"));
   events.onRefused(REFUSAL);
   events.onDown();
   assert.deepEqual(received, [
     ["state", "up"],
-    ["peers", CONTENT, candidates, 1000],
+    ["peers", CONTENT, candidates, 1000, 2],
     ["introduction", INTRODUCTION],
     ["unknown", peerId("b"), dialId("1")],
     ["refused", REFUSAL.message],
@@ -104,25 +104,28 @@ test("every event is passed on to the listener", () => {
 
 test("a tracker connects only while it is allowed to", () => {
   const made: string[] = [];
-  const line = openTracker(() => {
-    const name = `link ${made.length + 1}`;
-    made.push(name);
-    return {
-      announce: (_content, { want }) => made.push(`${name}: announce, want ${want}`),
-      leave: () => made.push(`${name}: leave`),
-      introduce: () => made.push(`${name}: introduce`),
-      close: () => made.push(`${name}: close`),
-    };
-  }, false);
+  const line = new Discovery(
+    () => {
+      const name = `link ${made.length + 1}`;
+      made.push(name);
+      return {
+        announce: (_content, { want }) => made.push(`${name}: announce, want ${want}`),
+        leave: () => made.push(`${name}: leave`),
+        introduce: () => made.push(`${name}: introduce`),
+        close: () => made.push(`${name}: close`),
+      };
+    },
+    [],
+    false,
+  );
   assert.deepEqual([line.state, made], ["off", []]);
-  const { tracker } = line;
   const act = () => {
-    tracker.introduce({ to: peerId("b"), content: CONTENT, dial: dialId("1"), signal: {} });
-    tracker.leave(OTHER);
+    line.introduce({ to: peerId("b"), content: CONTENT, dial: dialId("1"), signal: {} });
+    line.leave(OTHER);
   };
-  tracker.announce(CONTENT, { want: 1, complete: false });
-  tracker.announce(CONTENT, { want: 2, complete: false });
-  tracker.announce(OTHER, { want: 3, complete: false });
+  line.announce(CONTENT, { want: 1, complete: false });
+  line.announce(CONTENT, { want: 2, complete: false });
+  line.announce(OTHER, { want: 3, complete: false });
   act();
   line.allow(true);
   line.allow(true);
@@ -138,7 +141,7 @@ test("a tracker connects only while it is allowed to", () => {
 
 test("the listener receives the states of each connection", () => {
   const opened: TrackerEvents[] = [];
-  const line = openTracker((events) => {
+  const line = new Discovery((events) => {
     opened.push(events);
     return TRACKER;
   });

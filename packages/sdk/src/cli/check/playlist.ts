@@ -3,7 +3,7 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { downloadManifest } from "../../client/manifest/manifest-loader.ts";
-import { serviceUrl } from "../../client/plugins/streams/segment-lists.ts";
+import { serviceUrl } from "../../client/streams/service-offer.ts";
 import type { Variables } from "../../content/hls-playlist.ts";
 import { parseSegmentList } from "../../content/segment-list.ts";
 import { canonicalUrl } from "../../content/stream-urls.ts";

@@ -1,8 +1,7 @@
 import { toHex } from "../../base/bytes.ts";
 import { parseContentId } from "../../base/ids.ts";
 import { DEFAULTS } from "../../client/options.ts";
-import { serviceUrl } from "../../client/plugins/streams/segment-lists.ts";
-import { ServiceOffer } from "../../client/streams/service-offer.ts";
+import { ServiceOffer, serviceUrl } from "../../client/streams/service-offer.ts";
 import { StreamNames } from "../../client/streams/stream-names.ts";
 import { Geometry } from "../../content/geometry.ts";
 import { streamSwarmId } from "../../content/stream-swarms.ts";

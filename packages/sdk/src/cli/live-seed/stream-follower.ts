@@ -1,7 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import { baseOf, ManifestIndex } from "../../client/manifest/manifest-index.ts";
-import { type ManifestFile, serviceMessages } from "../../client/manifest/manifest-loader.ts";
+import { type ManifestFile, serviceMessageOf } from "../../client/manifest/manifest-loader.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
@@ -120,7 +120,7 @@ export class StreamFollower {
     if (code !== "manifest-unreachable") return void this.#problem(error);
     const why =
       cause instanceof Response
-        ? `returned HTTP ${cause.status}. ${serviceMessages.get(cause) ?? "Check the URL, and that `rivulet manifest --watch` or the manifest service publishes it."}`
+        ? `returned HTTP ${cause.status}. ${serviceMessageOf(cause) ?? "Check the URL, and that `rivulet manifest --watch` or the manifest service publishes it."}`
         : "is unreachable or timed out.";
     this.#problem(new RivuletError(code, `The manifest ${url} ${why} Retrying.`));
   }

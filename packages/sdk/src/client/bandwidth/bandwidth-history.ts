@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { minute, second } from "../../base/time.ts";
+import { pageStorage } from "../page-storage.ts";
 
 /** The origin's throughput as measured before this session, bytes per second. */
 export interface BandwidthHistory {
@@ -11,7 +12,6 @@ export interface BandwidthHistory {
   write(bytesPerSecond: number | undefined): void;
 }
 
-const KEY = "rivulet: origin bandwidth";
 /** Visitors change networks. */
 const MAX_AGE_MS = 10 * minute;
 /** Smaller transfers show round trips, not bandwidth. */
@@ -27,21 +27,15 @@ export const browserBandwidthHistory: BandwidthHistory = {
     );
   },
   read() {
-    try {
-      const [bytesPerSecond = 0, at = 0] = (localStorage.getItem(KEY) ?? "").split(" ").map(Number);
-      const isUsable = bytesPerSecond > 0 && Number.isFinite(bytesPerSecond);
-      return isUsable && Math.abs(Date.now() - at) < MAX_AGE_MS ? bytesPerSecond : undefined;
-    } catch {
-      return undefined;
-    }
+    const [bytesPerSecond = 0, at = 0] = (pageStorage.read("origin bandwidth") ?? "").split(" ").map(Number);
+    const isUsable = bytesPerSecond > 0 && Number.isFinite(bytesPerSecond);
+    return isUsable && Math.abs(Date.now() - at) < MAX_AGE_MS ? bytesPerSecond : undefined;
   },
   write(bytesPerSecond) {
-    try {
-      if (bytesPerSecond === undefined) localStorage.removeItem(KEY);
-      else localStorage.setItem(KEY, `${Math.round(bytesPerSecond)} ${Date.now()}`);
-    } catch {
-      // The next page measures again.
-    }
+    pageStorage.write(
+      "origin bandwidth",
+      bytesPerSecond === undefined ? undefined : `${Math.round(bytesPerSecond)} ${Date.now()}`,
+    );
   },
 };
 

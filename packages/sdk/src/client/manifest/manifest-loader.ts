@@ -54,13 +54,18 @@ const IDLE_TIMEOUT_MS = 5 * second;
 const MAX_MESSAGE_LENGTH = 500;
 
 /** Why the manifest service refused a request, by the response that is the error's cause. */
-export const serviceMessages = new WeakMap<Response, string>();
+export function serviceMessageOf(
+  response: Response & { readonly serviceMessage?: string },
+): string | undefined {
+  return response.serviceMessage;
+}
 
 async function readMessage(response: Response): Promise<void> {
   if (!response.headers.get("content-type")?.startsWith("application/json")) return;
   try {
     const { message } = JSON.parse(await response.text());
-    if (typeof message === "string") serviceMessages.set(response, message.slice(0, MAX_MESSAGE_LENGTH));
+    if (typeof message === "string")
+      Object.assign(response, { serviceMessage: message.slice(0, MAX_MESSAGE_LENGTH) });
   } catch {
     // Not the manifest service's.
   }

@@ -1,5 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
+import { Geometry } from "../../content/geometry.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import type { Origin } from "../../platform/origin/port.ts";
@@ -9,7 +11,7 @@ import type { Ipfs } from "../extensions/ipfs/index.ts";
 import type { Delivered } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Predictor } from "../prefetch.ts";
-import { loadManifestIndex, type ManifestIndex, servedResources } from "./manifest-index.ts";
+import { loadManifestIndex, ManifestIndex, servedResources } from "./manifest-index.ts";
 import { type ManifestFile, withCache } from "./manifest-loader.ts";
 
 /** A loaded manifest, with where it and its files come from. */
@@ -62,6 +64,11 @@ export class ManifestSources {
   file(url: string): ManifestFile {
     const { options, environment, guard, hasher, isBesidePlaylist = false } = this.#parts;
     return { url, hasher, fetch: (guard ?? environment).fetch, key: options.manifestKey, isBesidePlaylist };
+  }
+
+  /** An empty listing that the page fills itself. */
+  growing(content: ContentId, base: string, isLive: boolean): ManifestIndex {
+    return new ManifestIndex({ content, geometry: Geometry.growing(isLive), base, hasher: this.hasher });
   }
 
   /** `retryCache`: the cache mode, if this is not the first attempt. */

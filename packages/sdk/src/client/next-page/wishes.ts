@@ -16,6 +16,14 @@ export interface Wishes {
   readonly wishes: readonly Wish[];
 }
 
+/** What a site with a Service Worker adds. */
+export interface PrefetchSite {
+  /** A file from the browser's HTTP cache; undefined when it is not there. */
+  readCached(url: string): Promise<ArrayBuffer | undefined>;
+  /** The store has these files of a page, or without a page those that the owner named. */
+  onStored(page: string | undefined, urls: readonly string[]): void;
+}
+
 export type PrefetchUrls = string | URL | readonly (string | URL)[];
 
 /** A page may name files for as long as it is open. Beyond this the oldest are dropped. */

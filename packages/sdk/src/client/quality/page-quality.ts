@@ -15,6 +15,7 @@ export interface QualityReader {
 
 interface Account {
   readonly sizeOf: MediaPage["sizeOf"];
+  readonly onChange: (() => void) | undefined;
   untaken: QualityStats;
 }
 
@@ -65,8 +66,9 @@ export class PageQuality {
     measured.update();
   }
 
-  reader(sizeOf: Account["sizeOf"]): QualityReader {
-    const account = { sizeOf, untaken: this.#held ?? NO_QUALITY };
+  /** `onChange`: called for each start, stall and page view. */
+  reader(sizeOf: Account["sizeOf"], onChange?: () => void): QualityReader {
+    const account = { sizeOf, onChange, untaken: this.#held ?? NO_QUALITY };
     this.#held = NO_QUALITY;
     this.#accounts.add(account);
     return {
@@ -117,6 +119,7 @@ export class PageQuality {
     const account = this.#accountOf(media);
     if (account) account.untaken = addQuality(account.untaken, period);
     else this.#held &&= addQuality(this.#held, period);
+    if (period.starts || period.stalls || period.pageViews) account?.onChange?.();
   }
 
   get #isHidden(): boolean {

@@ -1,7 +1,7 @@
 import type { OriginReason } from "../../engine/io.ts";
 import type { FallbackReason } from "../../protocol/signaling/report.ts";
 
-/** What a request itself shows of why it went to the origin. The page's situation may overrule it; see `Situation`. */
+/** What a request itself shows of why it went to the origin. The page's situation may overrule it; see `FallbackClassifier`. */
 export type Cause = Extract<
   FallbackReason,
   "alone" | "not-on-peers" | "too-early" | "too-slow" | "too-small" | "not-listed"

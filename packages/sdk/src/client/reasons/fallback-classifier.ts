@@ -1,9 +1,12 @@
 import type { ContentId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import type { EngineEvent } from "../../engine/io.ts";
-import type { Tracker } from "../../engine/ports.ts";
-import type { TrackerListener, TrackerStatus } from "../../platform/tracker/discovery.ts";
-import { forwarding, tapped } from "../../platform/tracker/forwarding.ts";
+import type { Announcement, EngineEvent } from "../../engine/io.ts";
+import type {
+  DiscoveryHooks,
+  PeerList,
+  ReceivedSignal,
+  TrackerStatus,
+} from "../../platform/tracker/discovery.ts";
 import type { FallbackReason } from "../../protocol/signaling/report.ts";
 import type { Unreachable } from "../unreachable.ts";
 import { type Cause, isUnshareable } from "./cause.ts";
@@ -16,7 +19,7 @@ const FAILED_MS = 3 * second;
 /** Anybody can send offers. */
 const MAX_OTHERS = 64;
 
-interface SituationParts {
+interface ClassifierParts {
   readonly now: () => number;
   /** The policy that keeps this page from peers, if any. */
   readonly restriction: () => FallbackReason | undefined;
@@ -34,8 +37,8 @@ interface Swarm {
 }
 
 /** Follows the signaling connection, the swarms and the peers of a page, to say what stood between it and peers. */
-export class Situation {
-  readonly #parts: SituationParts;
+export class FallbackClassifier implements DiscoveryHooks {
+  readonly #parts: ClassifierParts;
   readonly #swarms = new Map<ContentId, Swarm>();
   readonly #connected = new Set<PeerId>();
   #tracker: TrackerStatus = "connecting";
@@ -43,7 +46,7 @@ export class Situation {
   /** Since when others are known while no peer is connected. */
   #diallingSince: number | undefined;
 
-  constructor(parts: SituationParts) {
+  constructor(parts: ClassifierParts) {
     this.#parts = parts;
     this.#trackerSince = parts.now();
   }
@@ -70,43 +73,40 @@ export class Situation {
     return this.#withoutOthers();
   }
 
-  /** The engine's tracker, with its announces noted. */
-  watchAnnounces(tracker: Tracker): Tracker {
-    return tapped(forwarding(tracker), {
-      announce: (content, announcement) => {
-        const swarm = this.#swarms.get(content) ?? { announcedAt: this.#parts.now(), wantsPeers: true };
-        swarm.wantsPeers = announcement.want > 0;
-        this.#swarms.set(content, swarm);
-      },
-      leave: (content) => {
-        this.#swarms.delete(content);
-        this.#review();
-      },
-    });
+  onAnnounce(content: ContentId, { want }: Announcement): void {
+    const swarm = this.#swarms.get(content) ?? { announcedAt: this.#parts.now(), wantsPeers: true };
+    swarm.wantsPeers = want > 0;
+    this.#swarms.set(content, swarm);
   }
 
-  /** The engine's listener, with the tracker's events noted. */
-  watchResponses(listener: TrackerListener): TrackerListener {
-    return tapped(listener, {
-      onState: (state) => {
-        [this.#tracker, this.#trackerSince] = [state, this.#parts.now()];
-        // A new connection announces again.
-        if (state !== "up") for (const swarm of this.#swarms.values()) delete swarm.others;
-        this.#review();
-      },
-      onPeers: (content, candidates) => {
-        const swarm = this.#swarms.get(content);
-        if (swarm?.wantsPeers || (swarm && !swarm.others))
-          swarm.others = new Set(candidates.map(({ peer }) => peer));
-        this.#review();
-      },
-      onIntroduction: (introduction) => {
-        const others = this.#swarms.get(introduction.content)?.others;
-        if (others && others.size < MAX_OTHERS) others.add(introduction.from);
-        this.#review();
-      },
-      onUnknownPeer: (peer) => this.#forget(peer),
-    });
+  onLeave(content: ContentId): void {
+    this.#swarms.delete(content);
+    this.#review();
+  }
+
+  onState(state: TrackerStatus): void {
+    [this.#tracker, this.#trackerSince] = [state, this.#parts.now()];
+    // A new connection announces again.
+    if (state !== "up") for (const swarm of this.#swarms.values()) delete swarm.others;
+    this.#review();
+  }
+
+  onPeers(content: ContentId, { candidates }: PeerList): void {
+    const swarm = this.#swarms.get(content);
+    if (swarm?.wantsPeers || (swarm && !swarm.others))
+      swarm.others = new Set(candidates.map(({ peer }) => peer));
+    this.#review();
+  }
+
+  onSignal({ content, from }: ReceivedSignal): void {
+    const others = this.#swarms.get(content)?.others;
+    if (others && others.size < MAX_OTHERS) others.add(from);
+    this.#review();
+  }
+
+  onUnknownPeer(peer: PeerId): void {
+    for (const { others } of this.#swarms.values()) others?.delete(peer);
+    this.#review();
   }
 
   onEvent(event: EngineEvent): void {
@@ -115,7 +115,7 @@ export class Situation {
       this.#review();
     } else if (event.type === "peer-disconnected") {
       this.#connected.delete(event.peer);
-      this.#forget(event.peer);
+      this.onUnknownPeer(event.peer);
     }
   }
 
@@ -135,11 +135,6 @@ export class Situation {
   #awaiting(since: number, likely: FallbackReason, failure: FallbackReason = "no-signaling"): Verdict {
     const waitedMs = this.#parts.now() - since;
     return { reason: waitedMs < USUAL_MS ? likely : failure, isGuess: waitedMs < FAILED_MS };
-  }
-
-  #forget(peer: PeerId): void {
-    for (const { others } of this.#swarms.values()) others?.delete(peer);
-    this.#review();
   }
 
   #review(): void {

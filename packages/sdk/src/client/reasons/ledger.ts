@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { isPageEnding } from "../../platform/page-lifecycle.ts";
 import { FALLBACK_REASONS, type FallbackReason } from "../../protocol/signaling/report.ts";
 import type { Account, Counts } from "../account.ts";
 import { type Cause, isUnshareable } from "./cause.ts";
@@ -84,7 +85,8 @@ export class OriginLedger {
   }
 
   read(): Counts {
-    this.#decide(({ onCounted }) => !onCounted);
+    // A page that ends sends its last beacon or report.
+    this.#decide(({ onCounted }) => !onCounted || isPageEnding());
     this.#read = { ...this.account.totals };
     return this.#read;
   }

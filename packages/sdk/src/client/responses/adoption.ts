@@ -2,7 +2,6 @@ import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
-import type { TransferLog } from "../plugins/debug/index.ts";
 import { PartialPieces } from "./partial-pieces.ts";
 import type { ByteRange } from "./response.ts";
 
@@ -10,7 +9,6 @@ interface AdoptionParts {
   readonly manifest: ManifestIndex;
   readonly engine: Pick<RunningContent, "has" | "peers" | "offered" | "adopt" | "pieces" | "unsaved">;
   readonly statistics: ManifestStatistics;
-  readonly log: TransferLog;
   /** The resource that the manifest lists under a URL. */
   readonly find: (url: string) => number | undefined;
   /** Bytes from this URL began in the middle of a piece. */
@@ -116,13 +114,11 @@ export class Adoption {
 
   /** Counts bytes [start, end) of a resource that reached a page from the store or the origin without this session. */
   used(url: string, { start, end }: ByteRange, from: "store" | "origin", wireBytes: number): void {
-    const { engine, statistics, log, find } = this.#parts;
+    const { engine, statistics, find } = this.#parts;
     const resource = find(url);
     if (resource === undefined) return;
-    const delivered = { resource, bytes: end - start, source: { from } };
-    log.delivered(delivered, from === "origin");
     if (from === "origin") return statistics.bypassed(resource, { plainBytes: end - start, wireBytes });
-    statistics.delivered(delivered);
+    statistics.delivered({ resource, bytes: end - start, source: { from } });
     engine.pieces.used(this.#piecesIn(resource, start, end));
   }
 

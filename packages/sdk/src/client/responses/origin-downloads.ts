@@ -7,7 +7,6 @@ import type { OriginRequest } from "../../platform/origin/port.ts";
 import { contentEncoding, lacksRanges } from "../../platform/origin/responses.ts";
 import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
-import type { TransferLog } from "../plugins/debug/index.ts";
 import { CompressedTransfer } from "./compressed-transfer.ts";
 import { OriginCompression, type OriginCompressionParts } from "./origin-compression.ts";
 import type { OriginResponse } from "./origin-response.ts";
@@ -22,12 +21,11 @@ const MIN_EARLY_PROBE_BYTES = 512 * KIB;
 
 interface OriginDownloadsParts extends OriginCompressionParts {
   readonly bandwidth: BandwidthEstimator;
-  readonly statistics: Pick<ManifestStatistics, "originCompressed">;
+  readonly statistics: Pick<ManifestStatistics, "originCompressed" | "originRequest">;
   readonly now: () => number;
   /** The beginning of a piece, where a player's own request has brought it. */
   readonly beginningOf?: (piece: number) => Uint8Array | undefined;
   readonly needsLogin?: boolean;
-  readonly log: Pick<TransferLog, "originRequest">;
 }
 
 interface Download {
@@ -160,7 +158,11 @@ export class OriginDownloads {
         return this.#input(download, { type: "origin-done", fetch });
       }
       const [start, end] = this.#rangeOf(effect);
-      this.#parts.log.originRequest(resource, effect.reason, download.isWhole ? undefined : { start, end });
+      this.#parts.statistics.originRequest(
+        resource,
+        effect.reason,
+        download.isWhole ? undefined : { start, end },
+      );
       await this.#stream(download, target);
       isComplete = true;
       this.#input(download, { type: "origin-done", fetch });

@@ -10,7 +10,6 @@ import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Line, Playback } from "../playback.ts";
-import type { TransferLog } from "../plugins/debug/index.ts";
 import type { Segment } from "../prefetch.ts";
 import type { TransferReason } from "../reasons/cause.ts";
 import type { Adoption } from "./adoption.ts";
@@ -38,7 +37,6 @@ interface ResponderParts {
   readonly streams: OpenStreams;
   readonly adoption: Adoption;
   readonly statistics: ManifestStatistics;
-  readonly log: TransferLog;
   readonly problem: (error: RivuletError) => void;
   /** The bandwidth estimate for media that is requested now. */
   readonly bandwidth: (playback: Playback) => Line | undefined;
@@ -75,11 +73,11 @@ export class Responder {
     // The listed size of an IPFS file may be its folder's hint, and wrong.
     if (!plan) return isIpfs(request.url) ? undefined : unsatisfiable(resource, request.url);
     if (this.#isUrgent(index, plan, request))
-      return void this.#parts.log.originRequest(index, "urgent-range", plan.range);
+      return void this.#parts.statistics.originRequest(index, "urgent-range", plan.range);
     const rounding = this.#rounding(index, plan, request);
     const fallBack = () => {
       if (rounding <= 1) return this.#fallBack(index, this.#changed.has(resource) ? "changed" : "failed");
-      this.#parts.log.originRequest(index, "small-range", plan.range);
+      this.#parts.statistics.originRequest(index, "small-range", plan.range);
       return request.caller === "page" ? this.#fetchRange(index, request, plan) : undefined;
     };
     if (rounding > 1 && !(await this.#isOffered(index, plan.range))) return fallBack();
@@ -93,7 +91,7 @@ export class Responder {
   }
 
   #fallBack(index: number, reason: TransferReason): undefined {
-    this.#parts.log.originRequest(index, reason);
+    this.#parts.statistics.originRequest(index, reason);
   }
 
   /** The origin's file differs from the listed one. */
@@ -140,7 +138,6 @@ export class Responder {
           streams,
           onDelivered: (delivered) => {
             statistics.delivered(delivered);
-            this.#parts.log.delivered(delivered);
             onDelivered(delivered);
             if (isSegment(request) && opened.position === range.end) segment?.took(environment.now() - since);
           },
@@ -200,15 +197,13 @@ export class Responder {
     request: PlainGet,
     { range: { start, end } }: ResponsePlan,
   ): Promise<Response> {
-    const { adoption, statistics, log } = this.#parts;
+    const { adoption, statistics } = this.#parts;
     const { url } = request;
     const response = await this.#fetchOwn(request);
     const adopt = async (copy: Response) => {
       const bytes = new Uint8Array(await copy.arrayBuffer());
       if (bytes.byteLength !== end - start) return;
-      const delivered = { resource, bytes: end - start, source: { from: "origin" } } as const;
-      statistics.delivered(delivered);
-      log.delivered(delivered);
+      statistics.delivered({ resource, bytes: end - start, source: { from: "origin" } });
       await adoption.adopt(url, bytes, start);
     };
     // The page sees a truncated body in its own copy.

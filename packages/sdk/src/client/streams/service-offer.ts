@@ -2,6 +2,13 @@ import { canonicalUrl } from "../../content/stream-urls.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 
+/** The URL of one of the manifest service's routes, on the signaling server's host. */
+export function serviceUrl(signal: string, path: string, query: Record<string, string>): string {
+  const url = new URL(path, signal.replace(/^ws/, "http"));
+  url.search = new URLSearchParams(query).toString();
+  return url.href;
+}
+
 /** What the signaling server has said about its manifest service. */
 export class ServiceOffer {
   readonly #heard = deferred();

@@ -8,7 +8,7 @@ import type { EngineOptions } from "../../engine/options.ts";
 import { createIdentity } from "../../platform/crypto.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { unreachable, untrusted } from "../../platform/secure/connection.ts";
-import { openTracker } from "../../platform/tracker/discovery.ts";
+import { Discovery } from "../../platform/tracker/discovery.ts";
 import { NONCE_BYTES } from "../../protocol/handshake.ts";
 import { SwarmSession, type SwarmSessionParts } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
@@ -120,7 +120,7 @@ export async function openShareSwarm(options: ShareSwarmOptions): Promise<SwarmS
             }),
         }),
     },
-    signaling: openTracker((events) => platform.tracker({ url, token, ...self, events })),
+    signaling: new Discovery((events) => platform.tracker({ url, token, ...self, events })),
     pieces,
     onEvent: (event) => {
       status.onEngineEvent(event);

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
-import { PolicyTracker } from "#sdk/client/plugins/policy/index.ts";
+import { policyHooks } from "#sdk/client/plugins/policy/index.ts";
 import { PagePolicy } from "#sdk/client/plugins/policy/page-policy.ts";
-import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
+import { discoveryStage } from "#test/support/client/discovery-stage.ts";
 import { MemorySuperPeer } from "#test/support/client/memory-super-peer.ts";
 import { waitFor } from "#test/support/wait-for.ts";
 
@@ -16,17 +16,15 @@ function stage(t: TestContext) {
   const world = new MemorySuperPeer();
   t.after(() => world.close());
   const policy = new PagePolicy(seededRandom(1));
-  const ignore = () => undefined;
-  let server!: TrackerEvents;
-  const open = (events: TrackerEvents) => {
-    server = events;
-    return { announce: ignore, leave: ignore, introduce: ignore, close: ignore };
-  };
-  const page = world.join({
-    policy,
-    server: (events) => new PolicyTracker({ policy, open, now: () => 0 }, events),
-  });
-  for (const swarm of [LARGE, SMALL]) page.tracker.announce(swarm, { want: 8, complete: false, free: 1 });
+  let page!: ReturnType<MemorySuperPeer["join"]>;
+  const { tracker, server } = discoveryStage((discovery) => ({
+    ...policyHooks(policy, discovery, () => 0),
+    openSources(_, server) {
+      page = world.join({ policy, server });
+      return page.tracker;
+    },
+  }));
+  for (const swarm of [LARGE, SMALL]) tracker.announce(swarm, { want: 8, complete: false, free: 1 });
   const set = (site: Partial<SitePolicy>) => server.onPolicy?.({ ...OPEN_POLICY, ...site });
   return { ...page, world, server, set, isOnOverlay: () => page.tracker.overlay !== undefined };
 }

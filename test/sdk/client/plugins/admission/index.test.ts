@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Logins } from "#sdk/client/admission/logins.ts";
 import { plainGet } from "#sdk/client/http.ts";
-import { Guard } from "#sdk/client/plugins/admission/index.ts";
+import { admission } from "#sdk/client/plugins/admission/index.ts";
 import { urlToAllow } from "#sdk/client/plugins/admission/titles.ts";
 
 const AUTH_HEADERS = ["Authorization", "X-Session", "Cookie"];
@@ -11,14 +11,17 @@ function stage(statuses: number[] = []) {
   const sent: object[] = [];
   const logins = new Logins();
   let issued = 0;
-  const guard = new Guard({
-    options: { signal: "wss://www.example/signal/", token: () => `token-${++issued}` },
-    logins,
-    fetch: async (_, { headers, ...init } = {}) => {
-      sent.push({ ...Object.fromEntries(new Headers(headers)), ...init });
-      return new Response(null, { status: statuses.shift() ?? 200 });
-    },
-  });
+  const fetch = async (_: string, { headers, ...init }: RequestInit = {}) => {
+    sent.push({ ...Object.fromEntries(new Headers(headers)), ...init });
+    return new Response(null, { status: statuses.shift() ?? 200 });
+  };
+  const options = {
+    signal: "wss://www.example/signal/",
+    token: () => `token-${++issued}`,
+    authHeaders: AUTH_HEADERS,
+  };
+  const guard =
+    admission.setUp?.({ options, logins, environment: { fetch } } as never)?.admission ?? assert.fail();
   const play = (url: string, init: RequestInit) =>
     logins.note(
       url,
@@ -41,7 +44,7 @@ test("a manifest is requested with the latest login of its own origin, and with 
     "http://cdn.example",
     "https://ads.example",
   ])
-    await guard.fetch(`${origin}/manifest`);
+    await guard.fetch(`${origin}/manifest`, {});
   assert.deepEqual(sent, [{ authorization: "new", credentials: "include" }, {}, {}, {}]);
 });
 
@@ -50,14 +53,14 @@ test("an advert on the same host, with or without cookies, erases no login", asy
   play("https://cdn.example/1.ts", { headers: { Authorization: "ann" } });
   play("https://cdn.example/advert.ts", {});
   play("https://cdn.example/advert.ts", { credentials: "include" });
-  await guard.fetch("https://cdn.example/rivulet.json");
+  await guard.fetch("https://cdn.example/rivulet.json", {});
   assert.deepEqual(sent, [{ authorization: "ann", credentials: "same-origin" }]);
 });
 
 test("a header that browsers would carry to another origin follows no redirect", async () => {
   const { guard, sent, play } = stage();
   play("https://cdn.example/1.ts", { headers: { "X-Session": "ann" } });
-  await guard.fetch("https://cdn.example/rivulet.json");
+  await guard.fetch("https://cdn.example/rivulet.json", {});
   assert.deepEqual(sent, [{ "x-session": "ann", credentials: "same-origin", redirect: "error" }]);
 });
 
@@ -67,8 +70,8 @@ test("the service gets the token and never the login, even on the video's own ho
     headers: { Authorization: "login", "X-Session": "ann" },
     credentials: "include",
   });
-  await guard.fetch("https://www.example/signal/segments?playlist=x");
-  assert.equal((await guard.fetch("https://www.example/signal/manifest?url=x")).status, 200);
+  await guard.fetch("https://www.example/signal/segments?playlist=x", {});
+  assert.equal((await guard.fetch("https://www.example/signal/manifest?url=x", {})).status, 200);
   assert.deepEqual(
     sent,
     [1, 1, 2].map((n) => ({ authorization: `Bearer token-${n}`, credentials: "omit" })),
@@ -77,7 +80,8 @@ test("the service gets the token and never the login, even on the video's own ho
 
 test("a request to the service ends with its signal, although the page's token function hangs", async () => {
   const options = { signal: "wss://www.example", token: () => new Promise<string>(() => undefined) };
-  const guard = new Guard({ options, logins: new Logins(), fetch: () => assert.fail() });
+  const context = { options: { ...options, authHeaders: AUTH_HEADERS }, environment: { fetch: assert.fail } };
+  const guard = admission.setUp?.(context as never)?.admission ?? assert.fail();
   const abort = new AbortController();
   const response = guard.fetch("https://www.example/segments?playlist=x", { signal: abort.signal });
   abort.abort();

@@ -19,11 +19,11 @@ test("a viewer who returns to a channel follows its chain again, and two players
     await settled();
     return channels.map(({ live }) => live?.chain !== undefined);
   };
-  chain.choose(channels);
-  for (now = 0; now < 60_000; now += 4000) for (const one of channels) chain.played(one);
+  chain.onContents(channels);
+  for (now = 0; now < 60_000; now += 4000) for (const one of channels) chain.onLivePlayed(one);
   assert.deepEqual(await followed(), [false, true]);
-  for (; now < 80_000; now += 4000) chain.played(channels[0]);
+  for (; now < 80_000; now += 4000) chain.onLivePlayed(channels[0]);
   // As when any other content opens.
-  chain.choose(channels);
+  chain.onContents(channels);
   assert.deepEqual(await followed(), [true, false]);
 });

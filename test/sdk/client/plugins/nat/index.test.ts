@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Emitter } from "#sdk/base/emitter.ts";
-import { natTracker } from "#sdk/client/plugins/nat/index.ts";
-import { PageNat } from "#sdk/client/plugins/nat/page-nat.ts";
-import type { TrackerEvents } from "#sdk/engine/ports.ts";
+import { nat as plugin } from "#sdk/client/plugins/nat/index.ts";
 import type { NatFinding } from "#sdk/platform/webrtc/nat-probe.ts";
 import type { NatKind } from "#sdk/protocol/signaling/nat.ts";
+import { discoveryStage } from "#test/support/client/discovery-stage.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 import { contentNo, dialNo, identity } from "../../../../support/signaling/identities.ts";
 
 const swarm = contentNo(1);
@@ -20,40 +20,43 @@ interface Given {
 
 /** A page that has been welcomed, and has announced. */
 function stage({ remembered, hasOwnServers = false, mayProbe = true, hasAltPort = true }: Given = {}) {
-  const state = { stored: remembered, admits: true };
+  const storage = memoryStorage(remembered && { nat: `${remembered} ${Date.now()}` });
+  const state = {
+    admits: true,
+    get stored() {
+      return storage.read("nat")?.split(" ")[0];
+    },
+  };
   const probes: { readonly signal: AbortSignal; resolve(finding: NatFinding): void }[] = [];
   const announced: (NatKind | undefined)[] = [];
   const policyChanges = new Emitter<{ change: undefined }>();
   const ignore = () => undefined;
-  const nat = new PageNat({
-    probe: mayProbe ? (_, signal) => new Promise((resolve) => probes.push({ signal, resolve })) : undefined,
-    storage: { read: () => state.stored, write: (kind) => Object.assign(state, { stored: kind }) },
-    hasOwnServers,
-    debug: { write: ignore },
-  });
-  let server!: TrackerEvents;
-  const tracker = natTracker(
-    {
-      nat,
-      policy: { admits: () => state.admits, onChange: (listener) => policyChanges.on("change", listener) },
-      open: (events) => {
-        server = events;
-        return {
-          announce: (_, { nat }) => announced.push(nat),
-          leave: ignore,
-          introduce: ignore,
-          close: ignore,
-        };
-      },
+  const context = {
+    options: { iceServers: hasOwnServers ? [{ urls: URLS }] : [] },
+    conditions: { relayOnly: !mayProbe },
+    environment: {
+      probeNat: (_: unknown, signal: AbortSignal) =>
+        new Promise((resolve) => probes.push({ signal, resolve })),
     },
-    new Proxy({} as TrackerEvents, { get: () => ignore }),
+    signalingStorage: storage,
+    debug: { write: ignore },
+    statsChanged: ignore,
+  };
+  const { tracker, server, hooks } = discoveryStage(
+    (discovery) => plugin.setUp?.({ ...context, discovery } as never),
+    { announce: (_, { nat }) => announced.push(nat) },
   );
-  nat.useUrls(hasAltPort ? URLS : undefined);
+  const policy = {
+    admits: () => state.admits,
+    onChange: (listener: () => void) => policyChanges.on("change", listener),
+  };
+  hooks.onStart?.({ parts: { policy } } as never);
+  hooks.onNatProbeUrls?.(hasAltPort ? URLS : undefined);
   const announce = () => tracker.announce(swarm, { want: 8, complete: false });
   const respond = (members = 2) => server.onPeers(swarm, [], 1000, members);
   announce();
   return {
-    ...{ nat, state, probes, announced, tracker, server, announce, respond },
+    ...{ nat: hooks.nat, hooks, state, probes, announced, tracker, server, announce, respond },
     forbid: () => {
       state.admits = false;
       policyChanges.emit("change", undefined);
@@ -138,12 +141,12 @@ test("a remembered kind is in the first announce, until the probe corrects it", 
 });
 
 test("silence means blocked only if peers reach STUN, and only until a peer connects", async () => {
-  const { find, tracker, nat, announced } = stage();
+  const { find, hooks, nat, announced } = stage();
   await find("silent");
-  tracker.reportUnreachable?.("stun-unreachable");
-  assert.equal(nat.kind, undefined);
-  tracker.reportUnreachable?.("udp-blocked");
-  nat.connected();
+  hooks.onUnreachable?.("stun-unreachable");
+  assert.equal(nat?.kind, undefined);
+  hooks.onUnreachable?.("udp-blocked");
+  hooks.onEvent?.({ type: "peer-connected" } as never);
   assert.deepEqual(announced, [undefined, "blocked", undefined]);
 });
 
@@ -151,7 +154,7 @@ test("a page with ICE servers of its own learns its kind, and keeps it from the 
   const { find, announce, announced, nat } = stage({ hasOwnServers: true });
   await find("symmetric");
   announce();
-  assert.deepEqual([nat.kind, announced], ["symmetric", [undefined, undefined]]);
+  assert.deepEqual([nat?.kind, announced], ["symmetric", [undefined, undefined]]);
 });
 
 test("after a lost connection only a kind that hides peers is probed again", async () => {
@@ -160,6 +163,6 @@ test("after a lost connection only a kind that hides peers is probed again", asy
     await find(kind);
     server.onDown();
     await find("cone");
-    assert.deepEqual([probes.length, nat.kind], [kind === "cone" ? 1 : 2, "cone"]);
+    assert.deepEqual([probes.length, nat?.kind], [kind === "cone" ? 1 : 2, "cone"]);
   }
 });

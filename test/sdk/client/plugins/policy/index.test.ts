@@ -3,11 +3,12 @@ import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
 import { type ContentId, parseContentId, parseDialId, parsePeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
-import { PolicyTracker } from "#sdk/client/plugins/policy/index.ts";
+import { policyHooks } from "#sdk/client/plugins/policy/index.ts";
 import { PagePolicy } from "#sdk/client/plugins/policy/page-policy.ts";
 import type { Announcement } from "#sdk/engine/io.ts";
 import type { TrackerEvents } from "#sdk/engine/ports.ts";
 import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
+import { discoveryStage } from "#test/support/client/discovery-stage.ts";
 
 const [TITLE, TRACK] = [parseContentId("a1".repeat(32)), parseContentId("b2".repeat(32))];
 const OTHER = parsePeerId("01".repeat(16));
@@ -20,22 +21,15 @@ function stage(welcome: Partial<SitePolicy> = {}) {
   const joined = new Map<ContentId, Announcement>();
   const [sent, received]: [object[], object[]] = [[], []];
   const clock = { now: 0 };
-  const ignore = () => undefined;
-  let server!: TrackerEvents;
   let response = { named: 0, intervalMs: 0 };
-  const open = (events: TrackerEvents) => {
-    server = events;
-    return {
+  const { tracker, server } = discoveryStage(
+    (discovery) => policyHooks(policy, discovery, () => clock.now),
+    {
       announce: (swarm: ContentId, announcement: Announcement) => void joined.set(swarm, announcement),
       leave: (swarm: ContentId) => void joined.delete(swarm),
       introduce: ({ signal }: { signal: object }) => void sent.push(signal),
-      close: ignore,
-    };
-  };
-  const tracker = new PolicyTracker(
-    { policy, open, now: () => clock.now },
+    },
     {
-      ...{ onReached: ignore, onUp: ignore, onDown: ignore, onUnknownPeer: ignore, onRefused: ignore },
       onIntroduction: ({ signal }) => received.push(signal),
       onPeers: (_, candidates, intervalMs) => {
         response = { named: candidates.length, intervalMs };

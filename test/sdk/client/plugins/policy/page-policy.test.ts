@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
-import type { PolicyStorage } from "#sdk/client/page-storage.ts";
+import type { PageStorage } from "#sdk/client/page-storage.ts";
 import { PagePolicy } from "#sdk/client/plugins/policy/page-policy.ts";
 import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
-import { memoryPolicyStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 
-function visit(site: Partial<SitePolicy>, storage?: PolicyStorage, random = seededRandom(1)): PagePolicy {
+function visit(site: Partial<SitePolicy>, storage?: PageStorage, random = seededRandom(1)): PagePolicy {
   const policy = new PagePolicy(random, storage);
   policy.adopt({ ...OPEN_POLICY, ...site });
   policy.review();
@@ -32,7 +32,7 @@ test("each policy has its group, and takes away what it names", () => {
 
 test("a visitor keeps the lot for the share, and a larger share only adds visitors", () => {
   const random = seededRandom(2);
-  const visitors = Array.from({ length: 500 }, () => memoryPolicyStorage());
+  const visitors = Array.from({ length: 500 }, () => memoryStorage());
   const inShare = (sharePercent: number) =>
     new Set(visitors.filter((storage) => visit({ sharePercent }, storage, random).announces));
   let before = inShare(0);
@@ -48,7 +48,7 @@ test("a visitor keeps the lot for the share, and a larger share only adds visito
 });
 
 test("each visit of one visitor is drawn into the control group independently, and stays in its group", () => {
-  const [random, storage] = [seededRandom(3), memoryPolicyStorage({ "rollout lot": "0" })];
+  const [random, storage] = [seededRandom(3), memoryStorage({ "rollout lot": "0" })];
   const visits = Array.from({ length: 2000 }, () =>
     visit({ sharePercent: 1, controlPercent: 30 }, storage, random),
   );
@@ -63,7 +63,7 @@ test("each visit of one visitor is drawn into the control group independently, a
 });
 
 test("the next page starts with the last policy; a site without one stores nothing", () => {
-  const storage = memoryPolicyStorage();
+  const storage = memoryStorage();
   visit({}, storage);
   assert.equal(storage.entries.size, 0);
   visit({ mode: "off" }, storage);
@@ -74,7 +74,7 @@ test("the next page starts with the last policy; a site without one stores nothi
 
 test("a stored policy that cannot be read is ignored, and such a lot is drawn again", () => {
   for (const stored of ["", "{", "null", "[]", '{"mode":"off"}', "-1", "1000", "NaN"]) {
-    const storage = memoryPolicyStorage({ "site policy": stored, "rollout lot": stored });
+    const storage = memoryStorage({ "site policy": stored, "rollout lot": stored });
     assert.equal(new PagePolicy(seededRandom(1), storage).group, "peers", stored);
     assert.match(visit({ sharePercent: 50 }, storage).group, /^(peers|off)$/);
     assert.match(storage.read("rollout lot") ?? "", /^\d{1,3}$/);

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { RivuletOptions } from "#sdk/client/options.ts";
-import type { UnusedStorage } from "#sdk/client/plugins/prefetch/ledger.ts";
 import { browserConditions } from "#sdk/platform/conditions.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { sleep } from "#sdk/platform/timers.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 import { bytesOf, PIECE_BYTES } from "../../../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../../../support/client/site.ts";
 import { waitFor } from "../../../../support/wait-for.ts";
@@ -60,12 +60,8 @@ test("a file that a peer gets later is prefetched then", async (t) => {
 
 test("the next page counts what it uses once, and the rest stays unused", async (t) => {
   const { reader } = await stage(t);
-  let unused: ReturnType<UnusedStorage["read"]> = [];
   const store = Object.assign(new MemoryStore({ quotaBytes: 100 * PIECE_BYTES }), { close: async () => {} });
-  const write: UnusedStorage["write"] = (written) => {
-    unused = written;
-  };
-  const browser = { store: async () => store, unusedPrefetches: { read: () => unused, write } };
+  const browser = { store: async () => store, storage: memoryStorage() };
   const first = reader({}, browser).rivulet;
   first.prefetch(["/a.png", "/model.glb"]);
   await waitFor(() => first.has("/model.glb") && first.has("/a.png"));

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Emitter } from "#sdk/base/emitter.ts";
 import type { RivuletError } from "#sdk/base/errors.ts";
-import type { RivuletEvents } from "#sdk/client/events.ts";
-import { watchReachability } from "#sdk/client/plugins/reachability/index.ts";
-import type { TrackerEvents } from "#sdk/engine/ports.ts";
+import { reachability } from "#sdk/client/plugins/reachability/index.ts";
+import { discoveryStage } from "#test/support/client/discovery-stage.ts";
 import { contentNo, dialNo, identity } from "../../../../support/signaling/identities.ts";
 
 const content = contentNo(1);
@@ -13,45 +12,36 @@ const SDP = "a=candidate:1 1 udp 1 a.local 5000 typ host";
 /** A watched tracker in virtual time. Each peer has one dial, with its number. */
 function stage(t: TestContext) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
-  const emitter = new Emitter<RivuletEvents>();
   const policyChanges = new Emitter<{ change: undefined }>();
   const problems: RivuletError[] = [];
   const reported: string[] = [];
   const gone = new Set<string>();
-  const ignore = () => undefined;
-  let server!: TrackerEvents;
-  const open = watchReachability(
+  const parts = {
+    options: { iceServers: [], iceTransportPolicy: "all" },
+    environment: {},
+    conditions: { relayOnly: false },
+    policy: { onChange: (listener: () => void) => policyChanges.on("change", listener) },
+    problem: (error: RivuletError) => problems.push(error),
+  };
+  const { tracker, server, hooks } = discoveryStage(
+    (discovery) => reachability.start?.({ parts: { ...parts, discovery }, hooks: [] } as never),
     {
-      options: { iceServers: [], iceTransportPolicy: "all" },
-      environment: {},
-      conditions: { relayOnly: false },
-      nat: { kind: undefined },
-      policy: { onChange: (listener) => policyChanges.on("change", listener) },
-      emitter,
-      problem: (error) => problems.push(error),
-    },
-    (events) => {
-      server = events;
-      return {
-        announce: ignore,
-        leave: ignore,
-        close: ignore,
-        introduce: ({ to, dial }) => gone.has(to) && events.onUnknownPeer(to, dial),
-        reportUnreachable: (cause) => reported.push(cause),
-      };
+      introduce({ to, dial }) {
+        if (gone.has(to)) server.onUnknownPeer(to, dial);
+      },
+      reportUnreachable: (cause) => reported.push(cause),
     },
   );
-  const tracker = open(new Proxy({} as TrackerEvents, { get: () => ignore }));
   const signalOf = (type: string, n: number) => ({ content, dial: dialNo(n), signal: { type, sdp: SDP } });
   const send = (type: string, n = 1) => tracker.introduce({ to: identity(n).peer, ...signalOf(type, n) });
   const receive = (type: string, n = 1) =>
     server.onIntroduction({ from: identity(n).peer, ...signalOf(type, n) });
   return {
-    ...{ problems, reported, tracker, server, send, receive },
+    ...{ problems, reported, hooks, tracker, server, send, receive },
     dial: (n = 1) => [send("offer", n), receive("answer", n)],
     changePolicy: () => policyChanges.emit("change", undefined),
     leave: (n = 1) => gone.add(identity(n).peer),
-    connect: () => emitter.emit("peer-connected", { peer: identity(9).peer }),
+    connect: () => hooks.onEvent?.({ type: "peer-connected" } as never),
     pass: (seconds: number) => {
       for (let passed = 0; passed < seconds; passed++) t.mock.timers.tick(1000);
     },
@@ -102,7 +92,8 @@ const HARMLESS: Record<string, (page: ReturnType<typeof stage>) => unknown> = {
     send("answer"),
   ],
   "the machine sleeps": ({ dial, sleep }) => [dial(), sleep(600)],
-  "the page leaves its peers": ({ dial, tracker }) => [dial(), tracker.close()],
+  "the page leaves its peers": ({ dial, tracker }) => [dial(), tracker.allow(false)],
+  "the page is destroyed": ({ dial, hooks }) => [dial(), hooks.close?.()],
 };
 
 for (const [what, happen] of Object.entries(HARMLESS))

@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import { test } from "node:test";
 import { MIB } from "#sdk/base/bytes.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
+import { memoryStorage } from "#test/support/client/policy-storage.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
 import { storeFolder } from "#test/support/signaling/title-stage.ts";
 import { waitFor } from "#test/support/wait-for.ts";
@@ -61,15 +62,9 @@ test("a reload takes all but its first segment from the store, unless the origin
   const { film, viewer, copies } = await openStreamSite(t, {});
   const segments = film("/film");
   const store = Object.assign(new MemoryStore({ quotaBytes: 64 * MIB }), { close() {} });
-  let text: string | undefined;
-  const storedSegments = {
-    read: () => text,
-    write(next: string | undefined) {
-      text = next;
-    },
-  };
+  const storage = memoryStorage();
   const visit = async (played: typeof segments) => {
-    const { rivulet, load, play, serviceRequests } = viewer({}, { store: async () => store, storedSegments });
+    const { rivulet, load, play, serviceRequests } = viewer({}, { store: async () => store, storage });
     await load(FILM, played.slice(0, 1));
     await play(FILM, played.slice(1));
     await waitFor(() => store.pieces.size >= 2 * segments.length);
@@ -80,6 +75,6 @@ test("a reload takes all but its first segment from the store, unless the origin
   };
   assert.deepEqual([await visit(segments), await visit(segments)], [0, 7]);
   assert.deepEqual(copies(segments), [2, 1, 1, 1, 1, 1, 1, 1]);
-  assert.doesNotMatch(text ?? assert.fail(), /film|seg-/);
+  assert.doesNotMatch(storage.read("segments") ?? assert.fail(), /film|seg-/);
   assert.equal(await visit(film("/film")), 0);
 });

@@ -4,17 +4,16 @@ import { minute, second } from "../../../base/time.ts";
 import type { Announcement, Candidate } from "../../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { deferred } from "../../../platform/timers.ts";
+import type { OpenTracker } from "../../../platform/tracker/discovery.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
-import type { PagePolicy } from "../../plugins/policy/page-policy.ts";
+import type { Policy } from "../../sharing.ts";
 import { OverlayTracker, type OverlayTrackerParts } from "./overlay-tracker.ts";
-
-export type OpenTracker = (events: TrackerEvents) => Tracker;
 
 interface CombinedTrackerParts extends Omit<OverlayTrackerParts, "endpoint"> {
   /** Called each time that the overlay is joined. */
   readonly endpoint: () => OverlayTrackerParts["endpoint"];
   /** The site's policy, which the server sends. Undefined for a super peer. */
-  readonly policy?: Pick<PagePolicy, "admits" | "onChange"> | undefined;
+  readonly policy?: Pick<Policy, "admits" | "onChange"> | undefined;
   /** Undefined: there is no signaling server. */
   readonly server: OpenTracker | undefined;
   /** Nobody is reached without the TURN servers that the signaling server may still name. */

@@ -1,6 +1,7 @@
 /*
  * `rivulet-network.js`: what a page needs for `superPeers` and for `search`.
  */
+
 import { RivuletError } from "../../../base/errors.ts";
 import type { PeerId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
@@ -10,7 +11,7 @@ import { parseAddress } from "../../../overlay/address.ts";
 import type { Dialler, SuperPeerAddress } from "../../../overlay/ports.ts";
 import { distinct, type FindFiles, MAX_WORDS, SEARCH_MS } from "../../../overlay/search.ts";
 import { within } from "../../../platform/timers.ts";
-import type { PausableTracker } from "../../../platform/tracker/discovery.ts";
+import type { Discovery, OpenTracker } from "../../../platform/tracker/discovery.ts";
 import { openDialler } from "../../../platform/webrtc-direct/dialler.ts";
 import { MAX_HITS, MAX_TEXT_BYTES, type SearchHit, textBytes } from "../../../protocol/network-frame.ts";
 import type { RunningContent } from "../../../runtime/running-content.ts";
@@ -18,10 +19,9 @@ import type { RunningEngine } from "../../../runtime/running-engine.ts";
 import { superPeerTimeoutMs } from "../../deadlines.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { CheckedOptions, SearchOptions } from "../../options.ts";
-import type { PagePolicy } from "../../plugins/policy/page-policy.ts";
-import type { Sharing } from "../../sharing.ts";
+import type { Policy, Sharing } from "../../sharing.ts";
 import type { Unreachable } from "../../unreachable.ts";
-import { CombinedTracker, type OpenTracker } from "./combined-tracker.ts";
+import { CombinedTracker } from "./combined-tracker.ts";
 import { fileFinder, filesOf } from "./files.ts";
 
 export { VERSION as version } from "../../../base/version.ts";
@@ -48,7 +48,7 @@ interface PageNetworkParts {
   };
   readonly conditions: { readonly relayOnly: boolean };
   /** Undefined under an engine script of an earlier release. */
-  readonly policy?: PagePolicy | undefined;
+  readonly policy?: Policy | undefined;
   readonly peer: PeerId;
   readonly problem: (error: RivuletError) => void;
 }
@@ -72,7 +72,7 @@ export class PageNetwork {
   }
 
   /** The page joins the overlay while the manifest loads. This is called later, when the engine runs. */
-  attach(swarm: Swarm, engine: RunningEngine, signaling: PausableTracker): void {
+  attach(swarm: Swarm, engine: RunningEngine, signaling: Discovery): void {
     this.#swarm = swarm;
     this.#engine = engine;
     if (this.#trackers || signaling.state === "off") return;

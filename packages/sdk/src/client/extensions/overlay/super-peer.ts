@@ -1,6 +1,7 @@
 import type { Transport } from "../../../engine/ports.ts";
 import type { Listener } from "../../../overlay/ports.ts";
-import { CombinedTracker, type OpenTracker } from "./combined-tracker.ts";
+import type { OpenTracker } from "../../../platform/tracker/discovery.ts";
+import { CombinedTracker } from "./combined-tracker.ts";
 import { fileFinder, type NamedFile } from "./files.ts";
 import type { OverlayTrackerParts } from "./overlay-tracker.ts";
 

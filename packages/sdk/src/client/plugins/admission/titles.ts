@@ -2,21 +2,9 @@ import type { ContentId } from "../../../base/ids.ts";
 import { canonicalUrl } from "../../../content/stream-urls.ts";
 import type { SwarmTitle } from "../../admission/guarded-tracker.ts";
 import type { ManifestFile } from "../../manifest/manifest-loader.ts";
+import type { OpenManifest } from "../../open-manifest.ts";
 import type { CheckedOptions } from "../../options.ts";
 import type { ServiceOffer } from "../../streams/service-offer.ts";
-
-/** What is needed of an `OpenManifest`. */
-interface Content {
-  readonly file: Pick<ManifestFile, "url" | "isBesidePlaylist">;
-  readonly manifest: { readonly content: ContentId };
-  readonly meeting: MeetingSwarms | undefined;
-}
-
-/** The swarms in which a growing content meets its peers. */
-export interface MeetingSwarms {
-  readonly title: ContentId | undefined;
-  readonly names: ReadonlyMap<ContentId, string>;
-}
 
 interface Naming {
   readonly options: Pick<CheckedOptions, "signal" | "ignoreQuery" | "ignorePath">;
@@ -26,7 +14,7 @@ interface Naming {
 /** What a swarm of these contents stands for: a manifest, a title or a track. Undefined for a file swarm. */
 export function titleOf(
   swarm: ContentId,
-  contents: readonly Content[],
+  contents: readonly OpenManifest[],
   naming: Naming,
 ): SwarmTitle | undefined {
   const own = contents.find(({ manifest }) => manifest.content === swarm);
@@ -40,7 +28,7 @@ export function titleOf(
 
 /** The URL that a token has to allow for a manifest: its own, or for one of the service that of what it lists. */
 export function urlToAllow(
-  { url: manifest, isBesidePlaylist }: Content["file"],
+  { url: manifest, isBesidePlaylist }: Pick<ManifestFile, "url" | "isBesidePlaylist">,
   { options, offer }: Naming,
 ): string {
   const canonical = (url: string) => canonicalUrl(options)(canonicalUrl(offer.for(url) ?? options)(url));

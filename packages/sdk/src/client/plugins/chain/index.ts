@@ -2,6 +2,7 @@ import { second } from "../../../base/time.ts";
 import type { EngineEvent } from "../../../engine/io.ts";
 import type { ChainRunner } from "../../extensions/chain/index.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
+import type { Hooks, Plugin } from "../../plugin.ts";
 import type { SessionParts } from "../../session-parts.ts";
 
 type ChainSession = ConstructorParameters<typeof ChainRunner>[1];
@@ -10,11 +11,13 @@ type ChainParts = Pick<SessionParts, "extension" | "peer" | "environment" | "pro
 /** After this time without a request, a stream gives way to another one that is being played. */
 const IDLE_MS = 15 * second;
 
+export const chain: Plugin = { start: (session) => new FollowedChain(session.parts, session) };
+
 /**
  * Follows the signed chain of the live stream that is being played, or of the newest. A connection carries one chain, so any
  * other live stream of the page reloads its manifest instead.
  */
-export class FollowedChain {
+export class FollowedChain implements Hooks {
   readonly #parts: ChainParts;
   readonly #session: ChainSession;
   #stream: OpenManifest | undefined;
@@ -27,16 +30,14 @@ export class FollowedChain {
     this.#session = session;
   }
 
-  /** `open`: the session's manifests, the newest last. */
-  choose(open: readonly OpenManifest[]): void {
+  onContents(open: readonly OpenManifest[]): void {
     const newest = open.filter(({ manifest }) => manifest.live?.chain).at(-1);
     const isKept = newest === this.#newest && this.#stream !== undefined && open.includes(this.#stream);
     this.#newest = newest;
     if (!isKept) this.#follow(newest);
   }
 
-  /** A player has requested a segment of this live stream. */
-  played(stream: OpenManifest): void {
+  onLivePlayed(stream: OpenManifest): void {
     const now = this.#parts.environment.now();
     if (stream.manifest.live?.chain && now > this.#playedAt + IDLE_MS) this.#follow(stream);
     if (stream === this.#stream) this.#playedAt = now;
@@ -58,7 +59,7 @@ export class FollowedChain {
   }
 
   onEvent(event: EngineEvent): void {
-    this.#runner?.onEvent(event);
+    if (!("content" in event)) this.#runner?.onEvent(event);
   }
 
   close(): void {

@@ -1,11 +1,12 @@
 import { formatBytes } from "../../../base/bytes.ts";
 import { second } from "../../../base/time.ts";
-import type { PieceSource } from "../../../engine/io.ts";
+import type { EngineEvent, PieceSource } from "../../../engine/io.ts";
+import type { TrackerStatus } from "../../../platform/tracker/discovery.ts";
 import type { DebugLog } from "../../debug-log.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
-import type { Delivered, ManifestStatistics } from "../../manifest-statistics.ts";
-import { CAUSES, type TransferReason } from "../../reasons/cause.ts";
-import type { ByteRange } from "../../responses/response.ts";
+import type { Delivered, OriginRequest } from "../../manifest-statistics.ts";
+import type { Hooks, Plugin } from "../../plugin.ts";
+import type { TransferReason } from "../../reasons/cause.ts";
 
 const REASONS: Readonly<Record<TransferReason, string>> = {
   small: "the file is too small to be worth a peer request",
@@ -34,46 +35,51 @@ interface Summary {
   isBypassed?: boolean;
 }
 
-/** The debug log's lines about one manifest's files: why the origin was asked, and where each byte came from. */
-export class TransferLog {
+export const debug: Plugin = { setUp: ({ debug }) => new DebugLines(debug) };
+
+/** The debug log's lines about peers, why the origin was asked, and where each byte came from. */
+class DebugLines implements Hooks {
   readonly #log: DebugLog;
-  readonly #manifest: Pick<ManifestIndex, "geometry">;
-  readonly #statistics: Pick<ManifestStatistics, "requested">;
+  /** By the file's name in stats. */
   readonly #summaries = new Map<string, Summary>();
 
-  constructor(
-    log: DebugLog,
-    manifest: Pick<ManifestIndex, "geometry">,
-    statistics: Pick<ManifestStatistics, "requested">,
-  ) {
+  constructor(log: DebugLog) {
     this.#log = log;
-    this.#statistics = statistics;
-    this.#manifest = manifest;
   }
 
-  /** Gives the reason to the stats as well. Without `range`, the request is for the whole file. */
-  originRequest(resource: number, reason: TransferReason, range?: ByteRange): void {
-    const { geometry } = this.#manifest;
-    const counted = this.#statistics.requested(resource, CAUSES[reason]);
+  onState(state: TrackerStatus): void {
+    this.#log.write("peers", `signaling server: ${state}`);
+  }
+
+  onEvent(event: EngineEvent): void {
+    if (event.type === "peer-connected") this.#log.write("peers", `${event.peer.slice(0, 8)} connected`);
+    if (event.type === "peer-disconnected" || event.type === "peer-banned")
+      this.#log.write(
+        "peers",
+        `${event.peer.slice(0, 8)} ${event.type.replace("peer-", "")}: ${event.reason}`,
+      );
+  }
+
+  onOriginRequest({ geometry }: ManifestIndex, { resource, reason, counted, range }: OriginRequest): void {
     // A live stream may have dropped the resource meanwhile.
     if (!this.#log.has("origin") || !geometry.hasResource(resource)) return;
     const { path, sizeBytes } = geometry.resource(resource);
-    const isPart = range && range.end - range.start < sizeBytes;
-    this.#log.write(
-      "origin",
-      `${path}${isPart ? ` bytes ${range.start}-${range.end - 1}` : ""}: ${REASONS[reason]} (${counted})`,
-    );
+    const part = range && range.end - range.start < sizeBytes ? ` bytes ${range.start}-${range.end - 1}` : "";
+    this.#log.write("origin", `${path}${part}: ${REASONS[reason]} (${counted})`);
   }
 
-  /** `isBypassed`: the bytes came from a request that the engine did not see, and they may be reported in parts. */
-  delivered({ resource, bytes, source }: Delivered, isBypassed = false): void {
-    const { geometry } = this.#manifest;
+  onBypassed(manifest: ManifestIndex, request: OriginRequest, bytes: number): void {
+    this.onDelivered(manifest, { resource: request.resource, bytes, source: { from: "origin" } }, request);
+  }
+
+  onDelivered(manifest: ManifestIndex, { resource, bytes, source }: Delivered, bypass?: OriginRequest): void {
+    const { geometry } = manifest;
     if (!(this.#log.has("response") || this.#log.has("origin")) || !geometry.hasResource(resource)) return;
-    const { path, sizeBytes } = geometry.resource(resource);
+    const [path, { sizeBytes }] = [manifest.nameOf(resource), geometry.resource(resource)];
     const summary = this.#summaries.get(path) ?? { bytes: { peer: 0, origin: 0, store: 0 } };
     this.#summaries.set(path, summary);
-    if (isBypassed && !summary.isBypassed) this.originRequest(resource, "bypassed");
-    summary.isBypassed ||= isBypassed;
+    if (bypass && !summary.isBypassed) this.onOriginRequest(manifest, bypass);
+    summary.isBypassed ||= bypass !== undefined;
     summary.bytes[source.from] += bytes;
     clearTimeout(summary.timer);
     const { peer, origin, store } = summary.bytes;

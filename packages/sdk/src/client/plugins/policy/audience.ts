@@ -34,6 +34,11 @@ export class Audience {
     this.#members.delete(swarm);
   }
 
+  clear(): void {
+    this.#awaited.clear();
+    this.#members.clear();
+  }
+
   /** The server is gone, or has refused something. */
   expectNoResponse(): void {
     this.#awaited.clear();

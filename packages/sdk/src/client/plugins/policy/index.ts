@@ -1,11 +1,8 @@
-import type { ContentId } from "../../../base/ids.ts";
 import { second } from "../../../base/time.ts";
-import type { Announcement } from "../../../engine/io.ts";
-import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { isOffer, REFUSE } from "../../../engine/signals.ts";
-import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
-import type { SitePolicy } from "../../../protocol/signaling/policy.ts";
-import type { PagePolicy } from "./page-policy.ts";
+import type { Discovery } from "../../../platform/tracker/discovery.ts";
+import type { Hooks, Plugin } from "../../plugin.ts";
+import { PagePolicy } from "./page-policy.ts";
 
 /**
  * After a change of policy all pages announce together, and the first are told of nobody. So they announce again after
@@ -16,133 +13,85 @@ const SETTLE_MS = 12 * second;
 /** After a restart the server's swarms fill again. Until then a low count must not close a page's connections. */
 const REFILL_MS = 15 * second;
 
-interface PolicyTrackerParts {
-  readonly policy: PagePolicy;
-  readonly open: (events: TrackerEvents) => Tracker;
-  readonly now: () => number;
-}
+export const policy: Plugin = {
+  setUp: ({ environment: { random, cohort, now }, signalingStorage, discovery, statsChanged }) => {
+    const policy = new PagePolicy(random, signalingStorage, cohort);
+    policy.onChange(statsChanged);
+    return policyHooks(policy, discovery, now);
+  },
+};
 
 /**
- * The signaling server as the site's policy lets a page use it. The socket stays open whatever the policy says, for the
- * next one, which this passes to the `PagePolicy` together with the swarms' sizes.
+ * Restricts the use of the signaling server to what the site's policy allows. The socket stays open whatever that says, for
+ * the next policy and for the swarms' sizes.
  */
-export class PolicyTracker implements Tracker {
-  readonly #policy: PagePolicy;
-  readonly #now: () => number;
-  readonly #events: TrackerEvents;
-  readonly #server: Tracker;
-  /** The engine's last announces, whether they were sent or not. */
-  readonly #announced = new Map<ContentId, Announcement>();
-  #hasBeenUp = false;
-  #settledAt = Number.NEGATIVE_INFINITY;
-  #refilledAt = Number.NEGATIVE_INFINITY;
+export function policyHooks(policy: PagePolicy, discovery: Discovery, now: () => number): Hooks {
+  const { audience } = policy;
+  let hasBeenUp = false;
+  let settledAt = Number.NEGATIVE_INFINITY;
+  let refilledAt = Number.NEGATIVE_INFINITY;
+  return {
+    policy,
+    onServer(event) {
+      if (event === "up") {
+        if (hasBeenUp) refilledAt = now() + REFILL_MS;
+        hasBeenUp = true;
+      } else if (event === "closed") {
+        hasBeenUp = false;
+        audience.clear();
+      } else {
+        audience.expectNoResponse();
+        policy.review();
+      }
+    },
 
-  constructor({ policy, open, now }: PolicyTrackerParts, events: TrackerEvents) {
-    this.#policy = policy;
-    this.#now = now;
-    this.#events = events;
-    const giveUp = () => {
-      policy.audience.expectNoResponse();
+    // That of a welcome comes before the announces are sent, so a page that may not announce is never listed.
+    onPolicy(site) {
+      if (!policy.adopt(site)) return;
+      if (hasBeenUp) settledAt = now() + SETTLE_MS;
+      if (!policy.announces) audience.clear();
+      discovery.announceAgain();
       policy.review();
-    };
-    this.#server = open({
-      ...events,
-      onPolicy: (site) => this.#onPolicy(site),
-      onPeers: (...response) => this.#onPeers(...response),
-      onIntroduction: (message) => this.#onIntroduction(message),
-      onUp: () => {
-        if (this.#hasBeenUp) this.#refilledAt = now() + REFILL_MS;
-        this.#hasBeenUp = true;
-        events.onUp();
-      },
-      onDown: () => {
-        giveUp();
-        events.onDown();
-      },
-      onRefused: (error) => {
-        giveUp();
-        events.onRefused(error);
-      },
-    });
-  }
+    },
 
-  announce(swarm: ContentId, announcement: Announcement): void {
-    this.#announced.set(swarm, announcement);
-    const policy = this.#policy;
-    if (!policy.announces) return;
-    policy.audience.announced(swarm);
-    this.#server.announce(swarm, {
-      ...announcement,
-      // The server lists a peer without free slots to nobody.
-      ...(!policy.seeds && { free: 0, complete: false }),
-      ...(policy.group === "dry-run" && { want: 0 }),
-    });
-  }
+    beforeAnnounce(swarm, announcement) {
+      if (!policy.announces) return undefined;
+      audience.announced(swarm);
+      return {
+        ...announcement,
+        // The server lists a peer without free slots to nobody.
+        ...(!policy.seeds && { free: 0, complete: false }),
+        ...(policy.group === "dry-run" && { want: 0 }),
+      };
+    },
 
-  leave(swarm: ContentId): void {
-    this.#announced.delete(swarm);
-    this.#leave(swarm);
-    this.#policy.review();
-  }
+    onLeave(swarm) {
+      audience.left(swarm);
+      policy.review();
+    },
 
-  introduce(message: Parameters<Tracker["introduce"]>[0]): void {
+    beforePeers(swarm, { candidates, intervalMs, members }) {
+      const [before, after] = [audience.of(swarm), members ?? 1];
+      const { minViewers } = policy.site;
+      const isRefilling = now() < refilledAt && after < minViewers && before >= minViewers;
+      audience.counted(swarm, isRefilling ? before : after);
+      policy.review();
+      const settlesInMs = (isRefilling ? refilledAt : settledAt) - now();
+      return {
+        candidates: policy.admits(swarm) ? candidates : [],
+        intervalMs: settlesInMs > 0 ? Math.min(intervalMs, settlesInMs) : intervalMs,
+        members,
+      };
+    },
+
     // An engine in a worker may have sent a signal before it learned of the policy.
-    if (this.#policy.connects) this.#server.introduce(message);
-  }
+    maySend: () => policy.connects,
 
-  check(): void {
-    this.#server.check?.();
-  }
-
-  reportUnreachable(cause: UnreachableCause): void {
-    this.#server.reportUnreachable?.(cause);
-  }
-
-  close(): void {
-    this.#server.close();
-    for (const swarm of this.#announced.keys()) this.#policy.audience.left(swarm);
-  }
-
-  #leave(swarm: ContentId): void {
-    this.#policy.audience.left(swarm);
-    this.#server.leave(swarm);
-  }
-
-  /** That of a welcome comes before the announces are sent, so a page that may not announce is never listed. */
-  #onPolicy(site: SitePolicy): void {
-    if (!this.#policy.adopt(site)) return;
-    if (this.#hasBeenUp) this.#settledAt = this.#now() + SETTLE_MS;
-    for (const [swarm, announcement] of [...this.#announced]) {
-      if (this.#policy.announces) this.announce(swarm, announcement);
-      else this.#leave(swarm);
-    }
-    this.#policy.review();
-  }
-
-  #onPeers(...[swarm, candidates, intervalMs, count]: Parameters<TrackerEvents["onPeers"]>): void {
-    const policy = this.#policy;
-    const members = count ?? 1;
-    const [now, before] = [this.#now(), policy.audience.of(swarm)];
-    const { minViewers } = policy.site;
-    const isRefilling = now < this.#refilledAt && members < minViewers && before >= minViewers;
-    policy.audience.counted(swarm, isRefilling ? before : members);
-    policy.review();
-    const settlesInMs = (isRefilling ? this.#refilledAt : this.#settledAt) - now;
-    this.#events.onPeers(
-      swarm,
-      policy.admits(swarm) ? candidates : [],
-      settlesInMs > 0 ? Math.min(intervalMs, settlesInMs) : intervalMs,
-      count,
-    );
-  }
-
-  #onIntroduction(message: Parameters<TrackerEvents["onIntroduction"]>[0]): void {
-    const { from, content, dial, signal } = message;
-    const policy = this.#policy;
-    if (!policy.announces) return;
-    // A refusal has no address, and spares the other side a timeout that it would blame on its network.
-    if (isOffer(signal) && !(policy.seeds && policy.admits(content)))
-      this.#server.introduce({ to: from, content, dial, signal: REFUSE });
-    else if (policy.connects) this.#events.onIntroduction(message);
-  }
+    mayReceive({ from, content, dial, signal }) {
+      if (!isOffer(signal) || (policy.seeds && policy.admits(content))) return policy.connects;
+      // A refusal has no address, and spares the other side a timeout that it would blame on its network.
+      if (policy.announces) discovery.server?.introduce({ to: from, content, dial, signal: REFUSE });
+      return false;
+    },
+  };
 }

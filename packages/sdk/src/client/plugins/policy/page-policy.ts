@@ -4,27 +4,23 @@ import type { Random } from "../../../base/random.ts";
 import { decodeSitePolicy, OPEN_POLICY, type SitePolicy } from "../../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../../protocol/signaling/report.ts";
 import { CohortAssignment } from "../../cohort.ts";
-import type { PolicyStorage } from "../../page-storage.ts";
+import type { PageStorage } from "../../page-storage.ts";
+import type { Policy, PolicyReason } from "../../sharing.ts";
 import { Audience } from "./audience.ts";
 
-export type PolicyReason = "site-policy" | "site-group" | "control-group" | "dry-run";
-
-/**
- * What the site's policy means for this visit. Until the signaling server has sent one, that of the visitor's last page
- * holds. It only restricts: the options and the visitor's conditions apply besides.
- */
-export class PagePolicy {
+/** Until the signaling server has sent a policy, that of the visitor's last page holds. */
+export class PagePolicy implements Policy {
   /** Call `review` after a change. */
   readonly audience = new Audience();
   readonly #cohort: CohortAssignment;
-  readonly #storage: PolicyStorage | undefined;
+  readonly #storage: PageStorage | undefined;
   readonly #emitter = new Emitter<{ change: undefined }>();
   #site: SitePolicy;
   #isTooSmall = false;
   #emitted: string;
 
   /** `storage`: undefined where nothing may outlive the page. */
-  constructor(random: Random, storage?: PolicyStorage, cohort = new CohortAssignment(random, storage)) {
+  constructor(random: Random, storage?: PageStorage, cohort = new CohortAssignment(random, storage)) {
     this.#cohort = cohort;
     this.#storage = storage;
     this.#site = parsePolicy(storage?.read("site policy"));
@@ -39,22 +35,18 @@ export class PagePolicy {
     return this.#cohort.groupUnder(this.#site);
   }
 
-  /** Whether the page joins its swarms at the signaling server. */
   get announces(): boolean {
     return this.group !== "off" && this.group !== "control";
   }
 
-  /** Whether the page offers its pieces, if only to an audience that is still to come. */
   get seeds(): boolean {
     return this.announces && this.group !== "dry-run" && this.#site.uploads;
   }
 
-  /** Whether the page may have peer connections. */
   get connects(): boolean {
     return this.limit === undefined;
   }
 
-  /** Why it may have none. */
   get limit(): PolicyReason | undefined {
     const { group } = this;
     if (group === "control") return "control-group";
@@ -63,13 +55,11 @@ export class PagePolicy {
     return group === "off" || this.#isTooSmall ? "site-policy" : undefined;
   }
 
-  /** Why it may not upload. */
   get uploadLimit(): PolicyReason | undefined {
     if (this.#site.uploads) return undefined;
     return this.#site.bySiteGroup === "uploads" ? "site-group" : "site-policy";
   }
 
-  /** Why bytes come from the origin, if the policy is the cause. It is not for a page that is alone anyway. */
   get reason(): PolicyReason | undefined {
     if (!this.announces) return this.limit;
     const { size } = this.audience;
@@ -77,12 +67,10 @@ export class PagePolicy {
     return this.#isTooSmall ? "site-policy" : (this.uploadLimit ?? this.limit);
   }
 
-  /** Whether the page may meet peers in a swarm, or without one: in any. A swarm of unknown size counts as too small. */
   admits(swarm?: ContentId): boolean {
     return this.connects && this.#isEnough(swarm ? this.audience.of(swarm) : this.audience.size);
   }
 
-  /** Calls the listener when any of the above has changed. Returns a function that removes it. */
   onChange(listener: () => void): () => void {
     return this.#emitter.on("change", listener);
   }

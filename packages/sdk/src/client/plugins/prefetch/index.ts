@@ -1,23 +1,17 @@
-import type { Emitter } from "../../../base/emitter.ts";
-import type { Environment } from "../../environment.ts";
-import type { RivuletEvents } from "../../events.ts";
-import type { CheckedOptions } from "../../options.ts";
+import type { Hooks, Plugin, PluginSession } from "../../plugin.ts";
 import { PrefetchLedger } from "./ledger.ts";
-import { Prefetcher, type PrefetchSource } from "./prefetcher.ts";
+import { Prefetcher } from "./prefetcher.ts";
+import { ManifestsSource } from "./source.ts";
 import { browserViewport } from "./srcset.ts";
 
-interface PageParts {
-  readonly options: CheckedOptions;
-  readonly environment: Environment;
-  readonly emitter: Emitter<RivuletEvents>;
-}
+export const prefetch: Plugin = { start };
 
-export function startPrefetcher(
-  { options, environment, emitter }: PageParts,
-  source: PrefetchSource,
-): Prefetcher {
+/** Fetches the files of the visitor's next pages from peers. */
+function start({ parts, manifests, contents, engine }: PluginSession): Hooks {
+  const { options, environment, emitter } = parts;
+  const ledger = new PrefetchLedger(parts.storage);
   const prefetcher = new Prefetcher({
-    source,
+    source: new ManifestsSource(manifests, engine),
     budgetBytes: options.prefetchBytes,
     // Whatever the site allows for uploads, a visitor who pays for data pays for no guesses.
     conditions: environment.conditions({
@@ -26,12 +20,25 @@ export function startPrefetcher(
       metered: "no-peers",
       battery: "ignore",
     }),
-    ledger: new PrefetchLedger(options.store === "indexeddb" ? environment.unusedPrefetches : undefined),
+    ledger,
     viewport: browserViewport,
     site: environment.prefetchSite,
   });
   emitter.on("manifests", () => prefetcher.onManifests());
-  emitter.on("peer-connected", () => prefetcher.replan());
-  emitter.on("peer-disconnected", () => prefetcher.replan());
-  return prefetcher;
+  for (const [tab, wishes] of parts.wishes) prefetcher.want(tab, wishes);
+  return {
+    onWishes: (tab, wishes) => prefetcher.want(tab, wishes),
+    onEvent(event) {
+      if (event.type === "peer-connected" || event.type === "peer-disconnected") prefetcher.replan();
+      if (event.type !== "piece") return;
+      const { manifest, live } = contents.get(event.content) ?? {};
+      if (manifest && !live)
+        prefetcher.onPiece(manifest.listedUrl(event.resource), event.bytes, event.source.from === "peer");
+    },
+    onDelivered(manifest, { resource, bytes, source }) {
+      if (source.from !== "origin" && !manifest.live) ledger.delivered(manifest.listedUrl(resource), bytes);
+    },
+    stats: () => ledger.stats,
+    close: () => prefetcher.close(),
+  };
 }

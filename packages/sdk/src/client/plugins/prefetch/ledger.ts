@@ -1,57 +1,30 @@
-/** How much was prefetched for pages that the visitor had not opened yet, and what became of it. */
-export interface PrefetchStats {
-  /** Bytes that this page prefetched from peers. */
-  readonly prefetchedBytes: number;
-  /** Prefetched bytes that this page used, also those that an earlier page prefetched. */
-  readonly prefetchUsedBytes: number;
-  /** Prefetched bytes in this browser that no page has used yet. */
-  readonly prefetchUnusedBytes: number;
+import { dropOldest } from "../../../base/drop-oldest.ts";
+import type { PageStorage } from "../../page-storage.ts";
+import type { PrefetchStats } from "../../statistics.ts";
+
+/** The unused bytes of each file by its URL, as earlier pages left them. */
+function storedUnused(storage: PageStorage | undefined): Map<string, number> {
+  try {
+    const entries: [url: string, bytes: number][] = JSON.parse(storage?.read("prefetched") ?? "[]");
+    return new Map(entries.filter(([, bytes]) => bytes > 0));
+  } catch {
+    return new Map();
+  }
 }
-
-/** The unused bytes of each file, by its URL. */
-type Unused = readonly (readonly [url: string, bytes: number])[];
-
-/** Where the unused bytes are kept for the next page. */
-export interface UnusedStorage {
-  read(): Unused;
-  write(unused: Unused): void;
-}
-
-const KEY = "rivulet: prefetched";
-
-/** `localStorage`. Where that is forbidden or full, the next page does not count what it uses of earlier ones. */
-export const storedUnused: UnusedStorage = {
-  read() {
-    try {
-      const entries: Unused = JSON.parse(localStorage.getItem(KEY) ?? "[]");
-      return entries.filter(([, bytes]) => bytes > 0);
-    } catch {
-      return [];
-    }
-  },
-  write(unused) {
-    try {
-      if (unused.length > 0) localStorage.setItem(KEY, JSON.stringify(unused));
-      else localStorage.removeItem(KEY);
-    } catch {
-      // See above.
-    }
-  },
-};
 
 /** Beyond this the oldest files are forgotten. */
 const MAX_FILES = 300;
 
 /** Counts prefetched bytes until a page uses them. */
 export class PrefetchLedger {
-  readonly #storage: UnusedStorage | undefined;
+  readonly #storage: PageStorage | undefined;
   readonly #unused: Map<string, number>;
   #prefetchedBytes = 0;
   #usedBytes = 0;
 
-  constructor(storage: UnusedStorage | undefined) {
+  constructor(storage: PageStorage | undefined) {
     this.#storage = storage;
-    this.#unused = new Map(storage?.read());
+    this.#unused = storedUnused(storage);
   }
 
   get stats(): PrefetchStats {
@@ -78,8 +51,7 @@ export class PrefetchLedger {
     const bytes = (this.#unused.get(url) ?? 0) + by;
     this.#unused.delete(url);
     if (bytes > 0) this.#unused.set(url, bytes);
-    const [oldest] = this.#unused.keys();
-    if (oldest && this.#unused.size > MAX_FILES) this.#unused.delete(oldest);
-    this.#storage?.write([...this.#unused]);
+    dropOldest(this.#unused, MAX_FILES);
+    this.#storage?.write("prefetched", this.#unused.size > 0 ? JSON.stringify([...this.#unused]) : undefined);
   }
 }

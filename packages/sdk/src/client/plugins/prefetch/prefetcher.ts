@@ -1,8 +1,8 @@
 import { MIB } from "../../../base/bytes.ts";
 import { second } from "../../../base/time.ts";
 import type { Conditions } from "../../../platform/conditions.ts";
-import type { Wish, Wishes } from "../../next-page/wishes.ts";
-import type { PrefetchLedger, PrefetchStats } from "./ledger.ts";
+import type { PrefetchSite, Wish, Wishes } from "../../next-page/wishes.ts";
+import type { PrefetchLedger } from "./ledger.ts";
 import { isScanned, kindOf, type Listing, PageFiles, scan } from "./page-files.ts";
 import type { Viewport } from "./srcset.ts";
 import type { References } from "./text-references.ts";
@@ -27,14 +27,6 @@ export interface PrefetchSource extends Listing {
   find(url: string): PrefetchFile | undefined;
   /** Fetches these files from peers, in order. Replaces the previous list. */
   fetchInBackground(urls: readonly string[]): void;
-}
-
-/** What a site with a Service Worker adds. */
-export interface PrefetchSite {
-  /** A file from the browser's HTTP cache; undefined when it is not there. */
-  readCached(url: string): Promise<ArrayBuffer | undefined>;
-  /** The store has these files of a page, or without a page those that the owner named. */
-  onStored(page: string | undefined, urls: readonly string[]): void;
 }
 
 interface PrefetcherParts {
@@ -132,15 +124,6 @@ export class Prefetcher {
     tab.spentBytes += bytes;
     this.#parts.ledger.prefetched(listedUrl, bytes);
     if (file?.missingBytes() === 0) this.replan();
-  }
-
-  /** A page got bytes of a file from the store or from peers. */
-  onDelivered(listedUrl: string, bytes: number): void {
-    this.#parts.ledger.delivered(listedUrl, bytes);
-  }
-
-  get stats(): PrefetchStats {
-    return this.#parts.ledger.stats;
   }
 
   /** Call when a peer has connected or left. */

@@ -1,60 +1,54 @@
 import type { PeerId } from "../../../base/ids.ts";
 import { second } from "../../../base/time.ts";
-import type { TrackerEvents } from "../../../engine/ports.ts";
 import { isAnswer } from "../../../engine/signals.ts";
-import { tapped } from "../../../platform/tracker/forwarding.ts";
 import { DEFAULT_LIMITS } from "../../../platform/webrtc/peer-connection.ts";
-import type { Account } from "../../account.ts";
+import type { Hooks, Plugin } from "../../plugin.ts";
+import { Reporter } from "../../reporter.ts";
+import type { SessionContext } from "../../session-parts.ts";
+import { reportedTitle } from "../../streams/reported-title.ts";
 
 /** ICE succeeds well within this time, so a dial that is older when the page closes has failed. */
 const FAILED_AT_END_MS = 5 * second;
 /** Anybody can send answers. */
 const MAX_PENDING = 64;
 
+export const reports: Plugin = { setUp };
+
 /**
- * Counts the outcomes of this page's dials through the signaling server. A dial counts from its SDP answer on: one that
- * was refused, or whose peer has left, says nothing about the network.
+ * Reports the visit to the signaling server, with the outcomes of its dials through that server. A dial counts from its SDP
+ * answer on: one that was refused, or whose peer has left, says nothing about the network.
  */
-export class DialCounts {
-  readonly #now: () => number;
+function setUp(context: SessionContext): Hooks {
+  const { account, quality, environment } = context;
+  const { now } = environment;
   /** When each dial that is not open yet was answered. */
-  readonly #pending = new Map<PeerId, number>();
-  readonly #account: Account;
-
-  constructor(account: Account, now: () => number) {
-    this.#account = account;
-    this.#now = now;
-  }
-
-  /** The tracker's events, with the answers among them counted. */
-  watch(events: TrackerEvents): TrackerEvents {
-    return tapped(events, {
-      onIntroduction: ({ from, signal }) => {
-        if (isAnswer(signal) && !this.#pending.has(from) && this.#pending.size < MAX_PENDING)
-          this.#pending.set(from, this.#now());
-      },
-      onUnknownPeer: (peer) => this.#pending.delete(peer),
-    });
-  }
-
-  connected(peer: PeerId): void {
-    if (!this.#pending.delete(peer)) return;
-    this.#account.add("dials", 1);
-    this.#account.add("dialsOpened", 1);
-  }
-
-  /** The page has cancelled its dials. */
-  cancelled(): void {
-    this.#pending.clear();
-  }
-
-  /** Counts the dials that have timed out. `isEnd`: the page closes, and cannot wait for timeouts. */
-  settle(isEnd: boolean): void {
-    const failedBefore = this.#now() - (isEnd ? FAILED_AT_END_MS : DEFAULT_LIMITS.connectTimeoutMs);
-    for (const [peer, answeredAt] of this.#pending) {
-      if (answeredAt > failedBefore) continue;
-      this.#pending.delete(peer);
-      this.#account.add("dials", 1);
-    }
-  }
+  const pending = new Map<PeerId, number>();
+  let reporter: Reporter | undefined;
+  return {
+    async beforeConnect({ policy }) {
+      reporter = new Reporter({ now, account, policy, quality });
+      // The page cancels its dials.
+      policy.onChange(() => policy.connects || pending.clear());
+    },
+    onReportChannel: (channel) => reporter?.welcomed(channel),
+    onStart: ({ ledger }) =>
+      reporter?.start((isEnd) => {
+        ledger.read();
+        const failedBefore = now() - (isEnd ? FAILED_AT_END_MS : DEFAULT_LIMITS.connectTimeoutMs);
+        for (const [peer, answeredAt] of pending)
+          if (answeredAt <= failedBefore && pending.delete(peer)) account.add("dials", 1);
+      }),
+    onVideo: (video) => reporter?.played(video, () => reportedTitle(video, context)),
+    mayReceive({ from, signal }) {
+      if (isAnswer(signal) && !pending.has(from) && pending.size < MAX_PENDING) pending.set(from, now());
+      return true;
+    },
+    onUnknownPeer: (peer) => pending.delete(peer),
+    onEvent(event) {
+      if (event.type !== "peer-connected" || !pending.delete(event.peer)) return;
+      account.add("dials", 1);
+      account.add("dialsOpened", 1);
+    },
+    close: () => reporter?.close(),
+  };
 }

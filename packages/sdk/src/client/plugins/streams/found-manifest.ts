@@ -1,13 +1,15 @@
 import { asRivuletError, type RivuletError } from "../../../base/errors.ts";
-import { manifestTimeoutMs } from "../../deadlines.ts";
-import type { ManifestSources } from "../../manifest/manifest-sources.ts";
-import { Manifests } from "../../manifests.ts";
+import type { Manifests } from "../../manifests.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 import type { LoadedSegment } from "../../playback.ts";
 import { Retries } from "./retries.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
+import { notePlayed } from "./stream-parts.ts";
 import { notFound, notListed } from "./unlisted.ts";
 import type { HashesWait } from "./wait.ts";
+
+/** Most playlists have no manifest beside them, and a 404 without CORS headers looks like a network error. */
+const MAX_SEARCHES = 3;
 
 /**
  * A manifest that was found by a playlist's URL. It serves that playlist's segments and nothing else: whoever controls the
@@ -17,25 +19,14 @@ export class FoundManifest implements StreamHashes {
   readonly #url: string;
   readonly #manifests: Manifests;
   readonly #retries: Retries;
-  readonly #guard: StreamParts["guard"];
+  readonly #parts: StreamParts;
   #loading: Promise<void> | undefined;
 
-  constructor(url: string, parts: StreamParts, sources: ManifestSources, maxFailures?: number) {
-    const { options, environment, contents, problem } = parts;
-    const { now, random } = environment;
+  constructor(url: string, parts: StreamParts) {
     this.#url = url;
-    this.#retries = new Retries(environment, maxFailures);
-    this.#guard = parts.guard;
-    this.#manifests = new Manifests({
-      sources,
-      open: (source) => contents.open(source),
-      drop: (open) => contents.drop(open),
-      waitMs: manifestTimeoutMs(options),
-      recent: undefined,
-      problem,
-      now,
-      random,
-    });
+    this.#parts = parts;
+    this.#retries = new Retries(parts.environment, MAX_SEARCHES);
+    this.#manifests = parts.session.privateManifests(parts.sources.besidePlaylist());
   }
 
   get isOpen(): boolean {
@@ -67,7 +58,7 @@ export class FoundManifest implements StreamHashes {
     await wait.for(this.load());
     await wait.for(this.#manifests.need(url));
     const open = this.#manifests.listing(url, true) ?? this.#manifests.liveFor(url);
-    if (open) this.#guard?.played(open.manifest.content);
+    if (open) notePlayed(this.#parts, open);
     return open?.fetch(wait.request);
   }
 

@@ -2,7 +2,6 @@ import { concatBytes, toBase64Url, toHex } from "../../../base/bytes.ts";
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { parseContentId } from "../../../base/ids.ts";
 import { minute, second } from "../../../base/time.ts";
-import { Geometry } from "../../../content/geometry.ts";
 import { type FileHashes, pieceBytesFor } from "../../../content/manifest.ts";
 import { merkleRoot } from "../../../content/merkle.ts";
 import type { ListedSegment } from "../../../content/segment-list.ts";
@@ -10,7 +9,7 @@ import { unsigned } from "../../../content/signed-urls.ts";
 import { withoutPlayerParameters } from "../../../content/stream-urls.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import type { PlainGet } from "../../http.ts";
-import { ManifestIndex } from "../../manifest/manifest-index.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import type { Delivered } from "../../manifest-statistics.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 import { withByteRanges } from "../../streams/byte-ranges.ts";
@@ -59,17 +58,17 @@ export class ListedSegments {
     parts: StreamParts,
     events: ListedEvents,
   ) {
-    const { environment, contents, sources } = parts;
+    const { environment, session, sources } = parts;
     const { hasher } = sources;
-    const geometry = Geometry.growing(isLive);
     const content = parseContentId(toHex(environment.randomBytes(32)));
-    const manifest = new ManifestIndex({ content, geometry, base: new URL("/", playlist).href, hasher });
+    const manifest = sources.growing(content, new URL("/", playlist).href, isLive);
+    const { geometry } = manifest;
     const fetch = withByteRanges(environment.fetch);
     this.#parts = parts;
     this.#maxAgeMs = isLive ? MAX_LIVE_AGE_MS : MAX_AGE_MS;
     this.#manifest = manifest;
     this.#predictor = new ListedPredictor(geometry);
-    this.open = contents.open({
+    this.open = session.contents.open({
       file: { url: playlist, hasher, fetch },
       manifest,
       origin: environment.origin(fetch),
@@ -140,7 +139,7 @@ export class ListedSegments {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.open.then((open) => this.#parts.contents.drop(open), Boolean);
+    this.open.then((open) => this.#parts.session.contents.drop(open), Boolean);
   }
 
   #add(path: string, file: FileHashes): number {

@@ -4,7 +4,6 @@ import { streamSwarmId } from "../../../content/stream-swarms.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import { deferred } from "../../../platform/timers.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
-import type { Guard } from "../admission/index.ts";
 import type { StreamParts } from "./stream-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
@@ -13,10 +12,9 @@ const MAX_TRACKS = 3;
 /** How long after an announce its response may still be expected. */
 const ANNOUNCE_MS = second / 2;
 
-interface MeetingParts extends Pick<StreamParts, "emitter" | "peerCount"> {
+interface MeetingParts extends Pick<StreamParts, "emitter" | "session"> {
   /** The content whose peers are met. */
   readonly open: Promise<OpenManifest>;
-  readonly guard?: Guard | undefined;
   readonly hasher: Hasher;
   readonly now: () => number;
   /** A peer may have come. `isForgotten`: it is the first, or the signaling server has come back. */
@@ -63,7 +61,7 @@ export class Meeting {
   }
 
   get isConnected(): boolean {
-    return this.hasCompany && this.#parts.peerCount() > 0;
+    return this.hasCompany && this.#parts.session.engine.peers().length > 0;
   }
 
   /** Settles when the next peer connects; undefined while one is connected. */
@@ -100,7 +98,7 @@ export class Meeting {
           names: new Map(swarms.map((swarm, at) => [swarm, names[at] ?? ""])),
         };
         open.input({ type: "meet", content: open.manifest.content, swarms });
-        if (isFirst) this.#parts.guard?.review();
+        if (isFirst) for (const hook of this.#parts.session.hooks) hook.onMeeting?.();
       })
       // The session has closed.
       .catch(() => undefined);

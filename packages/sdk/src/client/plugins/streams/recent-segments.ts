@@ -4,7 +4,7 @@ import { minute } from "../../../base/time.ts";
 import { type FileHashes, formatHashes, parseFileHashes } from "../../../content/manifest.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import { watchPageEnd } from "../../../platform/page-lifecycle.ts";
-import type { StoredSegments } from "../../streams/stored-segments.ts";
+import type { PageStorage } from "../../page-storage.ts";
 
 /** Enough for a reload. The origin may have replaced a single segment by then, which nothing here would notice. */
 const MAX_AGE_MS = 10 * minute;
@@ -16,13 +16,13 @@ type Row = { readonly id: string; readonly at: number };
 
 /** Lets the next page take the segments that this one played from the store. It keeps no URL, only a hash of each. */
 export class RecentSegments {
-  readonly #storage: StoredSegments;
+  readonly #storage: PageStorage;
   readonly #hasher: Hasher;
   readonly #earlier: Map<string, Row>;
   readonly #added = new Map<string, Row>();
   readonly #unwatch: () => void;
 
-  constructor(storage: StoredSegments, hasher: Hasher) {
+  constructor(storage: PageStorage, hasher: Hasher) {
     this.#storage = storage;
     this.#hasher = hasher;
     this.#earlier = this.#read();
@@ -56,7 +56,7 @@ export class RecentSegments {
 
   #read(): Map<string, Row> {
     try {
-      const rows: Row[] = JSON.parse(this.#storage.read() ?? "[]");
+      const rows: Row[] = JSON.parse(this.#storage.read("segments") ?? "[]");
       return new Map(rows.filter(isFresh).map((row) => [row.id, row]));
     } catch {
       return new Map();
@@ -73,7 +73,7 @@ export class RecentSegments {
         characters += length;
         return characters <= MAX_CHARACTERS;
       });
-    this.#storage.write(newest.length > 0 ? `[${newest}]` : undefined);
+    this.#storage.write("segments", newest.length > 0 ? `[${newest}]` : undefined);
   }
 }
 

@@ -4,6 +4,7 @@ import { parseSegmentList, type SegmentList } from "../../../content/segment-lis
 import type { SegmentQuery } from "../../../content/segment-query.ts";
 import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
 import { downloadManifest, type ManifestFile } from "../../manifest/manifest-loader.ts";
+import { serviceUrl } from "../../streams/service-offer.ts";
 import { Retries } from "./retries.ts";
 import type { StreamParts } from "./stream-parts.ts";
 
@@ -18,13 +19,6 @@ interface SegmentListsParts extends Pick<StreamParts, "options" | "environment" 
   readonly playlist: string;
   readonly service: ManifestServiceInfo;
   readonly onList: (list: SegmentList) => Promise<void>;
-}
-
-/** The URL of one of the manifest service's routes, on the signaling server's host. */
-export function serviceUrl(signal: string, path: string, query: Record<string, string>): string {
-  const url = new URL(path, signal.replace(/^ws/, "http"));
-  url.search = new URLSearchParams(query).toString();
-  return url.href;
 }
 
 /** Requests one title's segment lists. Tracks back off separately, so that a refused advert does not hold up the video. */

@@ -6,6 +6,7 @@ import { ENGINE_DEFAULTS } from "../../../engine/options.ts";
 import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
 import type { LoadedSegment, Playback } from "../../playback.ts";
 import type { ByteRange } from "../../responses/response.ts";
+import { maySeed } from "../../sharing.ts";
 import { asRange, rangeOf, segmentUrl } from "../../streams/byte-ranges.ts";
 import { asNamed, keyOfSegment, type PlayedSegment } from "../../streams/played-segment.ts";
 import { StreamNames } from "../../streams/stream-names.ts";
@@ -17,6 +18,7 @@ import { Playhead } from "./playhead.ts";
 import { isReusable, type RecentSegments } from "./recent-segments.ts";
 import { SegmentLists } from "./segment-lists.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
+import { notePlayed } from "./stream-parts.ts";
 import { mustMatch, otherBytes, refused } from "./unlisted.ts";
 import type { HashesWait } from "./wait.ts";
 
@@ -98,8 +100,7 @@ export class ServiceStream implements StreamHashes {
     const range = rangeOf(header);
     if (this.#hasLeft || (header !== null && !range) || !this.#names.mayBeListed(url)) return undefined;
     const segment = this.#play(url, range, playback);
-    const { guard } = this.#parts;
-    if (guard) this.#segments.open.then(({ manifest }) => guard.played(manifest.content), Boolean);
+    this.#segments.open.then((open) => notePlayed(this.#parts, open), Boolean);
     const earlier = await this.#fromEarlier(segment, wait);
     const file = earlier ?? (await this.#fromService(segment, wait));
     if (!file || this.#hasLeft) return undefined;
@@ -164,7 +165,7 @@ export class ServiceStream implements StreamHashes {
   async #seed(own: OwnSegment, { bytes, headers, isCounted }: LoadedSegment): Promise<void> {
     const { segment } = own;
     await this.#compare();
-    if (!this.#parts.mayUpload() || this.#hasLeft) return;
+    if (!maySeed(this.#parts) || this.#hasLeft) return;
     const file = await own.hashes();
     await this.#segments.seed(keyOfSegment(segment), file, bytes);
     if (isReusable(new Headers(headers))) await this.#stream.recent?.add(keyOfSegment(segment), file);
@@ -175,7 +176,7 @@ export class ServiceStream implements StreamHashes {
   }
 
   #offer(segment: PlayedSegment, isNamed: boolean): void {
-    if (this.#parts.mayUpload()) this.#report.offers(this.#names.placeOf(segment), isNamed);
+    if (maySeed(this.#parts)) this.#report.offers(this.#names.placeOf(segment), isNamed);
   }
 
   /** What an earlier page got, if the origin still has the same for another segment of the group. */

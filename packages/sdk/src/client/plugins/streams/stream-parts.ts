@@ -1,20 +1,18 @@
 import type { RivuletError } from "../../../base/errors.ts";
-import type { OpenContents } from "../../open-contents.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 import type { LoadedSegment } from "../../playback.ts";
+import type { PluginSession } from "../../plugin.ts";
 import type { Cause } from "../../reasons/cause.ts";
 import type { SessionParts } from "../../session-parts.ts";
 import type { HashesWait } from "./wait.ts";
 
-export interface StreamParts
-  extends Pick<
-    SessionParts,
-    "options" | "environment" | "problem" | "debug" | "sources" | "peer" | "guard" | "emitter"
-  > {
-  readonly contents: Pick<OpenContents, "open" | "drop">;
-  /** Whether the page may upload now. */
-  readonly mayUpload: () => boolean;
-  readonly peerCount: () => number;
+export interface StreamParts extends SessionParts {
+  readonly session: PluginSession;
+}
+
+/** A player has requested a segment of this content. */
+export function notePlayed({ session }: StreamParts, { manifest }: OpenManifest): void {
+  for (const hook of session.hooks) hook.onSegment?.(manifest.content);
 }
 
 /** Why a segment is not listed: a fault, or why no peer could have sent it, so that it was not hashed. */

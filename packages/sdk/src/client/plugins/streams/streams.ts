@@ -5,15 +5,14 @@ import { within } from "../../../platform/timers.ts";
 import { parseUrl } from "../../../platform/urls.ts";
 import { manifestTimeoutMs } from "../../deadlines.ts";
 import { type Serves, servedResources } from "../../manifest/manifest-index.ts";
-import type { Manifests } from "../../manifests.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 import type { LoadedSegment, Playback } from "../../playback.ts";
-import type { OriginLedger } from "../../reasons/ledger.ts";
-import type { ServiceOffer } from "../../streams/service-offer.ts";
+import type { Hooks, SegmentSource } from "../../plugin.ts";
 import { FoundManifest } from "./found-manifest.ts";
 import { RecentSegments } from "./recent-segments.ts";
 import { ServiceStream } from "./service-stream.ts";
 import type { StreamHashes, StreamParts, Unlisted } from "./stream-parts.ts";
+import { notePlayed } from "./stream-parts.ts";
 import { notListed, UnlistedCount } from "./unlisted.ts";
 import { HashesWait, type SegmentRequest } from "./wait.ts";
 
@@ -22,19 +21,8 @@ const KEPT_STREAMS = 8;
 const IDLE_MS = 30 * second;
 /** A wall of cameras plays many at once. Each is in up to 4 of the 100 swarms that the server allows a peer. */
 const MAX_STREAMS = 16;
-/** Most playlists have no manifest beside them, and a 404 without CORS headers looks like a network error. */
-const MAX_SEARCHES = 3;
 /** Shaka Player preloads fewer segments than this, and names no playlist for them. */
 const MIN_WITHOUT_PLAYLIST = 10;
-
-interface StreamsParts extends StreamParts {
-  /** Those that the page named. */
-  readonly manifests: Manifests;
-  readonly offer: ServiceOffer;
-  readonly ledger: Pick<OriginLedger, "addUnlisted">;
-  /** Whether the page may download from peers now. */
-  readonly mayDownload: () => boolean;
-}
 
 interface Stream {
   /** Undefined where the player names none. */
@@ -49,8 +37,9 @@ interface Stream {
 }
 
 /** Serves the segments of players. Those that the page's manifests do not list are looked up by their playlist. */
-export class Streams {
-  readonly #parts: StreamsParts;
+export class Streams implements Hooks, SegmentSource {
+  readonly segments = this;
+  readonly #parts: StreamParts;
   readonly #serves: Serves;
   /** By playlist, the least recently played first. */
   readonly #streams = new Map<string | undefined, Stream>();
@@ -60,22 +49,21 @@ export class Streams {
   #hasReported = false;
   #isClosed = false;
 
-  constructor(parts: StreamsParts) {
+  constructor(parts: StreamParts) {
     this.#parts = parts;
     this.#serves = servedResources(parts.options);
     this.#servesTitle = servedResources({ ...parts.options, include: [], minBytes: 0 });
   }
 
-  /** Undefined for what the player has to fetch itself. The page's manifests have had their time to load. */
   async fetch(request: SegmentRequest): Promise<Response | undefined> {
-    const { manifests, environment, offer, debug, guard } = this.#parts;
+    const { session, environment, offer, debug } = this.#parts;
     const { url, playback } = request;
     if (this.#isExcluded(url, playback)) return void debug.toOrigin(url, "its title is excluded");
     const stream = this.#streamOf(url, playback);
     const wait = new HashesWait(request, environment.now);
-    const listing = manifests.listing(url, true);
-    const open = listing ?? manifests.liveFor(url);
-    if (open) guard?.played(open.manifest.content);
+    const listing = session.manifests.listing(url, true);
+    const open = listing ?? session.manifests.liveFor(url);
+    if (open) notePlayed(this.#parts, open);
     let response = await open?.fetch(request);
     if (this.#serves(url)) stream.namedCount.add(listing !== undefined || response !== undefined);
     if (listing || response) this.#useNamed(stream, open);
@@ -90,18 +78,17 @@ export class Streams {
     return response;
   }
 
-  /** See `Rivulet.keep`. */
   async keep(segment: LoadedSegment): Promise<void> {
-    const { manifests, options, offer, ledger } = this.#parts;
+    const { session, options, offer } = this.#parts;
     const { url, bytes, playback } = segment;
     if (this.#isExcluded(url, playback)) return;
     const stream = this.#streamOf(url, playback);
-    await manifests.need(url);
-    const listing = manifests.listing(url, true);
+    await session.manifests.need(url);
+    const listing = session.manifests.listing(url, true);
     if (listing) this.#useNamed(stream, listing);
     await listing?.keep(segment);
     if (listing || !this.#serves(url)) return;
-    let why: Unlisted | undefined = this.#parts.mayDownload() ? notListed(url, manifests.all) : "alone";
+    let why: Unlisted | undefined = this.#mayDownload ? notListed(url, session.manifests.all) : "alone";
     if (this.#mayDiscover(stream, url)) {
       // A server that never responds must not keep a page from the manifest beside the playlist.
       if (offer.pending)
@@ -112,14 +99,13 @@ export class Streams {
     }
     if (!why) return;
     if (!segment.isCounted)
-      ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
+      session.ledger.addUnlisted(bytes.byteLength, typeof why === "string" ? why : "not-listed");
     const isPreload = stream.playlist === undefined && this.#streams.size > 1;
     if (typeof why === "string" || isPreload) return;
     stream.count.add(false);
     if (stream.count.isMostlyUnlisted) this.#report(why);
   }
 
-  /** True for a stream that has hashes of its own, or may soon. A URL of the page's manifests then resembles it by chance. */
   isDiscovered(url: string, playback: Playback): boolean {
     const stream = this.#streams.get(this.#playlistOf(url, playback));
     if (!stream || !this.#mayDiscover(stream, url)) return false;
@@ -128,7 +114,7 @@ export class Streams {
     return !(hashes instanceof FoundManifest && hashes.hasFailed);
   }
 
-  renew(outdated: OpenManifest): void {
+  onReplaced(outdated: OpenManifest): void {
     for (const { hashes } of this.#streams.values()) hashes?.renew(outdated);
   }
 
@@ -137,6 +123,11 @@ export class Streams {
     for (const { hashes } of this.#streams.values()) hashes?.close();
     this.#streams.clear();
     this.#recent?.close();
+  }
+
+  /** A dry run, and a page below `minViewers`, must find their swarms to learn of others. */
+  get #mayDownload(): boolean {
+    return this.#parts.conditions.sharingLimit !== "no-peers" && this.#parts.policy.announces;
   }
 
   #isExcluded(url: string, playback: Playback | undefined): boolean {
@@ -189,10 +180,10 @@ export class Streams {
   }
 
   #mayDiscover({ playlist, named, namedCount }: Stream, url: string): boolean {
-    const { options, manifests, mayDownload } = this.#parts;
-    if (playlist === undefined || !options.streamDiscovery || !mayDownload() || !this.#serves(url))
+    const { options, session } = this.#parts;
+    if (playlist === undefined || !options.streamDiscovery || !this.#mayDownload || !this.#serves(url))
       return false;
-    return !named || !manifests.all.includes(named) || namedCount.isMostlyUnlisted;
+    return !named || !session.manifests.all.includes(named) || namedCount.isMostlyUnlisted;
   }
 
   /** The manifest service if it reads from the origin of the playlist or the segment, or else the manifest beside the playlist. */
@@ -200,7 +191,7 @@ export class Streams {
     stream: Stream,
     { url, playback }: Pick<LoadedSegment, "url" | "playback">,
   ): StreamHashes | undefined {
-    const { offer, manifests, sources } = this.#parts;
+    const { offer, session } = this.#parts;
     const { playlist, hashes } = stream;
     if (this.#isClosed || playlist === undefined || this.#streams.get(playlist) !== stream) return undefined;
     if (this.#isExcluded(url, playback)) return undefined;
@@ -213,18 +204,17 @@ export class Streams {
       stream.hashes = new ServiceStream({ playlist, isLive, service, recent }, this.#parts);
     } else if (!hashes && playlistOf(playback)) {
       const beside = new URL("rivulet.json", playlist);
-      if (manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
+      if (session.manifests.all.some(({ file }) => file.url.split("?")[0] === beside.href)) return undefined;
       // A token for the playlist mostly admits to its folder.
       beside.search = new URL(playlist).search;
-      stream.hashes = new FoundManifest(beside.href, this.#parts, sources.besidePlaylist(), MAX_SEARCHES);
+      stream.hashes = new FoundManifest(beside.href, this.#parts);
     }
     return stream.hashes;
   }
 
   #recentSegments(): RecentSegments | undefined {
-    const { options, environment, sources, guard } = this.#parts;
-    const storage = options.store === "indexeddb" && !guard ? environment.storedSegments : undefined;
-    this.#recent ??= storage && new RecentSegments(storage, sources.hasher);
+    const { options, storage, sources } = this.#parts;
+    if (storage && !options.authHeaders) this.#recent ??= new RecentSegments(storage, sources.hasher);
     return this.#recent;
   }
 

@@ -1,5 +1,5 @@
 import { RivuletError } from "../../../base/errors.ts";
-import { serviceMessages } from "../../manifest/manifest-loader.ts";
+import { serviceMessageOf } from "../../manifest/manifest-loader.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
 
 /** Fewer may be the first segments, which load before any manifest, or a short advert. */
@@ -84,7 +84,7 @@ export function refused(error: RivuletError): RivuletError {
   if (error.code !== "manifest-unreachable") return unlisted(message, error);
   return unlisted(
     cause instanceof Response
-      ? `The manifest service returned HTTP ${cause.status}. ${serviceMessages.get(cause) ?? ""}`.trim()
+      ? `The manifest service returned HTTP ${cause.status}. ${serviceMessageOf(cause) ?? ""}`.trim()
       : "The manifest service is unreachable. Allow its https: URL in the CSP's connect-src, and forward /segments and /manifest to it.",
     error,
   );

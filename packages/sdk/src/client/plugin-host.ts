@@ -1,0 +1,65 @@
+import type { Hooks, Plugin, PluginSession } from "./plugin.ts";
+import { needsAtStart, type PluginNeed } from "./plugin-needs.ts";
+import * as registry from "./plugins/index.ts";
+import type { SessionContext } from "./session-parts.ts";
+
+/** Loads, starts and closes the plugins of one session. */
+export class PluginHost {
+  readonly hooks: Hooks[];
+  readonly #builtIn: readonly Plugin[] = Object.values(registry);
+  readonly #context: SessionContext;
+  /** Undefined once the script has loaded or failed. */
+  readonly #loading = new Map<PluginNeed, Promise<void> | undefined>();
+  readonly #unstarted: (readonly [Plugin, Hooks | undefined])[] = [];
+  #session: PluginSession | undefined;
+  #isClosed = false;
+
+  /** `hooks`: the list that it fills. */
+  constructor(context: SessionContext, hooks: Hooks[]) {
+    this.#context = context;
+    this.hooks = hooks;
+  }
+
+  /** Never rejects for a script that did not load: that is a `problem`. */
+  async setUp(): Promise<void> {
+    this.#add(this.#builtIn);
+    await Promise.all(needsAtStart(this.#context.options).map((need) => this.load(need)));
+  }
+
+  /** Undefined when there is nothing to wait for. Never rejects. */
+  load(need: PluginNeed): Promise<void> | undefined {
+    const { environment, problem } = this.#context;
+    if (this.#builtIn.length === 0 && !this.#loading.has(need)) {
+      const adding = environment.plugins?.(need).then(({ plugins }) => this.#add(Object.values(plugins)));
+      this.#loading.set(
+        need,
+        adding?.catch(problem).then(() => void this.#loading.set(need, undefined)),
+      );
+    }
+    return this.#loading.get(need);
+  }
+
+  start(session: PluginSession): void {
+    this.#session = session;
+    for (const [plugin, early] of this.#unstarted.splice(0)) {
+      early?.onStart?.(session);
+      const hooks = plugin.start?.(session);
+      if (hooks) this.hooks.push(hooks);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const hook of this.hooks) hook.close?.();
+  }
+
+  #add(plugins: readonly Plugin[]): void {
+    if (this.#isClosed) return;
+    for (const plugin of plugins) {
+      const hooks = plugin.setUp?.(this.#context);
+      if (hooks) this.hooks.push(hooks);
+      this.#unstarted.push([plugin, hooks]);
+    }
+    if (this.#session) this.start(this.#session);
+  }
+}

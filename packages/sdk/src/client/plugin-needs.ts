@@ -1,0 +1,16 @@
+import { debugSetting } from "./debug-log.ts";
+import type { GivenOptions } from "./options.ts";
+
+/** When a page needs a plugin: always, with a manifest, with a player, with `authHeaders`, or with the debug log. */
+export type PluginNeed = "always" | "manifest" | "player" | "auth" | "debug";
+
+/** The engine starts when these have loaded. */
+export function needsAtStart(
+  options: Pick<GivenOptions, "manifest" | "authHeaders" | "debug">,
+): PluginNeed[] {
+  const needs: PluginNeed[] = ["always"];
+  if (options.manifest) needs.push("manifest");
+  if (options.authHeaders) needs.push("auth");
+  if (debugSetting(options.debug)) needs.push("debug");
+  return needs;
+}

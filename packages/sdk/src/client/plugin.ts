@@ -1,0 +1,104 @@
+import type { ContentId } from "../base/ids.ts";
+import type { EngineEvent } from "../engine/io.ts";
+import type { Tracker, TrackerEvents } from "../engine/ports.ts";
+import type { ReportChannel } from "../platform/tracker/client.ts";
+import type { DiscoveryHooks } from "../platform/tracker/discovery.ts";
+import type { SearchHit } from "../protocol/network-frame.ts";
+import type { NatKind } from "../protocol/signaling/nat.ts";
+import type { UnreachableCause } from "../protocol/signaling/ping.ts";
+import type { RunningEngine } from "../runtime/running-engine.ts";
+import type { OpenWithToken } from "./admission/renewing-tracker.ts";
+import type { PlainGet } from "./http.ts";
+import type { ManifestFile } from "./manifest/manifest-loader.ts";
+import type { ManifestSources } from "./manifest/manifest-sources.ts";
+import type { Manifests } from "./manifests.ts";
+import type { Wishes } from "./next-page/wishes.ts";
+import type { OpenContents } from "./open-contents.ts";
+import type { ContentHooks, OpenManifest } from "./open-manifest.ts";
+import type { SearchOptions } from "./options.ts";
+import type { LoadedSegment, Playback } from "./playback.ts";
+import type { OriginLedger } from "./reasons/ledger.ts";
+import type { SessionContext, SessionParts } from "./session-parts.ts";
+import type { Policy, Sharing } from "./sharing.ts";
+import type { RivuletStats } from "./statistics.ts";
+
+/**
+ * A feature that the core does not name. It may be in a script of its own, so it imports only types and stateless helpers.
+ * Both functions return undefined where the page does not use the feature.
+ */
+export interface Plugin {
+  /** Before the manifest is fetched and the server is dialled. That start may still fail, and be retried. */
+  setUp?(context: SessionContext): Hooks | undefined;
+  /** When the engine runs. */
+  start?(session: PluginSession): Hooks | undefined;
+}
+
+/** A running session, as plugins see it. */
+export interface PluginSession {
+  readonly parts: SessionParts;
+  /** Of all plugins. */
+  readonly hooks: readonly Hooks[];
+  readonly engine: RunningEngine;
+  readonly contents: OpenContents;
+  /** Those that the page named. */
+  readonly manifests: Manifests;
+  readonly ledger: OriginLedger;
+  readonly sharing: Sharing;
+  readonly stats: RivuletStats;
+  /** A further set of manifests, which list nothing for the page. */
+  privateManifests(sources: ManifestSources): Manifests;
+}
+
+/** What one plugin at most provides to the core. */
+export interface Provided {
+  /** No session starts without one. */
+  readonly policy: Policy;
+  /** No session with `authHeaders` starts without one. */
+  readonly admission: Pick<ManifestFile, "fetch"> & {
+    tracker(open: OpenWithToken, events: TrackerEvents): Tracker;
+  };
+  readonly nat: { readonly kind: NatKind | undefined; readonly limitsPairing: boolean };
+  readonly segments: SegmentSource;
+  readonly search: (session: PluginSession, words: string, options?: SearchOptions) => Promise<SearchHit[]>;
+}
+
+/** Serves and seeds the segments of players. */
+export interface SegmentSource {
+  /** Undefined for what the player has to fetch itself. The page's manifests have had their time to load. */
+  fetch(request: PlainGet & { readonly playback: Playback }): Promise<Response | undefined>;
+  keep(segment: LoadedSegment): Promise<void>;
+  /** True for a stream that has hashes of its own, or may soon. A URL of the page's manifests then resembles it by chance. */
+  isDiscovered(url: string, playback: Playback): boolean;
+}
+
+export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
+  /** Discovery waits for it, and the start fails with it. */
+  beforeConnect?(parts: Pick<SessionParts, "policy">): Promise<unknown>;
+  onNatProbeUrls?(urls: readonly string[] | undefined): void;
+  onReportChannel?(channel: ReportChannel): void;
+  /** For the hooks of `setUp`: the engine runs. */
+  onStart?(session: PluginSession): void;
+  onEvent?(event: EngineEvent): void;
+  /** A content was opened or closed. The newest comes last. */
+  onContents?(all: readonly OpenManifest[]): void;
+  /** A player has requested media. `video`: the URL of a playlist, or of a media element's file. */
+  onVideo?(video: string): void;
+  /** A player has requested a segment of this content. */
+  onSegment?(content: ContentId): void;
+  /** A content has joined its first meeting swarms. */
+  onMeeting?(): void;
+  /** Dials have failed before the page has had any peer. */
+  onUnreachable?(cause: UnreachableCause): void;
+  /** See `Rivulet.prefetchFor`. */
+  onWishes?(tab: object, wishes: Wishes | undefined): void;
+  stats?(): Partial<RivuletStats>;
+  /** The signaling connection is still open. */
+  close?(): void;
+}
+
+export function provided<Name extends keyof Provided>(
+  hooks: readonly Hooks[],
+  name: Name,
+): Hooks[Name] | undefined {
+  return hooks.find((hook) => hook[name])?.[name];
+}

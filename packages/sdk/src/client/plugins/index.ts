@@ -1,0 +1,12 @@
+// The registry: one line for each plugin. Its comment is the `PluginNeed`, by which the build puts it into a script.
+
+export { admission } from "./admission/index.ts"; // need: auth
+export { chain } from "./chain/index.ts"; // need: always
+export { debug } from "./debug/index.ts"; // need: debug
+export { nat } from "./nat/index.ts"; // need: always
+export { overlay } from "./overlay/index.ts"; // need: always
+export { policy } from "./policy/index.ts"; // need: always
+export { prefetch } from "./prefetch/index.ts"; // need: manifest
+export { reachability } from "./reachability/index.ts"; // need: always
+export { reports } from "./reports/index.ts"; // need: always
+export { streams } from "./streams/index.ts"; // need: player

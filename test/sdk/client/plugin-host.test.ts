@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { build } from "esbuild";
+import { RivuletError } from "#sdk/base/errors.ts";
+import { deferred } from "#sdk/platform/timers.ts";
+import { browserOptions } from "../../../scripts/build/browser.mjs";
+import { onlyPlugins } from "../../../scripts/build/plugins.mjs";
+import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
+import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
+import { waitFor } from "../../support/wait-for.ts";
+
+/** A bundle of its own, as a page loads it: it shares no class and no module state with the others. */
+async function script(entry: string, needs: readonly string[]) {
+  const browser = browserOptions();
+  const plugins = [...(browser.plugins ?? []), onlyPlugins(needs)];
+  const { outputFiles } = await build({
+    ...browser,
+    plugins,
+    entryPoints: [`packages/sdk/src/${entry}`],
+    format: "iife",
+    globalName: "exported",
+    write: false,
+  });
+  return new Function(`${outputFiles[0]?.text}; return exported`)();
+}
+
+const { Rivulet: Core } = await script("client/rivulet.ts", []);
+const load = (need: string) => script("site/plugins-script.ts", [need]);
+const without = (missing: string) => (need: string) =>
+  need === missing ? Promise.reject(new RivuletError("unsupported-browser", "It is missing.")) : load(need);
+const FILM = "/film/index.m3u8";
+
+test("the core loads a player's plugins at the first segment, which does not wait for them and is seeded", async (t) => {
+  const { film, viewer, origin } = await openStreamSite(t, {});
+  const segments = film("/film", 4);
+  const [needs, arrival] = [[] as string[], deferred()];
+  const plugins = async (need: string) => {
+    needs.push(need);
+    if (need === "player") await arrival.promise;
+    return load(need);
+  };
+  const alice = viewer({}, { plugins }, Core);
+  await alice.rivulet.ready;
+  assert.deepEqual(needs, ["always"]);
+  const playback = { dueInMs: 0, playlist: origin.url + FILM };
+  await bytesIn(await alice.rivulet.fetch("/film/seg-3.ts", { playback }));
+  arrival.resolve();
+  await waitFor(() => alice.rivulet.stats.originBytes === SEGMENT_BYTES);
+  await alice.load(FILM, segments.slice(0, 3));
+  const bob = viewer({}, { plugins: load }, Core);
+  await bob.follow(FILM, segments);
+  assert.deepEqual([needs, bob.rivulet.stats.peerBytes], [["always", "player"], 3 * SEGMENT_BYTES]);
+});
+
+test("without the policy, or without admission behind a login, a page connects to nobody", async (t) => {
+  const { visit } = await openSite(t);
+  for (const [missing, options] of [
+    ["always", {}],
+    ["auth", { authHeaders: ["Cookie"], token: "token" }],
+  ] as const) {
+    const tracker = t.mock.fn(() => assert.fail());
+    const { rivulet } = visit({ build: Core, options, environment: { plugins: without(missing), tracker } });
+    await assert.rejects(rivulet.ready, { code: "unsupported-browser" });
+    assert.ok(Buffer.from(await bytesIn(await rivulet.fetch("/video.bin"))).equals(VIDEO));
+    assert.equal(tracker.mock.callCount(), 0);
+  }
+});
+
+test("another script that is missing is one problem, and the origin's bytes still count", async (t) => {
+  const { film, viewer } = await openStreamSite(t);
+  const { rivulet, play, of } = viewer({}, { plugins: without("player") }, Core);
+  await play(FILM, film("/film", 2));
+  assert.deepEqual(
+    [rivulet.state, rivulet.stats.originBytes, of("problem").length],
+    ["running", 2 * SEGMENT_BYTES, 1],
+  );
+});
