@@ -11,21 +11,13 @@ export function globMatcher(globs: readonly string[]): (path: string) => boolean
   return (path) => patterns.some((pattern) => pattern.test(path));
 }
 
+const WILDCARDS: Readonly<Record<string, string>> = {
+  "**/": "(?:.*/)?",
+  "**": ".*",
+  "*": "[^/]*",
+  "?": "[^/]",
+};
+
 function toPattern(glob: string): string {
-  return glob.replace(/\*\*\/|\*\*|\*|\?|[\\^$.()+|{}[\]/-]/g, (token) => {
-    switch (token) {
-      case "**/":
-        return "(?:.*/)?";
-      case "**":
-        return ".*";
-      case "*":
-        return "[^/]*";
-      case "?":
-        return "[^/]";
-      case "-":
-        return "-";
-      default:
-        return `\\${token}`;
-    }
-  });
+  return glob.replace(/\*\*\/|\*\*|[*?\\^$.()+|{}[\]/]/g, (token) => WILDCARDS[token] ?? `\\${token}`);
 }

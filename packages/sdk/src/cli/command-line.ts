@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { RivuletError } from "../base/errors.ts";
 import { meantName } from "../base/names.ts";
 import { VERSION } from "../base/version.ts";
+import { badOption } from "../platform/option-rules.ts";
 import type { Command, Terminal } from "./command.ts";
 import { commandFor, LINK_ADVICE } from "./links.ts";
 import { printLines } from "./output.ts";
@@ -70,7 +71,7 @@ async function run({ request, name, rest }: Call, terminal: Terminal): Promise<n
   else if (request === "help" && (command || name === undefined))
     terminal.stdout.write(command?.usage ?? (await help()));
   else if (command) return (await command.run(rest, terminal)) ?? 0;
-  else throw new RivuletError("bad-option", adviceFor(name, rest));
+  else throw badOption(adviceFor(name, rest));
   return 0;
 }
 

@@ -1,7 +1,9 @@
 import type { Writable } from "node:stream";
 import { type ParseArgsConfig, parseArgs } from "node:util";
-import { RivuletError } from "../base/errors.ts";
+import type { RivuletError } from "../base/errors.ts";
 import { meantName } from "../base/names.ts";
+import { badOption } from "../platform/option-rules.ts";
+import { parseUrl } from "../platform/urls.ts";
 
 /** One subcommand of `rivulet`. */
 export interface Command {
@@ -24,40 +26,50 @@ export interface Terminal {
 
 type OptionsConfig = NonNullable<ParseArgsConfig["options"]>;
 
+/** What was given for these options. */
+export type Values<Options extends OptionsConfig> = ReturnType<
+  typeof parseArgs<{ options: Options; strict: true; allowPositionals: true }>
+>["values"];
+
 /**
  * Reads a command's arguments: GNU-style options, and the rest as `positionals`.
  * @throws RivuletError `bad-option`, with the nearest known name for a mistyped one.
  */
 export function readArguments<const Options extends OptionsConfig>(
   args: readonly string[],
-  options: Options,
-): { values: ReturnType<typeof parseStrictly<Options>>["values"]; positionals: string[] } {
-  const { tokens } = parseArgs({
-    args: [...args],
-    options,
-    strict: false,
-    allowPositionals: true,
-    tokens: true,
-  });
+  own: Options,
+): { values: Values<Options>; positionals: string[] } {
+  const options: OptionsConfig = { ...own, help: { type: "boolean", short: "h" } };
+  const config = { args: [...args], options, allowPositionals: true };
+  const { tokens, values, positionals } = parseArgs({ ...config, strict: false, tokens: true });
   for (const token of tokens) {
     if (token.kind !== "option") continue;
-    const option = options[token.name];
+    const option = Object.hasOwn(options, token.name) && options[token.name];
     // `parseArgs` splits `-out` into three options, but the message names what was typed.
     if (!option) throw unknownOption(args[token.index] ?? token.rawName, Object.keys(options));
     // In `--out --base x`, the value of --out was forgotten; it is not a file named "--base".
     const isForgotten = !token.inlineValue && token.value?.startsWith("-") === true;
     if (option.type === "string" && (token.value === undefined || token.value === "" || isForgotten)) {
-      throw new RivuletError("bad-option", `${token.rawName} needs a value.`);
+      throw badOption(`${token.rawName} needs a value.`);
     }
     if (option.type === "boolean" && token.value !== undefined) {
-      throw new RivuletError("bad-option", `${token.rawName} takes no value.`);
+      throw badOption(`${token.rawName} takes no value.`);
     }
   }
-  return parseStrictly(args, options);
+  return { values: values as Values<Options>, positionals };
 }
 
-function parseStrictly<const Options extends OptionsConfig>(args: readonly string[], options: Options) {
-  return parseArgs({ args: [...args], options, strict: true, allowPositionals: true });
+/** @throws RivuletError `bad-option` for a second argument. */
+export function onlyOne([first, surplus]: readonly string[], what: string): string | undefined {
+  if (surplus !== undefined) throw badOption(`Unexpected argument "${surplus}": pass only one ${what}.`);
+  return first;
+}
+
+/** @throws RivuletError `bad-option`. */
+export function parseHttpUrl(text: string, flag: string, example: string): URL {
+  const url = parseUrl(text, "");
+  if (url && /^https?:$/.test(url.protocol)) return url;
+  throw badOption(`${flag} must be an absolute URL such as ${example}, not "${text}".`);
 }
 
 function unknownOption(given: string, known: readonly string[]): RivuletError {
@@ -65,5 +77,5 @@ function unknownOption(given: string, known: readonly string[]): RivuletError {
   const [name = ""] = given.split("=", 1);
   const meant = meantName(name.replace(/^-+/, ""), known);
   const hint = meant === undefined ? "--help lists the options." : `Did you mean --${meant}?`;
-  return new RivuletError("bad-option", `Unknown option ${name}. ${hint}`);
+  return badOption(`Unknown option ${name}. ${hint}`);
 }

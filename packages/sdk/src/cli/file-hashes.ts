@@ -5,7 +5,7 @@ import { mediaTypeOf } from "../base/http.ts";
 import { HASH_BYTES } from "../content/limits.ts";
 import { pieceBytesFor, type Resource } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
-import { fingerprint, type ListedFile } from "../platform/node/listed-file.ts";
+import { fingerprint, type ListedFile, unreadable } from "../platform/node/listed-file.ts";
 import { readAhead, readFully } from "../share/terminal/open-files.ts";
 
 interface HashOptions {
@@ -41,9 +41,7 @@ async function hashFile(options: HashOptions, pieceBytes: number): Promise<Uint8
     if (fingerprint(await stat(file.location, { bigint: true })) !== file.fingerprint) throw changed(file);
     return hashes;
   } catch (cause) {
-    if (cause instanceof RivuletError) throw cause;
-    const message = `"${file.name}" cannot be read (${(cause as Error).message}).`;
-    throw new RivuletError("file-unreadable", message, { cause });
+    throw unreadable(`"${file.name}"`, cause);
   } finally {
     await handle?.close();
   }

@@ -3,6 +3,7 @@ import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { openNodePlatform } from "../platform/node/peer-platform.ts";
+import { badOption } from "../platform/option-rules.ts";
 import type { Token } from "../platform/tracker/connection.ts";
 import { readShareCode, resemblesCode } from "../share/code/code-text.ts";
 import { readShareLink, type ShareLink } from "../share/format/link.ts";
@@ -12,7 +13,7 @@ import { StreamSink } from "../share/terminal/stream-sink.ts";
 import type { ShareSink } from "../share/transfer/ports.ts";
 import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts";
 import type { RunningShare } from "../share/transfer/share.ts";
-import { type Command, readArguments, type Terminal } from "./command.ts";
+import { type Command, onlyOne, readArguments, type Terminal, type Values } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { checkLinkIsFor, commandFor, parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
@@ -49,7 +50,6 @@ const ARGUMENTS = {
   password: { type: "string" },
   seed: { type: "boolean" },
   json: { type: "boolean" },
-  help: { type: "boolean", short: "h" },
 } as const;
 
 export const getCommand: Command = {
@@ -73,7 +73,7 @@ export const getCommand: Command = {
 };
 
 interface GetContext {
-  readonly values: ReturnType<typeof readArguments<typeof ARGUMENTS>>["values"];
+  readonly values: Values<typeof ARGUMENTS>;
   readonly terminal: Terminal;
   readonly output: Output;
 }
@@ -123,9 +123,8 @@ const BROKEN_PIPE_EXIT_CODE = 141;
 async function getToStdout(positionals: readonly string[], context: GetContext): Promise<number> {
   const { values, terminal, output } = context;
   if (values.out !== undefined)
-    throw new RivuletError("bad-option", "--stdout and --out are mutually exclusive. Use only one of them.");
-  if (values.seed)
-    throw new RivuletError("bad-option", "--stdout keeps nothing to seed. Use --seed with --out DIR.");
+    throw badOption("--stdout and --out are mutually exclusive. Use only one of them.");
+  if (values.seed) throw badOption("--stdout keeps nothing to seed. Use --seed with --out DIR.");
   // The progress bar would overwrite the file's last line.
   if ("isTTY" in terminal.stdout && terminal.stdout.isTTY) output.endProgress();
   try {
@@ -152,28 +151,25 @@ async function findShare(
   token: Token,
   { values, output }: GetContext,
 ): Promise<FoundShare> {
-  const [text, surplus] = positionals;
-  if (text === undefined)
-    throw new RivuletError("bad-option", "Missing link or code: rivulet get LINK, or rivulet get CODE.");
-  const page = values.page === undefined ? undefined : parsePage(values.page);
+  const [text] = positionals;
+  if (text === undefined) throw badOption("Missing link or code: rivulet get LINK, or rivulet get CODE.");
+  const page = parsePage(values.page);
   const typed = positionals.join(" ");
   if (commandFor(typed) === undefined && resemblesCode(typed)) {
     const code = readShareCode(typed);
     if (values.signal === undefined && page === undefined && !process.env.RIVULET_SIGNAL)
-      throw new RivuletError(
-        "bad-option",
+      throw badOption(
         "A code names no server. Pass the sender's --page URL or --signal URL, or set RIVULET_SIGNAL.",
       );
-    const signal = await findSignal({ given: values.signal, page });
+    const signal = await findSignal(values.signal, page);
     // The sender chose the link's page, so that is not contacted.
     const link = readShareLink(await linkOfCode(code, { signal, token }, output));
     return { link, signal, command: "the command above" };
   }
-  if (surplus !== undefined)
-    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one link.`);
+  onlyOne(positionals, "link");
   checkLinkIsFor("get", text);
   const link = readShareLink(text);
-  const signal = await findSignal({ given: values.signal, page: page ?? link.page });
+  const signal = await findSignal(values.signal, page ?? link.page);
   return { link, signal, command: "the same command" };
 }
 

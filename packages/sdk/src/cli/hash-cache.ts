@@ -1,12 +1,12 @@
 import { createHash, randomBytes } from "node:crypto";
-import { existsSync, realpathSync } from "node:fs";
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { basename, dirname, isAbsolute, join, sep } from "node:path";
+import { dirname, isAbsolute, join } from "node:path";
 import { second } from "../base/time.ts";
 import { VERSION } from "../base/version.ts";
 import { HASH_BYTES } from "../content/limits.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
+import { isWithin, realLocation } from "../platform/node/paths.ts";
 
 /** File systems take their timestamps from a clock that ticks every 1 to 16 ms, or round them to one or two seconds. */
 const FINE_TICK_MS = 20;
@@ -130,18 +130,12 @@ export function cacheFileOf(root: string): string | undefined {
   try {
     const home = isAbsolute(XDG_CACHE_HOME) ? XDG_CACHE_HOME : join(homedir(), ".cache");
     const folder = realLocation(join(home, "rivulet", "hashes"));
-    if (join(folder, sep).startsWith(join(root, sep))) return undefined;
+    if (isWithin(root, folder)) return undefined;
     return join(folder, createHash("sha256").update(root).digest("hex").slice(0, 32));
   } catch {
     // A user without a home folder.
     return undefined;
   }
-}
-
-/** Resolves the symlinks in the part of a path that exists. */
-function realLocation(path: string): string {
-  if (existsSync(path) || dirname(path) === path) return realpathSync(path);
-  return join(realLocation(dirname(path)), basename(path));
 }
 
 async function removeOldest(folder: string): Promise<void> {

@@ -17,7 +17,7 @@ import type { HashCache } from "./hash-cache.ts";
 import { type PartFile, splitManifest } from "./manifest-split.ts";
 import { isPlaylist, Playlists } from "./watch/playlists.ts";
 
-export interface BuildOptions {
+export interface PublishedFolder {
   readonly directory: string;
   /** Absolute URL that ends in a slash. */
   readonly base?: string | undefined;
@@ -25,6 +25,9 @@ export interface BuildOptions {
   readonly exclude?: readonly string[];
   /** Globs of files to list although sites do not usually publish them. */
   readonly include?: readonly string[];
+}
+
+export interface BuildOptions extends PublishedFolder {
   /** The absolute names of what to leave out, such as the manifest itself. */
   readonly omit?: string | readonly string[] | undefined;
   /** The `identity` of a file to leave out, see listed-file.ts. */

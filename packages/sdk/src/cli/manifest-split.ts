@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { ContentId } from "../base/ids.ts";
+import { scramble } from "../base/rendezvous.ts";
 import { joinManifest } from "../content/manifest.ts";
 import type { ManifestPart } from "../content/manifest-parts.ts";
 
@@ -62,8 +63,6 @@ function boundaryRank(before: string, path: string): number {
     if (code === SLASH) depth++;
     hash = Math.imul(hash ^ code, 0x01000193);
   }
-  // MurmurHash3's finalizer, since numbered names differ only at their ends.
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-  return depth * 2 ** 32 + ((hash ^ (hash >>> 16)) >>> 0);
+  // Scrambled, since numbered names differ only at their ends.
+  return depth * 2 ** 32 + scramble(hash);
 }

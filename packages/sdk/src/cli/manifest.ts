@@ -1,11 +1,11 @@
 import { fstatSync } from "node:fs";
 import { join } from "node:path";
 import { formatBytes } from "../base/bytes.ts";
-import { RivuletError } from "../base/errors.ts";
 import { MAX_RESOURCES } from "../content/limits.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
 import { fileIdentity } from "../platform/node/listed-file.ts";
-import { type Command, readArguments, type Terminal } from "./command.ts";
+import { badOption } from "../platform/option-rules.ts";
+import { type Command, onlyOne, parseHttpUrl, readArguments, type Terminal } from "./command.ts";
 import { globsBelow } from "./folder-globs.ts";
 import { HashCache } from "./hash-cache.ts";
 import { manifestLocations, saveManifest } from "./manifest-files.ts";
@@ -66,41 +66,33 @@ export const manifestCommand: Command = {
       "no-cache": { type: "boolean" },
       cid: { type: "string" },
       gateway: { type: "string", multiple: true },
-      help: { type: "boolean", short: "h" },
     });
-    const [directory, surplus] = positionals;
     const { cid, gateway: gateways, out, ...forFolders } = values;
     if (cid !== undefined) {
       const [other] = [
         ...positionals.map((one) => `"${one}"`),
         ...Object.keys(forFolders).map((one) => `--${one}`),
       ];
-      if (other) throw new RivuletError("bad-option", `--cid takes only --gateway and --out, not ${other}.`);
+      if (other) throw badOption(`--cid takes only --gateway and --out, not ${other}.`);
       // On demand, as the commands are.
       const { writeManifestOfCid } = await import("./manifest-of-cid.ts");
       return writeManifestOfCid({ cid, gateways: gateways ?? [], out }, terminal);
     }
-    if (gateways) throw new RivuletError("bad-option", "--gateway is for --cid only.");
-    if (!directory) throw new RivuletError("bad-option", "Missing folder: rivulet manifest DIR.");
-    if (surplus !== undefined) {
-      throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one folder.`);
-    }
+    if (gateways) throw badOption("--gateway is for --cid only.");
+    const directory = onlyOne(positionals, "folder");
+    if (!directory) throw badOption("Missing folder: rivulet manifest DIR.");
     const base = values.base === undefined ? undefined : parseBase(values.base);
     const keep = values.keep === undefined ? undefined : parseKeep(values.keep, values.watch === true);
     const exclude = globsBelow(directory, values.exclude ?? []);
     const include = globsBelow(directory, values.include ?? []);
     if (values.watch) {
       const other = (["watch-uploads", "split", "no-cache"] as const).find((name) => values[name]);
-      if (other)
-        throw new RivuletError(
-          "bad-option",
-          `--watch is for live streams, and cannot be combined with --${other}.`,
-        );
+      if (other) throw badOption(`--watch is for live streams, and cannot be combined with --${other}.`);
       return runWatch({ directory, base, out, exclude, include, keep }, terminal);
     }
     const isWatching = values["watch-uploads"] === true;
     if (values.split && out === undefined && !isWatching)
-      throw new RivuletError("bad-option", "--split writes several files, so it needs --out FILE.");
+      throw badOption("--split writes several files, so it needs --out FILE.");
     const root = await resolveFolder(directory);
     // Checked now, because hashing may take hours.
     const target = out ?? (isWatching ? join(directory, "rivulet.json") : undefined);
@@ -124,13 +116,10 @@ export const manifestCommand: Command = {
         ? ` ${built.files - built.hashedFiles} unchanged file(s) were not hashed again.`
         : "";
     const kind = built.parts.length > 0 ? `${built.parts.length} part(s) and an index` : "manifest";
-    terminal.stderr.write(
+    const summary =
       `${built.files} file(s), ${formatBytes(built.totalBytes)}, ${built.pieces} piece(s): ` +
-        `${kind} of ${formatBytes(built.text.length)}${out === undefined ? "" : ` in ${out}`}.${cached}` +
-        `${omissions(built, directory)
-          .map((sentence) => ` ${sentence}`)
-          .join("")}\n`,
-    );
+      `${kind} of ${formatBytes(built.text.length)}${out === undefined ? "" : ` in ${out}`}.${cached}`;
+    terminal.stderr.write(`${[summary, ...omissions(built, directory)].join(" ")}\n`);
   },
 };
 
@@ -142,32 +131,20 @@ function redirectTarget(stdout: Terminal["stdout"]): string | undefined {
 }
 
 function parseKeep(text: string, isWatching: boolean): number {
-  if (!isWatching) throw new RivuletError("bad-option", "--keep is for --watch only.");
+  if (!isWatching) throw badOption("--keep is for --watch only.");
   const keep = /^\d{1,9}$/.test(text) ? Number(text) : 0;
   if (keep >= 1 && keep <= MAX_RESOURCES) return keep;
-  throw new RivuletError(
-    "bad-option",
-    `--keep must be an integer from 1 to ${MAX_RESOURCES}, not "${text}".`,
-  );
+  throw badOption(`--keep must be an integer from 1 to ${MAX_RESOURCES}, not "${text}".`);
 }
 
 /** Adds a slash at the end, because `new URL("a.png", "https://x/site")` would drop "site". */
 function parseBase(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (!url || (url.protocol !== "https:" && url.protocol !== "http:")) {
-    throw new RivuletError(
-      "bad-option",
-      `--base must be an absolute URL such as https://www.example/, not "${text}".`,
-    );
-  }
+  const url = parseHttpUrl(text, "--base", "https://www.example/");
   if (url.search !== "" || url.hash !== "") {
-    throw new RivuletError("bad-option", `--base must have neither a query nor a fragment: "${text}".`);
+    throw badOption(`--base must have neither a query nor a fragment: "${text}".`);
   }
   if (url.username !== "" || url.password !== "") {
-    throw new RivuletError(
-      "bad-option",
-      "--base must not contain a password: every visitor reads the manifest.",
-    );
+    throw badOption("--base must not contain a password: every visitor reads the manifest.");
   }
   if (!url.pathname.endsWith("/")) url.pathname += "/";
   return url.href;

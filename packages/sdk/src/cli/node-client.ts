@@ -2,8 +2,9 @@ import { readFileSync, watchFile } from "node:fs";
 import { RivuletError } from "../base/errors.ts";
 import { savedText } from "../base/saved-text.ts";
 import { second } from "../base/time.ts";
-import { LEAST_UPLOAD_BYTES_PER_SECOND } from "../platform/option-rules.ts";
+import { badOption, LEAST_UPLOAD_BYTES_PER_SECOND } from "../platform/option-rules.ts";
 import type { Token } from "../platform/tracker/connection.ts";
+import type { Values } from "./command.ts";
 
 /** The options of all commands that connect to peers, for `readArguments`. */
 export const SWARM_ARGUMENTS = {
@@ -34,13 +35,7 @@ export interface SwarmOptions {
 }
 
 /** @throws RivuletError `bad-option`. */
-export function swarmOptions(given: {
-  readonly token?: string | undefined;
-  readonly "token-file"?: string | undefined;
-  readonly ice?: readonly string[] | undefined;
-  readonly relay?: boolean | undefined;
-  readonly "upload-rate"?: string | undefined;
-}): SwarmOptions {
+export function swarmOptions(given: Values<typeof SWARM_ARGUMENTS>): SwarmOptions {
   return {
     ...chooseToken(given.token, given["token-file"]),
     iceServers: (given.ice ?? []).map(parseIceServer),
@@ -55,10 +50,7 @@ function chooseToken(
   file: string | undefined,
 ): Pick<SwarmOptions, "token" | "tokenFile"> {
   if (text !== undefined && file !== undefined)
-    throw new RivuletError(
-      "bad-option",
-      "--token and --token-file are mutually exclusive. Use only one of them.",
-    );
+    throw badOption("--token and --token-file are mutually exclusive. Use only one of them.");
   if (text !== undefined) return { token: text };
   const path = file ?? process.env.RIVULET_TOKEN_FILE;
   if (!path) return { token: process.env.RIVULET_TOKEN ?? "" };
@@ -80,15 +72,14 @@ function readToken(path: string): string {
     throw new RivuletError("bad-option", `The token file ${path} cannot be read.`, { cause });
   }
   if (/^\S+$/.test(token)) return token;
-  throw new RivuletError("bad-option", `The token file ${path} must contain one token and nothing else.`);
+  throw badOption(`The token file ${path} must contain one token and nothing else.`);
 }
 
 /** Reads `turn:user:password@host:port?transport=udp`, the form that command-line TURN clients use. */
 function parseIceServer(text: string): RTCIceServer {
   const parts = /^(stuns?|turns?):(?:([^:@]+):(.+)@)?([^@\s]+)$/i.exec(text);
   if (!parts)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `--ice must be a URL such as stun:stun.example or turn:USER:PASSWORD@turn.example, not "${text.replace(/:.*@/s, ":(secret)@")}".`,
     );
   const [, scheme, username, credential, host] = parts;
@@ -100,8 +91,7 @@ function parseRate(text: string | undefined): number {
   if (text === undefined) return Number.POSITIVE_INFINITY;
   const rate = /^\d{1,12}$/.test(text) ? Number(text) : 0;
   if (rate >= LEAST_UPLOAD_BYTES_PER_SECOND) return rate;
-  throw new RivuletError(
-    "bad-option",
+  throw badOption(
     `--upload-rate must be an integer of at least ${LEAST_UPLOAD_BYTES_PER_SECOND} (bytes per second), not "${text}".`,
   );
 }
@@ -114,5 +104,11 @@ function parseRate(text: string | undefined): number {
 export function parseSignal(text: string, from: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url && /^wss?:$/.test(url.protocol)) return url.href;
-  throw new RivuletError("bad-option", `${from} must be a ws: or wss: URL, not "${text}".`);
+  throw badOption(`${from} must be a ws: or wss: URL, not "${text}".`);
+}
+
+/** The signaling server of `--signal`, or else of the environment. */
+export function signalOption(given: string | undefined): string | undefined {
+  const text = given ?? process.env.RIVULET_SIGNAL;
+  return text ? parseSignal(text, given === undefined ? "RIVULET_SIGNAL" : "--signal") : undefined;
 }

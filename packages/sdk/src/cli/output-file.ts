@@ -1,6 +1,7 @@
 import { open, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { RivuletError } from "../base/errors.ts";
+import { badOption } from "../platform/option-rules.ts";
 
 /**
  * Checks that a file can be written, and returns its absolute name with symbolic links resolved.
@@ -14,7 +15,7 @@ export async function outputLocation(file: string): Promise<string> {
   const target = await realpath(file).catch(() => join(folder, basename(file)));
   const stats = await stat(target).catch(() => undefined);
   // Renaming would replace a device such as /dev/null.
-  if (stats && !stats.isFile()) throw new RivuletError("bad-option", `"${file}" is not a regular file.`);
+  if (stats && !stats.isFile()) throw badOption(`"${file}" is not a regular file.`);
   return target;
 }
 

@@ -1,14 +1,15 @@
 import { realpath } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { homedir, networkInterfaces } from "node:os";
-import { basename, dirname, join, resolve, sep } from "node:path";
-import { RivuletError } from "../base/errors.ts";
+import { join, resolve } from "node:path";
 import { formatAddress, isHost, MAX_PORT } from "../overlay/address.ts";
+import { isWithin, realLocation } from "../platform/node/paths.ts";
 import type { NodePlatform } from "../platform/node/peer-platform.ts";
+import { badOption } from "../platform/option-rules.ts";
 import { loadOrCreateCertificate, makeCertificate } from "../platform/webrtc-direct/certificate.ts";
 import type { ListenerOptions, UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { isPrivate } from "../platform/webrtc-direct/private-hosts.ts";
-import type { readArguments } from "./command.ts";
+import type { Values } from "./command.ts";
 import type { Output } from "./output.ts";
 
 export const LISTEN_ARGUMENTS = {
@@ -37,25 +38,21 @@ export interface Listening extends Omit<ListenerOptions, "certificate"> {
  * Undefined without `--listen`.
  * @throws RivuletError `bad-option`.
  */
-export function readListening(
-  given: ReturnType<typeof readArguments<typeof LISTEN_ARGUMENTS>>["values"],
-): Listening | undefined {
+export function readListening(given: Values<typeof LISTEN_ARGUMENTS>): Listening | undefined {
   const { listen, "public-address": publicAddress, "key-file": keyFile } = given;
   if (listen === undefined) {
     const stray = Object.keys(LISTEN_ARGUMENTS).find((name) => name in given);
-    if (stray) throw new RivuletError("bad-option", `--${stray} needs --listen PORT.`);
+    if (stray) throw badOption(`--${stray} needs --listen PORT.`);
     return undefined;
   }
   const { host, port } = readHostAndPort(listen.replace(/^(0\.0\.0\.0|\[::\]):/, ""));
   if (port === undefined)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `--listen must be a port from 0 to ${MAX_PORT}, such as 4433 or 192.168.1.20:4433, not "${listen}".`,
     );
   const outside = publicAddress === undefined ? { host: host ?? ownHost() } : readHostAndPort(publicAddress);
   if (outside.host === undefined || outside.port === 0)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `--public-address must be an IP address such as 203.0.113.7, 203.0.113.7:4433 or [2001:db8::7]:4433, not "${publicAddress}". Browsers cannot dial host names.`,
     );
   return {
@@ -104,26 +101,13 @@ export async function listen(
   served: string | undefined,
 ): Promise<UdpListener> {
   const { keyFile } = listening;
-  if (
-    keyFile &&
-    served !== undefined &&
-    (await resolveSymlinks(resolve(keyFile))).startsWith(join(await realpath(served), sep))
-  )
-    throw new RivuletError(
-      "bad-option",
+  if (keyFile && served !== undefined && isWithin(await realpath(served), realLocation(resolve(keyFile))))
+    throw badOption(
       `The key file "${keyFile}" would be published with "${served}". Pass a --key-file outside that folder.`,
     );
   const certificate = keyFile ? await loadOrCreateCertificate(keyFile) : makeCertificate();
   const { openListener } = await import("../platform/webrtc-direct/listener.ts");
   return openListener(platform.webRtc, { ...listening, certificate });
-}
-
-/** Also for a path whose end does not exist yet. */
-function resolveSymlinks(path: string): Promise<string> {
-  const folder = dirname(path);
-  return realpath(path).catch(async () =>
-    folder === path ? path : join(await resolveSymlinks(folder), basename(path)),
-  );
 }
 
 export function reportAddress(listener: UdpListener, { keyFile }: Listening, output: Output): void {

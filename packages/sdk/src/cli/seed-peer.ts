@@ -16,16 +16,23 @@ import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { SwarmSession, type SwarmSessionParts } from "../runtime/swarm-session.ts";
 import { type SwarmOptions, watchToken } from "./node-client.ts";
 import { type Output, problemEvent } from "./output.ts";
+import type { Listening } from "./seed-listening.ts";
 import { untilSignal } from "./signals.ts";
 
-interface SeedPeerParts
-  extends Pick<SwarmSessionParts, "options" | "pieces" | "origin">,
-    Pick<TrackerClientOptions, "onManifestService"> {
-  readonly platform: NodePlatform;
-  readonly output: Output;
+/** How a seeder meets viewers. */
+export interface SeedNetwork {
   readonly swarm: SwarmOptions;
   /** There is one of these two, or both. */
   readonly signal: string | undefined;
+  readonly listening: Listening | undefined;
+}
+
+interface SeedPeerParts
+  extends SeedNetwork,
+    Pick<SwarmSessionParts, "options" | "pieces" | "origin">,
+    Pick<TrackerClientOptions, "onManifestService"> {
+  readonly platform: NodePlatform;
+  readonly output: Output;
   readonly listener: UdpListener | undefined;
   /** What searches of the overlay may find. */
   readonly files?: readonly NamedFile[];

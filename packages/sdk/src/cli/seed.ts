@@ -9,22 +9,18 @@ import { ManifestIndex } from "../client/manifest/manifest-index.ts";
 import { loadManifest } from "../client/manifest/manifest-loader.ts";
 import { Geometry } from "../content/geometry.ts";
 import { normalizePath } from "../content/url-path.ts";
+import { resolveFolder } from "../platform/node/list-files.ts";
 import { openNodePlatform, sha256 } from "../platform/node/peer-platform.ts";
+import { badOption } from "../platform/option-rules.ts";
 import { parseUrl, webHost } from "../platform/urls.ts";
 import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
-import { type Command, readArguments, type Terminal } from "./command.ts";
-import { type LiveSeedOptions, seedLive } from "./live-seed/live-seed.ts";
-import { parseSignal, SWARM_ARGUMENTS, SWARM_USAGE, type SwarmOptions, swarmOptions } from "./node-client.ts";
+import { type Command, onlyOne, readArguments, type Terminal, type Values } from "./command.ts";
+import { seedLive } from "./live-seed/live-seed.ts";
+import type { StreamUrl } from "./live-seed/stream-finder.ts";
+import { SWARM_ARGUMENTS, SWARM_USAGE, signalOption, swarmOptions } from "./node-client.ts";
 import { type Output, withOutput } from "./output.ts";
-import {
-  LISTEN_ARGUMENTS,
-  LISTEN_USAGE,
-  type Listening,
-  listen,
-  readListening,
-  reportAddress,
-} from "./seed-listening.ts";
-import { openSeedPeer, type SeedPeer } from "./seed-peer.ts";
+import { LISTEN_ARGUMENTS, LISTEN_USAGE, listen, readListening, reportAddress } from "./seed-listening.ts";
+import { openSeedPeer, type SeedNetwork, type SeedPeer } from "./seed-peer.ts";
 import { SeededFolder, verify } from "./seeded-folder.ts";
 
 const USAGE = `Usage: rivulet seed DIR --manifest FILE --signal URL [OPTIONS]
@@ -55,7 +51,6 @@ const ARGUMENTS = {
   playlist: { type: "string" },
   guard: { type: "string" },
   json: { type: "boolean" },
-  help: { type: "boolean", short: "h" },
 } as const;
 
 export const seedCommand: Command = {
@@ -65,100 +60,71 @@ export const seedCommand: Command = {
     const { values, positionals } = readArguments(args, ARGUMENTS);
     const json = values.json === true;
     return withOutput(terminal, { json }, (output) => {
-      const options = readOptions(values, positionals);
-      if ("stream" in options) return seedLive(options, output);
-      return seed(options, output, json ? undefined : terminal.stderr);
+      const directory = onlyOne(positionals, "folder");
+      if (directory === undefined) return seedLive(readStream(values), readNetwork(values), output);
+      return seed(readFolder(directory, values), output, json ? undefined : terminal.stderr);
     });
   },
 };
 
-interface SeedOptions {
+interface SeedOptions extends SeedNetwork {
   readonly directory: string;
   /** A file name or URL. */
   readonly manifest: string;
-  /** There is one of these two, or both. */
-  readonly signal: string | undefined;
-  readonly listening: Listening | undefined;
-  readonly swarm: SwarmOptions;
   /** The canonical URL from which guarded pages load the manifest. */
   readonly guard: string | undefined;
 }
 
-type Values = ReturnType<typeof readArguments<typeof ARGUMENTS>>["values"];
+type Given = Values<typeof ARGUMENTS>;
 
 /** @throws RivuletError `bad-option`. */
-function readOptions(values: Values, [directory, surplus]: readonly string[]): SeedOptions | LiveSeedOptions {
-  if (surplus !== undefined)
-    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one folder.`);
-  const seeded = directory === undefined ? { stream: readStream(values) } : readFolder(directory, values);
-  const given = values.signal ?? process.env.RIVULET_SIGNAL;
+function readNetwork(values: Given): SeedNetwork {
+  const signal = signalOption(values.signal);
   const listening = readListening(values);
   if (listening && values.relay)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       "--relay hides this machine's IP address, but --listen publishes it. Use only one of them.",
     );
-  if (!given && !listening)
-    throw new RivuletError(
-      "bad-option",
+  if (!signal && !listening)
+    throw badOption(
       "Missing signaling server. Pass --signal URL or set RIVULET_SIGNAL, or use --listen PORT, which needs none.",
     );
-  const signal = given
-    ? parseSignal(given, values.signal === undefined ? "RIVULET_SIGNAL" : "--signal")
-    : undefined;
-  const swarm = swarmOptions(values);
-  const guard = values.guard === undefined ? undefined : readGuard(values.guard, swarm, listening);
-  return { ...seeded, signal, listening, swarm, guard };
+  return { signal, listening, swarm: swarmOptions(values) };
 }
 
-function readFolder(
-  directory: string,
-  { manifest, playlist }: Values,
-): Pick<SeedOptions, "directory" | "manifest"> {
+function readFolder(directory: string, values: Given): SeedOptions {
+  const { manifest, playlist, guard } = values;
   if (playlist !== undefined)
-    throw new RivuletError(
-      "bad-option",
-      `A live stream needs no folder. Remove "${directory}", or --playlist.`,
-    );
-  if (manifest === undefined)
-    throw new RivuletError("bad-option", "Missing manifest. Pass --manifest FILE or URL.");
-  return { directory, manifest };
+    throw badOption(`A live stream needs no folder. Remove "${directory}", or --playlist.`);
+  if (manifest === undefined) throw badOption("Missing manifest. Pass --manifest FILE or URL.");
+  const network = readNetwork(values);
+  return { ...network, directory, manifest, guard: guard && readGuard(guard, network) };
 }
 
-function readStream({ manifest, playlist, guard, searchable }: Values): LiveSeedOptions["stream"] {
+function readStream({ manifest, playlist, guard, searchable }: Given): StreamUrl {
   if (playlist === undefined && !isUrl(manifest ?? ""))
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       "Missing folder: rivulet seed DIR --manifest FILE. For a live stream, pass --playlist URL or --manifest URL.",
     );
   if (manifest !== undefined && playlist !== undefined)
-    throw new RivuletError(
-      "bad-option",
-      "--playlist is for pages that name no --manifest. Use only one of them.",
-    );
+    throw badOption("--playlist is for pages that name no --manifest. Use only one of them.");
   if (guard !== undefined)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       "A live stream behind a login cannot be seeded: the seeder has no login for the origin. Remove --guard.",
     );
-  if (searchable)
-    throw new RivuletError("bad-option", "A live stream has no files to search. Remove --searchable.");
+  if (searchable) throw badOption("A live stream has no files to search. Remove --searchable.");
   const kind = playlist === undefined ? "manifest" : "playlist";
   const url = playlist ?? manifest ?? "";
   if (!isUrl(url) || !URL.canParse(url))
-    throw new RivuletError("bad-option", `--${kind} must be an http: or https: URL, not "${url}".`);
+    throw badOption(`--${kind} must be an http: or https: URL, not "${url}".`);
   return { kind, url: new URL(url).href };
 }
 
-function readGuard(text: string, { token }: SwarmOptions, listening: Listening | undefined): string {
+function readGuard(text: string, { swarm, listening }: SeedNetwork): string {
   if (!isUrl(text) || !URL.canParse(text))
-    throw new RivuletError("bad-option", `--guard must be the manifest's URL on your site, not "${text}".`);
-  if (!token) throw new RivuletError("bad-option", "--guard needs a token. Pass --token-file FILE.");
-  if (listening)
-    throw new RivuletError(
-      "bad-option",
-      "--guard cannot be combined with --listen: the overlay checks no tokens.",
-    );
+    throw badOption(`--guard must be the manifest's URL on your site, not "${text}".`);
+  if (!swarm.token) throw badOption("--guard needs a token. Pass --token-file FILE.");
+  if (listening) throw badOption("--guard cannot be combined with --listen: the overlay checks no tokens.");
   const { origin, pathname } = new URL(text);
   return origin + normalizePath(pathname);
 }
@@ -169,24 +135,23 @@ const UPLOAD_SLOTS = 64;
 
 /** @param progressStream where the progress of verifying the folder is shown */
 async function seed(
-  { directory, manifest: source, signal, listening, swarm, guard }: SeedOptions,
+  { directory, manifest: source, guard, ...network }: SeedOptions,
   output: Output,
   progressStream: Terminal["stderr"] | undefined,
 ): Promise<void> {
   const { report, print } = output;
+  const { listening } = network;
   const { manifest, content } = await load(source);
   if (manifest.live)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `${source} is the manifest of a live stream, which needs no folder. Run: rivulet seed --manifest URL, with its URL on your site.`,
     );
   if (manifest.parts)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `${source} is the index of a split manifest, which cannot be seeded. Write one manifest: use rivulet prepare --no-split, or rivulet manifest without --split.`,
     );
   const geometry = new Geometry(manifest);
-  const folder = await SeededFolder.open(directory, geometry);
+  const folder = new SeededFolder(await resolveFolder(directory), geometry);
   const platform = await openNodePlatform();
   let listener: UdpListener | undefined;
   try {
@@ -201,10 +166,9 @@ async function seed(
         session.has(content, piece),
       );
     const { session, run }: SeedPeer = await openSeedPeer({
+      ...network,
       platform,
       output,
-      swarm,
-      signal,
       listener,
       files: listening?.searchable ? [...files()] : [],
       titleOf:

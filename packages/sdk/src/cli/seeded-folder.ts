@@ -2,7 +2,6 @@ import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
 import type { Bitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
-import { resolveFolder } from "../platform/node/list-files.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
 import { OpenFiles, readFully } from "../share/terminal/open-files.ts";
 import type { Terminal } from "./command.ts";
@@ -56,14 +55,10 @@ export class SeededFolder {
   /** By the index of the resource. */
   readonly #files = new OpenFiles((resource) => this.#open(resource));
 
-  private constructor(root: string, geometry: Geometry) {
+  /** @param root with symlinks resolved */
+  constructor(root: string, geometry: Geometry) {
     this.#root = root;
     this.#geometry = geometry;
-  }
-
-  /** @throws RivuletError `file-unreadable` when there is no such folder. */
-  static async open(directory: string, geometry: Geometry): Promise<SeededFolder> {
-    return new SeededFolder(await resolveFolder(directory), geometry);
   }
 
   /** Undefined when the piece is missing or differs from the manifest. */

@@ -1,13 +1,13 @@
 import { tmpdir } from "node:os";
 import { formatBytes } from "../base/bytes.ts";
-import { RivuletError } from "../base/errors.ts";
 import { openNodePlatform } from "../platform/node/peer-platform.ts";
+import { badOption } from "../platform/option-rules.ts";
 import { isSafePath } from "../share/format/file-list.ts";
 import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
 import { openSpooledSource } from "../share/terminal/spooled-source.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
-import { type Command, readArguments, type Terminal } from "./command.ts";
+import { type Command, readArguments, type Terminal, type Values } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { parsePage } from "./links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
@@ -47,7 +47,6 @@ const ARGUMENTS = {
   hidden: { type: "boolean" },
   name: { type: "string" },
   json: { type: "boolean" },
-  help: { type: "boolean", short: "h" },
 } as const;
 
 export const sendCommand: Command = {
@@ -62,18 +61,17 @@ export const sendCommand: Command = {
 };
 
 interface SendContext {
-  readonly values: ReturnType<typeof readArguments<typeof ARGUMENTS>>["values"];
+  readonly values: Values<typeof ARGUMENTS>;
   readonly terminal: Terminal;
   readonly output: Output;
 }
 
 async function send(paths: readonly string[], { values, terminal, output }: SendContext): Promise<number> {
-  if (paths.length === 0)
-    throw new RivuletError("bad-option", "Missing file or folder: rivulet send FILE...");
+  if (paths.length === 0) throw badOption("Missing file or folder: rivulet send FILE...");
   const inputName = nameOfInput(paths, values.name);
-  const page = values.page === undefined ? undefined : parsePage(values.page);
+  const page = parsePage(values.page);
   const options = swarmOptions(values);
-  const signal = await findSignal({ given: values.signal, page });
+  const signal = await findSignal(values.signal, page);
   const password = await passwordFor(
     { given: values.password, ask: values["ask-password"] === true, isStdinData: inputName !== undefined },
     terminal,
@@ -120,14 +118,12 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
 function nameOfInput(paths: readonly string[], name: string | undefined): string | undefined {
   if (!paths.includes("-")) {
     if (name === undefined) return undefined;
-    throw new RivuletError("bad-option", "--name is for standard input: rivulet send - --name NAME < FILE.");
+    throw badOption("--name is for standard input: rivulet send - --name NAME < FILE.");
   }
-  if (paths.length > 1)
-    throw new RivuletError("bad-option", "Send - (standard input) by itself. For a file named -, pass ./-.");
+  if (paths.length > 1) throw badOption("Send - (standard input) by itself. For a file named -, pass ./-.");
   if (name === undefined) return "stdin";
   if (isSafePath(name) && !name.includes("/")) return name;
-  throw new RivuletError(
-    "bad-option",
+  throw badOption(
     `--name must be a file name without a folder, such as photos.tar, not ${JSON.stringify(name)}.`,
   );
 }

@@ -2,12 +2,14 @@ import { openSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { ReadStream } from "node:tty";
+import { attempt } from "../base/attempt.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
 import { getText, openProxies, proxyFor } from "../platform/node/proxy.ts";
 import { failureReason } from "../platform/node/signaling-sockets.ts";
+import { badOption } from "../platform/option-rules.ts";
 import type { Terminal } from "./command.ts";
-import { parseSignal } from "./node-client.ts";
+import { parseSignal, signalOption } from "./node-client.ts";
 import { EXIT_CODES } from "./signals.ts";
 
 interface PasswordOptions {
@@ -60,11 +62,8 @@ export async function passwordFor(
 
 /** The controlling terminal; undefined without one. Windows turns the echo off only with write access. */
 function openKeyboard(): ReadStream | undefined {
-  try {
-    return new ReadStream(openSync(process.platform === "win32" ? "\\\\.\\CONIN$" : "/dev/tty", "r+"));
-  } catch {
-    return undefined;
-  }
+  const path = process.platform === "win32" ? "\\\\.\\CONIN$" : "/dev/tty";
+  return attempt(() => new ReadStream(openSync(path, "r+")));
 }
 
 /**
@@ -72,19 +71,11 @@ function openKeyboard(): ReadStream | undefined {
  * beside it.
  * @throws RivuletError `bad-option` when there is no page either, `connection-failed` when the page names no server.
  */
-export async function findSignal({
-  given,
-  page,
-}: {
-  readonly given: string | undefined;
-  readonly page: string | undefined;
-}): Promise<string> {
-  if (given !== undefined) return parseSignal(given, "--signal");
-  const { RIVULET_SIGNAL: known } = process.env;
-  if (known) return parseSignal(known, "RIVULET_SIGNAL");
+export async function findSignal(given: string | undefined, page: string | undefined): Promise<string> {
+  const known = signalOption(given);
+  if (known) return known;
   if (page === undefined)
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       "Missing signaling server. Pass --signal URL, set RIVULET_SIGNAL, or use a full URL whose page has a share.json.",
     );
   return loadSignal(page);
@@ -96,7 +87,7 @@ const MAX_BYTES = 64 * 1024;
 async function loadSignal(page: string): Promise<string> {
   const url = URL.canParse("share.json", page) ? new URL("share.json", page) : undefined;
   if (!url || !/^https?:$/.test(url.protocol))
-    throw new RivuletError("bad-option", `The link's page must be an http: or https: URL, not "${page}".`);
+    throw badOption(`The link's page must be an http: or https: URL, not "${page}".`);
   const failure = (why: string, cause?: unknown) =>
     new RivuletError(
       "connection-failed",

@@ -1,5 +1,5 @@
 import { runInNewContext } from "node:vm";
-import { failed, stop } from "./checklist.ts";
+import { fail } from "./checklist.ts";
 
 /**
  * Runs synchronous work whose duration the site decides, such as its regular expressions or deeply nested markup.
@@ -11,6 +11,6 @@ export function bounded<T>(work: () => T, timeoutMs: number, what: string): T {
     return runInNewContext("work()", { work }, { timeout: Math.ceil(timeoutMs / 4) }) as T;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
-    return stop(failed(`${what} takes too long.`, "Simplify it, or raise --timeout."));
+    return fail(`${what} takes too long.`, "Simplify it, or raise --timeout.");
   }
 }

@@ -71,6 +71,11 @@ export function stop(finding: Finding): never {
   throw new Stop(finding);
 }
 
+/** Ends a check as failed. */
+export function fail(message: string, fix?: string, cause?: string): never {
+  stop(failed(message, fix, cause));
+}
+
 /** All failures as one finding, or else all warnings, or else `otherwise`. */
 export function worstOf(findings: readonly (Finding | undefined | false)[], otherwise: Finding): Finding {
   for (const status of ["failed", "warning"] as const) {

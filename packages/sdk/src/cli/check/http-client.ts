@@ -5,13 +5,14 @@ import { get as getSecurely } from "node:https";
 import type { LookupFunction } from "node:net";
 import { pipeline, type Readable, type Transform } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
+import { attempt } from "../../base/attempt.ts";
 import { KIB } from "../../base/bytes.ts";
 import { VERSION } from "../../base/version.ts";
-import { type Connect, proxyFor } from "../../platform/node/proxy.ts";
+import { type Connect, headersOf, proxyFor, readBounded } from "../../platform/node/proxy.ts";
 import { failureReason } from "../../platform/node/signaling-sockets.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import { scopeOf } from "./addresses.ts";
-import { type Finding, failed, Stop, stop } from "./checklist.ts";
+import { type Finding, fail, failed, Stop, stop } from "./checklist.ts";
 
 export interface HttpRequest {
   /** Of the decoded body. The rest is not downloaded. */
@@ -91,13 +92,13 @@ export class HttpClient {
       } finally {
         response.destroy();
       }
-      url = parseUrl(location, url.href) ?? stop(failed(`${url} redirects to an invalid URL.`, FIX_REDIRECT));
+      url = parseUrl(location, url.href) ?? fail(`${url} redirects to an invalid URL.`, FIX_REDIRECT);
     }
-    return stop(failed(`${first} redirects more than ${MAX_REDIRECTS} times.`, FIX_REDIRECT));
+    return fail(`${first} redirects more than ${MAX_REDIRECTS} times.`, FIX_REDIRECT);
   }
 
   async #send(url: URL, request: HttpRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    if (!/^https?:$/.test(url.protocol)) stop(failed(`${url} is not an HTTP URL.`, "Correct the URL."));
+    if (!/^https?:$/.test(url.protocol)) fail(`${url} is not an HTTP URL.`, "Correct the URL.");
     const headers = {
       "user-agent": USER_AGENT,
       accept: "*/*",
@@ -154,13 +155,6 @@ function unreadable(url: URL, error: unknown, isLate: boolean): Finding {
     : failed(`The response for ${url} was interrupted.`, "Check the server's log.", `connect ${url.host}`);
 }
 
-function headersOf({ headersDistinct }: IncomingMessage): Headers {
-  const headers = new Headers();
-  for (const [name, values = []] of Object.entries(headersDistinct))
-    for (const value of values) headers.append(name, value);
-  return headers;
-}
-
 async function read(
   response: IncomingMessage,
   { maxBytes }: HttpRequest,
@@ -168,14 +162,8 @@ async function read(
   const encoding = response.statusCode === 206 ? undefined : response.headers["content-encoding"];
   const decoder = DECODERS.get(encoding?.trim().toLowerCase() ?? "")?.();
   const source: Readable = decoder ? pipeline(response, decoder, () => {}) : response;
-  const parts: Buffer[] = [];
-  let length = 0;
-  for await (const part of source as AsyncIterable<Buffer>) {
-    parts.push(part);
-    length += part.length;
-    if (length > maxBytes) break;
-  }
-  return { body: Buffer.concat(parts, Math.min(length, maxBytes)), isWhole: length <= maxBytes };
+  const body = await readBounded(source, maxBytes);
+  return { body: body.subarray(0, maxBytes), isWhole: body.length <= maxBytes };
 }
 
 /** Without parameters, in lower case. */
@@ -190,10 +178,6 @@ export function isHtml({ body }: Pick<HttpResponse, "body">): boolean {
 
 /** The `code` and `message` of the signaling server's JSON errors. */
 export function serverError(body: Buffer): { readonly code?: string; readonly message?: string } {
-  try {
-    const { code, message } = JSON.parse(body.toString());
-    return typeof code === "string" ? { code, ...(typeof message === "string" && { message }) } : {};
-  } catch {
-    return {};
-  }
+  const { code, message } = attempt(() => JSON.parse(body.toString())) ?? {};
+  return typeof code === "string" ? { code, ...(typeof message === "string" && { message }) } : {};
 }

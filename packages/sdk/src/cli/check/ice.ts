@@ -35,15 +35,12 @@ function iceUrls({ options }: Setup, { target, welcome }: Admission, scheme: Reg
   return [...new Map(all).values()].filter(({ urls }) => scheme.test(urls)).slice(0, MAX_URLS);
 }
 
-/** Host and port have the same syntax in STUN and TURN URLs. */
-function serverOf(ice: IceUrl): TurnServer | undefined {
+/** The server, or why it is not contacted. Host and port have the same syntax in STUN and TURN URLs. */
+function serverOf(ice: IceUrl, scope: Scope): TurnServer | Finding {
   const [server] = turnServersOf([{ ...ice, urls: ice.urls.replace(/^stun/i, "turn") }]);
-  return server && server.port > 0 && server.port <= 0xffff ? server : undefined;
-}
-
-function invalid({ urls }: IceUrl): Finding {
+  if (server && server.port > 0 && server.port <= 0xffff) return outOfReach(server.host, scope) ?? server;
   return failed(
-    `"${urls}" is not a valid URL.`,
+    `"${ice.urls}" is not a valid URL.`,
     "Write it as stun:HOST:PORT or turn:HOST:PORT, without slashes.",
   );
 }
@@ -91,10 +88,8 @@ export function noStun(scope: Scope): Finding {
 }
 
 async function tryStun(ice: IceUrl, scope: Scope, timeoutMs: number): Promise<Finding> {
-  const server = serverOf(ice);
-  if (!server) return invalid(ice);
-  const unreachable = outOfReach(server.host, scope);
-  if (unreachable) return unreachable;
+  const server = serverOf(ice, scope);
+  if ("status" in server) return server;
   const done = new AbortController();
   const timer = setTimeout(() => done.abort(), timeoutMs);
   try {
@@ -179,10 +174,8 @@ export async function checkTurn(setup: Setup, admission: Admission): Promise<Fou
 }
 
 async function tryTurn(ice: IceUrl, { scope, visitor }: Setup): Promise<Finding> {
-  const server = serverOf(ice);
-  if (!server) return invalid(ice);
-  const unreachable = outOfReach(server.host, scope);
-  if (unreachable) return unreachable;
+  const server = serverOf(ice, scope);
+  if ("status" in server) return server;
   const ignore = () => {};
   const opening = TurnAllocation.open(server, {
     onChannelData: ignore,

@@ -7,7 +7,7 @@ import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import { type ManifestPart, partPath } from "../../content/manifest-parts.ts";
 import { sha256 } from "../../platform/node/peer-platform.ts";
 import { bounded } from "./bounded.ts";
-import { type Finding, failed, stop, warning } from "./checklist.ts";
+import { type Finding, fail, failed, stop, warning } from "./checklist.ts";
 import { type HttpResponse, isHtml, serverError } from "./http-client.ts";
 import type { Setup } from "./tag.ts";
 import type { Login } from "./visitor.ts";
@@ -40,14 +40,12 @@ export async function fetchHashes(
     else if (code === "origin-not-allowed") stop(originRefused(url, visitor.page.url));
     else if (code === "not-found") return response;
     else
-      stop(
-        failed(
-          `The manifest service refused (${code}). ${message}`.trim(),
-          code.startsWith("token-")
-            ? "Pass a valid --token. Pages send theirs only with authHeaders."
-            : "See that code in docs/errors.md.",
-          code.startsWith("token-") ? `token ${url.host}` : undefined,
-        ),
+      fail(
+        `The manifest service refused (${code}). ${message}`.trim(),
+        code.startsWith("token-")
+          ? "Pass a valid --token. Pages send theirs only with authHeaders."
+          : "See that code in docs/errors.md.",
+        code.startsWith("token-") ? `token ${url.host}` : undefined,
       );
   }
 }
@@ -91,14 +89,9 @@ export async function readManifest(
     const url = new URL(partPath(id), index.url);
     const part = await setup.visitor.fetch(url, { what: "the manifest", maxBytes: MAX_MANIFEST_BYTES >> 4 });
     if (part.status !== 200 || isHtml(part))
-      stop(
-        failed(
-          `The manifest's part ${url} is missing.`,
-          "Upload the folder rivulet-parts with the manifest.",
-        ),
-      );
+      fail(`The manifest's part ${url} is missing.`, "Upload the folder rivulet-parts with the manifest.");
     if (Buffer.from(await sha256(part.body)).toString("hex") !== id)
-      stop(failed(`${url} does not have the hash that its name says.`, "Serve the parts byte for byte."));
+      fail(`${url} does not have the hash that its name says.`, "Serve the parts byte for byte.");
     return loadManifestIndex(asManifestFile(part, undefined), undefined, { index });
   };
   const loaded = [...chosen].filter((part) => part !== undefined).slice(0, MAX_PARTS);

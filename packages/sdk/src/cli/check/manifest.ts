@@ -4,7 +4,7 @@ import { servedResources } from "../../client/manifest/manifest-index.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { attributeOf } from "../prepare/html-page.ts";
 import { counted } from "../prepare/summary.ts";
-import { type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import { isHtml } from "./http-client.ts";
 import { fetchHashes, findListed, readManifest, type SiteManifest } from "./manifest-reader.ts";
 import { missingFolder } from "./scripts.ts";
@@ -38,12 +38,10 @@ export async function checkManifest(setup: Setup, login: Login | undefined): Pro
   if (options.authHeaders && [401, 403].includes(response.status))
     stop(skipped("The manifest needs a viewer's login."));
   if (response.status !== 200 || isHtml(response))
-    stop(
-      failed(
-        `${url} returned ${response.status === 200 ? "an HTML page" : `HTTP ${response.status}`}.`,
-        "Deploy the file that `rivulet prepare` or `rivulet manifest` wrote, or correct the manifest's URL.",
-        missingFolder(url),
-      ),
+    fail(
+      `${url} returned ${response.status === 200 ? "an HTML page" : `HTTP ${response.status}`}.`,
+      "Deploy the file that `rivulet prepare` or `rivulet manifest` wrote, or correct the manifest's URL.",
+      missingFolder(url),
     );
   const { marked, all } = urlsOfPage(setup);
   const manifest = await readManifest(setup, response, all);

@@ -5,7 +5,7 @@ import { attributeOf, type Element, HtmlPage } from "../prepare/html-page.ts";
 import { isPolicy } from "../prepare/page-policy.ts";
 import { isSecure, outOfReach, type Scope, scopeOf } from "./addresses.ts";
 import { bounded } from "./bounded.ts";
-import { type Finding, type Found, failed, ok, Stop, stop, warning } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, Stop, stop, warning } from "./checklist.ts";
 import { type HttpClient, type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import { authorizationFor, type Login, Visitor } from "./visitor.ts";
 
@@ -38,10 +38,10 @@ export async function checkPage(http: HttpClient, given: URL, login?: Login): Pr
     },
   });
   const { url, status, headers, body } = response;
-  if (status >= 300) stop(failed(`${url} returned HTTP ${status}.`, adviceFor(status)));
+  if (status >= 300) fail(`${url} returned HTTP ${status}.`, adviceFor(status));
   const type = mediaTypeIn(response);
   if (type ? !/html/.test(type) : !isHtml(response))
-    stop(failed(`${url} is ${type || "of no type"}, not HTML.`, "Pass the URL of a page that uses Rivulet."));
+    fail(`${url} is ${type || "of no type"}, not HTML.`, "Pass the URL of a page that uses Rivulet.");
 
   const html = bounded(() => new HtmlPage(body), http.timeoutMs, "Parsing the page's HTML");
   const policies = new Map<CspPolicy, Element | undefined>();
@@ -52,11 +52,7 @@ export async function checkPage(http: HttpClient, given: URL, login?: Login): Pr
   const upgradesRequests = [...policies.keys()].some(
     (policy) => !policy.isReportOnly && policy.values("upgrade-insecure-requests"),
   );
-  const href = html
-    .all("base")
-    .map((base) => attributeOf(base, "href"))
-    .find((one) => one !== undefined);
-  const base = parseUrl(href ?? "", url.href)?.href ?? url.href;
+  const base = parseUrl(html.baseHref, url.href)?.href ?? url.href;
   const scope = scopeOfPage(response);
   const visitor = new Visitor(http, { url, scope, upgradesRequests, login });
   return {

@@ -10,7 +10,7 @@ import { canonicalUrl } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
 import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
 import { bounded } from "./bounded.ts";
-import { type Finding, type Found, failed, ok, skipped, stop, warning } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, stop, warning } from "./checklist.ts";
 import { hasPieces, sampleFile } from "./file-sample.ts";
 import { REGENERATE } from "./files.ts";
 import { readPlaylist, type Segment } from "./first-segment.ts";
@@ -47,33 +47,29 @@ export async function checkPlaylist(setup: Setup, given: string): Promise<Found<
     const fix = isDenied
       ? "Pass a public or freshly signed URL."
       : "Check the URL, and that the stream is deployed.";
-    return response.status < 300 ? response : stop(failed(`${url} returned HTTP ${response.status}.`, fix));
+    return response.status < 300 ? response : fail(`${url} returned HTTP ${response.status}.`, fix);
   };
   const read = async (url: URL, variables?: Variables) => {
     const response = await load(url, { what: "the playlist", maxBytes: MAX_PLAYLIST_BYTES });
     const parse = () => readPlaylist(response.body.toString(), response.url, variables);
     return bounded(parse, setup.visitor.http.timeoutMs, "Parsing the playlist");
   };
-  const playlist = parseUrl(given, setup.base) ?? stop(failed("--playlist is not a URL."));
+  const playlist = parseUrl(given, setup.base) ?? fail("--playlist is not a URL.");
   let next = await read(playlist);
   if (next?.kind === "playlist") next = await read(next.url, next.variables);
   if (next?.kind !== "segment")
-    stop(
-      failed(
-        `${playlist} is not an HLS playlist or an MPD with segments.`,
-        "Pass the URL that your player loads.",
-      ),
+    fail(
+      `${playlist} is not an HLS playlist or an MPD with segments.`,
+      "Pass the URL that your player loads.",
     );
 
   const { segment, format } = next;
   const { url, range } = segment;
   const headers = range ? { range: `bytes=${rangeText(range)}` } : {};
   const response = await load(url, { what: "the segments", maxBytes: MAX_SEGMENT_BYTES, headers });
-  if (isHtml(response)) stop(failed(`The segment ${url} is an HTML page.`, "Deploy the segments."));
+  if (isHtml(response)) fail(`The segment ${url} is an HTML page.`, "Deploy the segments.");
   if (range && response.status !== 206)
-    stop(
-      failed(`The playlist has byte ranges, but ${url} ignores Range.`, "Enable byte ranges on that server."),
-    );
+    fail(`The playlist has byte ranges, but ${url} ignores Range.`, "Enable byte ranges on that server.");
   return { ...ok(`${format}; loaded the segment ${url}`), value: { playlist, segment, response } };
 }
 

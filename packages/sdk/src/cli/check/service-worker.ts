@@ -1,7 +1,7 @@
 import { parseUrl } from "../../platform/urls.ts";
 import { textOf } from "../prepare/html-page.ts";
 import { REGISTRATION } from "../prepare/own-service-worker.ts";
-import { type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Found, fail, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { HttpResponse } from "./http-client.ts";
 import { loadScript, otherRelease, urlIn } from "./scripts.ts";
 import type { Setup } from "./tag.ts";
@@ -20,21 +20,19 @@ export async function checkServiceWorker(
     workerUrlOf(setup) ??
     stop(skipped("No data-worker: only data-rivulet, players and rivulet.fetch use peers."));
   const serveHere = "Serve it at that URL, from the page's own origin.";
-  if (url.origin !== setup.url.origin) stop(failed(`${url} is on another origin than the page.`, serveHere));
+  if (url.origin !== setup.url.origin) fail(`${url} is on another origin than the page.`, serveHere);
   const what = "rivulet-sw.js";
   const response = await loadScript(setup, url, { what, headers: { "service-worker": "script" } });
-  if (response.isRedirected) stop(failed(`${url} redirects, which a Service Worker must not.`, serveHere));
+  if (response.isRedirected) fail(`${url} redirects, which a Service Worker must not.`, serveHere);
 
   let scope = new URL(".", url);
   while (!setup.url.pathname.startsWith(scope.pathname) && scope.pathname !== "/")
     scope = new URL("..", scope);
   const allowed = parseUrl(response.headers.get("service-worker-allowed") ?? ".", url.href);
   if (!allowed || !scope.href.startsWith(allowed.origin + allowed.pathname))
-    stop(
-      failed(
-        `The page is outside the scope of ${url}.`,
-        `Serve the script in ${scope.pathname}, or with the header "Service-Worker-Allowed: ${scope.pathname}".`,
-      ),
+    fail(
+      `The page is outside the scope of ${url}.`,
+      `Serve the script in ${scope.pathname}, or with the header "Service-Worker-Allowed: ${scope.pathname}".`,
     );
 
   const code = response.body.toString().replace(/^[ \t]*\/\/.*$/gm, "");
@@ -43,7 +41,7 @@ export async function checkServiceWorker(
   // The fragment by which it recognizes the engine's requests survives bundling.
   const isRivulet = /["'`]#rivulet["'`]/.test(code);
   if (!isRivulet && imported === undefined)
-    stop(failed(`${url} does not include Rivulet.`, 'Begin it with importScripts("/rivulet-sw.js").'));
+    fail(`${url} does not include Rivulet.`, 'Begin it with importScripts("/rivulet-sw.js").');
   const script = isRivulet
     ? response
     : await loadScript(setup, urlIn({ ...setup, base: url.href }, imported ?? ""), { what, mode: "no-cors" });

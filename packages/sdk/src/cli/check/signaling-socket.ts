@@ -1,10 +1,11 @@
 import { randomBytes } from "node:crypto";
-import type { IncomingMessage } from "node:http";
 import { WebSocket } from "ws";
+import { attempt } from "../../base/attempt.ts";
 import { KIB } from "../../base/bytes.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { createIdentity } from "../../platform/crypto.ts";
 import { sha256 } from "../../platform/node/peer-platform.ts";
+import { readBounded } from "../../platform/node/proxy.ts";
 import { socketUrl } from "../../platform/tracker/connection.ts";
 import {
   type ClientMessage,
@@ -94,32 +95,12 @@ export async function connect(
       isOpen = true;
       socket.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, policy });
     });
-    ws.on("message", (data) => listener(decoded(String(data))));
+    ws.on("message", (data) => listener(attempt(() => decodeServerMessage(String(data)))));
     ws.on("error", lose);
     ws.on("close", () => listener(undefined));
     ws.on("unexpected-response", async (_, response) => {
-      const { code } = serverError(await startOf(response));
+      const { code } = serverError(await readBounded(response, MAX_ERROR_BYTES).catch(() => Buffer.alloc(0)));
       end({ outcome: "not-upgraded", status: response.statusCode ?? 0, code });
-    });
-  });
-}
-
-function decoded(text: string): ServerMessage | undefined {
-  try {
-    return decodeServerMessage(text);
-  } catch {
-    return undefined;
-  }
-}
-
-function startOf(response: IncomingMessage): Promise<Buffer> {
-  return new Promise((resolve) => {
-    let body = Buffer.alloc(0);
-    const done = () => resolve(body);
-    response.on("end", done).on("close", done).on("error", done);
-    response.on("data", (part: Buffer) => {
-      body = Buffer.concat([body, part]);
-      if (body.length > MAX_ERROR_BYTES) done();
     });
   });
 }

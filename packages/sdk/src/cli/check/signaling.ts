@@ -1,7 +1,8 @@
+import { attempt } from "../../base/attempt.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { OPEN_POLICY, SIGNAL_VERSION, type WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { whyBlocked } from "./addresses.ts";
-import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import { unreachable } from "./http-client.ts";
 import { originRefused } from "./manifest-reader.ts";
 import { connect, type Handshake, type SignalingTarget } from "./signaling-socket.ts";
@@ -28,8 +29,7 @@ export async function checkWebSocket(
   token: string,
 ): Promise<Found<Attempt>> {
   if (!options.signal) stop(skipped("No signaling server; super peers are not checked."));
-  if (options.signal.includes("#"))
-    stop(failed("A WebSocket URL must not have a fragment.", "Remove the # part."));
+  if (options.signal.includes("#")) fail("A WebSocket URL must not have a fragment.", "Remove the # part.");
   const url = visitor.upgraded(new URL(options.signal));
   const blocked = whyBlocked(url, visitor.page);
   if (blocked) stop(blocked);
@@ -72,23 +72,18 @@ export function whyNotConnected(url: URL, handshake: Handshake): Finding | undef
 function notUpgraded(url: URL, { status, code }: Extract<Handshake, { outcome: "not-upgraded" }>): Finding {
   const returned = `${url} returned HTTP ${status}${code ? ` (${code})` : ""} instead of a WebSocket`;
   if (status === 426) return failed(`${returned}: a proxy drops the Upgrade header.`, FORWARD_UPGRADE);
-  if (code === "not-found")
-    return failed(`${returned}.`, "Correct the URL's path, or start the server with that --base-path.");
+  return failed(`${returned}.`, upgradeAdvice(status, code));
+}
+
+function upgradeAdvice(status: number, code: string | undefined): string {
+  if (code === "not-found") return "Correct the URL's path, or start the server with that --base-path.";
   if (code && (status === 429 || status === 503))
-    return failed(
-      `${returned}.`,
-      "If it persists, raise the server's limits. Behind a proxy, set --trust-proxy.",
-    );
-  if (status >= 500)
-    return failed(`${returned}.`, "Start the signaling server, and check the proxy's upstream.");
-  if (status >= 300 && status < 400)
-    return failed(`${returned}.`, "Use the final URL: WebSockets follow no redirect.");
+    return "If it persists, raise the server's limits. Behind a proxy, set --trust-proxy.";
+  if (status >= 500) return "Start the signaling server, and check the proxy's upstream.";
+  if (status >= 300 && status < 400) return "Use the final URL: WebSockets follow no redirect.";
   if (status === 401 || status === 403)
-    return failed(
-      `${returned}.`,
-      "Let WebSockets through the login, firewall or bot protection in front of it.",
-    );
-  return failed(`${returned}.`, `${CORRECT_URL} ${FORWARD_UPGRADE}`);
+    return "Let WebSockets through the login, firewall or bot protection in front of it.";
+  return `${CORRECT_URL} ${FORWARD_UPGRADE}`;
 }
 
 export function checkOrigin(attempt: Attempt): Found<Attempt> {
@@ -105,9 +100,7 @@ export function checkToken(
 ): Found<Admission> {
   if (handshake.outcome !== "welcomed") {
     const { code = "", message = "" } = handshake.outcome === "refused" ? handshake.error : {};
-    return stop(
-      failed(`The server refused (${code}): ${message}`, tokenAdvice(code), `token ${target.url.host}`),
-    );
+    return fail(`The server refused (${code}): ${message}`, tokenAdvice(code), `token ${target.url.host}`);
   }
   const { welcome } = handshake;
   const { options, hasTagOptions } = setup;
@@ -151,13 +144,9 @@ function tokenAdvice(code: string): string {
 
 /** The content ids to which a JWT is restricted. The server has verified it. */
 function contentsOf(token: string): string[] | undefined {
-  try {
-    const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
-    const contents: unknown = claims.rivulet_contents ?? claims.contents;
-    return Array.isArray(contents) ? contents.map((id) => String(id).toLowerCase()) : undefined;
-  } catch {
-    return undefined;
-  }
+  const claims = attempt(() => JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString()));
+  const contents: unknown = claims?.rivulet_contents ?? claims?.contents;
+  return Array.isArray(contents) ? contents.map((id) => String(id).toLowerCase()) : undefined;
 }
 
 export function checkPolicy({ policy = OPEN_POLICY }: WelcomeMessage): Finding {

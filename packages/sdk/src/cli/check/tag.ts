@@ -9,7 +9,7 @@ import {
 } from "../../client/script-attributes.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { isRivuletTag } from "../prepare/prepare-page.ts";
-import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { Page } from "./page.ts";
 
 /** The options of the command line, which replace the tag's. */
@@ -63,7 +63,7 @@ export function checkTag(page: Page, overrides: Overrides): Found<Setup> {
     const message = error.message
       .replace(/^`(\w+)`/, (_, name: string) => attributeName(name === "iceServers" ? "ice" : name))
       .replace(/, not undefined\.$/, ", but is missing.");
-    return stop(failed(message, FIX_ATTRIBUTE));
+    return fail(message, FIX_ATTRIBUTE);
   }
   if (!tag || !hasTagOptions) return { ...skipped("No tag with options; using --signal."), value: setup };
 

@@ -2,20 +2,11 @@ import type { EngineOptions } from "../../engine/options.ts";
 import { openNodePlatform } from "../../platform/node/peer-platform.ts";
 import { fetchThrough, openProxies } from "../../platform/node/proxy.ts";
 import type { UdpListener } from "../../platform/webrtc-direct/listener.ts";
-import type { SwarmOptions } from "../node-client.ts";
 import type { Output } from "../output.ts";
-import { type Listening, listen, reportAddress } from "../seed-listening.ts";
-import { openSeedPeer } from "../seed-peer.ts";
+import { listen, reportAddress } from "../seed-listening.ts";
+import { openSeedPeer, type SeedNetwork } from "../seed-peer.ts";
 import { StreamFinder, type StreamUrl } from "./stream-finder.ts";
 import { StreamFollower } from "./stream-follower.ts";
-
-export interface LiveSeedOptions {
-  readonly stream: StreamUrl;
-  /** There is one of these two, or both. */
-  readonly signal: string | undefined;
-  readonly listening: Listening | undefined;
-  readonly swarm: SwarmOptions;
-}
 
 const MAX_VIEWERS = 250;
 
@@ -31,10 +22,8 @@ const LIVE_ENGINE_OPTIONS: Partial<EngineOptions> = {
 };
 
 /** Seeds a live stream until SIGINT or SIGTERM. @throws RivuletError `bad-option` when the URL is not of a live stream. */
-export async function seedLive(
-  { stream, signal, listening, swarm }: LiveSeedOptions,
-  output: Output,
-): Promise<void> {
+export async function seedLive(stream: StreamUrl, network: SeedNetwork, output: Output): Promise<void> {
+  const { signal, listening, swarm } = network;
   const fetch = fetchThrough(await openProxies());
   const platform = await openNodePlatform();
   const finder = new StreamFinder(stream, signal, platform);
@@ -43,10 +32,9 @@ export async function seedLive(
   try {
     listener = listening && (await listen(platform, listening, undefined));
     const { session, run } = await openSeedPeer({
+      ...network,
       platform,
       output,
-      swarm,
-      signal,
       listener,
       options: LIVE_ENGINE_OPTIONS,
       isSource: true,

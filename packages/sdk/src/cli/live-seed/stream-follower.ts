@@ -4,6 +4,7 @@ import { baseOf, ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { type ManifestFile, serviceMessageOf } from "../../client/manifest/manifest-loader.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { EngineEvent } from "../../engine/io.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { deferred, within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
@@ -83,8 +84,7 @@ export class StreamFollower {
     const wasLive = this.#isLive;
     this.#isLive = live !== undefined;
     if (!live && wasLive === undefined && stream.kind === "manifest" && !manifest.isVolatile)
-      throw new RivuletError(
-        "bad-option",
+      throw badOption(
         `${stream.url} is not the manifest of a live stream. Pass the folder with its files: rivulet seed DIR --manifest URL.`,
       );
     if (!live) {

@@ -38,6 +38,10 @@ export class HtmlPage {
     );
   }
 
+  get baseHref(): string {
+    return this.all("base").flatMap((base) => attributeOf(base, "href") ?? [])[0] ?? "";
+  }
+
   /** `text` must be ASCII, which all encodings have in common. Insertions at one position keep their order. */
   replace(start: number, end: number, text: string): void {
     this.#edits.push({ start, end, text });

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { normalizePath } from "../../content/url-path.ts";
+import { parseUrl } from "../../platform/urls.ts";
 import { attributeOf, type HtmlPage } from "./html-page.ts";
 
 /** Stand for the site's unknown origin, and for the unknown path of a site that has relative URLs only. */
@@ -15,9 +16,8 @@ export class PageUrls {
 
   /** @param root the URL path of the site's folder, with a slash at both ends; undefined if it is unknown */
   constructor(page: HtmlPage, path: string, root: string | undefined) {
-    const href = page.all("base").flatMap((base) => attributeOf(base, "href") ?? [])[0] ?? "";
     const baseUnder = (folder: string) =>
-      resolve(href, ORIGIN + folder + path) ?? new URL(ORIGIN + folder + path);
+      parseUrl(page.baseHref, ORIGIN + folder + path) ?? new URL(ORIGIN + folder + path);
     this.#root = root ?? (baseUnder(ANYWHERE).pathname.startsWith(ANYWHERE) ? ANYWHERE : "/");
     this.#base = baseUnder(this.#root);
   }
@@ -47,7 +47,7 @@ export class PageUrls {
   }
 
   #resolve(written: string): URL | undefined {
-    const url = resolve(written, this.#base.href);
+    const url = parseUrl(written, this.#base.href);
     return url?.origin === this.#base.origin ? url : undefined;
   }
 
@@ -55,10 +55,6 @@ export class PageUrls {
     const path = normalizePath(pathname);
     return path.startsWith(this.#root) ? path.slice(this.#root.length) : undefined;
   }
-}
-
-function resolve(written: string, base: string): URL | undefined {
-  return URL.canParse(written, base) ? new URL(written, base) : undefined;
 }
 
 /**

@@ -5,7 +5,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { isPrecompressed } from "../../base/http.ts";
 import { DiskPace } from "../../platform/node/disk-pace.ts";
 import { listFiles } from "../../platform/node/list-files.ts";
-import type { ListedFile } from "../../platform/node/listed-file.ts";
+import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts";
 import { parseInclusion } from "../../platform/node/published-names.ts";
 import { FileChanges } from "../file-changes.ts";
 import { HtmlPage } from "./html-page.ts";
@@ -109,8 +109,6 @@ function pagesAmong(files: readonly ListedFile[], directory: string): ListedFile
 }
 
 async function readPage({ location, name }: ListedFile): Promise<HtmlPage> {
-  const bytes = await readFile(location).catch((cause: Error) => {
-    throw new RivuletError("file-unreadable", `"${name}" cannot be read (${cause.message}).`, { cause });
-  });
+  const bytes = await readFile(location).catch((cause) => Promise.reject(unreadable(`"${name}"`, cause)));
   return new HtmlPage(bytes);
 }

@@ -1,16 +1,15 @@
 import { join } from "node:path";
 import { KIB, MIB } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { resolveFolder } from "../../platform/node/list-files.ts";
-import { type Command, readArguments } from "../command.ts";
+import { badOption } from "../../platform/option-rules.ts";
+import { type Command, onlyOne, readArguments } from "../command.ts";
 import { precompressedNames } from "../file-changes.ts";
 import { globsBelow } from "../folder-globs.ts";
 import { HashCache } from "../hash-cache.ts";
-import { buildManifest } from "../manifest-builder.ts";
 import { manifestLocations, saveManifest } from "../manifest-files.ts";
 import { buildWithProgress } from "../manifest-report.ts";
-import { parseSignal } from "../node-client.ts";
+import { signalOption } from "../node-client.ts";
 import { printLines } from "../output.ts";
 import { outputLocation } from "../output-file.ts";
 import { isInteractive, openBar } from "../progress.ts";
@@ -58,17 +57,12 @@ export const prepareCommand: Command = {
       split: { type: "boolean" },
       "no-split": { type: "boolean" },
       "no-cache": { type: "boolean" },
-      help: { type: "boolean", short: "h" },
     });
-    const [given, surplus] = positionals;
-    if (!given) throw new RivuletError("bad-option", "Missing folder: rivulet prepare DIR --signal URL.");
-    if (surplus !== undefined)
-      throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one folder.`);
-    if (values.split && values["no-split"])
-      throw new RivuletError("bad-option", "Pass either --split or --no-split.");
-    const signal = values.signal ?? (process.env.RIVULET_SIGNAL || undefined);
-    if (signal !== undefined)
-      parseSignal(signal, values.signal === undefined ? "RIVULET_SIGNAL" : "--signal");
+    const given = onlyOne(positionals, "folder");
+    if (!given) throw badOption("Missing folder: rivulet prepare DIR --signal URL.");
+    if (values.split && values["no-split"]) throw badOption("Pass either --split or --no-split.");
+    // The tag gets the URL as it was written.
+    const signal = signalOption(values.signal) && (values.signal ?? process.env.RIVULET_SIGNAL);
     const options = {
       attributes: readTagOptions(signal, values.set ?? []),
       root: values.base === undefined ? undefined : parseRoot(values.base),
@@ -94,9 +88,7 @@ export const prepareCommand: Command = {
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
     const build = { ...options, omit, cache, splitAbove };
-    const manifest = await (isInteractive(terminal.stderr)
-      ? buildWithProgress(build, terminal.stderr)
-      : buildManifest(build));
+    const manifest = await buildWithProgress(build, isInteractive(terminal.stderr) && terminal.stderr);
     const [isManifestChanged] = await Promise.all([saveManifest(output, manifest), cache?.save()]);
 
     const outcome = {
@@ -116,10 +108,7 @@ export const prepareCommand: Command = {
 /** Returns a path with a slash at both ends. */
 function parseRoot(text: string): string {
   if (!/^(https?:\/\/|\/(?!\/))[^?#]*$/.test(text) || !URL.canParse(text, "https://site.invalid"))
-    throw new RivuletError(
-      "bad-option",
-      `--base must be the folder's URL or its path, such as /docs/, not "${text}".`,
-    );
+    throw badOption(`--base must be the folder's URL or its path, such as /docs/, not "${text}".`);
   return normalizePath(new URL(text, "https://site.invalid").pathname).replace(/\/?$/, "/");
 }
 
@@ -128,8 +117,8 @@ function parseMarking(isMarking: boolean, minBytes: string | undefined) {
     return isMarking
       ? { minImageBytes: MIN_IMAGE_BYTES, minLinkBytes: MIN_LINK_BYTES }
       : { minImageBytes: Number.POSITIVE_INFINITY, minLinkBytes: Number.POSITIVE_INFINITY };
-  if (!isMarking) throw new RivuletError("bad-option", "--mark-bytes is for --mark only.");
+  if (!isMarking) throw badOption("--mark-bytes is for --mark only.");
   if (!/^[1-9]\d{0,14}$/.test(minBytes))
-    throw new RivuletError("bad-option", `--mark-bytes must be a positive integer, not "${minBytes}".`);
+    throw badOption(`--mark-bytes must be a positive integer, not "${minBytes}".`);
   return { minImageBytes: Number(minBytes), minLinkBytes: Number(minBytes) };
 }

@@ -7,6 +7,7 @@ import {
   readScriptTag,
   readSiteTag,
 } from "../../client/script-attributes.ts";
+import { badOption } from "../../platform/option-rules.ts";
 
 /** As on the command line: `patience-ms`, with its name in `dataset`. */
 const NAMES = new Map(ATTRIBUTE_NAMES.map((name) => [attributeName(name).slice("data-".length), name]));
@@ -28,20 +29,17 @@ export function readTagOptions(
       const hint = meant
         ? `Did you mean ${meant}?`
         : "Pass a data- attribute of the tag, such as patience-ms=3000.";
-      throw new RivuletError("bad-option", `--set: there is no option "${written}". ${hint}`);
+      throw badOption(`--set: there is no option "${written}". ${hint}`);
     }
     if (name === "signal" || name === "manifest") {
       const advice =
         name === "signal" ? "Use --signal URL." : "The tag names the manifest that this command writes.";
-      throw new RivuletError("bad-option", `--set cannot set ${name}. ${advice}`);
+      throw badOption(`--set cannot set ${name}. ${advice}`);
     }
     dataset[name] = value;
   }
   if (signal === undefined && !dataset.superPeers)
-    throw new RivuletError(
-      "bad-option",
-      "Missing signaling server. Pass --signal URL or set RIVULET_SIGNAL.",
-    );
+    throw badOption("Missing signaling server. Pass --signal URL or set RIVULET_SIGNAL.");
   try {
     readSiteTag(dataset);
     checkOptions(readScriptTag({ ...dataset, manifest: "/rivulet.json" }), "https://site.invalid/");

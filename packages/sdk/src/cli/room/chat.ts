@@ -1,5 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import { meantName } from "../../base/names.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import type { Member, Room, Topic } from "../../room/api.ts";
 import type { RoomFiles } from "./files.ts";
 import { type MemberNames, nameOf } from "./member-names.ts";
@@ -74,7 +75,7 @@ export class Chat {
     if (command) return command(rest.trim());
     const meant = meantName(name, [...this.#commands.keys()]);
     const hint = meant === undefined ? "/help lists them." : `Did you mean /${meant}?`;
-    throw new RivuletError("bad-option", `Unknown command /${name}. ${hint}`);
+    throw badOption(`Unknown command /${name}. ${hint}`);
   }
 
   async #sayToAll(text: string): Promise<void> {
@@ -88,7 +89,7 @@ export class Chat {
 
   async #sayToOne(rest: string): Promise<void> {
     const [, name, text] = /^(\S+)\s+(.+)$/s.exec(rest) ?? [];
-    if (!name || !text) throw new RivuletError("bad-option", "Usage: /msg NAME TEXT.");
+    if (!name || !text) throw badOption("Usage: /msg NAME TEXT.");
     await this.#topic.send(messageOf(text), { to: this.#parts.names.find(name).id });
   }
 

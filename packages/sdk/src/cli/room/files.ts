@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import type { LibraryEntry, Room } from "../../room/api.ts";
 import { FileSink } from "../../share/terminal/file-sink.ts";
@@ -55,7 +56,7 @@ export class RoomFiles {
   async send(typed: string): Promise<void> {
     const { screen, settings, platform } = this.#parts;
     const path = pathOf(typed);
-    if (path === "") throw new RivuletError("bad-option", "Usage: /send PATH.");
+    if (path === "") throw badOption("Usage: /send PATH.");
     const source = await openFileSource([path]);
     let share: Awaited<ReturnType<typeof sendShare>> | undefined;
     try {
@@ -193,7 +194,7 @@ export class RoomFiles {
       describe(other) !== describe(entry) && (other.holders.length > 0 || entry.holders.length === 0);
     if (!others.some(isRival)) return entry;
     this.list(which);
-    throw new RivuletError("bad-option", "Several shares match: use /get NUMBER.");
+    throw badOption("Several shares match: use /get NUMBER.");
   }
 
   /** Numbers the new entries, and says what has changed. */
@@ -234,8 +235,7 @@ function describe({ title, fileCount, sizeBytes }: LibraryEntry): string {
 }
 
 function noMatch(words: string): RivuletError {
-  return new RivuletError(
-    "bad-option",
+  return badOption(
     words === ""
       ? "Nothing is shared yet; /send PATH shares a file."
       : `No share matches "${words}"; /files lists them all.`,

@@ -1,6 +1,6 @@
-import { RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { fold } from "../../base/text-search.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import type { Member, MemberId, Room } from "../../room/api.ts";
 
 export const MAX_NAME_LENGTH = 32;
@@ -43,12 +43,8 @@ export class MemberNames {
     const exact = called((given) => given.normalize().toLowerCase());
     const found = exact.length > 0 ? exact : called(fold);
     const [member, another] = found;
-    if (!member) throw new RivuletError("bad-option", `Nobody here is called ${text}; /who lists them.`);
-    if (another)
-      throw new RivuletError(
-        "bad-option",
-        `The name is ambiguous: ${someOf(found.map((one) => this.of(one)))}.`,
-      );
+    if (!member) throw badOption(`Nobody here is called ${text}; /who lists them.`);
+    if (another) throw badOption(`The name is ambiguous: ${someOf(found.map((one) => this.of(one)))}.`);
     return member;
   }
 

@@ -1,10 +1,11 @@
 import { RivuletError } from "../../base/errors.ts";
 import { type NodePlatform, openNodePlatform } from "../../platform/node/peer-platform.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import type { Room } from "../../room/api.ts";
 import { loadMemberKey } from "../../room/key-file.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
 import { openRoom } from "../../room/room.ts";
-import { type Command, readArguments, type Terminal } from "../command.ts";
+import { type Command, onlyOne, readArguments, type Terminal } from "../command.ts";
 import { SERVER_REACHED, serverUnreachable } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
 import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
@@ -36,7 +37,6 @@ const ARGUMENTS = {
   key: { type: "string" },
   out: { type: "string" },
   page: { type: "string" },
-  help: { type: "boolean", short: "h" },
 } as const;
 
 export const roomCommand: Command = {
@@ -47,11 +47,11 @@ export const roomCommand: Command = {
 
 async function visit(args: readonly string[], { stdout, stderr }: Terminal): Promise<number> {
   const { values, positionals } = readArguments(args, ARGUMENTS);
-  const link = chooseLink(positionals, values.page);
+  const link = chooseLink(onlyOne(positionals, "link"), values.page);
   const { page } = readRoomLink(link);
   const name = parseName(values.name);
   const { uploadBytesPerSecond, ...options } = swarmOptions(values);
-  const signal = await findSignal({ given: values.signal, page });
+  const signal = await findSignal(values.signal, page);
   const key = values.key === undefined ? undefined : await loadMemberKey(values.key);
   const platform = await openNodePlatform();
   const room: Room = openRoom(link, { ...options, signal, key, state: { name } }, () => platform);
@@ -125,12 +125,9 @@ function converse({ room, screen, chat, files, quit }: Conversation): Promise<nu
   });
 }
 
-function chooseLink([link, surplus]: readonly string[], page: string | undefined): string {
-  if (link === undefined) return newRoomLink(page === undefined ? undefined : parsePage(page));
-  if (surplus !== undefined)
-    throw new RivuletError("bad-option", `Unexpected argument "${surplus}": pass only one link.`);
-  if (page !== undefined)
-    throw new RivuletError("bad-option", "--page is for a new room: pass either a link or --page.");
+function chooseLink(link: string | undefined, page: string | undefined): string {
+  if (link === undefined) return newRoomLink(parsePage(page));
+  if (page !== undefined) throw badOption("--page is for a new room: pass either a link or --page.");
   checkLinkIsFor("room", link);
   return link;
 }
@@ -139,7 +136,7 @@ function chooseLink([link, surplus]: readonly string[], page: string | undefined
 function parseName(given: string | undefined): string {
   const name = given ?? (process.env.RIVULET_NAME || "guest");
   if (name.length <= MAX_NAME_LENGTH) return name;
-  throw new RivuletError("bad-option", `--name must have at most ${MAX_NAME_LENGTH} characters.`);
+  throw badOption(`--name must have at most ${MAX_NAME_LENGTH} characters.`);
 }
 
 /** Says what goes wrong, with the reasons that Node.js knows and a page does not. */

@@ -1,4 +1,5 @@
 import { lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
 
 /** `/proc/PID/fd/N` has the owner's write permission if the file is open for writing. */
 const OPEN_FOR_WRITING = 0o200;
@@ -21,9 +22,5 @@ export function openForWriting(locations: ReadonlySet<string>): ReadonlySet<stri
 }
 
 function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(folder)) ?? [];
 }

@@ -5,10 +5,10 @@ import { second } from "../../base/time.ts";
 import { isVanished } from "../../platform/node/list-files.ts";
 import type { Terminal } from "../command.ts";
 import type { HashCache } from "../hash-cache.ts";
-import { type BuildOptions, buildManifest, type Uploads } from "../manifest-builder.ts";
+import type { BuildOptions, Uploads } from "../manifest-builder.ts";
 import { saveManifest } from "../manifest-files.ts";
+import { buildWithProgress } from "../manifest-report.ts";
 import { printLines } from "../output.ts";
-import { startProgress } from "../progress.ts";
 import { untilSignal } from "../signals.ts";
 import { QUIET_MS, UploadTracker } from "./upload-tracker.ts";
 
@@ -50,18 +50,11 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
     };
     const startMs = performance.now();
     let scanMs = 0;
-    let progress: ReturnType<typeof startProgress> | undefined;
     try {
-      const onPlan: BuildOptions["onPlan"] = (plan) => {
+      const onPlan = () => {
         scanMs = performance.now() - startMs;
-        if (!hasWritten) progress = startProgress(stderr, plan);
       };
-      const built = await buildManifest({
-        ...options,
-        uploads,
-        onPlan,
-        onBytes: (bytes) => progress?.advance(bytes),
-      }).finally(() => progress?.stop());
+      const built = await buildWithProgress({ ...options, uploads, onPlan }, !hasWritten && stderr);
       // After a restart, the existing manifest must not lose the files that have yet to prove complete.
       const isEarly = !hasWritten && tracker.waiting > 0 && startMs < firstScanEndMs + QUIET_MS;
       firstScanEndMs = Math.min(firstScanEndMs, performance.now());

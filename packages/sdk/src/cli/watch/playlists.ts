@@ -1,7 +1,8 @@
+import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { MIB } from "../../base/bytes.ts";
 import { type HlsPlaylist, readHlsPlaylist } from "../../content/hls-playlist.ts";
-import { normalizePath } from "../../content/url-path.ts";
+import { decoded, normalizePath } from "../../content/url-path.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 
 /** True for the name of an HLS playlist or an MPEG-DASH manifest. */
@@ -170,11 +171,7 @@ function decode(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
   if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch {
-    return new TextDecoder("windows-1252").decode(bytes);
-  }
+  return new TextDecoder(isUtf8(bytes) ? "utf-8" : "windows-1252").decode(bytes);
 }
 
 /**
@@ -246,15 +243,6 @@ class HlsKeys {
 /** The same text for all spellings of a path that Windows or macOS takes for one file. */
 function comparable(path: string): string {
   return decoded(path).normalize().toLowerCase();
-}
-
-/** A path that is not percent-encoded stays as it is. */
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path;
-  }
 }
 
 function nameOf(path: string): string {

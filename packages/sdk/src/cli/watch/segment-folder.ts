@@ -10,21 +10,15 @@ import { isVanished, type Listing } from "../../platform/node/list-files.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { type Inclusion, isPrivateName, parseInclusion } from "../../platform/node/published-names.ts";
 import { hashResource } from "../file-hashes.ts";
+import type { PublishedFolder } from "../manifest-builder.ts";
 import { ChainFolder, isChainFile } from "./chain-folder.ts";
 import { type Candidate, chooseSegments, type ListLimits } from "./choose-segments.ts";
 import { isPlaylist, type NamedFiles, Playlists } from "./playlists.ts";
 import { RecentFiles } from "./recent-files.ts";
 
-interface SegmentFolderOptions {
-  readonly directory: string;
+interface SegmentFolderOptions extends PublishedFolder {
   /** The absolute name of the manifest. */
   readonly output: string;
-  /** Absolute URL that ends in a slash. */
-  readonly base?: string | undefined;
-  /** Globs of files to leave out, see base/glob.ts. */
-  readonly exclude?: readonly string[];
-  /** Globs of files to list although sites do not usually publish them. */
-  readonly include?: readonly string[];
   readonly limits?: Partial<SegmentLimits>;
   /** Called with sentences for the user. */
   readonly report: (sentence: string) => void;
@@ -58,7 +52,8 @@ export class SegmentFolder {
   readonly #options: SegmentFolderOptions;
   readonly #limits: SegmentLimits;
   readonly #manifest: LiveListing;
-  readonly #warnings: Warnings;
+  /** The kinds of problems that were reported, and are not over. */
+  readonly #warned = new Set<string>();
   readonly #chain: ChainFolder;
   readonly #playlists: Playlists;
   readonly #include: Inclusion;
@@ -77,8 +72,7 @@ export class SegmentFolder {
     this.#options = options;
     this.#limits = { ...DEFAULT_SEGMENT_LIMITS, ...options.limits };
     this.#manifest = manifest;
-    this.#warnings = new Warnings(options.report);
-    this.#chain = new ChainFolder(options.output, (sentence) => this.#warnings.warn("chain", sentence));
+    this.#chain = new ChainFolder(options.output, (sentence) => this.#warn("chain", sentence));
     const recent = Math.max(RECENT_FILES, 2 * this.#limits.keep);
     this.#playlists = new Playlists(options.base, recent);
     this.#include = parseInclusion(options.include ?? []);
@@ -152,11 +146,11 @@ export class SegmentFolder {
   async #read(nowMs: number): Promise<{ readonly listing: Listing; readonly names: NamedFiles } | undefined> {
     try {
       const listing = await this.#files.list(nowMs);
-      this.#warnings.reset("folder");
+      this.#warned.delete("folder");
       return { listing, names: await this.#playlists.read([...listing.files, ...listing.consulted]) };
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      this.#warnings.warn("folder", `${error.message} Retrying.`);
+      this.#warn("folder", `${error.message} Retrying.`);
       return undefined;
     }
   }
@@ -210,7 +204,7 @@ export class SegmentFolder {
     } catch (error) {
       if (signal.aborted) return undefined;
       if (!(error instanceof RivuletError)) throw error;
-      if (error.cause !== undefined && !isVanished(error)) this.#warnings.warn("file", error.message);
+      if (error.cause !== undefined && !isVanished(error)) this.#warn("file", error.message);
       return undefined;
     }
   }
@@ -219,61 +213,35 @@ export class SegmentFolder {
     const { output } = this.#options;
     const { revision } = this.#manifest;
     // A packager that empties its folder at the start also deletes the manifest.
-    const exists = await stat(output).then(
-      () => true,
-      () => false,
-    );
+    const exists = await stat(output).catch(() => undefined);
     if (exists && revision === this.#writtenRevision) return;
     try {
       await this.#chain.publish(this.#manifest.manifest, nowMs);
       this.#writtenRevision = revision;
-      this.#warnings.reset("output");
+      this.#warned.delete("output");
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      this.#warnings.warn("output", `${error.message} Retrying.`);
+      this.#warn("output", `${error.message} Retrying.`);
     }
   }
 
   /** @param name that of the file, if the limit is for single files */
   #warnOfLimit(limit: keyof SegmentLimits, name = ""): void {
-    this.#warnings.warn(limit, limitSentence(limit, this.#limits, name));
-  }
-}
-
-function limitSentence(limit: keyof SegmentLimits, limits: SegmentLimits, name: string): string {
-  const rest = "it lists the newest, the origin serves the others.";
-  switch (limit) {
-    case "keep":
-      return `The manifest has reached ${limits.keep} files (--keep): ${rest}`;
-    case "pieces":
-      return `The manifest has reached ${limits.pieces} pieces: ${rest}`;
-    case "manifestBytes":
-      return `The manifest has reached ${formatBytes(limits.manifestBytes)}: ${rest}`;
-    case "pathLength":
-      return `The path of "${name}" is over ${limits.pathLength} characters in a URL: the origin serves such files.`;
-    case "segmentBytes":
-      return `"${name}" is over ${formatBytes(limits.segmentBytes)}, too large for a live segment: the origin serves such files.`;
-  }
-}
-
-/** Warns the user of each kind of problem once. */
-class Warnings {
-  readonly #print: (sentence: string) => void;
-  readonly #shown = new Set<string>();
-
-  constructor(print: (sentence: string) => void) {
-    this.#print = print;
+    const { keep, pieces, manifestBytes, pathLength, segmentBytes } = this.#limits;
+    const rest = "it lists the newest, the origin serves the others.";
+    const sentences = {
+      keep: `The manifest has reached ${keep} files (--keep): ${rest}`,
+      pieces: `The manifest has reached ${pieces} pieces: ${rest}`,
+      manifestBytes: `The manifest has reached ${formatBytes(manifestBytes)}: ${rest}`,
+      pathLength: `The path of "${name}" is over ${pathLength} characters in a URL: the origin serves such files.`,
+      segmentBytes: `"${name}" is over ${formatBytes(segmentBytes)}, too large for a live segment: the origin serves such files.`,
+    };
+    this.#warn(limit, sentences[limit]);
   }
 
-  warn(kind: string, sentence: string): void {
-    if (this.#shown.has(kind)) return;
-    this.#shown.add(kind);
-    this.#print(sentence);
-  }
-
-  /** The problem is over. If it comes back, the user is warned again. */
-  reset(kind: string): void {
-    this.#shown.delete(kind);
+  #warn(kind: string, sentence: string): void {
+    if (!this.#warned.has(kind)) this.#options.report(sentence);
+    this.#warned.add(kind);
   }
 }
 

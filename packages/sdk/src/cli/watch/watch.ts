@@ -8,19 +8,17 @@ import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import { LiveListing } from "../../content/live-listing.ts";
 import { type Manifest, parseManifest } from "../../content/manifest.ts";
 import { isVanished, resolveFolder } from "../../platform/node/list-files.ts";
+import { deferred, sleep, within } from "../../platform/timers.ts";
 import type { Terminal } from "../command.ts";
+import type { PublishedFolder } from "../manifest-builder.ts";
 import { outputLocation } from "../output-file.ts";
+import { untilSignal } from "../signals.ts";
 import { isPlaylist } from "./playlists.ts";
 import { SegmentFolder } from "./segment-folder.ts";
 
-interface WatchOptions {
-  readonly directory: string;
-  /** Absolute URL that ends in a slash. */
-  readonly base: string | undefined;
+interface WatchOptions extends PublishedFolder {
   /** The file for the manifest; by default rivulet.json in the folder. */
   readonly out: string | undefined;
-  readonly exclude: readonly string[];
-  readonly include: readonly string[];
   /** How many files the manifest lists at most; by default 64. */
   readonly keep: number | undefined;
 }
@@ -30,21 +28,17 @@ interface WatchOptions {
  * @throws RivuletError `file-unreadable` or `bad-option` when the folder, or that of the manifest, is missing.
  */
 export async function runWatch(options: WatchOptions, { stderr }: Terminal): Promise<void> {
-  const { base, exclude, include, keep } = options;
+  const { base, keep } = options;
   const directory = await resolveFolder(options.directory);
   const output = await outputLocation(options.out ?? join(directory, "rivulet.json"));
   const print = (sentence: string) => void stderr.write(`${sentence}\n`);
   const earlier = await readEarlierManifest(output, print);
   const manifest = new LiveListing({ base, continued: earlier, randomBytes });
   const limits = keep === undefined ? {} : { keep };
-  const folder = new SegmentFolder(
-    { directory, output, base, exclude, include, limits, report: print },
-    manifest,
-  );
+  const folder = new SegmentFolder({ ...options, directory, output, limits, report: print }, manifest);
 
   const stop = new AbortController();
-  const onSignal = () => stop.abort();
-  process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
+  void untilSignal(stop.signal).then(() => stop.abort());
   try {
     const action = earlier ? "resumes" : "starts";
     print(
@@ -53,7 +47,7 @@ export async function runWatch(options: WatchOptions, { stderr }: Terminal): Pro
     await watchFolder(folder, { signal: stop.signal });
     print(`Stopped. ${output} lists ${manifest.size} file(s), and the next run resumes its stream.`);
   } finally {
-    process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
+    stop.abort();
   }
 }
 
@@ -98,40 +92,22 @@ export async function watchFolder(
   options: { readonly signal: AbortSignal; readonly intervalMs?: number; readonly watch?: WatchFunction },
 ): Promise<void> {
   const { signal, intervalMs = INTERVAL_MS } = options;
-  let hasEvent = false;
-  let wake = (): void => {};
-  const events = new PlaylistEvents(
-    () => {
-      hasEvent = true;
-      wake();
-    },
-    options.watch,
-    (location) => folder.notice(location),
-  );
-  const pause = (ms: number) =>
-    new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-      if (hasEvent || signal.aborted) wake();
-    });
-  const onAbort = () => wake();
-  signal.addEventListener("abort", onAbort);
+  let woken = deferred();
+  const wake = () => woken.resolve();
+  const events = new PlaylistEvents(wake, options.watch, (location) => folder.notice(location));
+  signal.addEventListener("abort", wake);
   try {
     while (!signal.aborted) {
-      hasEvent = false;
+      woken = deferred();
       const startedMs = performance.now();
       await folder.update(startedMs, signal);
       events.follow(folder.watchedFolders);
-      await pause(
-        Math.max(intervalMs, Math.min(MAX_PAUSE_MS, PAUSE_RATIO * (performance.now() - startedMs))),
-      );
-      if (hasEvent && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, GATHER_MS));
+      const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_RATIO * (performance.now() - startedMs));
+      const gathered = woken.promise.then(() => sleep(signal.aborted ? 0 : GATHER_MS));
+      await within(Math.max(intervalMs, pauseMs), gathered);
     }
   } finally {
-    signal.removeEventListener("abort", onAbort);
+    signal.removeEventListener("abort", wake);
     events.close();
     await folder.close();
   }

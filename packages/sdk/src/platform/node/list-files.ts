@@ -1,12 +1,13 @@
 import { type BigIntStats, type Dirent, type PathLike, readdirSync, statSync } from "node:fs";
 import { lstat, readdir, realpath, stat } from "node:fs/promises";
-import { join, relative, sep } from "node:path";
+import { join, sep } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { notUnicode } from "../../content/url-path.ts";
 import type { DiskPace } from "./disk-pace.ts";
-import { DiskFile, type FileStats, type ListedFile } from "./listed-file.ts";
+import { type FileStats, ListedFile, unreadable } from "./listed-file.ts";
+import { isWithin } from "./paths.ts";
 import { fileMatcher, type Inclusion, isPrivateName, parseInclusion } from "./published-names.ts";
 import { StatBatches } from "./stat-batches.ts";
 
@@ -80,6 +81,10 @@ export async function listFiles(options: {
   const tree = options.only && treeOf(options.only);
   let skippedLinks = 0;
 
+  const skipIfVanished = (error: unknown): undefined => {
+    if (!options.skipVanished || !isVanished(error)) throw error;
+  };
+
   /** Undefined for an entry that its name rules out. */
   const select = (folder: Folder, entry: Entry): Selected | undefined => {
     const name = folder.name === "" ? entry.name : `${folder.name}/${entry.name}`;
@@ -95,7 +100,7 @@ export async function listFiles(options: {
     return undefined;
   };
   const addFile = ({ name, isListed }: Selected, location: string, stats: FileStats): void => {
-    (isListed ? files : consulted).push(new DiskFile(name, location, stats));
+    (isListed ? files : consulted).push(new ListedFile(name, location, stats));
   };
   const add = (selected: Selected, location: string, stats: BigIntStats): void => {
     if (stats.isFile()) addFile(selected, location, stats);
@@ -109,7 +114,7 @@ export async function listFiles(options: {
     const location = selected.isLink ? await targetWithin(root, selected.location) : selected.location;
     if (location === undefined) skippedLinks++;
     if (location === undefined || omitted.includes(location)) return;
-    const stats = await unlessVanished(statOf(location, selected.name), options);
+    const stats = await statOf(location, selected.name).catch(skipIfVanished);
     if (stats) add(selected, location, stats);
   };
   let visited = 0;
@@ -117,7 +122,7 @@ export async function listFiles(options: {
   const visitFolder = async (folder: Folder): Promise<void> => {
     const reading = tree ? namedEntries(folder, tree) : entriesOf(folder, pace);
     const waiting: Selected[] = [];
-    for (const entry of (await unlessVanished(reading, options)) ?? []) {
+    for (const entry of (await reading.catch(skipIfVanished)) ?? []) {
       const selected = select(folder, entry);
       if (!selected) continue;
       if (++visited % ENTRIES_PER_TURN === 0) await setImmediate();
@@ -181,12 +186,7 @@ async function namedEntries(folder: Folder, tree: ReturnType<typeof treeOf>): Pr
   const names = [...(tree.get(folder.name) ?? [])];
   await forEachConcurrently(names, ENTRIES_AT_ONCE, async (name) => {
     const stats = await lstat(join(folder.location, name)).catch(() => undefined);
-    if (stats)
-      entries.push({
-        name,
-        isDirectory: () => stats.isDirectory(),
-        isSymbolicLink: () => stats.isSymbolicLink(),
-      });
+    if (stats) entries.push(Object.assign(stats, { name }));
   });
   return entries;
 }
@@ -201,13 +201,8 @@ async function entriesOf(folder: Folder, pace: DiskPace | undefined): Promise<En
 
 /** Returns undefined for a broken symlink, and for one out of the folder: its owner never meant to publish that. */
 export async function targetWithin(root: string, link: PathLike): Promise<string | undefined> {
-  try {
-    const target = await realpath(link);
-    const path = relative(root, target);
-    return path === ".." || path.startsWith(`..${sep}`) || path === join(sep, path) ? undefined : target;
-  } catch {
-    return undefined;
-  }
+  const target = await realpath(link).catch(() => undefined);
+  return target !== undefined && isWithin(root, target) ? target : undefined;
 }
 
 async function statOf(location: string, name: string): Promise<BigIntStats> {
@@ -215,22 +210,7 @@ async function statOf(location: string, name: string): Promise<BigIntStats> {
     return await stat(location, { bigint: true });
   } catch (cause) {
     // Node replaces what it cannot decode in a name, and there is no file by the new name.
-    if (name.includes("\uFFFD")) throw notUnicode(name, cause);
-    throw new RivuletError("file-unreadable", `"${name}" cannot be read (${(cause as Error).message}).`, {
-      cause,
-    });
-  }
-}
-
-async function unlessVanished<T>(
-  reading: Promise<T>,
-  { skipVanished }: { readonly skipVanished?: boolean },
-): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (skipVanished && isVanished(error)) return undefined;
-    throw error;
+    throw name.includes("\uFFFD") ? notUnicode(name, cause) : unreadable(`"${name}"`, cause);
   }
 }
 

@@ -1,9 +1,10 @@
 import type { BigIntStats } from "node:fs";
+import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { encodePath } from "../../content/url-path.ts";
 
 export type FileStats = Pick<BigIntStats, "dev" | "ino" | "size" | "mtimeNs" | "ctimeNs">;
 
-export interface ListedFile extends FileFacts {
+export class ListedFile implements FileFacts {
   /** As in the manifest: percent-encoded, relative to the folder. */
   readonly path: string;
   /** For people and globs: relative to the folder, with forward slashes. */
@@ -14,18 +15,8 @@ export interface ListedFile extends FileFacts {
   readonly changedMs: number;
   readonly device: number;
   readonly inode: bigint;
-}
-
-/** Formats its fingerprint on demand, which saves a large listing a tenth of its time. */
-export class DiskFile implements ListedFile {
-  readonly path: string;
-  readonly name: string;
-  readonly location: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
-  readonly changedMs: number;
-  readonly device: number;
-  readonly inode: bigint;
 
   constructor(name: string, location: string, stats: FileStats) {
     this.path = /^[\w./-]*$/.test(name) ? name : encodePath(name.split("/"));
@@ -38,6 +29,7 @@ export class DiskFile implements ListedFile {
     this.inode = stats.ino;
   }
 
+  /** Formatted on demand, which saves a large listing a tenth of its time. */
   get fingerprint(): string {
     return `${fileIdentity({ dev: this.device, ino: this.inode })}${this.sizeBytes}:${this.modifiedMs}`;
   }
@@ -66,4 +58,9 @@ export function fingerprint(stats: FileStats): string {
 /** The beginning of a file's fingerprints, which does not change when the file is written to. */
 export function fileIdentity(stats: { readonly dev: bigint | number; readonly ino: bigint }): string {
   return `${Number(stats.dev)}:${stats.ino}:`;
+}
+
+/** Translates an error of the file system; `what` begins the sentence. */
+export function unreadable(what: string, cause: unknown): RivuletError {
+  return asRivuletError(cause, "file-unreadable", `${what} cannot be read (${(cause as Error).message}).`);
 }

@@ -3,7 +3,7 @@ import { type Agent, get, type IncomingMessage, type RequestOptions } from "node
 import { get as getSecurely } from "node:https";
 import { BlockList, isIP } from "node:net";
 import { Readable } from "node:stream";
-import { RivuletError } from "../../base/errors.ts";
+import { badOption } from "../option-rules.ts";
 
 /** The agent for a request to this URL; undefined for one that needs no proxy. */
 export type Connect = (url: URL) => Agent | undefined;
@@ -39,8 +39,7 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv = process.env): URL | 
   const whole = text.includes("://") ? text : `http://${text}`;
   const proxy = URL.canParse(whole) ? new URL(whole) : undefined;
   if (proxy && /^(https?|socks(4a?|5h?)?):$/.test(proxy.protocol)) return proxy;
-  throw new RivuletError(
-    "bad-option",
+  throw badOption(
     "Invalid proxy URL in HTTPS_PROXY, HTTP_PROXY or ALL_PROXY. Use a URL such as http://proxy.example:3128 or socks5h://127.0.0.1:1080.",
   );
 }
@@ -109,15 +108,26 @@ export async function getText(
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { connect, maxBytes } = options;
   const { response } = await getFollowing(url, connect, { signal: AbortSignal.timeout(options.timeoutMs) });
+  return { status: response.statusCode ?? 0, text: (await readBounded(response, maxBytes)).toString() };
+}
+
+/** Stops as soon as it has more than `maxBytes`, so the caller recognises a longer body by its length. */
+export async function readBounded(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
-  for await (const part of response as AsyncIterable<Uint8Array>) {
+  for await (const part of body) {
     parts.push(part);
     bytes += part.byteLength;
-    // The caller recognises a file that is too large by its length.
     if (bytes > maxBytes) break;
   }
-  return { status: response.statusCode ?? 0, text: Buffer.concat(parts).toString("utf8") };
+  return Buffer.concat(parts);
+}
+
+export function headersOf({ headersDistinct }: IncomingMessage): Headers {
+  const headers = new Headers();
+  for (const [name, values = []] of Object.entries(headersDistinct))
+    for (const value of values) headers.append(name, value);
+  return headers;
 }
 
 /** A `fetch` for GET requests that uses the proxies, which Node's own ignores. Through a proxy it requests no compression. */
@@ -125,23 +135,15 @@ export function fetchThrough(connect: Connect): (url: string, init: RequestInit)
   return async (text, init) => {
     const url = new URL(text);
     if (!connect(url)) return fetch(text, init);
-    const sent: Record<string, string> = {};
-    new Headers(init.headers).forEach((value, name) => {
-      sent[name] = value;
-    });
     const { response, at } = await getFollowing(url, connect, {
-      headers: sent,
+      headers: Object.fromEntries(new Headers(init.headers)),
       signal: init.signal ?? undefined,
     });
-    const { statusCode: status = 0, headersDistinct } = response;
-    const headers = Object.entries(headersDistinct).map(([name, values = []]): [string, string] => [
-      name,
-      values.join(", "),
-    ]);
+    const { statusCode: status = 0 } = response;
     const hasBody = ![204, 205, 304].includes(status);
     if (!hasBody) response.resume();
     const body = hasBody ? (Readable.toWeb(response) as ReadableStream<Uint8Array>) : null;
-    return Object.defineProperties(new Response(body, { status, headers }), {
+    return Object.defineProperties(new Response(body, { status, headers: headersOf(response) }), {
       url: { value: at.href },
       redirected: { value: at !== url },
     });

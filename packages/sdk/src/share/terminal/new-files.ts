@@ -1,7 +1,8 @@
 import type { Stats } from "node:fs";
 import { type FileHandle, link, lstat, mkdir, open, realpath, rename, unlink } from "node:fs/promises";
-import { isAbsolute, join, posix, relative, sep } from "node:path";
+import { join, posix } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
+import { isWithin } from "../../platform/node/paths.ts";
 
 /*
  * Creates files and folders without ever replacing an existing file, even one that another program creates at the same moment.
@@ -87,12 +88,7 @@ export class FoldersWithin {
     await this.create(posix.dirname(path), posix.dirname(sharedPath));
     const folder = join(this.#root, path);
     await mkdir(folder, { recursive: true, mode: this.#modeOf(sharedPath) });
-    await this.#checkWithin(folder);
-  }
-
-  async #checkWithin(folder: string): Promise<void> {
-    const path = relative(this.#root, await realpath(folder));
-    if (path !== ".." && !path.startsWith(`..${sep}`) && !isAbsolute(path)) return;
+    if (isWithin(this.#root, await realpath(folder))) return;
     throw new RivuletError(
       "file-unwritable",
       `"${folder}" is a symbolic link that leads out of the target folder.`,

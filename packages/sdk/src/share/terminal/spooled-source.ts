@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
-import { fileFacts } from "../../platform/node/listed-file.ts";
+import { fileFacts, unreadable } from "../../platform/node/listed-file.ts";
 import { FileSource } from "./file-source.ts";
 
 interface SpoolOptions {
@@ -36,10 +36,7 @@ export async function openSpooledSource(
     return new FileSource({ files: [file], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] });
   } catch (cause) {
     await spool.close();
-    if (cause instanceof RivuletError) throw cause;
-    throw new RivuletError("file-unreadable", `The input cannot be read (${(cause as Error).message}).`, {
-      cause,
-    });
+    throw unreadable("The input", cause);
   }
 }
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
+import { badOption } from "../../platform/option-rules.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import type { ShareSink } from "../transfer/ports.ts";
@@ -23,8 +23,7 @@ export class StreamSink implements ShareSink {
   /** @throws RivuletError `bad-option` for several files, which a reader could not tell apart. */
   async open({ files }: FileStream): Promise<number> {
     if (files.length === 1) return 0;
-    throw new RivuletError(
-      "bad-option",
+    throw badOption(
       `--stdout writes one file, and this share has ${files.length}. Download them with --out DIR instead.`,
     );
   }
