@@ -87,18 +87,6 @@ describe("saveInto", () => {
     });
   });
 
-  it("stops when it is aborted, and leaves the complete files", async () => {
-    await inFolder(async (folder) => {
-      const stop = new AbortController();
-      const file = async (index: number) => {
-        if (index === 2) stop.abort();
-        return new File([CROSSING[index]?.bytes ?? ""], "x");
-      };
-      await failure("aborted", saveInto({ folder, files, file, signal: stop.signal }));
-      equal([...(await contents(folder)).keys()].sort().join("|"), "nothing.txt|trip/one.jpg");
-    });
-  });
-
   it("uses another name when the browser refuses one", async () => {
     await inFolder(async (folder) => {
       // The private file system refuses fewer names than a user's disk.

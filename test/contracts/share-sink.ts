@@ -1,8 +1,11 @@
 import type { ShareSink } from "#sdk/share/transfer/ports.ts";
 import { bytesFor, CROSSING, equal, type Given, piecesOf, same, streamOf, TINY } from "./share-bytes.ts";
 
+/** Only a page can discard a share. */
+type Sink = ShareSink & { remove?(): Promise<void> };
+
 /** Opens the same storage again, as at the next visit, after the last one was closed. */
-export type Visit = () => Promise<ShareSink>;
+export type Visit = () => Promise<Sink>;
 
 /** What every sink for a share's files must do. */
 export function describeShareSink(
@@ -12,22 +15,24 @@ export function describeShareSink(
     readonly place: () => Promise<Visit>;
     /** The storage keeps its pieces until the next visit. */
     readonly isKept: boolean;
+    /** Default true. */
+    readonly hasRemove?: boolean;
     readonly describe: (name: string, define: () => void) => void;
     readonly it: (name: string, run: () => Promise<void>) => void;
   },
 ): void {
-  const { describe, isKept } = parts;
+  const { describe, isKept, hasRemove = true } = parts;
   const it = (sentence: string, run: (visit: Visit) => Promise<void>) =>
     parts.it(sentence, async () => {
       const visit = await parts.place();
-      let last: ShareSink | undefined;
+      let last: Sink | undefined;
       try {
         await run(async () => {
           last = await visit();
           return last;
         });
       } finally {
-        await last?.remove();
+        await (last?.remove ? last.remove() : last?.close());
       }
     });
   const PIECE_BYTES = 1000;
@@ -129,18 +134,19 @@ export function describeShareSink(
       same(await sink.read(1), pieces[1]);
     });
 
-    it("knows nothing of what was removed", async (visit) => {
-      const sink = await visit();
-      await sink.open(stream);
-      await sink.writeManifest(bytesFor(1, 100));
-      for (const [piece] of pieces.entries()) await write(sink, pieces, piece);
-      await sink.finish();
-      await sink.remove();
-      const next = await visit();
-      same(await next.readManifest(), undefined);
-      equal(await next.open(stream), 0);
-      same(await next.read(0), undefined);
-    });
+    if (hasRemove)
+      it("knows nothing of what was removed", async (visit) => {
+        const sink = await visit();
+        await sink.open(stream);
+        await sink.writeManifest(bytesFor(1, 100));
+        for (const [piece] of pieces.entries()) await write(sink, pieces, piece);
+        await sink.finish();
+        await sink.remove?.();
+        const next = await visit();
+        same(await next.readManifest(), undefined);
+        equal(await next.open(stream), 0);
+        same(await next.read(0), undefined);
+      });
 
     if (!isKept) return;
 

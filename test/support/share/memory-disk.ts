@@ -140,12 +140,6 @@ export class MemorySink implements ShareSink {
 
   async close(): Promise<void> {}
 
-  async remove(): Promise<void> {
-    this.bytes = new Uint8Array(0);
-    this.written.clear();
-    this.stored = undefined;
-  }
-
   /** The bytes of a file. */
   file(index: number): Uint8Array {
     const start = this.#stream?.startOf(index) ?? 0;

@@ -7,7 +7,6 @@ import {
   bytesFor,
   CROSSING,
   equal,
-  failure,
   type Given,
   MODIFIED_AT,
   same,
@@ -109,13 +108,6 @@ describe("zipFile", () => {
 
   it("can be empty", async () => {
     equal(unzip(await zipped([])).length, 0);
-  });
-
-  it("stops when it is aborted", async () => {
-    const { files } = streamOf(CROSSING, 1000);
-    const file = async () => new File([], "x");
-    const signal = AbortSignal.abort();
-    await failure("aborted", zipFile({ name: "all.zip", files, file, worker, signal }));
   });
 });
 

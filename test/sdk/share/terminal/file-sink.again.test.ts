@@ -100,19 +100,6 @@ test("another file of the same length with a later date keeps its name", async (
   assert.ok(readFileSync(join(folder, "film (2).mp4")).equals(CROSSING[6]?.bytes as Uint8Array));
 });
 
-test("`remove` deletes nothing that was there before", async (context) => {
-  const folder = await receivedBefore(context);
-  rmSync(join(folder, FILM));
-  const again = await FileSink.open(folder, ID);
-  await again.open(stream);
-  await write(again, pieces, pieces.length - 1);
-  await again.remove();
-  assert.deepEqual(
-    filesIn(folder),
-    ALL_FILES.filter((path) => path !== FILM),
-  );
-});
-
 test("a complete file needs no more space, even if it takes little space on disk", async (context) => {
   const sizeBytes = 2 ** 43;
   const folder = plant(context, { "disk.img": "x" });

@@ -45,6 +45,7 @@ describeShareSink("a folder as a sink", {
   it: (name, run) => void it(name, run),
   // A finished share leaves no saved progress; the tests below cover what an unfinished one leaves.
   isKept: false,
+  hasRemove: false,
   async place() {
     const folder = mkdtempSync(join(tmpdir(), "rivulet-sink-"));
     made.push(folder);

@@ -51,7 +51,7 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
     on: running.on,
     done: running.done,
     stop: () => end(running.stop()),
-    discard: () => end(running.discard()),
+    discard: () => end(running.stop(() => sink.remove())),
     file,
     saveTo: async (folder) => {
       await filesKnown(running);

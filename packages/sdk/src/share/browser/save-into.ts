@@ -1,4 +1,4 @@
-import { RivuletError } from "../../base/errors.ts";
+import { sleep } from "../../platform/timers.ts";
 import { namesOf, numbered } from "../format/file-list.ts";
 import type { SharedFile } from "../format/file-stream.ts";
 import { nameOfError, writeProblem } from "./disk-errors.ts";
@@ -10,18 +10,17 @@ interface SaveOptions {
   readonly folders?: readonly string[];
   /** Resolves when the file is complete, or with undefined when it will never be. Called for one file after another. */
   readonly file: (index: number) => Promise<File | undefined>;
-  readonly signal?: AbortSignal;
 }
 
 /**
  * Writes files into a folder that the user picked, in their order. Existing files are not overwritten.
- * @throws RivuletError `file-unwritable`, `storage-full`, `aborted`.
+ * @throws RivuletError `file-unwritable`, `storage-full`.
  */
-export async function saveInto({ folder, files, folders = [], file, signal }: SaveOptions): Promise<void> {
+export async function saveInto({ folder, files, folders = [], file }: SaveOptions): Promise<void> {
   const writer = new FolderWriter(folder);
   for (const [index, { path }] of files.entries()) {
     const complete = await file(index);
-    if (complete) await writer.save(path, complete, signal);
+    if (complete) await writer.save(path, complete);
   }
   for (const path of folders) await writer.makeFolder(path);
 }
@@ -38,18 +37,16 @@ export class FolderWriter {
 
   /**
    * Leaves nothing behind when the file cannot be written completely.
-   * @throws RivuletError `file-unwritable`, `storage-full`, `aborted`.
+   * @throws RivuletError `file-unwritable`, `storage-full`.
    */
-  async save(path: string, file: File, signal?: AbortSignal): Promise<void> {
+  async save(path: string, file: File): Promise<void> {
     try {
-      signal?.throwIfAborted();
       const names = namesOf(path);
       const last = names.pop() as string;
       const folder = await this.#folder(names);
       const handle = await withAllowedName(last, (name) => createFile(folder, name));
-      await fill(folder, handle, file, signal);
+      await fill(folder, handle, file);
     } catch (cause) {
-      if (signal?.aborted) throw new RivuletError("aborted", "Saving was stopped.", { cause });
       throw writeProblem(`"${path}"`, cause);
     }
   }
@@ -124,11 +121,9 @@ async function fill(
   folder: FileSystemDirectoryHandle,
   handle: FileSystemFileHandle,
   file: File,
-  signal: AbortSignal | undefined,
 ): Promise<void> {
   try {
-    const writable = await handle.createWritable();
-    await file.stream().pipeTo(writable, signal ? { signal } : {});
+    await file.stream().pipeTo(await handle.createWritable());
   } catch (cause) {
     await removeWhenFree(folder, handle.name);
     throw cause;
@@ -145,7 +140,7 @@ async function removeWhenFree(folder: FileSystemDirectoryHandle, name: string): 
       return await folder.removeEntry(name);
     } catch (cause) {
       if (nameOfError(cause) !== "NoModificationAllowedError") return;
-      await new Promise((resolve) => setTimeout(resolve, REMOVAL_INTERVAL_MS));
+      await sleep(REMOVAL_INTERVAL_MS);
     }
   }
 }

@@ -1,5 +1,4 @@
 import { MIB } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
 import type { Modes, SharedFile } from "../format/file-stream.ts";
 
 interface ZipOptions {
@@ -13,7 +12,6 @@ interface ZipOptions {
   readonly file: (index: number) => Promise<File | undefined>;
   /** Reads all files once, for their checksums. */
   readonly worker: ChecksumWorker;
-  readonly signal?: AbortSignal;
 }
 
 /** The used part of `ShareWorker`. */
@@ -28,7 +26,7 @@ const BATCH_FILES = 256;
 /**
  * Packs all files into an uncompressed ZIP archive. The archive refers to the files and needs neither memory nor disk for them;
  * it can be read as long as they can.
- * @throws RivuletError `file-unreadable`, `aborted`, `worker-unavailable`.
+ * @throws RivuletError `file-unreadable`, `worker-unavailable`.
  */
 export async function zipFile({
   name,
@@ -37,7 +35,6 @@ export async function zipFile({
   modes = new Map(),
   file,
   worker,
-  signal,
 }: ZipOptions): Promise<File> {
   const parts: BlobPart[] = [];
   const entries: ZipEntry[] = [];
@@ -59,7 +56,6 @@ export async function zipFile({
   let batch: { readonly shared: SharedFile; readonly blob: Blob }[] = [];
   let batchBytes = 0;
   const addBatch = async () => {
-    if (signal?.aborted) throw new RivuletError("aborted", "Making the archive was stopped.");
     const crcs = await worker.call("crc", { blobs: batch.map(({ blob }) => blob) });
     batch.forEach(({ shared, blob }, at) => {
       const { path, sizeBytes, modifiedAt = 0, executable } = shared;

@@ -114,13 +114,6 @@ export class FileSink implements ShareSink {
     await this.#progress.unlock();
   }
 
-  async remove(): Promise<void> {
-    await this.#handles.close();
-    await this.#parts?.remove();
-    await this.#progress.remove();
-    await this.#progress.unlock();
-  }
-
   #files(): PartFiles {
     if (!this.#parts) throw new Error("The sink was not opened.");
     return this.#parts;

@@ -1,6 +1,6 @@
 import { constants, createReadStream } from "node:fs";
-import { type FileHandle, open, rm, rmdir, utimes, writeFile } from "node:fs/promises";
-import { dirname, join, posix } from "node:path";
+import { type FileHandle, open, rm, utimes, writeFile } from "node:fs/promises";
+import { join, posix } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
@@ -238,21 +238,6 @@ export class PartFiles {
       "file-unwritable",
       `"${this.#stemOf(file)}${PART_SUFFIX}" was changed during the download. Delete it and run this again to download it again.`,
     );
-  }
-
-  /** Deletes the received files and the folders that are empty then. Files that were there before stay. */
-  async remove(): Promise<void> {
-    const folders = new Set<string>();
-    await forEachConcurrently(this.stream.files, PARALLEL_FILES, async (_, file) => {
-      const existing = this.#existing.get(file);
-      if (existing === "part") await rm(this.#partOf(file), { force: true });
-      if (existing === "finished") await rm(this.#locationOf(file), { force: true });
-      for (let folder = dirname(this.#pathOf(file)); folder !== "."; folder = dirname(folder))
-        folders.add(folder);
-    });
-    // A longer path cannot contain a shorter one, so inner folders come first.
-    for (const folder of [...folders].sort((a, b) => b.length - a.length))
-      await rmdir(join(this.#folder, folder)).catch(() => undefined);
   }
 
   #saveNames(): Promise<void> {

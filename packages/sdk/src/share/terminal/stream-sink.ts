@@ -54,8 +54,4 @@ export class StreamSink implements ShareSink {
   async close(): Promise<void> {
     this.#waiting.clear();
   }
-
-  remove(): Promise<void> {
-    return this.close();
-  }
 }

@@ -67,6 +67,4 @@ export interface ShareSink {
   finish(isComplete?: (file: number) => boolean): Promise<void>;
   /** Releases everything; what is on disk stays. */
   close(): Promise<void>;
-  /** Like `close`, and deletes what is on disk. */
-  remove(): Promise<void>;
 }

@@ -244,7 +244,7 @@ export class ShareStatus {
 export function runningShare(
   status: ShareStatus,
   manifest: Pick<ShareManifest, "lostFiles">,
-  actions: Pick<RunningShare, "done" | "leave" | "stop" | "discard">,
+  actions: Pick<RunningShare, "done" | "leave" | "stop">,
 ): RunningShare {
   return {
     ...actions,

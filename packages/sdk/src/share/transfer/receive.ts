@@ -32,7 +32,11 @@ interface ReceiveOptions<Sink extends ShareSink> {
 }
 
 /** Files being received, and where they are written. */
-export type ReceivingShare<Sink extends ShareSink> = RunningShare & { readonly sink: Sink };
+export interface ReceivingShare<Sink extends ShareSink> extends RunningShare {
+  readonly sink: Sink;
+  /** @param release ends the sink in place of its `close` */
+  stop(release?: () => Promise<void>): Promise<void>;
+}
 
 /**
  * Starts or resumes a download.
@@ -118,8 +122,7 @@ class Receiver<Sink extends ShareSink> {
       const running = runningShare(this.#status, this.#manifest, {
         done: this.#done,
         leave: () => this.#swarm?.leave(),
-        stop: () => this.#stop((sink) => sink.close()),
-        discard: () => this.#stop((sink) => sink.remove()),
+        stop: (release?: () => Promise<void>) => this.#stop(release),
       });
       return Object.assign(running, { sink: await this.#sink });
     }
@@ -286,10 +289,10 @@ class Receiver<Sink extends ShareSink> {
     this.#settleDone.reject(error);
   }
 
-  async #stop(closeSink: (sink: Sink) => Promise<void>): Promise<void> {
+  async #stop(release = async () => (await this.#sink).close()): Promise<void> {
     this.#disconnect();
     await this.#storeManifest();
-    await closeSink(await this.#sink);
+    await release();
   }
 
   #disconnect(): void {

@@ -118,8 +118,7 @@ export async function sendShare({
   };
   // A receiver may open the share URL immediately, and should then find the sender.
   await within(ANNOUNCE_TIMEOUT_MS, swarm.announced);
-  return Object.assign(
-    runningShare(status, manifest, { done, leave: () => swarm.leave(), stop, discard: stop }),
-    { token: writeShareToken(token) },
-  );
+  return Object.assign(runningShare(status, manifest, { done, leave: () => swarm.leave(), stop }), {
+    token: writeShareToken(token),
+  });
 }

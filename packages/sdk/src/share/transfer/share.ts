@@ -29,8 +29,6 @@ export interface RunningShare {
   leave(): void;
   /** Closes the connections and the files; what a receiver has stays on disk. */
   stop(): Promise<void>;
-  /** Like `stop`, and deletes what a receiver has on disk. */
-  discard(): Promise<void>;
 }
 
 export interface ShareEvents {
