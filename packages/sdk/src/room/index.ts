@@ -10,26 +10,7 @@ import { pagePlatform } from "./page-platform.ts";
 import { openRoom } from "./room.ts";
 
 export { type ErrorCode, RivuletError } from "../base/errors.ts";
-export type {
-  Applicant,
-  AskOptions,
-  Library,
-  LibraryEntry,
-  LibraryShare,
-  Member,
-  MemberId,
-  MemberState,
-  MessageInfo,
-  MessageOptions,
-  MessageProgress,
-  PublicRoom,
-  Room,
-  RoomEvents,
-  RoomOptions,
-  RoomServers,
-  RoomStatus,
-  Topic,
-} from "./api.ts";
+export * from "./api.ts";
 export { newMemberKey } from "./keys.ts";
 export { newRoomLink, type RoomLink, readRoomLink } from "./link.ts";
 export { pageRoomLink } from "./page-link.ts";

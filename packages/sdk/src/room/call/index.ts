@@ -3,14 +3,6 @@
  * a pair exchanges `signals.ts` through the room, and media through its `connection.ts`.
  */
 export { RivuletError } from "../../base/errors.ts";
-export type {
-  Call,
-  CallEvents,
-  CaptureOptions,
-  MediaKind,
-  ReceivedStream,
-  SentStream,
-  StreamOptions,
-} from "./api.ts";
+export * from "./api.ts";
 export { joinCall } from "./call.ts";
 export { capture } from "./capture.ts";

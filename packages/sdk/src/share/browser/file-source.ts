@@ -1,17 +1,12 @@
+import { attempt } from "../../base/attempt.ts";
 import { concatBytes, equalBytes, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { webCryptoSha256 } from "../../platform/crypto.ts";
 import { leftOutProblems } from "../format/file-list.ts";
-import {
-  type FileSpan,
-  type FileStream,
-  NO_HASH,
-  type OnLost,
-  type SharedFile,
-} from "../format/file-stream.ts";
-import { SpanHashes } from "../format/span-hashes.ts";
+import { type FileSpan, type FileStream, NO_HASH, type SharedFile } from "../format/file-stream.ts";
+import { WatchedFiles } from "../transfer/watched-files.ts";
 import { readProblem } from "./disk-errors.ts";
 import type { SelectedFile, SelectedFiles } from "./selected-files.ts";
 import type { ShareWorker } from "./worker-client.ts";
@@ -30,28 +25,25 @@ interface StreamRange {
 const MAX_CACHED_BYTES = 16 * MIB;
 
 /** The files that a user selected, read where they are. The worker hashes them, so that the page stays responsive. */
-export class BrowserShareSource {
+export class BrowserShareSource extends WatchedFiles {
   readonly files: readonly SharedFile[];
   readonly folders: readonly string[];
   readonly leftOut: readonly RivuletError[];
   readonly #selected: readonly SelectedFile[];
   readonly #worker: Pick<ShareWorker, "hash">;
-  /** A small share, with the start and end of each cached block. */
-  #cache: { readonly bytes: Uint8Array; readonly blocks: Map<number, number> } | undefined;
-  readonly #spanHashes: SpanHashes;
-  readonly #lost = new Set<number>();
-  #onLost: OnLost = async () => undefined;
+  /** The pieces of a small share. */
+  readonly #cache = new Map<number, Uint8Array>();
 
   /** @param selected files with unique paths, as `selectFiles` returns them */
   constructor(
     selected: readonly SelectedFile[] & Pick<SelectedFiles, "folders" | "leftOut">,
     worker: Pick<ShareWorker, "hash">,
   ) {
+    super(selected.length);
     this.#selected = selected;
     this.folders = selected.folders ?? [];
     this.leftOut = leftOutProblems(selected.leftOut ?? []);
     this.#worker = worker;
-    this.#spanHashes = new SpanHashes(selected.length);
     this.files = selected.map(({ file, path }) => ({
       path,
       sizeBytes: file.size,
@@ -59,24 +51,25 @@ export class BrowserShareSource {
     }));
   }
 
-  watch(onLost: OnLost): void {
-    this.#onLost = onLost;
-  }
-
   async *hashes(stream: FileStream, signal: AbortSignal): AsyncIterable<Uint8Array> {
     const { pieceBytes, totalBytes } = stream;
     const withBytes = totalBytes <= MAX_CACHED_BYTES;
-    if (withBytes) this.#cache = { bytes: new Uint8Array(totalBytes), blocks: new Map() };
+    const onPart = (part: HashedBlock | HashedSpans): void => {
+      if ("spans" in part) for (const span of part.spans) this.setSpanHash(span, span.hash);
+      else
+        for (let at = 0; at < part.bytes.byteLength; at += pieceBytes)
+          this.#cache.set((part.start + at) / pieceBytes, part.bytes.subarray(at, at + pieceBytes));
+    };
     const batches = this.#worker.hash(
       // A cached piece cannot change.
       { files: this.#selected, pieceBytes, withBytes, withSpans: !withBytes },
-      { signal, onPart: (part) => ("spans" in part ? this.#addSpanHashes(part) : this.#addToCache(part)) },
+      { signal, onPart },
     );
     let piece = 0;
     for await (const hashes of batches) {
       for (let at = 0; at < hashes.byteLength; at += HASH_BYTES, piece++)
         if (equalBytes(hashes.subarray(at, at + HASH_BYTES), NO_HASH))
-          await this.#reportLost(stream, stream.bytesOf(piece));
+          await this.#reportLostIn(stream, stream.bytesOf(piece));
       yield hashes;
     }
   }
@@ -84,12 +77,12 @@ export class BrowserShareSource {
   /** Reads in the page: browsers read in the background anyway, and the worker would only be a detour. */
   async read(stream: FileStream, first: number, end = first + 1): Promise<Uint8Array> {
     const range = { start: stream.bytesOf(first).start, end: stream.bytesOf(end - 1).end };
-    const cached = this.#readCache(range);
-    if (cached) return cached;
+    const cached = Array.from({ length: end - first }, (_, at) => this.#cache.get(first + at));
+    if (cached.every((bytes) => bytes !== undefined)) return concatBytes(cached);
     try {
       return await readRange(this.#selected, stream, range);
     } catch (cause) {
-      await this.#reportLost(stream, range);
+      await this.#reportLostIn(stream, range);
       throw cause;
     }
   }
@@ -100,49 +93,18 @@ export class BrowserShareSource {
       return await readRange(this.#selected, stream, { start: start + from, end: start + to });
     } catch (cause) {
       const { path } = this.#selected[file] as SelectedFile;
-      await this.#report(file, cause instanceof RivuletError ? cause : readProblem(path, cause));
+      await this.reportLost(file, cause instanceof RivuletError ? cause : readProblem(path, cause));
       return undefined;
     }
   }
 
-  spanHash(span: FileSpan): Uint8Array | undefined {
-    return this.#spanHashes.get(span);
-  }
-
   async close(): Promise<void> {
-    this.#cache = undefined;
+    this.#cache.clear();
   }
 
-  async #reportLost(stream: FileStream, range: StreamRange): Promise<void> {
+  async #reportLostIn(stream: FileStream, range: StreamRange): Promise<void> {
     for (const { file, error } of await findLost(this.#selected, stream, range))
-      await this.#report(file, error);
-  }
-
-  async #report(file: number, error: RivuletError): Promise<void> {
-    if (this.#lost.has(file)) return;
-    this.#lost.add(file);
-    await this.#onLost([file], error);
-  }
-
-  #addSpanHashes({ spans }: HashedSpans): void {
-    for (const span of spans) this.#spanHashes.set(span, span.hash);
-  }
-
-  #addToCache({ start, bytes }: HashedBlock): void {
-    this.#cache?.bytes.set(bytes, start);
-    this.#cache?.blocks.set(start, start + bytes.byteLength);
-  }
-
-  #readCache({ start, end }: StreamRange): Uint8Array | undefined {
-    const cache = this.#cache;
-    if (!cache) return undefined;
-    for (let [blockStart, blockEnd] of cache.blocks) {
-      if (start < blockStart || start >= blockEnd) continue;
-      // The range may extend over several blocks.
-      while (blockEnd < end && cache.blocks.has(blockEnd)) blockEnd = cache.blocks.get(blockEnd) ?? blockEnd;
-      return end <= blockEnd ? cache.bytes.slice(start, end) : undefined;
-    }
-    return undefined;
+      await this.reportLost(file, error);
   }
 }
 
@@ -196,7 +158,8 @@ async function findLost(
  * With new memory for each read, a hundred megabytes would wait for the garbage collector while a large file is being hashed.
  */
 async function readBlob(blob: Blob, memory: ArrayBuffer | undefined): Promise<Uint8Array<ArrayBuffer>> {
-  const reader = memory && byteReader(blob);
+  // Not every browser can read a blob into given memory.
+  const reader = memory && attempt(() => blob.stream().getReader({ mode: "byob" }));
   if (!memory || !reader || memory.byteLength < blob.size) return new Uint8Array(await blob.arrayBuffer());
   let buffer = memory;
   let at = 0;
@@ -208,15 +171,6 @@ async function readBlob(blob: Blob, memory: ArrayBuffer | undefined): Promise<Ui
     at += value.byteLength;
   }
   return new Uint8Array(buffer, 0, at);
-}
-
-/** Undefined where the browser cannot read a blob into given memory. */
-function byteReader(blob: Blob): ReadableStreamBYOBReader | undefined {
-  try {
-    return blob.stream().getReader({ mode: "byob" });
-  } catch {
-    return undefined;
-  }
 }
 
 interface HashingOptions {

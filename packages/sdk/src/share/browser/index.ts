@@ -32,15 +32,7 @@ export type { ShareCode } from "../code/offer.ts";
 export type { SharedFile } from "../format/file-stream.ts";
 export { readShareLink, type ShareLink } from "../format/link.ts";
 export type { ShareEvents, SharePeer, ShareProgress, ShareState } from "../transfer/share.ts";
-export type {
-  OpenShare,
-  ReceivedShare,
-  ReceiveOptions,
-  SendOptions,
-  SentShare,
-  Shareable,
-  ShareOptions,
-} from "./api.ts";
+export * from "./api.ts";
 export { droppedFiles } from "./selected-files.ts";
 
 /**

@@ -5,7 +5,6 @@ import { FileStream } from "../format/file-stream.ts";
 import { nameOfError, writeProblem } from "./disk-errors.ts";
 import {
   type ClaimedFolder,
-  claimFolder,
   deleteFolder,
   type SyncHandle,
   syncHandle,
@@ -32,14 +31,9 @@ export class OpfsShare {
   #pieceBuffer = new Uint8Array(0);
   readonly #sha256 = webCryptoSha256();
 
-  private constructor(id: string, claimed: ClaimedFolder) {
+  constructor(id: string, claimed: ClaimedFolder) {
     this.#id = id;
     this.#claimed = claimed;
-  }
-
-  /** @throws RivuletError `share-open-elsewhere`, `storage-unavailable`, `storage-full`, `file-unwritable`. */
-  static async claim(id: string): Promise<OpfsShare> {
-    return new OpfsShare(id, await claimFolder(id));
   }
 
   readManifest(): Promise<Uint8Array | undefined> {
@@ -106,12 +100,9 @@ export class OpfsShare {
   read(piece: number): Promise<Uint8Array | undefined> {
     return this.#inTurn(`Piece ${piece}`, async () => {
       const { stream, volumes } = this.#files();
-      const { start, end } = stream.bytesOf(piece);
-      const bytes = new Uint8Array(end - start);
-      let at = 0;
-      for (const { file: volume, from, to } of stream.spans(start, end)) {
-        const part = bytes.subarray(at, at + to - from);
-        at += part.byteLength;
+      const bytes = new Uint8Array(stream.lengthOf(piece));
+      for (const { file: volume, offset, from, to } of stream.spansOf(piece)) {
+        const part = bytes.subarray(offset, offset + to - from);
         const handle = await volumes.toRead(volume);
         if (handle?.read(part, { at: from }) !== part.byteLength) return undefined;
       }
@@ -124,7 +115,13 @@ export class OpfsShare {
     return this.#inTurn(`Piece ${piece}`, async () => {
       const bytes = this.#join(parts);
       if (!equalBytes(await this.#sha256(bytes), hash)) return false;
-      await this.#write(piece, bytes);
+
+      const { stream, volumes } = this.#files();
+      for (const { file: volume, offset, from, to } of stream.spansOf(piece)) {
+        const part = bytes.subarray(offset, offset + to - from);
+        writeAt(await volumes.toWrite(volume), part, from);
+      }
+      await volumes.flushIfDue(bytes.byteLength);
       return true;
     });
   }
@@ -138,18 +135,6 @@ export class OpfsShare {
       at += part.byteLength;
     }
     return this.#pieceBuffer.subarray(0, length);
-  }
-
-  async #write(piece: number, bytes: Uint8Array): Promise<void> {
-    const { stream, volumes } = this.#files();
-    const { start, end } = stream.bytesOf(piece);
-    let at = 0;
-    for (const { file: volume, from, to } of stream.spans(start, end)) {
-      const part = bytes.subarray(at, at + to - from);
-      at += part.byteLength;
-      writeAt(await volumes.toWrite(volume), part, from);
-    }
-    await volumes.flushIfDue(bytes.byteLength);
   }
 
   /** Bytes [from, to) of a volume; undefined when it ends before. */

@@ -1,6 +1,8 @@
 import { RivuletError } from "../../base/errors.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
+import { deferred } from "../../platform/timers.ts";
 import type { ReceivingShare } from "../transfer/receive.ts";
+import type { RunningShare } from "../transfer/share.ts";
 import type { ReceivedShare } from "./api.ts";
 import { MemoryShareSink } from "./memory-sink.ts";
 import { OpfsShareSink } from "./opfs-sink.ts";
@@ -38,7 +40,7 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
   const file = async (index: number) => (running.has(index) ? sink.file(index) : undefined);
   /** Waits for the file. Undefined when the sender has lost it and everything else is here. */
   const fileWhenComplete = async (index: number) => {
-    await fileComplete(running, index).catch(ignoreMissingFiles);
+    await until(running, "file", () => running.has(index)).catch(ignoreMissingFiles);
     return file(index);
   };
   return {
@@ -54,38 +56,25 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
     discard: () => end(running.stop(() => sink.remove())),
     file,
     saveTo: async (folder) => {
-      await filesKnown(running);
-      const { files, folders } = running;
+      await until(running, "files", () => running.files.length > 0);
+      const { files, folders } = running.stream;
       await saveInto({ folder, files, folders, file: fileWhenComplete });
     },
     zip: async () => {
       await running.done.catch(ignoreMissingFiles);
-      const { files, folders, modes } = running;
+      const { files, folders, modes } = running.stream;
       const name = `${archiveName(files[0]?.path ?? "")}.zip`;
       return zipFile({ name, files, folders, modes, file: fileWhenComplete, worker });
     },
   };
 }
 
-function filesKnown(running: ReceivingShare<BrowserSink>): Promise<void> {
-  if (running.files.length > 0) return Promise.resolve();
-  return new Promise((resolve, reject) => {
-    running.on("files", () => resolve());
-    running.done.then(resolve, reject);
-  });
-}
-
-/** Rejects when the file will never be complete. */
-function fileComplete(running: ReceivingShare<BrowserSink>, index: number): Promise<void> {
-  if (running.has(index)) return Promise.resolve();
-  return new Promise((resolve, reject) => {
-    const off = running.on("file", ({ file }) => {
-      if (file !== index) return;
-      off();
-      resolve();
-    });
-    running.done.then(resolve, reject);
-  });
+/** Waits for a condition that comes with this event. Rejects when it will never hold. */
+async function until(running: RunningShare, event: "files" | "file", holds: () => boolean): Promise<void> {
+  if (holds()) return;
+  const { promise, resolve } = deferred();
+  const off = running.on(event, () => holds() && resolve());
+  await Promise.race([promise, running.done]).finally(off);
 }
 
 /** The other files can still be saved when the sender has lost some. */

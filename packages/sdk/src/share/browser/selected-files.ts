@@ -55,28 +55,22 @@ export async function droppedFiles(dropped: DataTransfer): Promise<SelectedFiles
   return collector.result();
 }
 
-async function readItem(item: DataTransferItem): Promise<FileCollector> {
+type Handle = FileSystemFileHandle | FileSystemDirectoryHandle;
+
+/** Only Chromium has handles of dropped files; TypeScript's declarations lack them. */
+type DroppedItem = DataTransferItem & { getAsFileSystemHandle?(): Promise<Handle | null> };
+
+async function readItem(item: DroppedItem): Promise<FileCollector> {
   const collector = new FileCollector();
   // All three before the first `await`: afterwards the item is empty.
   const file = item.getAsFile();
   const entry = item.webkitGetAsEntry();
-  const handle = await handleOf(item);
+  // A permissions policy can forbid handles; the entry still works then.
+  const handle = await item.getAsFileSystemHandle?.().catch(() => null);
   if (handle) await collector.addHandle(handle);
   else if (entry) await collector.addEntry(entry, entry.name);
   else if (file) collector.files.push({ file, path: file.name });
   return collector;
-}
-
-/** Only Chromium has handles of dropped files; TypeScript's declarations lack them. */
-async function handleOf(
-  item: DataTransferItem,
-): Promise<FileSystemFileHandle | FileSystemDirectoryHandle | undefined> {
-  if (!("getAsFileSystemHandle" in item) || typeof item.getAsFileSystemHandle !== "function")
-    return undefined;
-  const asking: Promise<FileSystemHandle | null> = item.getAsFileSystemHandle();
-  // A permissions policy can forbid handles; the entry still works then.
-  const handle = await asking.catch(() => null);
-  return handle && (isFile(handle) || isFolder(handle)) ? handle : undefined;
 }
 
 const PARALLEL_OPENS = 32;
@@ -94,7 +88,7 @@ class FileCollector {
   }
 
   /** Adds a file, or all files of a folder. */
-  async addHandle(handle: FileSystemFileHandle | FileSystemDirectoryHandle): Promise<void> {
+  async addHandle(handle: Handle): Promise<void> {
     const found: { readonly handle: FileSystemFileHandle; readonly path: string }[] = [];
     await this.#findHandles(handle, handle.name, found);
     for (let at = 0; at < found.length; at += PARALLEL_OPENS) {
@@ -109,13 +103,12 @@ class FileCollector {
   }
 
   async #findHandles(
-    handle: FileSystemHandle,
+    handle: Handle,
     path: string,
     found: { readonly handle: FileSystemFileHandle; readonly path: string }[],
   ): Promise<void> {
-    if (isFile(handle)) found.push({ handle, path });
-    if (!isFolder(handle)) return;
-    const children: FileSystemHandle[] = [];
+    if (handle.kind === "file") return void found.push({ handle, path });
+    const children: Handle[] = [];
     try {
       for await (const child of handle.values()) children.push(child);
     } catch (cause) {
@@ -163,14 +156,6 @@ class FileCollector {
 
 function byName(a: { readonly name: string }, b: { readonly name: string }): number {
   return a.name < b.name ? -1 : 1;
-}
-
-function isFile(handle: FileSystemHandle): handle is FileSystemFileHandle {
-  return handle.kind === "file";
-}
-
-function isFolder(handle: FileSystemHandle): handle is FileSystemDirectoryHandle {
-  return handle.kind === "directory";
 }
 
 function isFileEntry(entry: FileSystemEntry): entry is FileSystemFileEntry {

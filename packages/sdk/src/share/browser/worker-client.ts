@@ -48,42 +48,31 @@ export class ShareWorker {
       onPart,
     }: { readonly signal: AbortSignal; readonly onPart: (part: HashedBlock | HashedSpans) => void },
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    const batches: Uint8Array[] = [];
-    let wake: () => void = () => undefined;
-    let isOver = false;
     let id = 0;
     const result = this.#calls.start((callId) => {
       id = callId;
       this.#request(id, "hash", args);
     });
-    this.#partListeners.set(id, (part) => {
-      if (part instanceof Uint8Array) batches.push(part);
-      else onPart(part as HashedBlock | HashedSpans);
-      wake();
-    });
-    const ended = result.finally(() => {
-      this.#partListeners.delete(id);
-      isOver = true;
-      wake();
-    });
-    // An error is thrown below, after the batches before it; until then it must not count as unhandled.
-    ended.catch(() => undefined);
+    const batches = new ReadableStream<Uint8Array>({
+      start: async (queue) => {
+        this.#partListeners.set(id, (part) =>
+          part instanceof Uint8Array ? queue.enqueue(part) : onPart(part as HashedBlock | HashedSpans),
+        );
+        // An error is thrown below, after the batches before it.
+        await result.catch(() => undefined);
+        this.#partListeners.delete(id);
+        queue.close();
+      },
+    }).getReader();
     const cancel = () => this.#cancel(id);
     signal.addEventListener("abort", cancel, { once: true });
     try {
       if (signal.aborted) cancel();
-      while (!isOver || batches.length > 0) {
-        const batch = batches.shift();
-        if (batch) yield batch;
-        else
-          await new Promise<void>((resolve) => {
-            wake = resolve;
-          });
-      }
-      await ended;
+      for (let next = await batches.read(); !next.done; next = await batches.read()) yield next.value;
+      await result;
     } finally {
       signal.removeEventListener("abort", cancel);
-      if (!isOver) cancel();
+      if (this.#partListeners.has(id)) cancel();
     }
   }
 

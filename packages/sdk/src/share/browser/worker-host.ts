@@ -3,7 +3,7 @@ import { FileStream } from "../format/file-stream.ts";
 import { blobCrcs } from "./crc32.ts";
 import { hashPieces } from "./file-source.ts";
 import { OpfsShare } from "./opfs.ts";
-import { forgetShares, listShares } from "./opfs-folders.ts";
+import { claimFolder, forgetShares, listShares } from "./opfs-folders.ts";
 import {
   buffersOf,
   type CallArgs,
@@ -27,7 +27,7 @@ export class ShareWorkerHost {
   readonly #handlers: Handlers = {
     hash: (args, id) => this.#hash(id, args),
     crc: ({ blobs }) => blobCrcs(blobs),
-    claim: async ({ share }) => void this.#shares.set(share, await OpfsShare.claim(share)),
+    claim: async ({ share }) => void this.#shares.set(share, new OpfsShare(share, await claimFolder(share))),
     description: ({ share }) => this.#share(share).readManifest(),
     describe: ({ share, bytes }) => this.#share(share).writeManifest(bytes),
     begin: ({ share, sizes, pieceBytes }) => this.#share(share).open(sizes, pieceBytes),

@@ -55,12 +55,8 @@ function readModes(groups: unknown, files: readonly SharedFile[], folders: Reado
   for (const [octal, members] of Object.entries(groups)) {
     if (!/^[0-7]{3}$/.test(octal) || !Array.isArray(members)) continue;
     for (const member of members) {
-      const path: string | undefined = isNatural(member)
-        ? files[member]?.path
-        : folders.has(member)
-          ? member
-          : undefined;
-      if (path !== undefined) modes.set(path, Number.parseInt(octal, 8));
+      const path = isNatural(member) ? files[member]?.path : folders.has(member) && member;
+      if (path) modes.set(path, Number.parseInt(octal, 8));
     }
   }
   return modes;

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { concatBytes, KIB, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { HASH_BYTES, MAX_PIECE_BYTES } from "../../content/limits.ts";
@@ -35,26 +36,22 @@ export type ShareMessage =
       readonly listingFrom: number | undefined;
       readonly hashesFrom: number;
     }
-  | {
-      readonly type: "listing";
-      readonly length: number;
-      readonly offset: number;
-      readonly bytes: Uint8Array;
-    }
+  | ({ readonly type: "listing" } & Fragment)
   | { readonly type: "hashes"; readonly signed: SignedHashes }
   | StripeMessage
   | RemainderMessage;
 
 export type RemainderMessage =
   | { readonly type: "ask-remainder"; readonly piece: number; readonly offset: number }
-  | {
-      readonly type: "remainder";
-      readonly piece: number;
-      readonly length: number;
-      readonly offset: number;
-      readonly bytes: Uint8Array;
-    }
+  | ({ readonly type: "remainder"; readonly piece: number } & Fragment)
   | { readonly type: "settled" };
+
+/** The bytes at `offset` of a whole that has `length` bytes. */
+interface Fragment {
+  readonly length: number;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
 
 /** An offer, answer or ICE candidate of a further connection between the two ends. */
 export interface StripeMessage {
@@ -106,39 +103,29 @@ export function isShareMessage(bytes: Uint8Array): boolean {
 export function writeShareMessage(message: ShareMessage): Uint8Array {
   switch (message.type) {
     case "ask":
-      return concatBytes([
-        Uint8Array.of(ASK),
-        uint32(message.listingFrom ?? NOT_AT_ALL),
-        uint32(message.hashesFrom),
-      ]);
+      return write(ASK, message.listingFrom ?? NOT_AT_ALL, message.hashesFrom);
     case "listing":
-      return concatBytes([
-        Uint8Array.of(LISTING),
-        uint32(message.length),
-        uint32(message.offset),
-        message.bytes,
-      ]);
-    case "hashes": {
-      const { first, signature, hashes } = message.signed;
-      return concatBytes([Uint8Array.of(HASHES), uint32(first), signature, hashes]);
+      return write(LISTING, message.length, message.offset, message.bytes);
+    case "hashes":
+      return write(HASHES, message.signed.first, message.signed.signature, message.signed.hashes);
+    case "stripe": {
+      const from = Uint8Array.of(STRIPE_ENDS.indexOf(message.from) + 1);
+      return write(STRIPE, from, message.stripe, new TextEncoder().encode(JSON.stringify(message.signal)));
     }
-    case "stripe":
-      return concatBytes([
-        Uint8Array.of(STRIPE, STRIPE_ENDS.indexOf(message.from) + 1),
-        uint32(message.stripe),
-        new TextEncoder().encode(JSON.stringify(message.signal)),
-      ]);
     case "ask-remainder":
-      return concatBytes([Uint8Array.of(ASK_REMAINDER), uint32(message.piece), uint32(message.offset)]);
-    case "remainder": {
-      const { piece, length, offset, bytes } = message;
-      return concatBytes([Uint8Array.of(REMAINDER), uint32(piece), uint32(length), uint32(offset), bytes]);
-    }
+      return write(ASK_REMAINDER, message.piece, message.offset);
+    case "remainder":
+      return write(REMAINDER, message.piece, message.length, message.offset, message.bytes);
     case "settled":
-      return Uint8Array.of(SETTLED);
+      return write(SETTLED);
     default:
       return writeHandshakeMessage(message);
   }
+}
+
+function write(type: number, ...fields: readonly (number | Uint8Array)[]): Uint8Array {
+  const body = fields.map((field) => (typeof field === "number" ? uint32(field) : field));
+  return concatBytes([Uint8Array.of(type), ...body]);
 }
 
 /**
@@ -207,12 +194,7 @@ export function uint32(value: number): Uint8Array {
 
 /** The transport checks its fields. */
 function readSignal(bytes: Uint8Array): object {
-  let signal: unknown;
-  try {
-    signal = JSON.parse(new TextDecoder().decode(bytes));
-  } catch {
-    throw malformed("signal");
-  }
+  const signal: unknown = attempt(() => JSON.parse(new TextDecoder().decode(bytes)));
   if (typeof signal !== "object" || signal === null) throw malformed("signal");
   return signal;
 }

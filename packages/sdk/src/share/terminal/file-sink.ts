@@ -34,7 +34,7 @@ export class FileSink implements ShareSink {
     try {
       await mkdir(folder, { recursive: true });
       const location = await realpath(folder);
-      const progress = SavedProgress.of(location, id);
+      const progress = new SavedProgress(location, id);
       await progress.lock();
       return new FileSink(location, progress);
     } catch (cause) {

@@ -11,11 +11,10 @@ import {
   type FileStream,
   type Modes,
   NO_HASH,
-  type OnLost,
   type SharedFile,
 } from "../format/file-stream.ts";
-import { SpanHashes } from "../format/span-hashes.ts";
 import type { ShareSource } from "../transfer/ports.ts";
+import { WatchedFiles } from "../transfer/watched-files.ts";
 import { OpenFiles, readAhead, readFully } from "./open-files.ts";
 import { type FileToShare, type FolderToShare, listShared } from "./shared-files.ts";
 
@@ -37,7 +36,7 @@ const HASHES_INTERVAL_MS = second / 4;
 const MAX_KEPT_BYTES = 64 * MIB;
 
 /** The files of a sender, read where they are. */
-export class FileSource implements ShareSource {
+export class FileSource extends WatchedFiles implements ShareSource {
   readonly files: readonly SharedFile[];
   readonly folders: readonly string[];
   readonly modes: Modes | undefined;
@@ -48,15 +47,12 @@ export class FileSource implements ShareSource {
   readonly leftOut: readonly RivuletError[];
   readonly #listed: readonly FileToShare[];
   readonly #handles: OpenFiles;
-  /** Files that were reported as lost. */
-  readonly #lost = new Set<number>();
   /** Pieces that contain several files. If one of the files changes, the piece can still be sent, also to 0.2.0. */
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
-  readonly #spanHashes: SpanHashes;
-  #onLost: OnLost = async () => undefined;
 
   constructor({ files, folders, modes, hiddenCount, skippedLinks, leftOut }: FolderToShare) {
+    super(files.length);
     this.folders = folders;
     this.modes = modes;
     this.hiddenCount = hiddenCount;
@@ -69,16 +65,11 @@ export class FileSource implements ShareSource {
       ...(executable && { executable }),
     }));
     this.#listed = files;
-    this.#spanHashes = new SpanHashes(files.length);
     this.#handles = new OpenFiles(async (file) => {
       const { location } = files[file] as FileToShare;
       // A named pipe that has replaced the file would otherwise block until somebody writes to it.
       return isHandle(location) ? location : open(location, constants.O_RDONLY | constants.O_NONBLOCK);
     });
-  }
-
-  watch(onLost: OnLost): void {
-    this.#onLost = onLost;
   }
 
   async *hashes(stream: FileStream, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -129,10 +120,6 @@ export class FileSource implements ShareSource {
     return lost.length === 0 ? bytes : undefined;
   }
 
-  spanHash(span: FileSpan): Uint8Array | undefined {
-    return this.#spanHashes.get(span);
-  }
-
   async close(): Promise<void> {
     this.#kept.clear();
     await this.#handles.close();
@@ -145,7 +132,7 @@ export class FileSource implements ShareSource {
     if (spans.length < 2) return;
     for (const span of spans) {
       const part = bytes.subarray(span.offset, span.offset + span.to - span.from);
-      this.#spanHashes.set(span, createHash("sha256").update(part).digest());
+      this.setSpanHash(span, createHash("sha256").update(part).digest());
     }
     if (this.#keptBytes + bytes.byteLength > MAX_KEPT_BYTES) return;
     this.#kept.set(piece, new Uint8Array(bytes));
@@ -161,9 +148,7 @@ export class FileSource implements ShareSource {
       const loss = await this.#readFile(file, from, bytes.subarray(offset, offset + to - from));
       if (!loss) return;
       lost.push({ ...loss, pieces: stream.piecesOf(file) });
-      if (this.#lost.has(file)) return;
-      this.#lost.add(file);
-      await this.#onLost([file], loss.error);
+      await this.reportLost(file, loss.error);
     });
     return lost;
   }

@@ -19,11 +19,7 @@ export function openNew(location: string, mode: number): Promise<FileHandle | un
 /** Creates a file with this text; false when the name is taken. */
 export async function writeNew(location: string, text: string, mode: number): Promise<boolean> {
   const file = await openNew(location, mode);
-  try {
-    await file?.writeFile(text);
-  } finally {
-    await file?.close();
-  }
+  await file?.writeFile(text).finally(() => file.close());
   return file !== undefined;
 }
 

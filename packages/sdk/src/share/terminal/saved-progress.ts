@@ -12,6 +12,7 @@ import {
 } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { isSafePath } from "../format/file-list.ts";
 import type { FileStream, SharedFile } from "../format/file-stream.ts";
@@ -52,20 +53,16 @@ export class SavedProgress {
   #lastWrite: Promise<void> = Promise.resolve();
   #isLocked = false;
 
-  private constructor(stem: string) {
-    this.#stem = stem;
-  }
-
-  static of(folder: string, id: string): SavedProgress {
-    return new SavedProgress(join(folder, PROGRESS_PREFIX + id.slice(0, 16)));
+  constructor(folder: string, id: string) {
+    this.#stem = join(folder, PROGRESS_PREFIX + id.slice(0, 16));
   }
 
   /** Locks and returns what other shares left in the folder, except those that are being received. */
   static async lockOthers(folder: string, own: SavedProgress): Promise<SavedProgress[]> {
     const others: SavedProgress[] = [];
     for (const name of await readdir(folder)) {
-      const [, stem] = /^(\.rivulet-[0-9a-f]{16})\.parts$/.exec(name) ?? [];
-      const other = stem && new SavedProgress(join(folder, stem));
+      const [, id] = /^\.rivulet-([0-9a-f]{16})\.parts$/.exec(name) ?? [];
+      const other = id && new SavedProgress(folder, id);
       if (!other || other.#stem === own.#stem || !(await other.#hasJournal())) continue;
       await other.lock().then(
         () => others.push(other),
@@ -79,7 +76,7 @@ export class SavedProgress {
   async lock(): Promise<void> {
     const file = `${this.#stem}.lock`;
     let holder: number | string = 0;
-    for (let attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
+    for (let tries = 0; tries < LOCK_ATTEMPTS; tries++) {
       if (await writeNew(file, String(process.pid), OWNER_ONLY)) {
         this.#isLocked = true;
         return;
@@ -90,7 +87,7 @@ export class SavedProgress {
       holder = text === undefined ? "of another user" : Number(text);
       if (typeof holder === "string" || isAlive(holder)) break;
       // A new lock file is empty until its process has written its id.
-      if (holder === 0 && attempt < LOCK_ATTEMPTS - 2) await sleep(LOCK_PAUSE_MS);
+      if (holder === 0 && tries < LOCK_ATTEMPTS - 2) await sleep(LOCK_PAUSE_MS);
       else await rm(file, { force: true });
     }
     throw new RivuletError(
@@ -117,12 +114,8 @@ export class SavedProgress {
   /** Undefined at the first visit, or when the file is damaged. */
   async readNames(): Promise<SavedNames | undefined> {
     if (!(await this.#hasJournal())) return undefined;
-    const text = await readFile(`${this.#stem}.json`, "utf8").catch(() => undefined);
-    try {
-      return text === undefined ? undefined : parseNames(JSON.parse(text));
-    } catch {
-      return undefined;
-    }
+    const text = await readFile(`${this.#stem}.json`, "utf8").catch(() => "");
+    return attempt(() => parseNames(JSON.parse(text)));
   }
 
   writeNames(names: SavedNames): Promise<void> {
@@ -191,12 +184,8 @@ function parsePaths(value: unknown): Readonly<Record<number, string>> {
 }
 
 function parsePath(line: string): string[] {
-  try {
-    const path: unknown = JSON.parse(line);
-    return typeof path === "string" && isSafePath(path) ? [path] : [];
-  } catch {
-    return [];
-  }
+  const path: unknown = attempt(() => JSON.parse(line));
+  return typeof path === "string" && isSafePath(path) ? [path] : [];
 }
 
 function isAlive(pid: number): boolean {

@@ -106,9 +106,9 @@ async function listFolder(
   let skippedLinks = 0;
 
   /** False when the entry is left out. */
-  const add = async (entry: Entry, folder: Folder): Promise<boolean> => {
+  const add = async (entry: Entry, above: readonly string[]): Promise<boolean> => {
     const location = entry.isLink ? await targetWithin(root, entry.location) : entry.location;
-    if (location === undefined) {
+    if (location === undefined || above.includes(`${location}`)) {
       skippedLinks++;
       return false;
     }
@@ -117,23 +117,13 @@ async function listFolder(
       leftOut.push(file);
       return false;
     }
-    if (!("isFolder" in file)) {
-      modes.set(entry.name, file.mode);
-      files.push(file);
-      return true;
-    }
-    const above = [...folder.above, `${folder.location}`];
-    if (above.includes(`${location}`)) {
-      skippedLinks++;
-      return false;
-    }
     modes.set(entry.name, file.mode);
-    remaining.push({ name: entry.name, location, above });
+    if ("isFolder" in file) remaining.push({ name: entry.name, location, above });
+    else files.push(file);
     return true;
   };
 
-  while (remaining.length > 0) {
-    const folder = remaining.pop() as Folder;
+  for (let folder = remaining.pop(); folder; folder = remaining.pop()) {
     const entries = await entriesOf(folder).catch((error: NodeJS.ErrnoException) => error);
     if (entries instanceof Error) {
       modes.delete(folder.name);
@@ -144,7 +134,7 @@ async function listFolder(
     hiddenCount += entries.length - visible.length;
     let isEmpty = true;
     await forEachConcurrently(visible, PARALLEL_ENTRIES, async (entry) => {
-      if (await add(entry, folder)) isEmpty = false;
+      if (await add(entry, [...folder.above, `${folder.location}`])) isEmpty = false;
     });
     if (isEmpty) emptyFolders.push(folder.name);
   }

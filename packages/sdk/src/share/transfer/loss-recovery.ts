@@ -10,7 +10,7 @@ import type { ShareManifest } from "./share-manifest.ts";
 interface LossRecoveryOptions {
   readonly stream: FileStream;
   readonly manifest: Pick<ShareManifest, "lostFiles" | "hashedPieces">;
-  readonly status: Pick<ShareStatus, "state" | "hasPiece" | "hasRemainder" | "addRemainder" | "copies">;
+  readonly status: Pick<ShareStatus, "state" | "done" | "addPiece" | "copies">;
   readonly pieces: Pick<ReceiverPieces, "storeRemainder">;
   readonly remainders: Pick<RemainderExchange, "fetch" | "awaitsSender">;
   /** The sink takes no piece after a missing one. */
@@ -55,11 +55,11 @@ export class LossRecovery {
     const recoverable: number[] = [];
     let [hasGap, isMoreComing] = [false, false];
     for (let piece = 0; piece < stream.pieceCount; piece++) {
-      if (status.hasPiece(piece)) continue;
+      if (status.done.hasPiece(piece)) continue;
       const spans = piece < manifest.hashedPieces && status.copies(piece) === 0 ? stream.spansOf(piece) : [];
       if (spans.some(isLost)) {
         hasGap = true;
-        if (!spans.every(isLost) && !status.hasRemainder(piece)) recoverable.push(piece);
+        if (!spans.every(isLost) && !status.done.hasRemainder(piece)) recoverable.push(piece);
       } else {
         if (hasGap && !isMoreComing) this.#skipTo(piece);
         isMoreComing = true;
@@ -78,6 +78,6 @@ export class LossRecovery {
     const { status, pieces, remainders } = this.#options;
     const remainder = await remainders.fetch(piece);
     if (!remainder || status.state !== "receiving") return;
-    if (await pieces.storeRemainder(piece, remainder)) status.addRemainder(piece, remainder.omitted);
+    if (await pieces.storeRemainder(piece, remainder)) status.addPiece(piece, 0, remainder.omitted);
   }
 }

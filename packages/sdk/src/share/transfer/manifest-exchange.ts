@@ -8,12 +8,12 @@ import { MAX_LISTING_PART_BYTES } from "../format/messages.ts";
 import type { ManifestMessage } from "./share-connection.ts";
 import { restoreManifest, type ShareManifest } from "./share-manifest.ts";
 
-/** A trusted connection, as far as the exchange uses it. */
-interface ExchangePeer {
+/** A trusted connection, as far as an exchange uses it. */
+export interface ExchangePeer<Message = ManifestMessage> {
   readonly peer: PeerId;
   /** Everything that waits to be sent, frames included. */
   readonly bufferedBytes: number;
-  sendMessage(message: ManifestMessage): void;
+  sendMessage(message: Message): void;
   /** Closes the connection because of what the peer sent. */
   disconnect(error: unknown): void;
 }

@@ -1,7 +1,7 @@
 import { ByteCache } from "../../base/byte-cache.ts";
 import { equalBytes, MIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
-import { RivuletError } from "../../base/errors.ts";
+import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import type { Hasher } from "../../engine/ports.ts";
 import type { Payload } from "../../protocol/payload.ts";
 import { type FileStream, NO_HASH, type OnLost } from "../format/file-stream.ts";
@@ -178,11 +178,7 @@ export class ReceiverPieces {
     try {
       return (await this.#store(piece, parts)) ? NO_BYTES : undefined;
     } catch (cause) {
-      this.#options.onFailure(
-        cause instanceof RivuletError
-          ? cause
-          : new RivuletError("file-unwritable", "Writing to disk failed.", { cause }),
-      );
+      this.#options.onFailure(asRivuletError(cause, "file-unwritable", "Writing to disk failed."));
       return NEVER;
     }
   }

@@ -5,7 +5,7 @@ import { RateMeter } from "../../base/rates.ts";
 import { second } from "../../base/time.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
-import type { FileSpan, FileStream } from "../format/file-stream.ts";
+import { type FileSpan, FileStream } from "../format/file-stream.ts";
 import type { RunningShare, ShareEvents, ShareProgress, ShareState } from "./share.ts";
 import type { ShareManifest } from "./share-manifest.ts";
 
@@ -23,18 +23,21 @@ interface PeerFacts {
 /** `complete` of a peer that has all available pieces, but perhaps not the remainders of the others. */
 const ALMOST_COMPLETE = 0.99;
 
+/** Until a receiver knows the files. */
+const NO_FILES = /* @__PURE__ */ new FileStream([]);
+
 /** The state and progress of a share, and the events that report them, at the sender and at receivers. */
 export class ShareStatus {
+  /** Pieces that a sender cannot read any more. */
+  readonly unreadable = new Set<number>();
   readonly #content: ContentId;
   readonly #now: () => number;
   #state: ShareState;
   #error: RivuletError | undefined;
   #swarm: SwarmSession | undefined;
   #peerFacts: PeerFacts | undefined;
-  #stream: FileStream | undefined;
-  #fileProgress: FileProgress | undefined;
-  /** Pieces that a sender cannot read any more. */
-  readonly #unreadable = new Set<number>();
+  #stream = NO_FILES;
+  #done = new FileProgress(NO_FILES);
   readonly #rate = new RateMeter();
   #uploadedBytes = 0;
   readonly #emitter = new Emitter<ShareEvents>((error) =>
@@ -61,16 +64,12 @@ export class ShareStatus {
     return off;
   };
 
-  get files(): FileStream["files"] {
-    return this.#stream?.files ?? [];
+  get stream(): FileStream {
+    return this.#stream;
   }
 
-  get folders(): FileStream["folders"] {
-    return this.#stream?.folders ?? [];
-  }
-
-  get modes(): FileStream["modes"] {
-    return this.#stream?.modes ?? new Map();
+  get done(): Omit<FileProgress, "add"> {
+    return this.#done;
   }
 
   get state(): ShareState {
@@ -78,8 +77,8 @@ export class ShareStatus {
   }
 
   get progress(): ShareProgress {
-    const totalBytes = this.#stream?.totalBytes ?? 0;
-    const doneBytes = this.#fileProgress?.doneBytes ?? 0;
+    const { totalBytes } = this.#stream;
+    const { doneBytes, fileDoneBytes } = this.#done;
     const remainingBytes = totalBytes - doneBytes;
     const bytesPerSecond = this.#rate.rate(this.#now());
     const missingBytes = this.#missingBytes();
@@ -89,7 +88,7 @@ export class ShareStatus {
       state: isWaiting ? "waiting" : this.#state,
       totalBytes,
       doneBytes,
-      fileDoneBytes: this.#fileProgress?.fileDoneBytes ?? [],
+      fileDoneBytes,
       uploadedBytes: this.#uploadedBytes,
       bytesPerSecond,
       remainingMs:
@@ -101,27 +100,6 @@ export class ShareStatus {
       tracker: this.#swarm?.tracker ?? "off",
       error: this.#error,
     };
-  }
-
-  /** All pieces are done. */
-  get isComplete(): boolean {
-    return this.#fileProgress !== undefined && this.#fileProgress.doneBytes === this.#stream?.totalBytes;
-  }
-
-  hasFile(file: number): boolean {
-    return this.#fileProgress?.hasFile(file) ?? false;
-  }
-
-  hasPiece(piece: number): boolean {
-    return this.#fileProgress?.hasPiece(piece) ?? false;
-  }
-
-  hasRemainder(piece: number): boolean {
-    return this.#fileProgress?.hasRemainder(piece) ?? false;
-  }
-
-  isUnreadable(piece: number): boolean {
-    return this.#unreadable.has(piece);
   }
 
   /** How many connected peers have the piece. */
@@ -136,7 +114,7 @@ export class ShareStatus {
 
   setFiles(stream: FileStream): void {
     this.#stream = stream;
-    this.#fileProgress = new FileProgress(stream);
+    this.#done = new FileProgress(stream);
     this.#emitter.emit("files", { files: stream.files });
     // Empty files are complete: no piece will report them.
     stream.files.forEach(({ sizeBytes }, file) => {
@@ -164,20 +142,12 @@ export class ShareStatus {
     else if (this.#earlyProblems.length < MAX_EARLY_PROBLEMS) this.#earlyProblems.push(error);
   };
 
-  /** The piece is done; `transferredBytes` count towards the speed. */
-  addPiece(piece: number, transferredBytes: number): void {
+  /** The piece is done, for all its files but the `omitted`. `transferredBytes` count towards the speed. */
+  addPiece(piece: number, transferredBytes: number, omitted?: ReadonlySet<number>): void {
     this.#rate.add(transferredBytes, this.#now());
-    for (const file of this.#fileProgress?.add(piece) ?? []) this.#emitter.emit("file", { file });
+    for (const file of this.#done.add(piece, omitted)) this.#emitter.emit("file", { file });
     this.scheduleProgress();
   }
-
-  /** The piece is done for all its files but these. */
-  addRemainder(piece: number, omitted: ReadonlySet<number>): void {
-    for (const file of this.#fileProgress?.add(piece, omitted) ?? []) this.#emitter.emit("file", { file });
-    this.scheduleProgress();
-  }
-
-  readonly addUnreadable = (piece: number): void => void this.#unreadable.add(piece);
 
   onEngineEvent(event: EngineEvent): void {
     if (event.type === "uploaded") {
@@ -220,22 +190,20 @@ export class ShareStatus {
   }
 
   #completeOf(peer: PeerId, pieces: number): number {
-    const pieceCount = this.#stream?.pieceCount ?? 1;
+    const pieceCount = this.#stream === NO_FILES ? 1 : this.#stream.pieceCount;
     // Without pieces, a peer that has the list has everything.
     if (pieceCount === 0) return Number(this.#peerFacts?.hasListing(peer));
     const isSettled = this.#peerFacts?.isSettled(peer);
     if (isSettled || pieces >= pieceCount) return 1;
-    const fraction = pieces / Math.max(1, pieceCount - this.#unreadable.size);
+    const fraction = pieces / Math.max(1, pieceCount - this.unreadable.size);
     return fraction < 1 ? fraction : isSettled === undefined ? 1 : ALMOST_COMPLETE;
   }
 
   #missingBytes(): number {
-    const stream = this.#stream;
-    if (!stream || this.#state !== "receiving") return 0;
+    if (this.#state !== "receiving") return 0;
     let bytes = 0;
-    for (let piece = 0; piece < stream.pieceCount; piece++)
-      if (!this.hasPiece(piece) && this.copies(piece) === 0)
-        bytes += this.#fileProgress?.missingBytesOf(piece) ?? 0;
+    for (let piece = 0; piece < this.#stream.pieceCount; piece++)
+      if (!this.#done.hasPiece(piece) && this.copies(piece) === 0) bytes += this.#done.missingBytesOf(piece);
     return bytes;
   }
 }
@@ -250,13 +218,10 @@ export function runningShare(
     ...actions,
     on: status.on,
     get files() {
-      return status.files;
+      return status.stream.files;
     },
-    get folders() {
-      return status.folders;
-    },
-    get modes() {
-      return status.modes;
+    get stream() {
+      return status.stream;
     },
     get progress() {
       return status.progress;
@@ -264,7 +229,7 @@ export function runningShare(
     get lost() {
       return [...manifest.lostFiles.keys()];
     },
-    has: (file) => status.hasFile(file),
+    has: (file) => status.stream !== NO_FILES && status.done.hasFile(file),
   };
 }
 

@@ -1,4 +1,4 @@
-import { RivuletError } from "../../base/errors.ts";
+import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { second } from "../../base/time.ts";
 import type { EngineEvent, WantId } from "../../engine/io.ts";
@@ -213,11 +213,12 @@ class Receiver<Sink extends ShareSink> {
     if (event.type !== "piece") return;
     // Pieces that were on disk do not count as download speed.
     this.#status.addPiece(event.piece, event.source.from === "store" ? 0 : event.bytes);
-    if (this.#status.state === "receiving") void this.#finishIfComplete();
+    void this.#finishIfComplete();
   }
 
   async #finishIfComplete(): Promise<void> {
-    if (!this.#status.isComplete || this.#status.state !== "receiving") return;
+    const { state, done, stream } = this.#status;
+    if (state !== "receiving" || done.doneBytes < stream.totalBytes) return;
     this.#status.setState("seeding");
     try {
       await (await this.#sink).finish();
@@ -269,7 +270,7 @@ class Receiver<Sink extends ShareSink> {
       },
     });
     if (!(await recovery.run())) return;
-    const missing = new Set([...stream.files.keys()].filter((file) => !this.#status.hasFile(file)));
+    const missing = new Set([...stream.files.keys()].filter((file) => !this.#status.done.hasFile(file)));
     this.#remainders.settle();
     await Promise.all([(await this.#sink).finish((file) => !missing.has(file)), sleep(SETTLE_MS)]);
     throw incomplete(stream, [...missing], this.#manifest.lostFiles);
@@ -281,10 +282,7 @@ class Receiver<Sink extends ShareSink> {
   }
 
   #fail(cause: unknown): void {
-    const error =
-      cause instanceof RivuletError
-        ? cause
-        : new RivuletError("file-unwritable", "The files cannot be written.", { cause });
+    const error = asRivuletError(cause, "file-unwritable", "The files cannot be written.");
     this.#status.fail(error);
     this.#settleDone.reject(error);
   }

@@ -6,16 +6,10 @@ import { minute, second } from "../../base/time.ts";
 import { sleep } from "../../platform/timers.ts";
 import { MAX_REMAINDER_PART_BYTES, type RemainderMessage } from "../format/messages.ts";
 import type { Remainder } from "../format/remainder.ts";
-import { MAX_UNSENT_BYTES } from "./manifest-exchange.ts";
+import { type ExchangePeer, MAX_UNSENT_BYTES } from "./manifest-exchange.ts";
 import type { ShareManifest } from "./share-manifest.ts";
 
-/** A trusted connection, as far as the exchange uses it. */
-export interface RemainderPeer {
-  readonly peer: PeerId;
-  readonly bufferedBytes: number;
-  sendMessage(message: RemainderMessage): void;
-  disconnect(error: unknown): void;
-}
+export type RemainderPeer = ExchangePeer<RemainderMessage>;
 
 interface RemainderExchangeOptions {
   readonly manifest: Pick<ShareManifest, "acceptRemainder">;

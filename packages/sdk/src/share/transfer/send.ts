@@ -1,5 +1,5 @@
 import { equalBytes } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
+import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
@@ -67,14 +67,14 @@ export async function sendShare({
     manifest,
     hasher: platform.hasher,
     onLost,
-    onUnreadable: status.addUnreadable,
+    onUnreadable: (piece) => status.unreadable.add(piece),
   });
   const remainders = new RemainderExchange({
     manifest,
     now: platform.now,
     uploadBytesPerSecond: settings.uploadBytesPerSecond,
     make: async (piece) => {
-      const remainder = status.isUnreadable(piece) ? await pieces.remainder(piece) : undefined;
+      const remainder = status.unreadable.has(piece) ? await pieces.remainder(piece) : undefined;
       return remainder && manifest.signRemainder(piece, remainder, signer);
     },
     // The receiver is about to leave.
@@ -100,10 +100,7 @@ export async function sendShare({
     status.setState("seeding");
   };
   const done = hash().catch((cause: unknown) => {
-    const error =
-      cause instanceof RivuletError
-        ? cause
-        : new RivuletError("file-unreadable", "The files cannot be read.", { cause });
+    const error = asRivuletError(cause, "file-unreadable", "The files cannot be read.");
     status.fail(error);
     throw error;
   });

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { concatBytes, fromHex } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
@@ -249,11 +250,7 @@ export async function restoreManifest(manifest: ShareManifest, stored: Uint8Arra
 /** The files of a stored manifest, without a check of its signature; undefined when it is damaged. */
 export function storedFiles(stored: Uint8Array): FileStream | undefined {
   const [listing] = storedParts(stored);
-  try {
-    return listing && readListing(listing.subarray(LISTING_HEAD_BYTES));
-  } catch {
-    return undefined;
-  }
+  return listing && attempt(() => readListing(listing.subarray(LISTING_HEAD_BYTES)));
 }
 
 function storedParts(stored: Uint8Array): Uint8Array[] {

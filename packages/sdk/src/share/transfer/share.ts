@@ -6,14 +6,13 @@ import {
   checkSignal,
   type OptionRule,
 } from "../../platform/option-rules.ts";
-import type { Modes, SharedFile } from "../format/file-stream.ts";
+import type { FileStream, SharedFile } from "../format/file-stream.ts";
 
 /** An open share, at the sender or at a receiver. */
 export interface RunningShare {
   readonly files: readonly SharedFile[];
-  /** Paths of empty folders. */
-  readonly folders: readonly string[];
-  readonly modes: Modes;
+  /** Has no files until a receiver knows them. */
+  readonly stream: FileStream;
   readonly progress: ShareProgress;
   on<Name extends keyof ShareEvents>(name: Name, listener: (event: ShareEvents[Name]) => void): () => void;
   /**
@@ -105,15 +104,7 @@ export interface ShareSettings {
   readonly uploadBytesPerSecond: number;
 }
 
-const DEFAULTS: Omit<ShareSettings, "signal"> = {
-  token: "",
-  iceServers: [],
-  iceTransportPolicy: "all",
-  password: undefined,
-  uploadBytesPerSecond: Number.POSITIVE_INFINITY,
-};
-
-const RULES: readonly OptionRule<keyof typeof DEFAULTS>[] = [
+const RULES: readonly OptionRule<keyof ShareSettings>[] = [
   ...CONNECTION_RULES,
   ["password", (given) => given === undefined || typeof given === "string", "a string"],
 ];
@@ -130,14 +121,14 @@ export function checkShareSettings(
   given: GivenSettings,
   { others, pageUrl }: { readonly others: readonly string[]; readonly pageUrl: string },
 ): ShareSettings {
-  checkNames(given, ["signal", ...Object.keys(DEFAULTS), ...others]);
+  checkNames(given, ["signal", ...RULES.map(([name]) => name), ...others]);
   const settings: ShareSettings = {
     signal: checkSignal(given.signal, pageUrl),
-    token: given.token ?? DEFAULTS.token,
-    iceServers: given.iceServers ?? DEFAULTS.iceServers,
-    iceTransportPolicy: given.iceTransportPolicy ?? DEFAULTS.iceTransportPolicy,
+    token: given.token ?? "",
+    iceServers: given.iceServers ?? [],
+    iceTransportPolicy: given.iceTransportPolicy ?? "all",
     password: given.password || undefined,
-    uploadBytesPerSecond: given.uploadBytesPerSecond ?? DEFAULTS.uploadBytesPerSecond,
+    uploadBytesPerSecond: given.uploadBytesPerSecond ?? Number.POSITIVE_INFINITY,
   };
   checkRules(settings, RULES);
   return settings;

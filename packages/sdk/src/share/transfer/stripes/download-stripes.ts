@@ -13,8 +13,8 @@ interface DownloadStripesParts extends StripeParts {
 }
 
 /** The first connection, or a stripe. */
-interface Route {
-  readonly connection: Connection;
+interface Route<Over = Connection> {
+  readonly connection: Over;
   isOpen: boolean;
   owedBytes: number;
   /** Since when it owes a response. A cancel does not reset it, or a dead stripe would get request after request. */
@@ -38,7 +38,7 @@ const PING = { type: "ping", handle: 0, request: 0 } as const;
 export class DownloadStripes {
   readonly #parts: DownloadStripesParts;
   readonly #first: Route;
-  readonly #stripes = new Map<number, Route & { readonly connection: Stripe }>();
+  readonly #stripes = new Map<number, Route<Stripe>>();
   readonly #pending = new Map<number, PendingRequest>();
   readonly #detector = new LossDetector();
   /** The stripes that get requests. */
@@ -161,12 +161,7 @@ export class DownloadStripes {
         onSignal: (_, signal) => first.sendMessage({ type: "stripe", from: "dialler", stripe, signal }),
       },
     });
-    const route: Route & { readonly connection: Stripe } = {
-      connection,
-      isOpen: false,
-      owedBytes: 0,
-      silentSince: undefined,
-    };
+    const route: Route<Stripe> = { connection, isOpen: false, owedBytes: 0, silentSince: undefined };
     this.#stripes.set(stripe, route);
   }
 

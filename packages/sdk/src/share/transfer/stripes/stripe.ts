@@ -1,3 +1,4 @@
+import { attempt } from "../../../base/attempt.ts";
 import { violation } from "../../../base/errors.ts";
 import type { PeerId } from "../../../base/ids.ts";
 import type { Connection, Transport } from "../../../engine/ports.ts";
@@ -29,11 +30,7 @@ export interface StripeParts {
 
 /** Undefined for a malformed frame. */
 export function tryDecode(bytes: Uint8Array): Frame | undefined {
-  try {
-    return decodeFrame(bytes);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => decodeFrame(bytes));
 }
 
 /** Decodes a frame from a stripe, and disconnects a peer that sends any other type there. */
