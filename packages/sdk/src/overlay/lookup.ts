@@ -46,7 +46,7 @@ interface Held {
   noteAt: number;
 }
 
-interface LookupParts {
+export interface LookupParts {
   readonly io: NodeIo;
   readonly connections: OverlayConnections;
   readonly router: Router;

@@ -11,8 +11,7 @@ import {
   type SearchHit,
   textBytes,
 } from "../protocol/network-frame.ts";
-import type { NodeIo, OverlayConnections } from "./connections.ts";
-import type { Router } from "./router.ts";
+import type { LookupParts } from "./lookup.ts";
 
 /** How many hops one query takes in all its branches, and so how many peers it reaches at most. */
 export const SEARCH_BUDGET = 128;
@@ -27,11 +26,7 @@ const FULL_BRANCHES = 12;
 /** The first `most` of a peer's files whose names have all the words. */
 export type FindFiles = (words: string, most: number) => SearchHit[];
 
-interface SearchParts {
-  readonly io: NodeIo;
-  readonly connections: OverlayConnections;
-  readonly router: Router;
-  readonly ring: { readonly isMember: boolean };
+interface SearchParts extends LookupParts {
   readonly findFiles: FindFiles;
 }
 

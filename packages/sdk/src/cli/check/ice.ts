@@ -177,11 +177,7 @@ async function tryTurn(ice: IceUrl, { scope, visitor }: Setup): Promise<Finding>
   const server = serverOf(ice, scope);
   if ("status" in server) return server;
   const ignore = () => {};
-  const opening = TurnAllocation.open(server, {
-    onChannelData: ignore,
-    onDataIndication: ignore,
-    onLost: ignore,
-  });
+  const opening = TurnAllocation.open(server);
   opening.then((allocation) => allocation.close(), ignore);
   try {
     const { relayed } = await abortable(opening, AbortSignal.timeout(visitor.http.timeoutMs));

@@ -66,7 +66,7 @@ const UDP = 17;
 /** An address at a TURN server that relays to this machine. */
 export class TurnAllocation {
   readonly #server: TurnServer;
-  readonly #events: AllocationEvents;
+  readonly #events: AllocationEvents | undefined;
   readonly #socket: TurnSocket;
   #relayed: SocketAddress | undefined;
   readonly #channels = new Map<number, SocketAddress>();
@@ -77,9 +77,10 @@ export class TurnAllocation {
   readonly #refreshTimer: ReturnType<typeof setInterval>;
   #isClosed = false;
 
-  private constructor(server: TurnServer, events: AllocationEvents) {
+  private constructor(server: TurnServer, events?: AllocationEvents) {
     this.#server = server;
     this.#events = events;
+    const openSocket = server.transport === "udp" ? overUdp : overTcp;
     this.#socket = openSocket(server, {
       onMessage: (message) => this.#receive(message),
       onFailure: (error) => this.#fail(error),
@@ -89,7 +90,7 @@ export class TurnAllocation {
   }
 
   /** Rejects when the server does not respond, or refuses. */
-  static async open(server: TurnServer, events: AllocationEvents): Promise<TurnAllocation> {
+  static async open(server: TurnServer, events?: AllocationEvents): Promise<TurnAllocation> {
     const allocation = new TurnAllocation(server, events);
     try {
       const { id, attributes } = await allocation.#request(METHODS.allocate, () => [
@@ -202,14 +203,14 @@ export class TurnAllocation {
         timer = setTimeout(() => send(2 * waitMs, leftMs - waitMs), waitMs);
       };
       this.#requests.set(id.toString("hex"), settle);
-      send(this.#socket.isReliable ? REQUEST_TIMEOUT_MS : REPEAT_AFTER_MS, REQUEST_TIMEOUT_MS);
+      send(this.#server.transport === "udp" ? REPEAT_AFTER_MS : REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS);
     });
   }
 
   #receive(message: Buffer): void {
     if (isChannelData(message)) {
       const data = message.subarray(4, 4 + message.readUInt16BE(2));
-      return this.#events.onChannelData(message.readUInt16BE(0), data);
+      return this.#events?.onChannelData(message.readUInt16BE(0), data);
     }
     const stun = readStun(message);
     if (!stun) return;
@@ -217,12 +218,12 @@ export class TurnAllocation {
       return this.#requests.get(stun.id.toString("hex"))?.(stun);
     const from = readAddress(stun.attributes.get(ATTRIBUTES.peer), stun.id);
     const data = stun.attributes.get(ATTRIBUTES.data);
-    if (from && data) this.#events.onDataIndication(from, data);
+    if (from && data) this.#events?.onDataIndication(from, data);
   }
 
   #fail(error: Error): void {
     for (const settle of [...this.#requests.values()]) settle(error);
-    if (this.#relayed && !this.#isClosed) this.#events.onLost();
+    if (this.#relayed && !this.#isClosed) this.#events?.onLost();
   }
 }
 
@@ -235,8 +236,6 @@ function isChannelData(message: Buffer): boolean {
 
 /** Carries messages to and from a TURN server. */
 interface TurnSocket {
-  /** False when messages may be lost. */
-  readonly isReliable: boolean;
   send(message: Uint8Array): void;
   close(): void;
 }
@@ -244,10 +243,6 @@ interface TurnSocket {
 interface SocketEvents {
   onMessage(message: Buffer): void;
   onFailure(error: Error): void;
-}
-
-function openSocket(server: TurnServer, events: SocketEvents): TurnSocket {
-  return server.transport === "udp" ? overUdp(server, events) : overTcp(server, events);
 }
 
 function overUdp({ host, port }: TurnServer, { onMessage, onFailure }: SocketEvents): TurnSocket {
@@ -268,7 +263,6 @@ function overUdp({ host, port }: TurnServer, { onMessage, onFailure }: SocketEve
     });
   });
   return {
-    isReliable: false,
     send: (message) => {
       // Node throws when a closed socket sends.
       if (isClosed) return;
@@ -304,7 +298,6 @@ function overTcp({ host, port, transport }: TurnServer, { onMessage, onFailure }
     .on("error", onFailure)
     .on("close", () => onFailure(new Error("The TURN server closed the connection.")));
   return {
-    isReliable: true,
     send: (message) => {
       socket.write(message);
       const missing = padded(message.length) - message.length;

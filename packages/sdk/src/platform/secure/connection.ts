@@ -141,9 +141,7 @@ export class SecureConnection implements Connection {
   #trust(): void {
     this.#state = "trusted";
     this.#options.events.onOpen(this);
-    const early = this.#early;
-    this.#early = [];
-    for (const bytes of early) this.#receive(bytes);
+    for (const bytes of this.#early.splice(0)) this.#receive(bytes);
   }
 
   #refuse(reason: Distrust): void {
@@ -189,33 +187,21 @@ export class SecureConnection implements Connection {
   }
 }
 
+const NO_PROOF =
+  "A peer connected, but did not prove that it has the link before the connection ended. Nothing was sent.";
+
+const DISTRUST_MESSAGES: Readonly<Record<Distrust, string>> = {
+  version: "The other side runs another version of Rivulet. Reload both pages; nothing was sent.",
+  intercepted:
+    "The connection was intercepted: the peers see different certificates, which indicates a man in the middle, most likely the signaling server. Nothing was sent.",
+  unknown: "A peer without the link tried to connect. Nothing was sent.",
+  silent: NO_PROOF,
+  unruly: NO_PROOF,
+};
+
 /** The message for the user when one end does not trust the other. */
 export function untrusted(reason: Distrust): RivuletError {
-  switch (reason) {
-    case "version":
-      return new RivuletError(
-        "peer-untrusted",
-        "The other side runs another version of Rivulet. Reload both pages; nothing was sent.",
-      );
-    case "intercepted":
-      return new RivuletError(
-        "peer-untrusted",
-        "The connection was intercepted: the peers see different certificates, which indicates a man in the middle, most likely the signaling server. Nothing was sent.",
-      );
-    case "unknown":
-      return new RivuletError(
-        "peer-untrusted",
-        "A peer without the link tried to connect. Nothing was sent.",
-      );
-    case "silent":
-    case "unruly":
-      return new RivuletError(
-        "peer-untrusted",
-        "A peer connected, but did not prove that it has the link before the connection ended. Nothing was sent.",
-      );
-    default:
-      return reason satisfies never;
-  }
+  return new RivuletError("peer-untrusted", DISTRUST_MESSAGES[reason]);
 }
 
 /** The message for the user when a peer with the link cannot be reached. */

@@ -50,10 +50,13 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
   ): Connection => {
     let hasOpened = false;
     let isRejected = false;
+    const failure = (cause: unknown) =>
+      isRejected ? untrusted(address) : unreachable(address, iceTransportPolicy, cause);
     const connection = connect({
       peer: nodeIdOf(address),
       initiator: true,
       events: {
+        ...events,
         onSignal(_, signal: PeerSignal) {
           if (signal.type === "offer")
             connection.signal({ type: "answer", sdp: answerFrom(address, readDescription(signal.sdp)) });
@@ -62,17 +65,7 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
           hasOpened = true;
           events.onOpen(connection);
         },
-        onFrame: (_, frame) => events.onFrame(connection, frame),
-        onWritable: () => events.onWritable(connection),
-        onClose: (_, cause) =>
-          events.onClose(
-            connection,
-            hasOpened
-              ? cause
-              : isRejected
-                ? untrusted(address)
-                : unreachable(address, iceTransportPolicy, cause),
-          ),
+        onClose: (_, cause) => events.onClose(connection, hasOpened ? cause : failure(cause)),
       },
     });
     const { simplePeer } = connection;

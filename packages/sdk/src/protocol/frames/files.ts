@@ -1,6 +1,6 @@
 import { PROOF_BYTES } from "../knowledge.ts";
 import { MAX_FILES_PER_FRAME, MAX_PIECES } from "../limits.ts";
-import { type FrameCodec, type FrameHeader, type FrameReader, malformed } from "./wire.ts";
+import { type FrameCodec, type FrameHeader, readFlag } from "./wire.ts";
 
 /*
  *   8        9                 13                               29       30
@@ -54,9 +54,3 @@ export const files: FrameCodec<FilesFrame> = {
     })),
   }),
 };
-
-function readFlag(body: FrameReader): boolean {
-  const flag = body.uint(1);
-  if (flag > 1) throw malformed("unknown flag");
-  return flag === 1;
-}

@@ -1,6 +1,6 @@
 import { PEER_ID_BYTES, type PeerId, parsePeerId } from "../../base/ids.ts";
 import { MAX_EXCHANGED_PEERS } from "../limits.ts";
-import { type FrameCodec, type FrameHeader, type FrameReader, malformed } from "./wire.ts";
+import { type FrameCodec, type FrameHeader, type FrameReader, malformed, readFlag } from "./wire.ts";
 
 /*
  *   8        9        10                       26
@@ -34,7 +34,7 @@ export const peers: FrameCodec<PeersFrame> = {
     const [added, dropped] = [readCount(body), readCount(body)];
     const readPeer = () => body.id(PEER_ID_BYTES, parsePeerId);
     return {
-      added: Array.from({ length: added }, () => ({ peer: readPeer(), complete: readFlags(body) })),
+      added: Array.from({ length: added }, () => ({ peer: readPeer(), complete: readFlag(body) })),
       dropped: Array.from({ length: dropped }, readPeer),
     };
   },
@@ -44,10 +44,4 @@ function readCount(body: FrameReader): number {
   const count = body.uint(1);
   if (count > MAX_EXCHANGED_PEERS) throw malformed("too many peers");
   return count;
-}
-
-function readFlags(body: FrameReader): boolean {
-  const flags = body.uint(1);
-  if (flags > 1) throw malformed("unknown flag");
-  return flags === 1;
 }

@@ -133,6 +133,12 @@ export function readOneOf<Value>(body: FrameReader, values: readonly Value[]): V
   return value;
 }
 
+export function readFlag(body: FrameReader): boolean {
+  const flag = body.uint(1);
+  if (flag > 1) throw malformed("unknown flag");
+  return flag === 1;
+}
+
 /** Runs of pieces fill the rest of a frame: the first piece and the count of each, as u32. */
 export function writeRuns(body: FrameWriter, runs: readonly PieceRun[]): void {
   for (const { first, count } of runs) body.uint(4, first).uint(4, count);

@@ -14,7 +14,7 @@ const MAX_WAITING_STEPS = 256;
 const MAX_CANDIDATES = 100;
 
 export interface ConnectionOwner {
-  /** The polite side gives way when offers cross. */
+  /** The polite side gives way when offers cross, and the other one opens the connections. */
   readonly isPolite: boolean;
   configuration(): RTCConfiguration;
   signal(signal: Negotiation): void;

@@ -2,18 +2,14 @@ import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import type { MemberId } from "../api.ts";
 import type { MediaKind } from "./api.ts";
 import type { Backoff } from "./backoff.ts";
-import { Connection, type Source } from "./connection.ts";
+import { Connection, type ConnectionOwner, type Source } from "./connection.ts";
 import { audioEncoding, videoEncoding } from "./encoding.ts";
 import { KINDS, newId, type Signal, type StreamEntry, type Streams } from "./signals.ts";
 import { Incoming, type Outgoing } from "./streams.ts";
 
-export interface PairOwner {
-  /** The other side opens the connections. */
-  readonly isPolite: boolean;
+export interface PairOwner extends Pick<ConnectionOwner, "isPolite" | "configuration" | "isSignaling"> {
   readonly backoff: Backoff;
-  configuration(): RTCConfiguration;
   signal(signal: Signal): void;
-  isSignaling(): boolean;
   /** The streams that this member is to get. */
   outgoing(): readonly Outgoing[];
   /** Asks for an `update`. */
