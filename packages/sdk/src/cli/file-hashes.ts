@@ -20,33 +20,25 @@ interface HashOptions {
  * @throws RivuletError `file-unreadable` when it cannot be read, has changed since it was listed, or the signal is aborted.
  */
 export async function hashResource(options: HashOptions): Promise<Resource> {
-  const { path, name, sizeBytes } = options.file;
-  const pieceBytes = pieceBytesFor(sizeBytes);
-  const hashes = await hashFile(options, pieceBytes);
-  const root = await merkleRoot(hashes, async (bytes) => createHash("sha256").update(bytes).digest());
-  return { path, sizeBytes, pieceBytes, mediaType: mediaTypeOf(name), root, hashes };
-}
-
-/** Returns the SHA-256 of each piece, one after the other. */
-async function hashFile(options: HashOptions, pieceBytes: number): Promise<Uint8Array> {
   const { file } = options;
+  const { path, name, location, sizeBytes } = file;
+  const pieceBytes = pieceBytesFor(sizeBytes);
   let handle: FileHandle | undefined;
   try {
-    let hashes: Uint8Array = new Uint8Array();
-    if (file.sizeBytes > 0) {
-      handle = await open(file.location);
-      hashes = await hashPieces(handle, options, pieceBytes);
-    }
+    if (sizeBytes > 0) handle = await open(location);
+    const hashes = handle ? await hashPieces(handle, options, pieceBytes) : new Uint8Array();
     // A hash of old and new bytes together would make every visitor refuse the file.
-    if (fingerprint(await stat(file.location, { bigint: true })) !== file.fingerprint) throw changed(file);
-    return hashes;
+    if (fingerprint(await stat(location, { bigint: true })) !== file.fingerprint) throw changed(file);
+    const root = await merkleRoot(hashes, async (bytes) => createHash("sha256").update(bytes).digest());
+    return { path, sizeBytes, pieceBytes, mediaType: mediaTypeOf(name), root, hashes };
   } catch (cause) {
-    throw unreadable(`"${file.name}"`, cause);
+    throw unreadable(`"${name}"`, cause);
   } finally {
     await handle?.close();
   }
 }
 
+/** Returns the SHA-256 of each piece, one after the other. */
 async function hashPieces(
   handle: FileHandle,
   { file, signal, onBytes }: HashOptions,

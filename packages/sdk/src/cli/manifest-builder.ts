@@ -70,18 +70,13 @@ export interface BuiltManifest extends BuildPlan {
   readonly privateNames: readonly string[];
 }
 
-interface BuildLimits {
-  readonly resources: number;
-  readonly pieces: number;
-  /** Characters of a percent-encoded path. */
-  readonly pathLength: number;
-  readonly manifestBytes: number;
-}
+type BuildLimits = typeof DEFAULT_LIMITS;
 
 /** What readers of a manifest, or of one part, accept. */
-const DEFAULT_LIMITS: BuildLimits = {
+const DEFAULT_LIMITS = {
   resources: MAX_RESOURCES,
   pieces: MAX_PIECES,
+  /** Characters of a percent-encoded path. */
   pathLength: MAX_PATH_LENGTH,
   manifestBytes: MAX_MANIFEST_BYTES,
 };
@@ -145,22 +140,15 @@ async function listPublished({ omitIdentity, uploads, ...options }: BuildOptions
   const listed = listing.files.filter(
     (file) => omitIdentity === undefined || !file.fingerprint.startsWith(omitIdentity),
   );
-  const isKey = await keysAmong([...listed, ...listing.consulted], options.base);
-  const keys = new Set(listed.filter(({ path, name }) => isKey(path) && !include.has(name)));
+  const all = [...listed, ...listing.consulted];
+  const hasPlaylists = all.some(({ name }) => isPlaylist(name));
+  const named = hasPlaylists ? await new Playlists(options.base).read(all) : undefined;
+  const keys = new Set(listed.filter(({ path, name }) => named?.isKey(path) && !include.has(name)));
   return {
     files: keys.size === 0 ? listed : listed.filter((file) => !keys.has(file)),
     skippedLinks: listing.skippedLinks,
     privateNames: [...listing.hiddenNames, ...Array.from(keys, ({ name }) => name)].sort(),
   };
-}
-
-/** Tells the paths of the keys that playlists reference. */
-async function keysAmong(
-  files: readonly ListedFile[],
-  base: string | undefined,
-): Promise<(path: string) => boolean> {
-  if (!files.some(({ name }) => isPlaylist(name))) return () => false;
-  return (await new Playlists(base).read(files)).isKey;
 }
 
 function fits(file: ListedFile, limits: BuildLimits, uploads: Uploads | undefined): boolean {

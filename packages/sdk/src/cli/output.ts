@@ -3,7 +3,7 @@ import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
 import type { Terminal } from "./command.ts";
-import { formatSeconds, openBar } from "./progress.ts";
+import { formatSeconds, formatTransfer, openBar } from "./progress.ts";
 
 /** What `send`, `get` and `seed` report: sentences and a progress bar for people, or lines of JSON with `--json`. */
 export interface Output {
@@ -71,30 +71,24 @@ function jsonOutput({ stdout }: Terminal): Output {
 }
 
 function textOutput({ stdout, stderr }: Terminal): Output {
-  const bar = openBar(stderr, "{bar} {percentage}% | {done} of {whole} | {rate}/s | {left}{people}");
-  /** What the bar shows; undefined while there is none. */
+  const bar = openBar(stderr);
+  /** What the bar showed last. */
   let shown: ShareProgress | undefined;
   let isOver = false;
-  const hide = () => {
-    if (shown) bar.stop();
-    shown = undefined;
-  };
   const showProgress = (progress: ShareProgress) => {
     // Sending has no end that a bar could show.
     if (isOver || progress.totalBytes === 0 || ["seeding", "stopped"].includes(progress.state)) return;
-    if (!shown) bar.start(progress.totalBytes, progress.doneBytes, barTexts(progress));
     shown = progress;
-    bar.update(progress.doneBytes, barTexts(progress));
+    bar.show(progress.doneBytes, progress.totalBytes, barText(progress));
   };
   const print = (sentence: string) => {
-    const last = shown;
-    hide();
+    bar.stop();
     printLines(stderr, [sentence]);
-    if (last) showProgress(last);
+    if (shown) showProgress(shown);
   };
   const endProgress = () => {
     isOver = true;
-    hide();
+    bar.stop();
   };
   return {
     report: (_, sentence) => {
@@ -110,20 +104,11 @@ function textOutput({ stdout, stderr }: Terminal): Output {
   };
 }
 
-function barTexts(progress: ShareProgress): Readonly<Record<string, string>> {
+function barText(progress: ShareProgress): string {
   const { peers, remainingMs, state, missingBytes } = progress;
-  return {
-    done: formatBytes(progress.doneBytes),
-    whole: formatBytes(progress.totalBytes),
-    rate: formatBytes(Math.round(progress.bytesPerSecond)),
-    left:
-      state === "waiting"
-        ? `waiting: no peer has ${formatBytes(missingBytes)}`
-        : remainingMs === undefined
-          ? state
-          : `${formatSeconds(remainingMs / 1000)} left`,
-    people: peers.length === 0 ? "" : ` | ${peers.length} connected`,
-  };
+  const estimate = remainingMs === undefined ? state : `${formatSeconds(remainingMs / 1000)} left`;
+  const left = state === "waiting" ? `waiting: no peer has ${formatBytes(missingBytes)}` : estimate;
+  return `${formatTransfer(progress)} | ${left}${peers.length === 0 ? "" : ` | ${peers.length} connected`}`;
 }
 
 /**

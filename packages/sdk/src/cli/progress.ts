@@ -19,27 +19,31 @@ export function startProgress(
     if (files > 0) stream.write(`Hashing ${files} file(s), ${formatBytes(totalBytes)}.\n`);
     return { advance: () => {}, stop: () => {} };
   }
-  const bar = openBar(stream, "{bar} {percentage}% | {done} of {whole} | {rate}/s | {left}");
+  const bar = openBar(stream);
   const rate = new RateMeter();
-  const texts = (done: number) => {
+  let doneBytes = 0;
+  const show = () => {
     const bytesPerSecond = rate.rate(performance.now());
-    return {
-      done: formatBytes(done),
-      whole: formatBytes(totalBytes),
-      rate: formatBytes(Math.round(bytesPerSecond)),
-      left: bytesPerSecond === 0 ? "…" : `${formatSeconds((totalBytes - done) / bytesPerSecond)} left`,
-    };
+    const left =
+      bytesPerSecond === 0 ? "…" : `${formatSeconds((totalBytes - doneBytes) / bytesPerSecond)} left`;
+    bar.show(doneBytes, totalBytes, `${formatTransfer({ doneBytes, totalBytes, bytesPerSecond })} | ${left}`);
   };
-  let done = 0;
-  bar.start(totalBytes, 0, texts(0));
+  show();
   return {
     advance(bytes) {
-      done += bytes;
+      doneBytes += bytes;
       rate.add(bytes, performance.now());
-      bar.update(done, texts(done));
+      show();
     },
     stop: bar.stop,
   };
+}
+
+export function formatTransfer(
+  progress: Record<"doneBytes" | "totalBytes" | "bytesPerSecond", number>,
+): string {
+  const { doneBytes, totalBytes, bytesPerSecond } = progress;
+  return `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)} | ${formatBytes(Math.round(bytesPerSecond))}/s`;
 }
 
 /** For example `3 min 20 s`. */
@@ -62,40 +66,36 @@ export function isInteractive(
 }
 
 interface Bar {
-  start(total: number, done: number, texts: BarTexts): void;
-  update(done: number, texts: BarTexts): void;
+  show(done: number, total: number, text: string): void;
   /** Removes the bar; may be called twice. */
   stop(): void;
 }
 
-/** The texts beside a bar, by the names that its format has in braces. */
-type BarTexts = Readonly<Record<string, string>>;
-
-const NO_BAR: Bar = { start: () => {}, update: () => {}, stop: () => {} };
-
 /** Prepares a progress bar, which only appears on an interactive terminal. It is removed even if a signal ends the program. */
-export function openBar(stream: Terminal["stderr"], format: string): Bar {
-  if (!isInteractive(stream)) return NO_BAR;
+export function openBar(stream: Terminal["stderr"]): Bar {
+  if (!isInteractive(stream)) return { show: () => {}, stop: () => {} };
   const bar = new cliProgress.SingleBar({
     stream,
-    format,
+    format: "{bar} {percentage}% | {text}",
     barCompleteChar: "█",
     barIncompleteChar: "░",
     hideCursor: false,
     clearOnComplete: true,
     fps: 8,
   });
-  let forget = () => {};
+  /** Set while the bar is shown. */
+  let forget: (() => void) | undefined;
   const stop = () => {
-    forget();
+    forget?.();
+    forget = undefined;
     bar.stop();
   };
   return {
-    start(total, done, texts) {
+    show(done, total, text) {
+      if (forget) return bar.update(done, { text });
       forget = beforeSignal(stop);
-      bar.start(total, done, texts);
+      bar.start(total, done, { text });
     },
-    update: (done, texts) => bar.update(done, texts),
     stop,
   };
 }

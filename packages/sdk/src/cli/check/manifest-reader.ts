@@ -33,12 +33,11 @@ export async function fetchHashes(
   for (let attempt = 1; ; attempt++) {
     const response = await visitor.fetch(url, { what, maxBytes: MAX_MANIFEST_BYTES + 1, reads, login });
     const { code, message = "" } = response.status === 200 ? {} : serverError(response.body);
-    if (code === undefined) return response;
+    if (code === undefined || code === "not-found") return response;
     if (code === "manifest-preparing" && attempt < ATTEMPTS) await sleep(second);
     else if (code === "manifest-preparing")
       stop(warning("The manifest service is still hashing the files.", "Check again in a minute."));
     else if (code === "origin-not-allowed") stop(originRefused(url, visitor.page.url));
-    else if (code === "not-found") return response;
     else
       fail(
         `The manifest service refused (${code}). ${message}`.trim(),

@@ -80,9 +80,8 @@ export const prepareCommand: Command = {
         .flatMap((name) => [name, ...precompressedNames(name)])
         .map((name) => join(directory, name)),
     ];
-    const bar = openBar(terminal.stderr, "{bar} {percentage}% | {value} of {total} pages");
-    const onPage = (done: number, total: number) =>
-      done === 1 ? bar.start(total, done, {}) : bar.update(done, {});
+    const bar = openBar(terminal.stderr);
+    const onPage = (done: number, total: number) => bar.show(done, total, `${done} of ${total} pages`);
     const site = await prepareSite({ ...options, omit, onPage }).finally(bar.stop);
 
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);

@@ -121,7 +121,8 @@ export function checkShareSettings(
   given: GivenSettings,
   { others, pageUrl }: { readonly others: readonly string[]; readonly pageUrl: string },
 ): ShareSettings {
-  checkNames(given, ["signal", ...RULES.map(([name]) => name), ...others]);
+  const names = ["signal", "token", "iceServers", "iceTransportPolicy", "password", "uploadBytesPerSecond"];
+  checkNames(given, [...names, ...others]);
   const settings: ShareSettings = {
     signal: checkSignal(given.signal, pageUrl),
     token: given.token ?? "",
