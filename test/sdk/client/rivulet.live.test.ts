@@ -7,7 +7,7 @@ import { formatManifest } from "#sdk/content/manifest.ts";
 import type { PieceStore } from "#sdk/engine/ports.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { OPEN_POLICY } from "#sdk/protocol/signaling/policy.ts";
-import { memoryStorage } from "../../support/client/policy-storage.ts";
+import { memoryStorage } from "../../support/client/memory-storage.ts";
 import { bytesOf, liveManifestOf, manifestOf, PIECE_BYTES } from "../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../support/client/site.ts";
 import { storeWith } from "../../support/client/store-with.ts";

@@ -5,7 +5,7 @@ import { parseContentId } from "#sdk/base/ids.ts";
 import { MAX_MANIFESTS } from "#sdk/client/manifests.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
 import { type ManifestPart, partPath } from "#sdk/content/manifest-parts.ts";
-import { memoryStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesOf, deferred, manifestOf, PIECE_BYTES, sha256 } from "#test/support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "#test/support/client/site.ts";
 import { waitFor } from "#test/support/wait-for.ts";

@@ -5,7 +5,7 @@ import type { RivuletOptions } from "#sdk/client/options.ts";
 import type { SitePolicy } from "#sdk/protocol/signaling/policy.ts";
 import type { SignalingOptions } from "#signaling/index.ts";
 import { ChangingConditions } from "#test/support/client/changing-conditions.ts";
-import { memoryStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesIn, VIDEO, type Visitor } from "#test/support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "#test/support/client/stream-site.ts";
 import { casesOf } from "#test/support/full.ts";

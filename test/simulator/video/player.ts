@@ -1,7 +1,7 @@
 import { second } from "#sdk/base/time.ts";
 import { later, SegmentDeadlines } from "#sdk/client/deadlines.ts";
 import { PlayedTrack } from "#sdk/client/playing.ts";
-import { SegmentPredictor } from "#sdk/client/prefetch.ts";
+import { SegmentPredictor } from "#sdk/client/segment-predictor.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { SimHost } from "../sim-host.ts";
 import { type Playlist, segmentBytes } from "./playlist.ts";

@@ -3,8 +3,8 @@ import type { TestContext } from "node:test";
 // If it is first imported while timers are mocked, it keeps the mock, and later tests of the process hang.
 import "node:timers/promises";
 import type { RivuletError } from "#sdk/base/errors.ts";
-import type { LiveManifest } from "#sdk/client/manifest/live-manifest.ts";
 import { loadManifestIndex, type Serves, type UrlOptions } from "#sdk/client/manifest/manifest-index.ts";
+import type { LiveManifest } from "#sdk/client/plugins/live/live-manifest.ts";
 import { formatManifest, type Manifest } from "#sdk/content/manifest.ts";
 import type { Input } from "#sdk/engine/io.ts";
 import { BASE, bytesOf, liveManifestOf, manifestOf, STREAM, settled } from "./sample.ts";

@@ -6,7 +6,6 @@ import type { RunningContent } from "../runtime/running-content.ts";
 import type { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { later } from "./deadlines.ts";
 import type { PlainGet } from "./http.ts";
-import type { LiveManifest } from "./manifest/live-manifest.ts";
 import { Lookup } from "./manifest/lookup.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest/manifest-loader.ts";
@@ -14,7 +13,7 @@ import type { ManifestSource } from "./manifest/manifest-sources.ts";
 import { ManifestStatistics, type TransferHooks } from "./manifest-statistics.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { PlayedTrack } from "./playing.ts";
-import { type Predictor, SegmentPredictor } from "./prefetch.ts";
+import type { LiveManifest } from "./plugins/live/live-manifest.ts";
 import type { OriginLedger } from "./reasons/ledger.ts";
 import { Adoption } from "./responses/adoption.ts";
 import { OriginDownloads } from "./responses/origin-downloads.ts";
@@ -22,6 +21,7 @@ import { PageRequests } from "./responses/page-request.ts";
 import { PieceCompletion } from "./responses/piece-completion.ts";
 import { Responder } from "./responses/responder.ts";
 import type { OpenStreams } from "./responses/response.ts";
+import { type Predictor, SegmentPredictor } from "./segment-predictor.ts";
 import type { SessionParts } from "./session-parts.ts";
 
 export interface OpenManifestParts

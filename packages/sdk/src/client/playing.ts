@@ -2,7 +2,7 @@ import { scramble } from "../base/rendezvous.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Playing } from "../protocol/signaling/announce.ts";
-import type { Segment } from "./prefetch.ts";
+import type { Segment } from "./segment-predictor.ts";
 import { Tracks } from "./streams/tracks.ts";
 
 /**

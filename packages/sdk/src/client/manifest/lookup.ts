@@ -2,7 +2,7 @@ import { second } from "../../base/time.ts";
 import { segmentBudgetMs } from "../deadlines.ts";
 import type { PlainGet } from "../http.ts";
 import type { Playback } from "../playback.ts";
-import { LiveManifest, type LiveManifestParts } from "./live-manifest.ts";
+import { LiveManifest, type LiveManifestParts } from "../plugins/live/live-manifest.ts";
 
 /** Live media may wait this share of the time until playback needs it for a manifest that lists it. */
 const LOOKUP_SHARE = 1 / 4;

@@ -10,7 +10,7 @@ import type { Environment } from "../environment.ts";
 import type { Ipfs } from "../extensions/ipfs/index.ts";
 import type { Delivered } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
-import type { Predictor } from "../prefetch.ts";
+import type { Predictor } from "../segment-predictor.ts";
 import { loadManifestIndex, ManifestIndex, servedResources } from "./manifest-index.ts";
 import { type ManifestFile, withCache } from "./manifest-loader.ts";
 

@@ -5,7 +5,7 @@ import { nat as plugin } from "#sdk/client/plugins/nat/index.ts";
 import type { NatFinding } from "#sdk/platform/webrtc/nat-probe.ts";
 import type { NatKind } from "#sdk/protocol/signaling/nat.ts";
 import { discoveryStage } from "#test/support/client/discovery-stage.ts";
-import { memoryStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { contentNo, dialNo, identity } from "../../../../support/signaling/identities.ts";
 
 const swarm = contentNo(1);

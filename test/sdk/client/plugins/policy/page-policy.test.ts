@@ -4,7 +4,7 @@ import { seededRandom } from "#sdk/base/random.ts";
 import type { PageStorage } from "#sdk/client/page-storage.ts";
 import { PagePolicy } from "#sdk/client/plugins/policy/page-policy.ts";
 import { OPEN_POLICY, type SitePolicy } from "#sdk/protocol/signaling/policy.ts";
-import { memoryStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
 
 function visit(site: Partial<SitePolicy>, storage?: PageStorage, random = seededRandom(1)): PagePolicy {
   const policy = new PagePolicy(random, storage);

@@ -5,7 +5,7 @@ import type { RivuletOptions } from "#sdk/client/options.ts";
 import { browserConditions } from "#sdk/platform/conditions.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import { sleep } from "#sdk/platform/timers.ts";
-import { memoryStorage } from "#test/support/client/policy-storage.ts";
+import { memoryStorage } from "#test/support/client/memory-storage.ts";
 import { bytesOf, PIECE_BYTES } from "../../../../support/client/sample.ts";
 import { bytesIn, openSite } from "../../../../support/client/site.ts";
 import { waitFor } from "../../../../support/wait-for.ts";

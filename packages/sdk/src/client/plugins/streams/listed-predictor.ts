@@ -1,7 +1,13 @@
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import type { Geometry } from "../../../content/geometry.ts";
 import type { PieceRun } from "../../../protocol/piece-run.ts";
-import { MAX_SEGMENTS, type Predictor, RECENT_REQUESTS, runsOf, type Segment } from "../../prefetch.ts";
+import {
+  MAX_SEGMENTS,
+  type Predictor,
+  RECENT_REQUESTS,
+  runsOf,
+  type Segment,
+} from "../../segment-predictor.ts";
 
 const MAX_LINKS = 256;
 

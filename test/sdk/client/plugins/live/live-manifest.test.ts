@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type Mock, type TestContext, test } from "node:test";
-import { LiveManifest } from "#sdk/client/manifest/live-manifest.ts";
+import { LiveManifest } from "#sdk/client/plugins/live/live-manifest.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { following, segmentUrl, watched } from "../../../support/client/live-stage.ts";
-import { BASE, bytesOf, liveManifestOf, STREAM, settled } from "../../../support/client/sample.ts";
+import { following, segmentUrl, watched } from "../../../../support/client/live-stage.ts";
+import { BASE, bytesOf, liveManifestOf, STREAM, settled } from "../../../../support/client/sample.ts";
 
 async function looking(t: TestContext) {
   const stage = await following(t);

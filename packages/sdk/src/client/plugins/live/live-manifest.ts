@@ -1,14 +1,14 @@
-import { RivuletError } from "../../base/errors.ts";
-import type { Random } from "../../base/random.ts";
-import { second } from "../../base/time.ts";
-import type { Input } from "../../engine/io.ts";
-import { abortable, sleep, within } from "../../platform/timers.ts";
-import type { PlainGet } from "../http.ts";
-import { revalidating } from "../revalidation.ts";
+import { RivuletError } from "../../../base/errors.ts";
+import type { Random } from "../../../base/random.ts";
+import { second } from "../../../base/time.ts";
+import type { Input } from "../../../engine/io.ts";
+import { abortable, sleep, within } from "../../../platform/timers.ts";
+import type { PlainGet } from "../../http.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
+import { loadManifest, type ManifestFile } from "../../manifest/manifest-loader.ts";
 import { LiveBackoff } from "./live-backoff.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
-import type { ManifestIndex } from "./manifest-index.ts";
-import { loadManifest, type ManifestFile } from "./manifest-loader.ts";
+import { revalidating } from "./revalidation.ts";
 
 export interface LiveManifestParts {
   readonly file: ManifestFile;

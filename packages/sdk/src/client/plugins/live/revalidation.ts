@@ -1,4 +1,4 @@
-import type { ManifestFile } from "./manifest/manifest-loader.ts";
+import type { ManifestFile } from "../../manifest/manifest-loader.ts";
 
 /** Responses that the browser may reuse for a second at most. Pages may read `Cache-Control` of any origin. */
 const SHORT_LIVED = /(^|,)\s*(no-cache|no-store|max-age=[01])\s*(,|$)/i;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SegmentPredictor } from "#sdk/client/prefetch.ts";
+import { SegmentPredictor } from "#sdk/client/segment-predictor.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { liveContent, simContent } from "#test/simulator/sim-content.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { loadManifestIndex, type UrlOptions } from "#sdk/client/manifest/manifest-index.ts";
-import { UrlHints } from "#sdk/client/manifest/url-hints.ts";
+import { UrlHints } from "#sdk/client/plugins/hints/index.ts";
 import { formatManifest } from "#sdk/content/manifest.ts";
-import { BASE, bytesOf, manifestOf, sha256 } from "../../../support/client/sample.ts";
+import { BASE, bytesOf, manifestOf, sha256 } from "../../../../support/client/sample.ts";
 
 const TEXT = formatManifest(await manifestOf({ "a.mp4": bytesOf(20_000), "icon.png": bytesOf(9) }));
 

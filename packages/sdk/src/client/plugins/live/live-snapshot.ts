@@ -1,4 +1,4 @@
-import type { Resource } from "../../content/manifest.ts";
+import type { Resource } from "../../../content/manifest.ts";
 
 /** What one manifest of a stream lists. */
 export class LiveSnapshot {

@@ -1,6 +1,6 @@
-import { KIB } from "../../base/bytes.ts";
-import { parameterNames, withoutParameters } from "../../content/url-query.ts";
-import type { ManifestIndex } from "./manifest-index.ts";
+import { KIB } from "../../../base/bytes.ts";
+import { parameterNames, withoutParameters } from "../../../content/url-query.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 
 /** Smaller files, such as icons, have common names and save little. */
 const MIN_BYTES = 16 * KIB;

@@ -1,6 +1,6 @@
-import { backoffDelayMs } from "../../base/backoff.ts";
-import type { Random } from "../../base/random.ts";
-import { second } from "../../base/time.ts";
+import { backoffDelayMs } from "../../../base/backoff.ts";
+import type { Random } from "../../../base/random.ts";
+import { second } from "../../../base/time.ts";
 
 /** One miss may be a late segment. */
 const MAX_MISSES = 2;
