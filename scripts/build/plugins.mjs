@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 
 /** As `PluginNeed`. Each has a script, even if no plugin is left in it. */
-export const PLUGIN_NEEDS = ["always", "manifest", "player", "auth", "debug"];
+export const PLUGIN_NEEDS = ["always", "manifest", "live", "player", "auth", "debug"];
 
 /** An esbuild plugin that leaves in the registry only the plugins of these needs. */
 export function onlyPlugins(needs) {

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { build } from "esbuild";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { formatManifest } from "#sdk/content/manifest.ts";
 import { deferred } from "#sdk/platform/timers.ts";
 import { browserOptions } from "../../../scripts/build/browser.mjs";
 import { onlyPlugins } from "../../../scripts/build/plugins.mjs";
+import { liveManifestOf } from "../../support/client/sample.ts";
 import { bytesIn, openSite, VIDEO } from "../../support/client/site.ts";
 import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
 import { waitFor } from "../../support/wait-for.ts";
@@ -30,7 +32,7 @@ const without = (missing: string) => (need: string) =>
   need === missing ? Promise.reject(new RivuletError("unsupported-browser", "It is missing.")) : load(need);
 const FILM = "/film/index.m3u8";
 
-test("the core loads a player's plugins at the first segment, which does not wait for them and is seeded", async (t) => {
+test("the core loads a player's plugins at the first segment, and seeds that even if they are late", async (t) => {
   const { film, viewer, origin } = await openStreamSite(t, {});
   const segments = film("/film", 4);
   const [needs, arrival] = [[] as string[], deferred()];
@@ -64,6 +66,24 @@ test("without the policy, or without admission behind a login, a page connects t
     assert.ok(Buffer.from(await bytesIn(await rivulet.fetch("/video.bin"))).equals(VIDEO));
     assert.equal(tracker.mock.callCount(), 0);
   }
+});
+
+test("a live manifest is followed by a script of its own, and is not used without it", async (t) => {
+  const { visit, origin } = await openSite(t);
+  const publish = async (files: Record<string, Uint8Array>) =>
+    origin.files.set("/rivulet.json", new TextEncoder().encode(formatManifest(await liveManifestOf(files))));
+  await publish({ "0.ts": VIDEO });
+  await assert.rejects(
+    visit({ build: Core, environment: { plugins: without("live") } }).rivulet.ready,
+    /live manifests/,
+  );
+  const { rivulet } = visit({ build: Core, environment: { plugins: load } });
+  await rivulet.ready;
+  await publish({ "0.ts": VIDEO, "video.bin": VIDEO });
+  await waitFor(async () => {
+    await bytesIn(await rivulet.fetch("/video.bin", { playback: { dueInMs: 6000 } }));
+    return rivulet.lists("/video.bin");
+  });
 });
 
 test("another script that is missing is one problem, and the origin's bytes still count", async (t) => {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { TestContext } from "node:test";
+import { loadManifest } from "#sdk/client/manifest/manifest-loader.ts";
 // If it is first imported while timers are mocked, it keeps the mock, and later tests of the process hang.
 import "node:timers/promises";
 import type { RivuletError } from "#sdk/base/errors.ts";
@@ -41,6 +42,7 @@ export async function following(
   const parts: ConstructorParameters<typeof LiveManifest>[0] = {
     file,
     manifest,
+    load: loadManifest,
     input: (input) => inputs.push(input),
     now: () => now,
     // The longest backoff.

@@ -8,7 +8,7 @@ import { browserPlatformWithoutHasher } from "../platform/peer-platform.ts";
 import type { TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
 import { pageUrl } from "../platform/urls.ts";
-import { probeNat } from "../platform/webrtc/nat-probe.ts";
+import type { probeNat } from "../platform/webrtc/nat-probe.ts";
 import { webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { Account } from "./account.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
@@ -45,7 +45,7 @@ export interface Environment {
   readonly bandwidthHistory?: BandwidthHistory | undefined;
   readonly prefetchSite?: PrefetchSite | undefined;
   readonly storage?: PageStorage | undefined;
-  /** Undefined: the kind of NAT stays unknown. */
+  /** In place of the browser's probe. */
   readonly probeNat?: typeof probeNat | undefined;
   /** Undefined: those that were imported with this code. */
   readonly extension?: LoadExtension | undefined;
@@ -85,7 +85,6 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     unreached: storedUnreachable,
     bandwidthHistory: browserBandwidthHistory,
     storage: pageStorage,
-    probeNat,
     worker: (url) => (url ? startWorker(url) : undefined),
     quality: (sizeOf, onChange) => pageQuality()?.reader(sizeOf, onChange),
     conditions: (policy) => browserConditions(policy),

@@ -19,7 +19,7 @@ type StartArguments = Parameters<typeof startSession>;
 interface LifecycleParts extends Omit<StartArguments[0], "options"> {
   readonly ipfs: StartArguments[1];
   /** Called before `ready` settles, and before the event `recovered`. */
-  readonly onRunning: (options: CheckedOptions) => void;
+  readonly onRunning: () => void;
 }
 
 /** Starts a `Rivulet`'s session, starts it again after a manifest failed to load, and ends it. */
@@ -91,7 +91,7 @@ export class Lifecycle {
       const session = await startSession({ ...parts, options: this.options }, ipfs, { signal, retry });
       signal.throwIfAborted();
       this.current = { state: "running", session };
-      onRunning(this.options);
+      onRunning();
       if (retry) emitter.emit("recovered", { state: "running" });
     } catch (cause) {
       const error = asRivuletError(cause, "unsupported-browser", "Rivulet cannot run here.");

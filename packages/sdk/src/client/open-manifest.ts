@@ -6,14 +6,13 @@ import type { RunningContent } from "../runtime/running-content.ts";
 import type { BandwidthEstimator } from "./bandwidth/bandwidth-estimator.ts";
 import { later } from "./deadlines.ts";
 import type { PlainGet } from "./http.ts";
-import { Lookup } from "./manifest/lookup.ts";
+import { type LiveListing, Lookup } from "./manifest/lookup.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { loadManifest, type ManifestFile, withCache } from "./manifest/manifest-loader.ts";
 import type { ManifestSource } from "./manifest/manifest-sources.ts";
 import { ManifestStatistics, type TransferHooks } from "./manifest-statistics.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { PlayedTrack } from "./playing.ts";
-import type { LiveManifest } from "./plugins/live/live-manifest.ts";
 import type { OriginLedger } from "./reasons/ledger.ts";
 import { Adoption } from "./responses/adoption.ts";
 import { OriginDownloads } from "./responses/origin-downloads.ts";
@@ -61,6 +60,8 @@ export class OpenManifest {
   readonly origin: OriginDownloads;
   readonly statistics: ManifestStatistics;
   readonly requests = new PageRequests();
+  /** Undefined where the listing never changes. */
+  live: LiveListing | undefined;
   /** For a growing content: whether a peer of its meeting swarms is connected or being dialled. */
   onCompany: ((hasCompany: boolean) => void) | undefined;
   /** Its meeting swarms with their names, and which of them is the title's. */
@@ -78,7 +79,7 @@ export class OpenManifest {
 
   constructor(parts: OpenManifestParts) {
     const { environment, file, manifest, engine, estimator } = parts;
-    const { now, random } = environment;
+    const { now } = environment;
     const { input, requests } = this;
     this.#parts = parts;
     this.file = file;
@@ -147,10 +148,7 @@ export class OpenManifest {
         this.#prefetch();
       },
     });
-    const onReplaced = () => {
-      for (const hook of parts.hooks) hook.onReplaced?.(this);
-    };
-    this.#lookup = new Lookup({ ...parts, input, now, random, onReplaced });
+    this.#lookup = new Lookup({ file, manifest, now });
   }
 
   /** False for the index of a split manifest. */
@@ -177,11 +175,6 @@ export class OpenManifest {
     this.#prefetch();
   };
 
-  /** Undefined where the listing never changes. */
-  get live(): LiveManifest | undefined {
-    return this.#lookup.live;
-  }
-
   /**
    * Serves a request from peers, the store or the origin; undefined for what the page has to fetch itself: it is not
    * listed, or no source delivered its first byte.
@@ -189,7 +182,7 @@ export class OpenManifest {
   async fetch(request: PlainGet): Promise<Response | undefined> {
     const { now } = this.#parts.environment;
     const since = now();
-    const index = await this.#lookup.find(request);
+    const index = await this.#lookup.find(request, this.live);
     // Playback continued while a live segment was looked up.
     const playback = request.playback && later(request.playback, now() - since);
     if (index === undefined) this.#parts.debug.toOrigin(request.url, "the manifest does not list it");

@@ -1,8 +1,8 @@
 import { debugSetting } from "./debug-log.ts";
 import type { GivenOptions } from "./options.ts";
 
-/** When a page needs a plugin: always, with a manifest, with a player, with `authHeaders`, or with the debug log. */
-export type PluginNeed = "always" | "manifest" | "player" | "auth" | "debug";
+/** When a page needs a plugin: always, with a manifest, a live one, with a player, with `authHeaders`, or with the debug log. */
+export type PluginNeed = "always" | "manifest" | "live" | "player" | "auth" | "debug";
 
 /** The engine starts when these have loaded. */
 export function needsAtStart(

@@ -9,6 +9,7 @@ import type { UnreachableCause } from "../protocol/signaling/ping.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
 import type { OpenWithToken } from "./admission/renewing-tracker.ts";
 import type { PlainGet } from "./http.ts";
+import type { LiveListing } from "./manifest/lookup.ts";
 import type { ManifestFile } from "./manifest/manifest-loader.ts";
 import type { ManifestSources } from "./manifest/manifest-sources.ts";
 import type { Manifests } from "./manifests.ts";
@@ -58,6 +59,8 @@ export interface Provided {
     tracker(open: OpenWithToken, events: TrackerEvents): Tracker;
   };
   readonly nat: { readonly kind: NatKind | undefined; readonly limitsPairing: boolean };
+  /** No manifest that may change is opened without it. */
+  readonly follow: (open: OpenManifest) => LiveListing;
   readonly segments: SegmentSource;
   readonly search: (session: PluginSession, words: string, options?: SearchOptions) => Promise<SearchHit[]>;
 }
@@ -87,6 +90,8 @@ export interface Hooks extends DiscoveryHooks, ContentHooks, Partial<Provided> {
   onSegment?(content: ContentId): void;
   /** A content has joined its first meeting swarms. */
   onMeeting?(): void;
+  /** No manifest of the page lists this URL. `mayBeMedia`: a player may request it, and find it then. */
+  onMissed?(url: string, mayBeMedia: boolean): void;
   /** Dials have failed before the page has had any peer. */
   onUnreachable?(cause: UnreachableCause): void;
   /** See `Rivulet.prefetchFor`. */

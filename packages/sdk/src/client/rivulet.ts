@@ -19,10 +19,9 @@ import { type ListedFiles, listedFiles } from "./manifest/listed-files.ts";
 import { type PrefetchUrls, type Wishes, withNamed } from "./next-page/wishes.ts";
 import type { OpenManifest } from "./open-manifest.ts";
 import { checkManifestUrl } from "./option-checks.ts";
-import type { CheckedOptions, GivenOptions, SearchOptions } from "./options.ts";
+import type { GivenOptions, SearchOptions } from "./options.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "./playback.ts";
 import { provided } from "./plugin.ts";
-import { UrlHints } from "./plugins/hints/index.ts";
 import { checkMeasured, type PlayerState } from "./quality/measured-media.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
 import { QualityLog } from "./quality/quality-log.ts";
@@ -58,7 +57,6 @@ export class Rivulet {
   readonly #quality: QualityLog;
   readonly #waiting = new WaitingSegments();
   readonly #wishes = new Map<object, Wishes>();
-  #hints: UrlHints | undefined;
   #ipfs: Ipfs | undefined;
   readonly #statsChanged = emitStats(this.#emitter, () =>
     this.#session?.ledger.wouldGuess === false ? this.stats : undefined,
@@ -87,7 +85,7 @@ export class Rivulet {
       quality: this.#quality,
       problem: (error) => this.#problem(error),
       ipfs: () => this.#openIpfs(),
-      onRunning: (checked) => this.#onRunning(checked),
+      onRunning: () => this.#onRunning(),
     });
     this.ready = this.#lifecycle.ready;
   }
@@ -411,12 +409,10 @@ export class Rivulet {
   }
 
   #missed(url: string, mayBeMedia: boolean): void {
-    if (this.#session?.manifests.listing(url, mayBeMedia)) return;
-    for (const { manifest } of this.#manifests) this.#hints?.missed(manifest, url, mayBeMedia);
+    for (const hook of this.#session?.hooks ?? []) hook.onMissed?.(url, mayBeMedia);
   }
 
-  #onRunning({ manifest }: CheckedOptions): void {
-    this.#hints = new UrlHints(manifest || this.#environment.pageUrl);
+  #onRunning(): void {
     if (this.#first) this.#debug.write("manifest", `loaded, files: ${this.#first.manifest.size}`);
     this.#statsChanged();
   }

@@ -1,3 +1,4 @@
+import { RivuletError } from "../base/errors.ts";
 import type { EngineEvent } from "../engine/io.ts";
 import { ENGINE_DEFAULTS } from "../engine/options.ts";
 import { watchPageEnd } from "../platform/page-lifecycle.ts";
@@ -16,7 +17,7 @@ import {
 } from "./deadlines.ts";
 import { enforceLimits } from "./enforce-limits.ts";
 import { isSegment, type PlainGet } from "./http.ts";
-import type { ManifestSources } from "./manifest/manifest-sources.ts";
+import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
 import { Manifests, type ManifestsPorts } from "./manifests.ts";
 import { OpenContents } from "./open-contents.ts";
 import { OpenManifest } from "./open-manifest.ts";
@@ -119,7 +120,9 @@ export class Session implements PluginSession {
           ? Math.max(history?.ofPage(source.manifest.base) ?? 0, stored?.read() ?? 0)
           : 0;
         if (earlier > 0) capacity.assume(earlier);
-        return new OpenManifest({ ...shared, ...source, engine: content });
+        const open = new OpenManifest({ ...shared, ...source, engine: content });
+        if (source.manifest.mayChange) open.live = provided(hooks, "follow")?.(open);
+        return open;
       },
       onChange: () => {
         for (const hook of hooks) hook.onContents?.(contents.all);
@@ -244,10 +247,19 @@ export class Session implements PluginSession {
       problem,
       now: environment.now,
       random: environment.random,
-      open: (source) => this.contents.open(source),
+      open: (source) => this.#open(source),
       drop: (open) => this.contents.drop(open),
       waitMs: manifestTimeoutMs(options),
     });
+  }
+
+  async #open(source: ManifestSource): Promise<OpenManifest> {
+    if (!source.manifest.mayChange) return this.contents.open(source);
+    await this.#plugins.load("live");
+    // Streams reuse file names, so a listing that is not kept up to date would serve old segments.
+    if (!provided(this.hooks, "follow"))
+      throw new RivuletError("unsupported-browser", "The plugin for live manifests did not load.");
+    return this.contents.open(source);
   }
 
   #played(video: string | undefined): void {

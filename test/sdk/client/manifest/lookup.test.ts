@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Lookup } from "#sdk/client/manifest/lookup.ts";
 import type { Serves } from "#sdk/client/manifest/manifest-index.ts";
+import { LiveManifest } from "#sdk/client/plugins/live/live-manifest.ts";
 import { following, segmentUrl, watched } from "../../../support/client/live-stage.ts";
 import { settled } from "../../../support/client/sample.ts";
 
@@ -12,10 +13,13 @@ async function lookup(
   const { mediaQuery = "signed", ...given } = options;
   const stage = await following(t, { ...given, urls: { mediaQuery } });
   const one = new Lookup(stage.parts);
+  const live = stage.manifest.mayChange ? new LiveManifest(stage.parts) : undefined;
   /** `dueInMs`: of media. */
   const look = (segment: number, dueInMs?: number, query = "") => {
     const playback = dueInMs === undefined ? undefined : { dueInMs };
-    return watched(one.find({ url: segmentUrl(segment) + query, range: null, signal: undefined, playback }));
+    return watched(
+      one.find({ url: segmentUrl(segment) + query, range: null, signal: undefined, playback }, live),
+    );
   };
   return { ...stage, look };
 }

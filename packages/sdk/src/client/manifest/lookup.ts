@@ -2,7 +2,8 @@ import { second } from "../../base/time.ts";
 import { segmentBudgetMs } from "../deadlines.ts";
 import type { PlainGet } from "../http.ts";
 import type { Playback } from "../playback.ts";
-import { LiveManifest, type LiveManifestParts } from "../plugins/live/live-manifest.ts";
+import type { ManifestIndex } from "./manifest-index.ts";
+import type { ManifestFile } from "./manifest-loader.ts";
 
 /** Live media may wait this share of the time until playback needs it for a manifest that lists it. */
 const LOOKUP_SHARE = 1 / 4;
@@ -12,32 +13,60 @@ export function lookupTimeoutMs(playback: Playback): number {
   return Math.min(MAX_LOOKUP_MS, playback.dueInMs * LOOKUP_SHARE, segmentBudgetMs(playback) / 2);
 }
 
+/** The signed chain, by which peers relay a live manifest's updates. `rivulet-chain.js` implements it. */
+export interface ManifestChain {
+  /** When the chain last confirmed that the listing is up to date. */
+  readonly freshAt: number;
+  /** Settles when a chain entry lists the segment, or the wait for one ends. Undefined: reload the manifest instead. */
+  find(segment: {
+    readonly until: number;
+    /** The resource that the URL named at the time of the request. */
+    readonly known: number | undefined;
+    find(): number | undefined;
+    load(): Promise<void>;
+  }): Promise<void> | undefined;
+  /** Called after each reload of the manifest. */
+  loaded(): void;
+}
+
+/** Keeps a live or volatile manifest up to date. */
+export interface LiveListing {
+  /** Once its script has loaded, it is tried before the manifest is reloaded. */
+  chain: ManifestChain | undefined;
+  /** The resource that a URL names in this manifest, or in one that comes before `until`. */
+  find(request: PlainGet, until: number): Promise<number | undefined>;
+  isCurrent(index: number): boolean;
+}
+
+interface LookupParts {
+  readonly file: ManifestFile;
+  readonly manifest: ManifestIndex;
+  readonly now: () => number;
+}
+
 /** Finds the resource that a request is for. */
 export class Lookup {
-  readonly #parts: LiveManifestParts;
-  readonly live: LiveManifest | undefined;
+  readonly #parts: LookupParts;
   /** Unreadable origins that were tried once more. */
   readonly #retried = new Set<string>();
 
-  constructor(parts: LiveManifestParts) {
+  constructor(parts: LookupParts) {
     this.#parts = parts;
-    if (parts.manifest.geometry.live || parts.manifest.isVolatile)
-      this.live = new LiveManifest(parts, (url) => parts.manifest.findMedia(url));
   }
 
   /**
    * The resource that a URL names. Media of a live stream is looked for in later manifests too,
    * for as long as it can wait.
    */
-  async find({ url, range, signal, playback }: PlainGet): Promise<number | undefined> {
+  async find(request: PlainGet, live: LiveListing | undefined): Promise<number | undefined> {
+    const { url, playback } = request;
     const { manifest, now } = this.#parts;
     this.#retryOrigin(url);
     if (!playback) {
       const index = manifest.find(url);
-      return index !== undefined && this.live?.isCurrent(index) === false ? undefined : index;
+      return index !== undefined && live?.isCurrent(index) === false ? undefined : index;
     }
-    if (!this.live) return manifest.findMedia(url);
-    return this.live.find({ url, range, signal }, now() + lookupTimeoutMs(playback));
+    return live ? live.find(request, now() + lookupTimeoutMs(playback)) : manifest.findMedia(url);
   }
 
   /** An unreadable origin may just have been unreachable: it is tried once more. This request does not wait for that. */

@@ -61,8 +61,8 @@ export class ManifestIndex {
   readonly unreadableOrigins = new Set<string>();
   /** Of the manifest that was loaded last. */
   live: LiveStream | undefined;
-  /** See `Manifest.isVolatile`. */
-  readonly isVolatile: boolean;
+  /** It is live, or volatile; see `Manifest.isVolatile`. */
+  readonly mayChange: boolean;
   readonly #given: ManifestIndexParts;
   readonly #hasher: Hasher;
   readonly #serves: Serves;
@@ -76,7 +76,7 @@ export class ManifestIndex {
     this.url = parts.url ?? parts.base;
     this.parts = parts.parts ?? [];
     this.live = parts.live;
-    this.isVolatile = parts.isVolatile ?? false;
+    this.mayChange = parts.geometry.live || parts.isVolatile === true;
     this.content = parts.content;
     this.geometry = parts.geometry;
     this.publishedAt = parts.publishedAt;

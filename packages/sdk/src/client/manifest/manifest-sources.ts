@@ -12,7 +12,7 @@ import type { Delivered } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Predictor } from "../segment-predictor.ts";
 import { loadManifestIndex, ManifestIndex, servedResources } from "./manifest-index.ts";
-import { type ManifestFile, withCache } from "./manifest-loader.ts";
+import { downloadManifest, loadManifest, type ManifestFile, withCache } from "./manifest-loader.ts";
 
 /** A loaded manifest, with where it and its files come from. */
 export interface ManifestSource {
@@ -43,6 +43,9 @@ const RETRY_IDLE_TIMEOUT_MS = 30 * second;
 
 /** Loads the manifests of one session. All methods throw what `loadManifestIndex` throws. */
 export class ManifestSources {
+  /** For plugins, whose scripts would otherwise repeat this code. */
+  readonly download = downloadManifest;
+  readonly reload = loadManifest;
   readonly #parts: ManifestSourcesParts;
   #origin: Origin | undefined;
   /** The base of the first manifest. `mirrors` and the paths in stats and events are relative to it. */

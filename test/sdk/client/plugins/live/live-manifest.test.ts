@@ -7,7 +7,7 @@ import { BASE, bytesOf, liveManifestOf, STREAM, settled } from "../../../../supp
 
 async function looking(t: TestContext) {
   const stage = await following(t);
-  const live = new LiveManifest(stage.parts, (url) => stage.manifest.findMedia(url));
+  const live = new LiveManifest(stage.parts);
   const look = (segment: number, withinMs: number, signal?: AbortSignal) =>
     watched(live.find({ url: segmentUrl(segment), range: null, signal }, stage.now() + withinMs));
   /** Publishes the segments [from, to), of one piece each, whose piece numbers begin at `first`. */
@@ -128,7 +128,7 @@ test("a later manifest that is not signed is reported once as a problem and not 
   t.mock.method(subtle, "importKey", async () => ({}));
   t.mock.method(subtle, "verify", async () => false);
   const file = { ...stage.parts.file, key: "A".repeat(43) };
-  const live = new LiveManifest({ ...stage.parts, file }, (url) => stage.manifest.findMedia(url));
+  const live = new LiveManifest({ ...stage.parts, file });
   await stage.publish(2);
   const one = watched(live.find({ url: segmentUrl(1), range: null, signal: undefined }, stage.now() + 1000));
   await stage.pass(900);

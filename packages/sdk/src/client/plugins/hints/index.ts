@@ -1,6 +1,7 @@
 import { KIB } from "../../../base/bytes.ts";
 import { parameterNames, withoutParameters } from "../../../content/url-query.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
+import type { Plugin } from "../../plugin.ts";
 
 /** Smaller files, such as icons, have common names and save little. */
 const MIN_BYTES = 16 * KIB;
@@ -13,6 +14,18 @@ const ATTRIBUTES = {
 
 /** A listed URL, and the option by which an unlisted one would name it. */
 type Candidate = readonly [listed: string, option: keyof typeof ATTRIBUTES, values: readonly string[]];
+
+export const hints: Plugin = {
+  start({ parts: { options, environment }, manifests }) {
+    const urlHints = new UrlHints(options.manifest || environment.pageUrl);
+    return {
+      onMissed(url, mayBeMedia) {
+        if (manifests.listing(url, mayBeMedia)) return;
+        for (const { manifest } of manifests.all) urlHints.missed(manifest, url, mayBeMedia);
+      },
+    };
+  },
+};
 
 /**
  * Suggests an option on the console, once each, when an unlisted URL resembles a listed one.

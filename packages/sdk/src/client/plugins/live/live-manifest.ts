@@ -1,16 +1,19 @@
+import { dropOldest } from "../../../base/drop-oldest.ts";
 import { RivuletError } from "../../../base/errors.ts";
 import type { Random } from "../../../base/random.ts";
 import { second } from "../../../base/time.ts";
 import type { Input } from "../../../engine/io.ts";
 import { abortable, sleep, within } from "../../../platform/timers.ts";
 import type { PlainGet } from "../../http.ts";
+import type { LiveListing, ManifestChain } from "../../manifest/lookup.ts";
 import type { ManifestIndex } from "../../manifest/manifest-index.ts";
-import { loadManifest, type ManifestFile } from "../../manifest/manifest-loader.ts";
+import type { loadManifest, ManifestFile } from "../../manifest/manifest-loader.ts";
 import { LiveBackoff } from "./live-backoff.ts";
 import { LiveSnapshot } from "./live-snapshot.ts";
 import { revalidating } from "./revalidation.ts";
 
-export interface LiveManifestParts {
+interface LiveManifestParts {
+  readonly load: typeof loadManifest;
   readonly file: ManifestFile;
   readonly manifest: ManifestIndex;
   readonly input: (input: Input) => void;
@@ -19,22 +22,6 @@ export interface LiveManifestParts {
   readonly problem: (error: RivuletError) => void;
   /** Called once, when the manifest's URL serves a different stream. Nothing is found from then on. */
   readonly onReplaced: () => void;
-}
-
-/** The signed chain, by which peers relay a live manifest's updates. `rivulet-chain.js` implements it. */
-interface ManifestChain {
-  /** When the chain last confirmed that the listing is up to date. */
-  readonly freshAt: number;
-  /** Settles when a chain entry lists the segment, or the wait for one ends. Undefined: reload the manifest instead. */
-  find(segment: {
-    readonly until: number;
-    /** The resource that the URL named at the time of the request. */
-    readonly known: number | undefined;
-    find(): number | undefined;
-    load(): Promise<void>;
-  }): Promise<void> | undefined;
-  /** Called after each reload of the manifest. */
-  loaded(): void;
 }
 
 /** A playlist may name a segment before the manifest lists it; the manifest is then reloaded, at most this often. */
@@ -52,16 +39,11 @@ const KEPT_REQUESTS = 256;
  * Keeps a live or volatile manifest up to date: a segment that it does not list yet, or whose name may have been used
  * again, is looked for in later ones.
  */
-export class LiveManifest {
-  /** Once its script has loaded, it is tried before the manifest is reloaded. */
+export class LiveManifest implements LiveListing {
   chain: ManifestChain | undefined;
   readonly #file: ManifestFile;
   readonly #manifest: ManifestIndex;
-  readonly #find: (url: string) => number | undefined;
-  readonly #input: (input: Input) => void;
-  readonly #now: () => number;
-  readonly #problem: (error: RivuletError) => void;
-  readonly #onReplaced: () => void;
+  readonly #parts: LiveManifestParts;
   readonly #backoff: LiveBackoff;
   /** The most recent requests that were served, each as its resource and range. */
   readonly #requests = new Set<string>();
@@ -78,26 +60,20 @@ export class LiveManifest {
   #isReplaced = false;
   #isUntrustedReported = false;
 
-  /** `find`: the resource that a URL names in the manifest as it is now. */
-  constructor(parts: LiveManifestParts, find: (url: string) => number | undefined) {
+  constructor(parts: LiveManifestParts) {
     const { file } = parts;
     this.#file = { ...file, fetch: revalidating(file.fetch) };
     this.#manifest = parts.manifest;
-    this.#find = find;
-    this.#input = parts.input;
-    this.#now = parts.now;
+    this.#parts = parts;
     this.#backoff = new LiveBackoff(parts.random);
     this.#loadedAt = parts.now();
     this.#loadedEnd = parts.manifest.geometry.indices.end;
-    this.#problem = parts.problem;
-    this.#onReplaced = parts.onReplaced;
     const { geometry, base } = parts.manifest;
     const { first, end } = geometry.indices;
     const resources = Array.from({ length: end - first }, (_, at) => geometry.resource(first + at));
     this.#newest = new LiveSnapshot(resources, geometry.end, base);
   }
 
-  /** The resource that a URL names in this manifest, or in one that comes before `until`. */
   async find(
     request: Pick<PlainGet, "url" | "range" | "signal">,
     until: number,
@@ -105,16 +81,14 @@ export class LiveManifest {
     const { url, range } = request;
     // No later manifest changes that.
     if (this.#isReplaced || this.#manifest.isLeftToBrowser(url)) return undefined;
-    const known = this.#find(url);
+    const known = this.#manifest.findMedia(url);
     // A player that repeats a request has started over, as after an encoder restart.
     const isTrusted =
       known !== undefined && this.isCurrent(known) && !this.#requests.has(`${known} ${range}`);
     const index = isTrusted ? known : await this.#search(request, known, until);
     if (index === undefined) return undefined;
-    this.#lastRequest = { index, at: this.#now() };
-    this.#requests.add(`${index} ${range}`);
-    const [oldest = ""] = this.#requests;
-    if (this.#requests.size > KEPT_REQUESTS) this.#requests.delete(oldest);
+    this.#lastRequest = { index, at: this.#parts.now() };
+    dropOldest(this.#requests.add(`${index} ${range}`), KEPT_REQUESTS);
     return index;
   }
 
@@ -123,7 +97,7 @@ export class LiveManifest {
    * listing is old or has dropped the segment, and when the player has wrapped around to the first name.
    */
   isCurrent(index: number): boolean {
-    const now = this.#now();
+    const now = this.#parts.now();
     const { geometry, size } = this.#manifest;
     const ageMs = now - Math.max(this.#loadedAt, this.chain?.freshAt ?? 0);
     const isStarting = now - this.#lastRequest.at > STOPPED_MS;
@@ -141,10 +115,10 @@ export class LiveManifest {
     known: number | undefined,
     until: number,
   ): Promise<number | undefined> {
-    const requestedAt = this.#now();
+    const requestedAt = this.#parts.now();
     const before = this.#loads;
     const listed = (): number | undefined => {
-      const index = this.#isReplaced ? undefined : this.#find(url);
+      const index = this.#isReplaced ? undefined : this.#manifest.findMedia(url);
       return index !== undefined && (index !== known || this.#isListedSince(before, index))
         ? index
         : undefined;
@@ -158,20 +132,20 @@ export class LiveManifest {
     const decision = this.#backoff.decide(unlisted);
     if (decision === "reload") void this.#load();
     if (decision !== "wait") return undefined;
-    const sought = { until, known, find: () => this.#find(url), load: () => this.#load() };
+    const sought = { until, known, find: () => this.#manifest.findMedia(url), load: () => this.#load() };
     while (!this.#isReplaced && !this.#manifest.isLeftToBrowser(url)) {
       const index = listed();
       if (index !== undefined) {
         this.#backoff.found(unlisted);
         return index;
       }
-      const leftMs = until - this.#now();
+      const leftMs = until - this.#parts.now();
       // Also for a request that cannot wait: the next one finds the manifest up to date.
       const loading = this.chain?.find(sought) ?? this.#load();
       if (leftMs <= 0) break;
       await within(leftMs, abortable(loading, signal));
     }
-    this.#backoff.missed(unlisted, this.#now());
+    this.#backoff.missed(unlisted, this.#parts.now());
     return undefined;
   }
 
@@ -196,29 +170,29 @@ export class LiveManifest {
   }
 
   async #loadOnce(): Promise<void> {
-    await sleep(this.#triedAt + RELOAD_MS - this.#now());
+    await sleep(this.#triedAt + RELOAD_MS - this.#parts.now());
     try {
-      const { manifest, content } = await loadManifest(this.#file);
+      const { manifest, content } = await this.#parts.load(this.#file);
       if (this.#isReplaced) return;
       this.#isReplaced = content !== this.#manifest.publishedId;
-      if (this.#isReplaced) return this.#onReplaced();
-      this.#loadedAt = this.#now();
+      if (this.#isReplaced) return this.#parts.onReplaced();
+      this.#loadedAt = this.#parts.now();
       this.#loads++;
       if (!manifest.live) return;
       this.#manifest.grow(manifest);
       const { geometry, base } = this.#manifest;
       this.#loadedEnd = geometry.indices.end;
       this.#newest = new LiveSnapshot(manifest.resources, manifest.live.nextPiece ?? geometry.end, base);
-      this.#input({ type: "content-grew", content: this.#manifest.content });
+      this.#parts.input({ type: "content-grew", content: this.#manifest.content });
       this.chain?.loaded();
     } catch (error) {
       // Unlisted segments fall back to the origin, and the next segment reloads the manifest.
       if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") return;
       if (this.#isUntrustedReported) return;
       this.#isUntrustedReported = true;
-      this.#problem(error);
+      this.#parts.problem(error);
     } finally {
-      this.#triedAt = this.#now();
+      this.#triedAt = this.#parts.now();
     }
   }
 }

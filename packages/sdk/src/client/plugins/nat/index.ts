@@ -2,7 +2,7 @@ import type { ContentId } from "../../../base/ids.ts";
 import { minute } from "../../../base/time.ts";
 import type { Announcement, EngineEvent } from "../../../engine/io.ts";
 import type { PeerList, ReceivedSignal } from "../../../platform/tracker/discovery.ts";
-import type { NatFinding } from "../../../platform/webrtc/nat-probe.ts";
+import { type NatFinding, probeNat } from "../../../platform/webrtc/nat-probe.ts";
 import { type NatKind, parseNatKind } from "../../../protocol/signaling/nat.ts";
 import type { UnreachableCause } from "../../../protocol/signaling/ping.ts";
 import type { Hooks, Plugin, PluginSession } from "../../plugin.ts";
@@ -104,7 +104,7 @@ class PageNat implements Hooks {
     if (!this.#urls || this.#probing || !this.#policy?.admits(swarm)) return;
     this.#probing = new AbortController();
     const { signal } = this.#probing;
-    void environment.probeNat?.(this.#urls, signal).then((finding) => {
+    void (environment.probeNat ?? probeNat)(this.#urls, signal).then((finding) => {
       if (signal.aborted) return;
       this.#finding = finding;
       debug.write("peers", `NAT: ${finding}`);

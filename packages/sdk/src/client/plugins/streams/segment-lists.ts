@@ -3,7 +3,7 @@ import { asRivuletError, type RivuletError } from "../../../base/errors.ts";
 import { parseSegmentList, type SegmentList } from "../../../content/segment-list.ts";
 import type { SegmentQuery } from "../../../content/segment-query.ts";
 import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
-import { downloadManifest, type ManifestFile } from "../../manifest/manifest-loader.ts";
+import type { ManifestFile } from "../../manifest/manifest-loader.ts";
 import { serviceUrl } from "../../streams/service-offer.ts";
 import { Retries } from "./retries.ts";
 import type { StreamParts } from "./stream-parts.ts";
@@ -66,7 +66,7 @@ export class SegmentLists {
   async #load(query: SegmentQuery): Promise<void> {
     const file = this.#parts.service.named ? this.#posted(query) : this.#released(query);
     if (!file) return;
-    const { bytes } = await downloadManifest(file);
+    const { bytes } = await this.#parts.sources.download(file);
     await this.#parts.onList(parseSegmentList(new TextDecoder().decode(bytes)));
   }
 
