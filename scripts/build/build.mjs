@@ -1,6 +1,6 @@
-// npm run build [-- --quiet] [-- --record]: packages/*/dist and the demo's scripts. `--quiet` prints nothing but errors.
-// Sizes are printed beside those in sizes.json. `--record` rewrites that file, so that a commit shows larger scripts.
-import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
+// npm run build [-- --quiet]: packages/*/dist and the demo's scripts. `--quiet` prints nothing but errors.
+// Otherwise it prints their sizes; test/bundles has the budgets.
+import { copyFile, readFile, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
@@ -8,12 +8,13 @@ import { root } from "../root.mjs";
 import {
   buildDemo,
   buildModules,
-  buildScripts,
   buildSdkCli,
+  buildShareWorker,
   buildSignaling,
   TYPE_ENTRIES,
   writeBundledLicences,
 } from "./packages.mjs";
+import { buildScripts } from "./scripts.mjs";
 import { buildStatusPage } from "./status-page.mjs";
 import { buildTypes } from "./types.mjs";
 
@@ -22,6 +23,7 @@ async function buildSdkPackage(outDir) {
   await rm(outDir, { recursive: true, force: true });
   return settle(outDir, [
     buildScripts(outDir),
+    buildShareWorker(outDir),
     buildModules(outDir),
     buildSdkCli(outDir),
     writeBundledLicences(outDir, "sdk"),
@@ -59,8 +61,6 @@ async function settle(outDir, builds) {
   };
 }
 
-const SIZES = join(root, "scripts/build/sizes.json");
-
 /** Bytes of each file with the chunks that it loads, raw and compressed. */
 async function measure(built) {
   const sizes = {};
@@ -73,21 +73,13 @@ async function measure(built) {
   return sizes;
 }
 
-async function printSizes(sizes) {
-  const recorded = JSON.parse(await readFile(SIZES, "utf8"));
-  const rows = [["", "raw", "gzip", "recorded"]];
+function printSizes(sizes) {
+  const rows = [["", "raw", "gzip"]];
   for (const [file, { raw, gzip }] of Object.entries(sizes))
-    rows.push([file, ...[raw, gzip, recorded[file]].map((bytes) => bytes?.toLocaleString("en") ?? "")]);
+    rows.push([file, ...[raw, gzip].map((bytes) => bytes.toLocaleString("en"))]);
   const width = Math.max(...rows.map(([file]) => file.length));
   for (const [file, ...figures] of rows)
     console.log([file.padEnd(width), ...figures.map((figure) => figure.padStart(10))].join(" "));
-}
-
-/** Chunks have a hash in their names, which changes with their contents: they count with the files that load them. */
-async function recordSizes(sizes) {
-  const named = Object.entries(sizes).filter(([file]) => !file.includes("chunks/"));
-  const gzip = Object.fromEntries(named.map(([file, size]) => [file, size.gzip]));
-  await writeFile(SIZES, `${JSON.stringify(gzip, undefined, 2)}\n`);
 }
 
 /** npm packs nothing from outside a package's folder. */
@@ -97,23 +89,18 @@ async function copyCommonFiles() {
       await copyFile(join(root, file), join(root, "packages", name, file));
 }
 
-async function main({ quiet, record }) {
+async function main({ quiet }) {
   await copyCommonFiles();
   const results = await Promise.all([
     buildSdkPackage(join(root, "packages/sdk/dist")),
     buildSignalingPackage(join(root, "packages/signaling/dist")),
     buildDemoPages(join(root, "demo/public/build")),
   ]);
-  const sizes = await measure(results.flatMap(({ built }) => built));
-  if (record) await recordSizes(sizes);
-  if (!quiet) await printSizes(sizes);
+  if (!quiet) printSizes(await measure(results.flatMap(({ built }) => built)));
   const errors = results.flatMap((result) => result.errors);
   for (const error of errors)
     console.error(`${relative(process.cwd(), fileURLToPath(import.meta.url))}: ${error.message}`);
   return errors.length === 0 ? 0 : 1;
 }
 
-process.exitCode = await main({
-  quiet: process.argv.includes("--quiet"),
-  record: process.argv.includes("--record"),
-});
+process.exitCode = await main({ quiet: process.argv.includes("--quiet") });

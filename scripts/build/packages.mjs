@@ -1,13 +1,13 @@
 // What the two packages and the demo ship, as esbuild sees it. Each function returns the files that it wrote for people
 // to use, so that their sizes can be printed.
 
-import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
-import { basename, join, relative, resolve } from "node:path";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
 import { build } from "esbuild";
 import { root } from "../root.mjs";
-import { browserOptions, bundleSmall } from "./browser.mjs";
+import { browserOptions } from "./browser.mjs";
+import { EXTENSIONS, PLAYER_SCRIPTS, ROOM_SCRIPTS, replacing } from "./scripts.mjs";
 
 const SDK = "packages/sdk/src";
 const SIGNALING = "packages/signaling/src";
@@ -27,108 +27,25 @@ const SDK_MODULES = {
 
 const SDK_NODE_MODULES = { "room-node": `${SDK}/room/node.ts` };
 
-/** Each connects a player's global to the page's `rivulet.js`. */
-const PLAYER_SCRIPTS = {
-  "rivulet-hls": `${SDK}/players/hls-script.ts`,
-  "rivulet-videojs": `${SDK}/players/videojs-script.ts`,
-};
-
-/** Each sets a global, and needs no other file. */
-const ROOM_SCRIPTS = {
-  "rivulet-room": `${SDK}/room/script.ts`,
-  "rivulet-call": `${SDK}/room/call/script.ts`,
-};
-
 /** Run beside a page that shares files. A module without imports, so that it may be served from anywhere on a site. */
 const SDK_WORKERS = { "rivulet-share-worker": `${SDK}/share/browser/worker.ts` };
 
-/** What `rivulet.js` loads on demand. */
-const SDK_LATE_MODULES = { "rivulet-panel": `${SDK}/site/panel/index.ts` };
-
-/** The extensions that `rivulet.js` loads for the engine, with their folders; see client/extensions/index.ts. */
-const EXTENSIONS = { chain: "chain", ipfs: "ipfs", network: "overlay" };
-
-/** A plugin that resolves the imports that match `filter` to this file. */
-function replacing(filter, file) {
-  return {
-    name: file,
-    setup: (bundler) => bundler.onResolve({ filter }, () => ({ path: join(root, SDK, file) })),
-  };
-}
-
-const extensionsFrom = (file) => replacing(/\/extensions\/index\.ts$/, file);
-
 function lazyOptions() {
   const browser = browserOptions();
-  return { ...browser, plugins: [...browser.plugins, extensionsFrom("client/extensions/lazy.ts")] };
-}
-
-/** The scripts that a site serves. One that loads another knows it by a name that changes with its contents. */
-export async function buildScripts(outDir) {
-  await mkdir(outDir, { recursive: true });
-  const small = await Promise.all([
-    ...Object.entries(PLAYER_SCRIPTS).map(([name, entry]) =>
-      writeSmall(outDir, {
-        name: `${name}.js`,
-        entry,
-        format: "iife",
-        plugins: [replacing(/\/measuring\.ts$/, "players/script-measuring.ts")],
-      }),
-    ),
-    writeSmall(outDir, {
-      name: "rivulet-engine.js",
-      entry: `${SDK}/site/engine-script.ts`,
-      format: "esm",
-      plugins: [extensionsFrom("site/no-extensions.ts")],
-    }),
-    ...Object.entries(EXTENSIONS).map(([name, folder]) =>
-      writeSmall(outDir, {
-        name: `rivulet-${name}.js`,
-        entry: `${SDK}/client/extensions/${folder}/index.ts`,
-        format: "esm",
-      }),
-    ),
-    writeSmall(outDir, {
-      name: "rivulet-native.js",
-      entry: `${SDK}/site/native-hls/index.ts`,
-      format: "esm",
-    }),
-    // A classic script, so that a site's own worker can import it.
-    writeSmall(outDir, {
-      name: "rivulet-sw.js",
-      entry: `${SDK}/site/service-worker/service-worker.ts`,
-      format: "iife",
-    }),
-    ...Object.entries(ROOM_SCRIPTS).map(([name, entry]) =>
-      writeSmall(outDir, { name: `${name}.js`, entry, format: "iife" }),
-    ),
-  ]);
-  const browser = { ...browserOptions(), outdir: outDir, minify: true };
-  const late = await bundle({ ...browser, entryPoints: present(SDK_LATE_MODULES), format: "esm" });
-  const workers = await bundle({ ...browser, entryPoints: present(SDK_WORKERS), format: "esm" });
-  const described = async (name) => {
-    const hash = createHash("sha256")
-      .update(await readFile(join(outDir, name)))
-      .digest();
-    return { file: `${name}?${hash.toString("hex", 0, 6)}`, integrity: `sha256-${hash.toString("base64")}` };
+  return {
+    ...browser,
+    plugins: [...browser.plugins, replacing(/\/extensions\/index\.ts$/, "client/extensions/lazy.ts")],
   };
-  const others = {};
-  for (const name of ["engine", "native", "panel", ...Object.keys(EXTENSIONS)])
-    others[name] = await described(`rivulet-${name}.js`);
-  const script = await writeSmall(outDir, {
-    name: "rivulet.js",
-    entry: `${SDK}/site/script.ts`,
-    format: "iife",
-    define: { BUILT_SCRIPTS: JSON.stringify(others) },
-  });
-  return [script, ...small, ...late, ...workers];
 }
 
-async function writeSmall(outDir, options) {
-  const { code, map } = await bundleSmall(options);
-  const file = join(outDir, options.name);
-  await Promise.all([writeFile(file, code), writeFile(`${file}.map`, map)]);
-  return { file: relative(root, file), parts: [file] };
+export async function buildShareWorker(outdir) {
+  return bundle({
+    ...browserOptions(),
+    outdir,
+    minify: true,
+    entryPoints: present(SDK_WORKERS),
+    format: "esm",
+  });
 }
 
 /**
@@ -208,7 +125,7 @@ export const TYPE_ENTRIES = {
     ...SDK_NODE_MODULES,
     ...ROOM_SCRIPTS,
     ...SDK_WORKERS,
-    ...SDK_LATE_MODULES,
+    "rivulet-panel": `${SDK}/site/panel/index.ts`,
     ...Object.fromEntries(
       ["native", ...Object.keys(EXTENSIONS)].map((name) => [
         `rivulet-${name}`,

@@ -1,5 +1,8 @@
 // The plugins' scripts, by the registry in client/plugins/index.ts.
+import { existsSync, readdirSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { root } from "../root.mjs";
 
 /** As `PluginNeed`. Each has a script, even if no plugin is left in it. */
 export const PLUGIN_NEEDS = ["always", "manifest", "live", "player", "auth", "debug"];
@@ -30,4 +33,16 @@ export function pluginScripts() {
     format: "esm",
     plugins: [onlyPlugins([need])],
   }));
+}
+
+/** The same for each plugin with a `waiting.ts`, which runs in pages without an engine. */
+export function waitingScripts() {
+  const folder = "packages/sdk/src/client/plugins";
+  return readdirSync(join(root, folder))
+    .map((name) => ({
+      name: `rivulet-waiting-${name}.js`,
+      entry: `${folder}/${name}/waiting.ts`,
+      format: "esm",
+    }))
+    .filter(({ entry }) => existsSync(join(root, entry)));
 }

@@ -1,6 +1,5 @@
-import { serveElements } from "#sdk/site/elements/elements.ts";
 import { equal } from "../contracts/piece-store.ts";
-import { AUDIO, IMAGE, onPage, quiet } from "../support/site/element-page.ts";
+import { AUDIO, IMAGE, onPage, quiet, serveElements } from "../support/site/element-page.ts";
 import { waitFor } from "../support/wait-for.ts";
 import { describe, it } from "./mocha.ts";
 

@@ -7,38 +7,36 @@ import { build } from "esbuild";
 import { root } from "../../scripts/root.mjs";
 
 /*
- * What a page pays, compressed, as `npm run build` made it: all of a site's pages load the script, one tab loads the engine,
- * and a browser loads the worker once. A script may grow by a tenth; beyond that somebody has to look at what it grew by,
- * and to record its new size with `npm run build -- --record`.
+ * Gzipped bytes, as `npm run build` made them. These budgets are fixed: a new feature is a plugin, or pays by a deletion.
+ * e2e/site/presence.test.ts counts what a visitor who is alone downloads.
  */
 
 const folder = join(root, "packages/sdk/dist");
-const recorded: Readonly<Record<string, number>> = JSON.parse(
-  await readFile(join(root, "scripts/build/sizes.json"), "utf8"),
-);
-const EXTENSIONS = ["rivulet-chain.js", "rivulet-ipfs.js", "rivulet-network.js"];
-const SCRIPTS = [
-  ...EXTENSIONS,
-  "rivulet.js",
-  "rivulet-engine.js",
-  "rivulet-sw.js",
-  "rivulet-hls.js",
-  "rivulet-videojs.js",
-  "rivulet-native.js",
-  "rivulet-panel.js",
-  "rivulet-share-worker.js",
-  "rivulet-room.js",
-  "rivulet-call.js",
-];
+const EXTENSIONS = ["chain", "ipfs", "network"];
+const BUDGETS = {
+  "core worker": 112_000,
+  "core worker plugins-player": 120_000,
+  "site plugins-always plugins-manifest": 40_000,
+  engine: 160_000,
+  sw: 19_000,
+  videojs: 4_500,
+  native: 6_200,
+  chain: 8_000,
+  ipfs: 25_000,
+  network: 23_000,
+  "share-worker": 6_000,
+  call: 9_000,
+};
 
-for (const name of SCRIPTS)
-  test(`${name} is at most a tenth larger than when its size was recorded`, async (t) => {
-    const last = recorded[`packages/sdk/dist/${name}`];
-    assert.ok(last !== undefined, "Its size is not recorded.");
-    const { length } = gzipSync(await readFile(join(folder, name)), { level: 9 });
-    t.diagnostic(`${length} bytes compressed; recorded: ${last}`);
-    assert.ok(length <= last * 1.1, `It has ${length} bytes; ${last} were recorded.`);
+for (const [names, budget] of Object.entries(BUDGETS)) {
+  const files = names.split(" ").map((name) => `rivulet-${name}.js`);
+  test(`${files.join(" + ")}: at most ${budget} bytes`, async (t) => {
+    let bytes = 0;
+    for (const file of files) bytes += gzipSync(await readFile(join(folder, file)), { level: 9 }).length;
+    t.diagnostic(`${bytes} bytes compressed`);
+    assert.ok(bytes <= budget, `There are ${bytes} bytes.`);
   });
+}
 
 async function bundledRoom(): Promise<Uint8Array> {
   const stdin = { contents: 'export * from "@rivulet/sdk/room";', resolveDir: root };
@@ -58,18 +56,20 @@ for (const [name, limit, read] of [
   // The same code: esbuild alone minifies 5 % worse than the script's build.
   ["all of @rivulet/sdk/room in a user's minified bundle", 36_500, bundledRoom],
 ] as const)
-  test(`${name} has at most ${limit} bytes compressed, whatever is recorded`, async (t) => {
+  test(`${name} has at most ${limit} bytes compressed`, async (t) => {
     const { length } = gzipSync(await read(), { level: 9 });
     t.diagnostic(`${length} bytes compressed`);
     assert.ok(length <= limit, `It has ${length} bytes.`);
   });
 
-test("the script names those that it loads by their contents, so that no cache mixes two releases", async () => {
-  const code = await readFile(join(folder, "rivulet.js"), "utf8");
-  for (const name of ["rivulet-engine.js", "rivulet-native.js", "rivulet-panel.js", ...EXTENSIONS]) {
-    const hash = await crypto.subtle.digest("SHA-256", await readFile(join(folder, name)));
-    const version = Buffer.from(hash).toString("hex").slice(0, 12);
-    assert.ok(code.includes(`"${name}?${version}"`), name);
+test("rivulet.js has the engine's hash, and the engine those of the scripts that load after it", async () => {
+  for (const name of ["engine", "native", "panel", ...EXTENSIONS]) {
+    const loader = await readFile(
+      join(folder, name === "engine" ? "rivulet.js" : "rivulet-engine.js"),
+      "utf8",
+    );
+    const hash = await crypto.subtle.digest("SHA-256", await readFile(join(folder, `rivulet-${name}.js`)));
+    assert.ok(loader.includes(Buffer.from(hash).toString("base64")), name);
   }
 });
 

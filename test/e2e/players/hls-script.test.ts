@@ -106,7 +106,11 @@ for (const { title, folder } of versionsOf("hls.js"))
     });
 
     it("loads a lazy engine only when the player is ahead of playback, and counts what came before", async () => {
-      putPage("/lazy.html", [hls, `${rivulet()} data-engine-start="lazy"`, rivuletHls]);
+      putPage("/lazy.html", [
+        hls,
+        `${rivulet()} data-engine-start="lazy" data-patience-ms="2500"`,
+        rivuletHls,
+      ]);
       // Without the timeout, which a slow machine would reach first.
       const noTimeout = `<script>
         const { setTimeout: set } = window;
@@ -119,7 +123,7 @@ for (const { title, folder } of versionsOf("hls.js"))
       assert.deepEqual(await outcome(viewer), { ended: true, errors: [] });
       await waitForStats(viewer, (now) => segmentBytes(now).originBytes === mediaBytes(stage, SEGMENTS));
       const asked = stage.origin.log.requests().slice(askedBefore);
-      const [first] = asked.filter(({ path }) => /\.ts$|rivulet-engine|rivulet\.json/.test(path));
+      const [first] = asked.filter(({ path }) => /\.ts$|rivulet-core|rivulet\.json/.test(path));
       assert.equal(first?.path, "/assets/stream-1.ts");
       assert.deepEqual(ours(viewer), []);
     });

@@ -34,7 +34,7 @@ describe("while the engine's script loads on a first visit", () => {
     const svg = new TextEncoder().encode('<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>');
     const stage = await openStage({ sizes: {}, files: Object.fromEntries(names.map((name) => [name, svg])) });
     try {
-      for (const path of ["/sdk/rivulet-engine.js", ...names.map((name) => `/assets/${name}`)])
+      for (const path of ["/sdk/rivulet-core.js", ...names.map((name) => `/assets/${name}`)])
         stage.origin.faults.set(path, { silent: true });
       const images = names.map((name) => `<img data-rivulet="/assets/${name}">`).join("");
       // The page notes the first moment: after a second all images are left to the browser.

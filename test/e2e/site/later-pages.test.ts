@@ -24,7 +24,7 @@ test("by default a page that the Service Worker controls from its start does not
   const { page } = await stage.open("/first.html");
   await page.waitForFunction("navigator.serviceWorker.controller");
   await controlled(page);
-  stage.origin.faults.set("/sdk/rivulet-engine.js", { until: released.promise });
+  stage.origin.faults.set("/sdk/rivulet-core.js", { until: released.promise });
   await page.goto(`${stage.origin.url}/second.html`, { waitUntil: "domcontentloaded" });
   await page.waitForFunction("document.images[0].naturalWidth === 7");
   assert.deepEqual(

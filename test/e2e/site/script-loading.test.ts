@@ -31,6 +31,7 @@ const serve = (host: TestOrigin, path: string, text: string) => host.files.set(p
 const options = () => `data-signal="${stage.signalUrl}" data-manifest="/rivulet.json"`;
 const tag = (attributes = "", src = `${cdn.url}/rivulet.js`) =>
   `<script src="${src}" ${options()} ${attributes}></script>`;
+const whole = () => `data-engine="${cdn.url}/rivulet-engine.js"`;
 const policy = (text: string) => `<meta http-equiv="Content-Security-Policy" content="${text}">`;
 const complaints = () => viewer.console.filter((line) => line.startsWith("[rivulet]"));
 
@@ -97,7 +98,10 @@ describe("rivulet.js", () => {
     it(`with integrity runs no changed engine or panel, and the origin serves the page, in ${name}`, async () => {
       tamperWith("rivulet-engine.js");
       tamperWith("rivulet-panel.js");
-      assert.match(await open(start + tag(CHECKED), browser()), /rivulet-engine\.js of .* integrity/);
+      assert.match(
+        await open(start + tag(CHECKED), browser()),
+        /rivulet-engine\.js\S* did not load. Serve it unmodified/,
+      );
       assert.equal(await opensPanel(), false);
       assertRight(stage, await fetchAll(viewer, ["a.bin"]));
       assert.equal(await viewer.page.evaluate("window.tampered"), undefined);
@@ -106,14 +110,25 @@ describe("rivulet.js", () => {
 
   it("with integrity refuses an engine of which one byte is changed", async () => {
     serve(cdn, "/rivulet-engine.js", built("rivulet-engine.js").replace(/\n$/, " "));
-    assert.match(await open(tag(CHECKED)), /integrity/);
+    assert.match(await open(tag(CHECKED)), /unmodified/);
   });
 
   it("without integrity takes an engine that its host has rewritten", async () => {
-    tamperWith("rivulet-engine.js");
+    tamperWith("rivulet-core.js");
     await assertWorks(tag());
     assert.equal(await viewer.page.evaluate("window.tampered"), true);
   });
+
+  for (const missing of casesOf(
+    [["site", "core", "worker", "plugins-always"], ["plugins-manifest"], ["worker"]],
+    2,
+  ))
+    it(`takes rivulet-engine.js where the site does not serve ${missing.join(", ")}`, async () => {
+      for (const name of missing) cdn.faults.set(`/rivulet-${name}.js`, { status: 404 });
+      assert.equal(await open(tag()), "running");
+      assertRight(stage, await fetchAll(viewer, ["a.bin"]));
+      assert.deepEqual([cdn.log.requests("/rivulet-engine.js").length, complaints()], [1, []]);
+    });
 
   it("finds its scripts from the short address that jsDelivr serves itself", async () => {
     serve(cdn, "/npm/@rivulet/sdk", built("rivulet.js"));
@@ -158,13 +173,13 @@ describe("rivulet.js", () => {
 
   it("says where it looked for the engine, and names data-engine", async () => {
     serve(cdn, "/js/all.js", built("rivulet.js"));
-    assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine\.$/);
+    assert.match(await open(tag("", `${cdn.url}/js/all.js`)), /\/js\/rivulet-engine\.js.* data-engine/);
   });
 
-  it("names a host without CORS as the cause", async () => {
+  it("names CORS when the host sends no such headers", async () => {
     await cdn.close();
     cdn = await startTestOrigin({ root: DIST, cors: false });
-    assert.match(await open(tag()), /Access-Control-Allow-Origin/);
+    assert.match(await open(tag()), /by CORS/);
     assertRight(stage, await fetchAll(viewer, ["a.bin"]));
     assert.equal(complaints().length, 1);
   });
@@ -181,9 +196,9 @@ describe("rivulet.js", () => {
       assertWorks(policy(text) + tag(attributes)),
     );
 
-  it("runs no engine that Trusted Types keep it from checking, and names the directive", async () => {
+  it("runs no engine that Trusted Types keep it from checking, and names the CSP", async () => {
     const html = policy("require-trusted-types-for 'script'; trusted-types 'none'") + tag(CHECKED);
-    assert.match(await open(NO_MODULEPRELOAD + html), /add rivulet to trusted-types\.$/);
+    assert.match(await open(NO_MODULEPRELOAD + html), /in the CSP/);
   });
 
   it("does not violate strict-dynamic when a trusted script adds it without a nonce", async () => {
@@ -201,7 +216,7 @@ describe("rivulet.js", () => {
   });
 
   it("says its version, and names each script of another one once", async () => {
-    for (const name of ["rivulet-engine.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
+    for (const name of ["rivulet-core.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
     for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
     assert.equal(
       await open(`${tag('data-worker="/rivulet-sw.js"')}<script src="/rivulet.js"></script>`),
@@ -212,7 +227,7 @@ describe("rivulet.js", () => {
     assert.equal(await viewer.page.evaluate("Rivulet.Rivulet.version"), VERSION);
     const lines = await waitFor(complaints, { until: ({ length }) => length >= 4 });
     assert.deepEqual(lines.map((line) => /mixes Rivulet (.*)\. Serve/.exec(line)?.[1]).sort(), [
-      `${VERSION} with rivulet-engine.js of 9.9.9`,
+      `${VERSION} with rivulet-core.js of 9.9.9`,
       `${VERSION} with rivulet-panel.js of 9.9.9`,
       `${VERSION} with rivulet-sw.js of 9.9.9`,
       `9.9.9 with rivulet.js of ${VERSION}`,
@@ -237,14 +252,14 @@ describe("rivulet.js", () => {
 
   it("is named by the engine when it has no version, as that of 0.1.0", async () => {
     serve(cdn, "/rivulet.js", `${built("rivulet.js")}delete Rivulet.version`);
-    assert.equal(await open(tag()), "running");
+    assert.equal(await open(tag(whole())), "running");
     assert.match(complaints().join(), /with rivulet\.js of 0\.1\.0/);
   });
 
   it("names the engine of 0.1.0, which has no version and fewer exports, and leaves the page to the origin", async () => {
     const exported = `export { Rivulet, browserEnvironment } from "${stage.origin.url}/sdk/rivulet-engine.js"`;
     serve(cdn, "/rivulet-engine.js", exported);
-    assert.match(await open(tag()), /of the same release\.$/);
+    assert.match(await open(tag(whole())), /from one release\.$/);
     assertRight(stage, await fetchAll(viewer, ["a.bin"]));
     assert.match(complaints().join(), /with rivulet-engine\.js of 0\.1\.0/);
   });

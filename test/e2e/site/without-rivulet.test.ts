@@ -39,7 +39,7 @@ describe("a page is as without Rivulet", () => {
   after(() => stage.close());
 
   const troubles: readonly (readonly [string, (page: Page) => Promise<unknown>])[] = [
-    ["the engine's script does not come", (page) => block(page, /rivulet-engine/)],
+    ["the engine's script does not come", (page) => block(page, /rivulet-(core|engine)/)],
     ["the worker's script does not come", (page) => block(page, /rivulet-sw/)],
     ["the manifest does not come", (page) => block(page, /rivulet\.json/)],
     [
@@ -110,7 +110,7 @@ describe("a page is as without Rivulet", () => {
       (window as unknown as PageWindow).Rivulet.current.state,
     ]);
     assert.deepEqual(left, [0, 0, "starting"]);
-    assert.equal(stage.origin.log.requests("/sdk/rivulet-engine.js").length, 0);
+    assert.equal(stage.origin.log.requests("/sdk/rivulet-core.js").length, 0);
     await viewer.page.evaluate(() => (window as unknown as PageWindow).Rivulet.allow());
     assert.equal(await controlled(viewer.page), true);
     assert.equal((await get(viewer.page, "/assets/a.bin")).status, 200);

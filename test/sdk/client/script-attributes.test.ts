@@ -185,3 +185,13 @@ test("attributes of others are left alone", () => {
     assert.deepEqual(withNeeded({ [`data-${name}`]: "x" }), NEEDED, name);
   }
 });
+
+test("another script's attribute that resembles one added since 0.1.0 causes a warning, and no error", () => {
+  for (const name of ["authHeader", "maxSlowdowns", "engineStarts", "mirror"]) {
+    const warnings: string[] = [];
+    const options = readScriptTag({ signal: "wss://a.example", [name]: "1" }, ({ code }) =>
+      warnings.push(code),
+    );
+    assert.deepEqual([options, warnings], [{ signal: "wss://a.example" }, ["bad-option"]], name);
+  }
+});

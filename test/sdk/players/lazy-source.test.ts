@@ -268,3 +268,18 @@ test("a source with `keep` gets the segments that came before it ran, with their
   });
   assert.deepEqual([adopt.mock.callCount(), bypassed.mock.calls.map((call) => call.arguments)], [0, [[7]]]);
 });
+
+test("every segment before a late Rivulet is counted, also those that are not held for it", async (t) => {
+  withPlainFetch(t);
+  const arrived = deferred<SegmentSource>();
+  const late = lazySource(arrived.promise);
+  for (let n = 0; n < 9; n++) await (await late.fetch(`/${n}`, { playback: { dueInMs: 0 } })).text();
+  const counted = { kept: 0, bypassed: 0 };
+  const keeper = {
+    keep: (_url: string, { length }: Uint8Array) => (counted.kept += length),
+    bypassed: (bytes: number) => (counted.bypassed += bytes),
+  };
+  arrived.resolve({ ...sourceOf("peers"), ...keeper });
+  await waitFor(() => counted.kept === 6 * "plain".length);
+  assert.equal(counted.bypassed, 3 * "plain".length);
+});

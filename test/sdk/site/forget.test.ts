@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { forget } from "#sdk/site/forget.ts";
-import { openBrowser } from "../../support/site/browser.ts";
 
 /** How often the database was emptied. */
 const cleared: string[] = [];
@@ -51,26 +50,22 @@ function browserWith(t: TestContext, workers: readonly (string | undefined)[], o
 test("where storage is forbidden the rest is forgotten all the same", async (t) => {
   const own = "https://site.example/rivulet-sw.js";
   const { unregistered } = browserWith(t, [own], forbidden);
-  await forget(undefined);
+  await forget();
   assert.deepEqual(unregistered, [own]);
 });
 
-test("forget destroys the instance, clears storage, and unregisters only Rivulet's own Service Workers", async (t) => {
+test("forget clears storage, and unregisters only Rivulet's own Service Workers", async (t) => {
   const own = ["https://site.example/rivulet-sw.js", "https://site.example/a/rivulet-sw.js?v=2"];
   const others = ["https://site.example/sw.js", "https://site.example/rivulet-sw/other.js", undefined];
   const { unregistered } = browserWith(t, [...own, ...others], database);
-  const { open } = openBrowser(t);
-  const current = open();
-  await current.ready;
-  await forget(current);
-  assert.equal(current.state, "destroyed");
+  await forget();
   assert.deepEqual(unregistered, own);
   assert.deepEqual(cleared, ["rivulet"]);
 });
 
-test("a page without an instance, and a browser without workers, can forget too", async (t) => {
+test("a browser without workers can forget too", async (t) => {
   const { globals } = browserWith(t, [], database);
   Reflect.deleteProperty(globals.navigator, "serviceWorker");
-  await forget(undefined);
+  await forget();
   assert.deepEqual(cleared, ["rivulet"]);
 });

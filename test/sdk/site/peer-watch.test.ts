@@ -4,10 +4,10 @@ import { watchPeers } from "#sdk/site/peer-watch.ts";
 import { FakeEngine } from "../../support/site/fake-engine.ts";
 import { waitFor } from "../../support/wait-for.ts";
 
-test("a viewer that had peers is not taken to be alone when they leave", async (t) => {
+test("peers are reported as they come and leave, until the watch stops", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   engine.company = undefined;
-  const sent: (readonly [company: boolean | undefined, hadPeers: boolean | undefined])[] = [];
+  const sent: (readonly [company: boolean | undefined, isControl: boolean])[] = [];
   const stop = watchPeers(engine, (...said) => sent.push(said));
   t.after(stop);
   assert.deepEqual(sent, [], "nothing is known yet");
@@ -19,8 +19,8 @@ test("a viewer that had peers is not taken to be alone when they leave", async (
   engine.emitter.emit("peer-disconnected", { peer: "a", reason: "left" });
   assert.deepEqual(sent, [
     [false, false],
-    [true, true],
-    [false, true],
+    [true, false],
+    [false, false],
   ]);
   stop();
   engine.company = true;
@@ -62,9 +62,9 @@ test("who is alone at first notices a viewer that dials, but does not look for o
 test("a control visit says nothing about the next one, also if it learns its group late", async (t) => {
   const engine = new FakeEngine(new Map(), 1);
   engine.company = false;
-  const hadPeers: (boolean | undefined)[] = [];
-  t.after(watchPeers(engine, (_, had) => hadPeers.push(had)));
+  const controls: boolean[] = [];
+  t.after(watchPeers(engine, (_, isControl) => controls.push(isControl)));
   engine.sharing = { downloads: false, uploads: false, because: ["control-group"] };
-  await waitFor(() => hadPeers.length === 2);
-  assert.deepEqual(hadPeers, [false, undefined]);
+  await waitFor(() => controls.length === 2);
+  assert.deepEqual(controls, [false, true]);
 });

@@ -1,9 +1,11 @@
 import type { TestContext } from "node:test";
 import type { RivuletOptions } from "#sdk/client/options.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
+import { NO_STATS } from "#sdk/client/statistics.ts";
 import { SharedRivulet } from "#sdk/site/shared-rivulet.ts";
+import { JoinedPage } from "#sdk/site/tabs/joined-page.ts";
 import { LeaderTab } from "#sdk/site/tabs/leader-tab.ts";
-import type { TabEnvironment } from "#sdk/site/tabs/tab-role.ts";
+import type { RoleEnvironment } from "#sdk/site/tabs/tab-role.ts";
 import { bytesOf } from "../client/sample.ts";
 import { FakeEngine, type Files } from "./fake-engine.ts";
 import { FakeLocks } from "./fake-locks.ts";
@@ -27,7 +29,10 @@ export interface FakeBrowser {
   readonly onLead: { tab: LeaderTab; over: boolean }[];
   /** Files, version and start of the engines that are created from now on. */
   next: { files: Files; version: number; starts: boolean };
-  open(overrides?: Partial<TabEnvironment>, options?: Partial<RivuletOptions>): SharedRivulet;
+  open(
+    overrides?: Partial<RoleEnvironment & { consent: Promise<void> }>,
+    options?: Partial<RivuletOptions>,
+  ): SharedRivulet;
 }
 
 export function openBrowser(t: TestContext): FakeBrowser {
@@ -51,11 +56,10 @@ export function openBrowser(t: TestContext): FakeBrowser {
         }
       }
       const given = { signal: "wss://signal.invalid", manifest, ...options };
-      const environment: TabEnvironment = {
+      const environment: RoleEnvironment = {
         pageUrl: PAGE,
         locks: browser.locks,
-        consent: Promise.resolve(),
-        loadEngine: async () => (_options, parts) =>
+        loadEngine: async () => (parts) =>
           new LeaderTab({ ...parts, engine: new Engine() as unknown as Rivulet }),
         onLead: (leader) => {
           const leading = { tab: leader, over: false };
@@ -67,7 +71,27 @@ export function openBrowser(t: TestContext): FakeBrowser {
       };
       // Not copied: the page's address may change.
       Object.defineProperties(environment, Object.getOwnPropertyDescriptors(overrides));
-      const tab = new SharedRivulet(given, environment);
+      const absolute = { ...given, manifest: new URL(given.manifest, environment.pageUrl).href };
+      let hasConsent = !overrides.consent;
+      let joining: Promise<JoinedPage>;
+      const tab = new SharedRivulet(given, {
+        get pageUrl() {
+          return environment.pageUrl;
+        },
+        get hasConsent() {
+          return hasConsent;
+        },
+        join(parts) {
+          joining = Promise.resolve(overrides.consent).then(() => {
+            hasConsent = true;
+            return new JoinedPage(absolute, environment, parts);
+          });
+          return joining;
+        },
+        waitFor: () => joining.then(Boolean),
+        stats: NO_STATS,
+        ...{ wake() {}, hold() {}, measure() {}, bypassed() {}, close() {} },
+      });
       tabs.push(tab);
       return tab;
     },

@@ -1,4 +1,9 @@
-import { type AssetSource, serveElements } from "#sdk/site/elements/elements.ts";
+import { watchElements } from "#sdk/site/elements/element-watcher.ts";
+import { elementServer } from "#sdk/site/elements/elements.ts";
+import type { AssetSource } from "#sdk/site/elements/files.ts";
+
+export const serveElements = (source: AssetSource, root: Document) =>
+  watchElements(elementServer(source), root);
 
 export const SVG = '<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"/>';
 

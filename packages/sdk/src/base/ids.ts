@@ -25,6 +25,6 @@ function parser<Id extends string>(what: string, bytes: number): (text: unknown)
 }
 
 /** These throw `message-malformed` for anything else. */
-export const parsePeerId = parser<PeerId>("peer id", PEER_ID_BYTES);
-export const parseContentId = parser<ContentId>("content id", CONTENT_ID_BYTES);
-export const parseDialId = parser<DialId>("dial id", DIAL_ID_BYTES);
+export const parsePeerId = /* @__PURE__ */ parser<PeerId>("peer id", PEER_ID_BYTES);
+export const parseContentId = /* @__PURE__ */ parser<ContentId>("content id", CONTENT_ID_BYTES);
+export const parseDialId = /* @__PURE__ */ parser<DialId>("dial id", DIAL_ID_BYTES);

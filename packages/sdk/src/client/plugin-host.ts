@@ -6,7 +6,8 @@ import type { SessionContext } from "./session-parts.ts";
 /** Loads, starts and closes the plugins of one session. */
 export class PluginHost {
   readonly hooks: Hooks[];
-  readonly #builtIn: readonly Plugin[] = Object.values(registry);
+  /** `rivulet-engine.js` stands in for a missing script, and has all plugins. */
+  readonly #added = new Set<string>();
   readonly #context: SessionContext;
   /** Undefined once the script has loaded or failed. */
   readonly #loading = new Map<PluginNeed, Promise<void> | undefined>();
@@ -22,15 +23,15 @@ export class PluginHost {
 
   /** Never rejects for a script that did not load: that is a `problem`. */
   async setUp(): Promise<void> {
-    this.#add(this.#builtIn);
+    this.#add(registry);
     await Promise.all(needsAtStart(this.#context.options).map((need) => this.load(need)));
   }
 
   /** Undefined when there is nothing to wait for. Never rejects. */
   load(need: PluginNeed): Promise<void> | undefined {
     const { environment, problem } = this.#context;
-    if (this.#builtIn.length === 0 && !this.#loading.has(need)) {
-      const adding = environment.plugins?.(need).then(({ plugins }) => this.#add(Object.values(plugins)));
+    if (Object.keys(registry).length === 0 && !this.#loading.has(need)) {
+      const adding = environment.plugins?.(need).then(({ plugins }) => this.#add(plugins));
       this.#loading.set(
         need,
         adding?.catch(problem).then(() => void this.#loading.set(need, undefined)),
@@ -53,9 +54,11 @@ export class PluginHost {
     for (const hook of this.hooks) hook.close?.();
   }
 
-  #add(plugins: readonly Plugin[]): void {
+  #add(plugins: object): void {
     if (this.#isClosed) return;
-    for (const plugin of plugins) {
+    for (const [name, plugin] of Object.entries(plugins) as [string, Plugin][]) {
+      if (this.#added.has(name)) continue;
+      this.#added.add(name);
       const hooks = plugin.setUp?.(this.#context);
       if (hooks) this.hooks.push(hooks);
       this.#unstarted.push([plugin, hooks]);

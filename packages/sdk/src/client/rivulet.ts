@@ -73,7 +73,7 @@ export class Rivulet {
       (url) => this.#session && (this.#listed(url, (open, href) => open.sizeOf(href)) ?? 0),
       this.#statsChanged,
     );
-    this.#quality = new QualityLog(this.#qualityReader?.take);
+    this.#quality = new QualityLog(this.#qualityReader?.take, this.#qualityReader?.reported);
     this.#lifecycle = new Lifecycle(options, {
       environment,
       emitter: this.#emitter,

@@ -4,62 +4,54 @@ import { warnInConsole } from "../platform/console.ts";
 import type { GivenOptions } from "./options.ts";
 
 type Warn = (error: RivuletError) => void;
+type Reader = (text: string, warn: Warn) => unknown;
+
+/** The options of 0.1.0. Never add to these: a tag that has worked may have another script's attribute with a similar name. */
+const FIRST_READERS: Readonly<Record<string, Reader>> = {
+  signal: String,
+  manifest: String,
+  manifestKey: String,
+  token: String,
+  iceTransportPolicy: String,
+  store: String,
+  globalPrivacyControl: String,
+  saveData: String,
+  metered: String,
+  battery: String,
+  mediaQuery: String,
+  ice: iceServers,
+  quotaBytes: number,
+  patienceMs: number,
+  minBytesPerSecond: number,
+  uploadBytesPerSecond: number,
+  maxUploadBytes: number,
+  minBytes: number,
+  include: list,
+  exclude: list,
+  upload: flag,
+};
+const FIRST_NAMES = [...Object.keys(FIRST_READERS), "worker", "consent", "panel", "beacon"];
 
 /** How each attribute becomes an option, by its name in `dataset`. Wrong values are found when the options are checked. */
-const OPTION_READERS = new Map<string, (text: string, warn: Warn) => unknown>([
-  ["signal", String],
-  ["manifest", String],
-  ["manifestKey", String],
-  ["token", String],
-  ["authHeaders", addresses],
-  ["iceTransportPolicy", String],
-  ["ice", iceServers],
-  ["store", String],
-  ["quotaBytes", number],
-  ["maxSlowdown", number],
-  ["patienceMs", number],
-  ["minBytesPerSecond", number],
-  ["uploadBytesPerSecond", number],
-  ["maxUploadBytes", number],
-  ["include", list],
-  ["exclude", list],
-  ["minBytes", number],
-  ["prefetchBytes", number],
-  ["globalPrivacyControl", String],
-  ["saveData", String],
-  ["metered", String],
-  ["battery", String],
-  ["mediaQuery", String],
-  ["mirrors", addresses],
-  ["ignoreQuery", addresses],
-  // A regular expression may have commas, and a URL's path has no spaces.
-  ["ignorePath", (text) => text.match(/\S+/g) ?? []],
-  ["superPeers", addresses],
-  ["gateways", addresses],
-  ["searchable", (text) => text === "" || flag(text)],
-  ["upload", flag],
-  ["fileSwarms", flag],
-  ["streamDiscovery", flag],
-  ["debug", (text) => text || "*"],
-  ["engineWorker", (text) => text !== "off" && text],
-]);
-
-/** Attributes that 0.1.0 did not have. */
-const LATER_NAMES = [
-  "superPeers",
-  "searchable",
-  "fileSwarms",
-  "streamDiscovery",
-  "gateways",
-  "engineWorker",
-  "mirrors",
-  "ignoreQuery",
-  "ignorePath",
-  "debug",
-  "prefetch",
-  "prefetchBytes",
-  "engineStart",
-];
+const OPTION_READERS = new Map(
+  Object.entries<Reader>({
+    ...FIRST_READERS,
+    maxSlowdown: number,
+    prefetchBytes: number,
+    authHeaders: addresses,
+    mirrors: addresses,
+    ignoreQuery: addresses,
+    superPeers: addresses,
+    gateways: addresses,
+    // A regular expression may have commas, and a URL's path has no spaces.
+    ignorePath: (text) => text.match(/\S+/g) ?? [],
+    searchable: (text) => text === "" || flag(text),
+    fileSwarms: flag,
+    streamDiscovery: flag,
+    debug: (text) => text || "*",
+    engineWorker: (text) => text !== "off" && text,
+  }),
+);
 
 /**
  * Reads an instance's options from `<script src="rivulet.js" data-signal="…" data-manifest="…">`. `readSiteTag` reads the
@@ -79,12 +71,21 @@ export function readScriptTag(dataset: DOMStringMap, warn: Warn = warnInConsole)
         "bad-option",
         `There is no attribute ${attributeName(name)}. Did you mean ${attributeName(nearest)}?`,
       );
-      // Tags that were written for 0.1.0 may have other scripts' attributes close to these.
-      if (LATER_NAMES.includes(nearest)) warn(error);
-      else throw error;
+      if (FIRST_NAMES.includes(nearest)) throw error;
+      warn(error);
     }
   }
   return options as unknown as GivenOptions;
+}
+
+const TAKES_ANY_TEXT = /^(signal|manifest|token|engineWorker)/;
+const KEYWORD = /^(all|relay|indexeddb|memory|no-peers|no-uploads(-hidden)?|ignore|signed|match)$/;
+
+/** A rough check that finds typos without the engine's rules: a value that no reader understood stays a string. */
+export function looksValid(options: GivenOptions): boolean {
+  const isValid = ([name, value]: [string, unknown]) =>
+    typeof value !== "string" || TAKES_ANY_TEXT.test(name) || KEYWORD.test(value);
+  return /^wss?:/.test(options.signal ?? "") && Object.entries(options).every(isValid);
 }
 
 export function attributeName(name: string): string {
@@ -125,8 +126,8 @@ export interface SiteOptions {
   readonly worker?: string;
   /** Rivulet does nothing until the visitor consents. */
   readonly consent?: "required";
-  /** The engine starts after a player's first frame. */
-  readonly engineStart?: "lazy";
+  /** `eager`: the engine starts without a peer. `lazy`: not before a player's first frame. */
+  readonly engineStart?: "eager" | "lazy";
   /** Opens the debug panel. */
   readonly panel?: boolean;
   /** Where the stats of each visit are sent: a URL, which may be relative to the page. */
@@ -152,7 +153,7 @@ const SITE_READERS: Readonly<Record<keyof SiteOptions, SiteReader>> = {
     expected: '"required" or "given"',
   },
   engineStart: {
-    read: (text) => (text === "eager" ? undefined : text === "lazy" && text),
+    read: (text) => (text === "eager" || text === "lazy") && text,
     expected: '"lazy" or "eager"',
   },
   // Other scripts use this name too, so no value is refused. What names no listed file has no effect.

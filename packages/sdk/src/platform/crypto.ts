@@ -1,6 +1,6 @@
 import { toHex } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
-import { PEER_ID_BYTES, type PeerId, parsePeerId } from "../base/ids.ts";
+import { PEER_ID_BYTES, type PeerId } from "../base/ids.ts";
 import type { Random } from "../base/random.ts";
 import type { Hasher } from "../engine/ports.ts";
 
@@ -21,6 +21,10 @@ export function webCryptoSha256(
   }
   return async (bytes) => new Uint8Array(await subtle.digest("SHA-256", unshared(bytes)));
 }
+
+/** As `webCryptoSha256`, for callers that have checked for a secure context. */
+export const sha256: Hasher = async (bytes) =>
+  new Uint8Array(await crypto.subtle.digest("SHA-256", bytes as BufferSource));
 
 /** Web Crypto refuses shared memory, so bytes in shared memory are copied. */
 export function unshared(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
@@ -55,5 +59,5 @@ export async function createIdentity(
 ): Promise<Identity> {
   const secret = randomBytes(SECRET_BYTES);
   const digest = await hasher(secret);
-  return { peer: parsePeerId(toHex(digest.subarray(0, PEER_ID_BYTES))), secret: toHex(secret) };
+  return { peer: toHex(digest.subarray(0, PEER_ID_BYTES)) as PeerId, secret: toHex(secret) };
 }

@@ -4,10 +4,10 @@ import { second } from "../base/time.ts";
 import { LAZY_START_MS, later, setupWaitMs } from "../client/deadlines.ts";
 import { loginOf } from "../client/http.ts";
 import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
+import { pageQuality } from "../client/quality/page-quality.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { abortable, deferred, within } from "../platform/timers.ts";
-import { measureInPage } from "./measuring.ts";
 import { isShareable } from "./segment-request.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
@@ -67,6 +67,10 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       startedAt = performance.now();
       if (bypassedBytes > 0) source?.bypassed?.(bypassedBytes);
     });
+  const bypassed = (bytes: number) => {
+    if (startedAt === undefined) bypassedBytes += bytes;
+    else source?.bypassed?.(bytes);
+  };
   const handOver = async (url: string, response: Response, requestedAt: number, init: RivuletRequestInit) => {
     const { playback } = init;
     // Content-Range is hidden from other origins, unless the server exposes it.
@@ -77,6 +81,7 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
     // The response time is included: on a busy page the headers are seen late, and the body then seems to take no time.
     const bytesPerSecond = (bytes.byteLength * second) / Math.max(1, performance.now() - requestedAt);
     if (bytes.byteLength >= MIN_SAMPLE_BYTES) measured = { line: { bytesPerSecond, firstByteMs: 0 } };
+    if (held++ >= MAX_HELD) return bypassed(bytes.byteLength);
     await Promise.all([started, within(HAND_OVER_AFTER_MS, needed.promise)]);
     if (!isShareable(url, init, source?.authHeaders)) return source?.bypassed?.(bytes.byteLength);
     if (source?.keep)
@@ -114,17 +119,12 @@ export function lazySource(given: LazySegmentSource): SegmentSource {
       const requestedAt = performance.now();
       const response = await fetch(url, init);
       // The player sees a truncated body in its own copy.
-      if (response.ok && held++ < MAX_HELD)
-        handOver(url, response.clone(), requestedAt, init).catch(() => undefined);
+      if (response.ok) handOver(url, response.clone(), requestedAt, init).catch(() => undefined);
       return response;
     },
-    bypassed(bytes) {
-      if (startedAt === undefined) bypassedBytes += bytes;
-      else source?.bypassed?.(bytes);
-    },
+    bypassed,
     pausePrefetch: (playlist) => source?.pausePrefetch?.(playlist),
-    measure: (media, player) =>
-      source?.measure ? source.measure(media, player) : measureInPage(media, player),
+    measure: (media, player) => (source?.measure ? source : pageQuality())?.measure?.(media, player),
     get authHeaders() {
       return source || startedAt !== undefined ? source?.authHeaders : "unknown";
     },

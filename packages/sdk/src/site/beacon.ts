@@ -14,6 +14,7 @@ import type { FallbackReason, OriginBytesByReason, VisitGroup } from "../protoco
 export interface BeaconSource {
   readonly stats: RivuletStats;
   readonly state: string;
+  readonly error?: RivuletError | undefined;
   readonly role?: "leader" | "follower" | undefined;
   on(name: "peer-connected", listener: (event: RivuletEvents["peer-connected"]) => void): () => void;
   on(name: "problem", listener: (event: RivuletError) => void): () => void;
@@ -24,6 +25,8 @@ interface BeaconOptions {
   readonly url: string;
   /** How often it sends while the page is open, ms. Default: a minute. */
   readonly everyMs?: number;
+  /** The page has no engine, and reading its `state` would start one. */
+  readonly isWaiting?: () => boolean;
   /** How it sends. Default: `navigator.sendBeacon`, or a `fetch` that outlives the page if that fails. */
   readonly send?: (url: string, body: string) => void;
 }
@@ -81,18 +84,20 @@ const MAX_PROBLEM_CODES = 50;
 /** Sends the source's stats if they changed: periodically, when the page is hidden or left, and when it is stopped. */
 export function startBeacon(
   source: BeaconSource,
-  { url, everyMs = minute, send = sendText }: BeaconOptions,
+  { url, everyMs = minute, send = sendText, isWaiting }: BeaconOptions,
   page: Window = window,
 ): Beacon {
   const { document, performance } = page;
   let sentStats: Partial<RivuletStats> = {};
   let sentAtMs = performance.now();
   let peersSeen = source.stats.peers.length;
-  let problems: Record<string, number> = {};
+  // The start may have failed before this script loaded.
+  let problems: Record<string, number> = source.error ? { [source.error.code]: 1 } : {};
   let unreachable: unknown;
 
   const sendChanges = () => {
-    const { state, role = "alone" } = source;
+    const { role = "alone" } = source;
+    const state = isWaiting?.() ? "starting" : source.state;
     const given: Omit<RivuletStats, "originDecodedBytes"> = source.stats;
     // An engine of an earlier release counts decoded bytes only.
     const stats = { originDecodedBytes: given.originBytes, ...given };

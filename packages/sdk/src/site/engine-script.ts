@@ -1,12 +1,10 @@
 /*
- * `rivulet-engine.js`: the engine and everything else that only the leader tab needs. `rivulet.js` loads it there,
- * and starts the same file as the engine worker.
+ * The exports of `rivulet-engine.js` that earlier releases use.
  *
  * After a deployment a browser may still have the `rivulet.js` of an earlier release in its cache. These exports, what they
  * take and the members that `rivulet.js` uses must therefore keep their names.
  */
 
-import { hostEngineInWorker } from "../client/engine-worker/engine-host.ts";
 import { warnOfOtherVersion } from "../platform/console.ts";
 
 export { VERSION as version } from "../base/version.ts";
@@ -19,5 +17,3 @@ export { LeaderTab } from "./tabs/leader-tab.ts";
 // `rivulet.js` compares the versions, except that of 0.1.0.
 const loader = (globalThis as { readonly Rivulet?: { readonly version?: string } }).Rivulet;
 if (loader && !loader.version) warnOfOtherVersion("rivulet.js");
-
-hostEngineInWorker();

@@ -1,41 +1,18 @@
 import { second } from "../base/time.ts";
 import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
-import { deferred } from "../platform/timers.ts";
 import { ifAllowed } from "./csp.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 import { callServiceWorker } from "./service-worker-registration.ts";
-import type { SharedRivulet } from "./shared-rivulet.ts";
-
-/** Whether the visitor consented. Rivulet does not store this: the site's consent dialog does. */
-export class Consent {
-  #isGiven = false;
-  readonly #agreement = deferred();
-
-  /** Settles when the visitor has agreed. */
-  get given(): Promise<void> {
-    return this.#agreement.promise;
-  }
-
-  get isGiven(): boolean {
-    return this.#isGiven;
-  }
-
-  give(): void {
-    this.#isGiven = true;
-    this.#agreement.resolve();
-  }
-}
 
 /** Service Workers of earlier releases do not reply to `forget`. */
 const FORGET_TIMEOUT_MS = second / 5;
 
 /**
- * Undoes what was done with a visitor's consent: ends this page's instance, removes what is stored, and unregisters the
+ * Undoes what was done with a visitor's consent: removes what is stored, and unregisters the
  * Service Workers that are Rivulet's alone. Other tabs continue until they are closed.
  */
-export async function forget(current: SharedRivulet | undefined): Promise<void> {
-  await current?.destroy();
+export async function forget(): Promise<void> {
   const controller = ifAllowed(() => navigator.serviceWorker?.controller);
   // Otherwise the Service Worker would store again what it has in memory.
   if (controller) await callServiceWorker(controller, { rivulet: "forget" }, FORGET_TIMEOUT_MS);

@@ -2,9 +2,9 @@ import { mayStore } from "../client/may-store.ts";
 import { DEFAULTS, type GivenOptions } from "../client/options.ts";
 import type { Rivulet } from "../client/rivulet.ts";
 import { warnInConsole } from "../platform/console.ts";
+import { type Load, loadOf, observeTimings, type Timing } from "../platform/loads.ts";
 import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { readCache } from "./seeding/cache-reader.ts";
-import { type Load, loadOf, observeTimings, type Timing } from "./seeding/loads.ts";
 import { readThrough } from "./seeding/remote-cache.ts";
 import { type HttpCache, Seeder, type SeederParts } from "./seeding/seeder.ts";
 

@@ -5,3 +5,6 @@ import type { LoadExtension } from "../client/extensions/index.ts";
 export const loadExtension: LoadExtension = async () => {
   throw new RivuletError("unsupported-browser", "rivulet.js is older than the engine: update it.");
 };
+
+/** Replaces `client/engine-worker/bundled.ts` in `rivulet-core.js`, likewise. */
+export { loadExtension as loadWorkerScript };

@@ -11,27 +11,23 @@ export function isControlVisit({ sharing }: Pick<Rivulet, "sharing">): boolean {
 }
 
 /**
- * Reports whether the engine has peers (`company`), as soon as that is known and whenever it changes. `hadPeers`: whether
- * it had any since the watch began; undefined in the control group, whose visits say nothing about the next one. Returns
+ * Reports whether the engine has peers (`company`), as soon as that is known and whenever it changes. A visit of the control group says nothing about the next one. Returns
  * a function that stops it.
  */
 export function watchPeers(
   engine: Pick<Rivulet, "company" | "sharing" | "on" | "stats">,
-  onChange: (hasPeers: boolean | undefined, hadPeers: boolean | undefined) => void,
+  onChange: (hasPeers: boolean | undefined, isControl: boolean) => void,
 ): () => void {
   const peers = new Set(engine.stats.peers.map(({ peer }) => peer));
   let reported: boolean | undefined;
-  let hadPeers = false;
   let wasControl = false;
   let alonePolls = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const check = () => {
     clearTimeout(timer);
     const hasPeers = engine.company;
-    hadPeers ||= hasPeers === true;
     const isControl = isControlVisit(engine);
-    if (hasPeers !== reported || isControl !== wasControl)
-      onChange(hasPeers, isControl ? undefined : hadPeers);
+    if (hasPeers !== reported || isControl !== wasControl) onChange(hasPeers, isControl);
     wasControl = isControl;
     reported = hasPeers;
     const mayChange = hasPeers !== false || alonePolls++ < ALONE_POLLS;

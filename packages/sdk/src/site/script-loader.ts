@@ -1,122 +1,104 @@
 import { RivuletError } from "../base/errors.ts";
-import { second } from "../base/time.ts";
 import { VERSION } from "../base/version.ts";
 import type { Extensions } from "../client/extensions/index.ts";
+import type { PluginNeed } from "../client/plugin-needs.ts";
+import type { StartWaiting } from "../client/waiting-plugin.ts";
 import { warnOfOtherVersion } from "../platform/console.ts";
-import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { parseUrl } from "../platform/urls.ts";
-import { loadUnderCsp } from "./csp.ts";
 
 /** The scripts that `rivulet.js` loads when they are needed, and what they export. */
-export interface Modules extends Extensions {
-  readonly engine: typeof import("./engine-script.ts");
+interface Modules extends Extensions, Record<`plugins-${PluginNeed}`, typeof import("./plugins-script.ts")> {
+  /** See `loadSite`: that script imports this file's types. */
+  readonly site: unknown;
+  readonly core: typeof import("./core-script.ts");
+  readonly worker: typeof import("./worker-script.ts");
+  readonly beacon: typeof import("./beacon-script.ts");
   readonly native: typeof import("./native-hls/index.ts");
   readonly panel: typeof import("./panel/index.ts");
+  readonly [waiting: `waiting-${string}`]: { readonly start: StartWaiting };
 }
 
-/** `file`: the name, with a query that changes with the contents. `integrity`: as the attribute takes it. */
-export type BuiltScripts = Record<keyof Modules, { readonly file: string; readonly integrity: string }>;
+/** Those that `rivulet-engine.js` contains too. */
+const PART = /^(site|core|worker|plugins|beacon)/;
+
+export interface BuiltScripts {
+  /** For each script's URL. It changes with their contents, so that no cache mixes two releases. */
+  readonly query: string;
+  /** SHA-256 in base64, by name: of `rivulet-engine.js`, and of what loads before it. That script exports the others. */
+  readonly hashes: Record<string, string>;
+  readonly waiting: readonly `waiting-${string}`[];
+}
 
 /** unpkg and jsDelivr serve `rivulet.js` at the package's name, with a version or without. */
 const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 
-/** The page waits at most this long to learn why a script did not load. */
-const DIAGNOSIS_MS = second;
-
 /** Finds and loads the other scripts, with the script tag's nonce, and with Subresource Integrity (SRI) if the tag has it. */
 export class ScriptLoader {
-  readonly #built: BuiltScripts;
+  readonly built: BuiltScripts;
+  readonly tag: HTMLScriptElement | undefined;
   readonly #engineUrl: string;
-  readonly #nonce: string;
-  /** Without `integrity` on the tag, a host may minify the scripts again, and a cache may mix two releases. */
-  readonly #hasSri: boolean;
+  /** The parts are taken from `rivulet-engine.js`. */
+  #isWhole: boolean;
 
   constructor(built: BuiltScripts, tag: HTMLScriptElement | undefined) {
-    this.#built = built;
-    this.#engineUrl = engineUrl(built.engine.file, tag);
-    this.#nonce = tag?.nonce ?? "";
-    this.#hasSri = Boolean(tag?.integrity);
+    const given = tag?.dataset.engine;
+    const own = (tag?.src || document.baseURI).replace(SHORT_ADDRESS, `/@rivulet/sdk@${VERSION}/dist/`);
+    this.built = built;
+    this.tag = tag;
+    this.#engineUrl = given
+      ? this.#resolve(given, document.baseURI)
+      : this.#resolve("rivulet-engine.js", own);
+    this.#isWhole = Boolean(tag?.integrity || given);
   }
 
-  /**
-   * The engine's script, if the engine worker may run it by default. Browsers start no cross-origin Web Worker, and apply
-   * SRI to none. A CSP with nonces would report it as a violation.
-   */
-  get workerUrl(): string | undefined {
-    const mayRun = this.#engineUrl.startsWith(`${origin}/`) && !this.#hasSri && !this.#nonce;
-    return mayRun ? this.#engineUrl : undefined;
+  /** The attributes of the link that preloads a script. */
+  linkTo(name: keyof Modules): { readonly rel: string; readonly href: string; readonly integrity: string } {
+    const { hashes } = this.built;
+    const file = this.#isWhole && PART.test(name) && !hashes[name] ? "engine" : name;
+    const href = file === "engine" ? this.#engineUrl : this.#resolve(`rivulet-${file}.js`, this.#engineUrl);
+    // Without `integrity` on the tag, a host may minify the scripts again.
+    return { rel: "modulepreload", href, integrity: this.tag?.integrity ? `sha256-${hashes[file]}` : "" };
   }
 
-  /** Has the browser fetch something that is needed soon. */
-  preload(link: Partial<HTMLLinkElement>): void {
-    document.head.append(Object.assign(document.createElement("link"), { nonce: this.#nonce, ...link }));
+  /** Has the browser fetch something. */
+  add(attributes: Partial<HTMLLinkElement | HTMLScriptElement>, name = "link"): void {
+    document.head.append(
+      Object.assign(document.createElement(name), { nonce: this.tag?.nonce ?? "" }, attributes),
+    );
   }
 
-  preloadModule(name: keyof Modules): void {
-    // What is preloaded is not checked again when it runs.
-    const integrity = this.#hasSri ? this.#built[name].integrity : "";
-    this.preload({ rel: "modulepreload", href: this.#url(name), integrity });
-  }
-
-  /** @throws RivuletError `unsupported-browser`, which names the cause. */
+  /** @throws RivuletError `unsupported-browser`. Browsers log the cause themselves, and do not tell the page. */
   async load<Name extends keyof Modules>(name: Name): Promise<Modules[Name]> {
-    const url = this.#url(name);
+    const link = this.linkTo(name);
+    const { href, integrity } = link;
     try {
-      const module: Modules[Name] = await loadUnderCsp(url, async () => {
-        if (this.#hasSri) await this.#check(name);
-        // For sites that pass this script through a bundler.
-        return import(/* webpackIgnore: true */ /* @vite-ignore */ url);
-      });
-      warnOfOtherVersion(`rivulet-${name}.js`, module.version);
+      // `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked.
+      if (integrity)
+        await new Promise((onload, onerror) => {
+          // Unlike a script, a link needs no policy under Trusted Types.
+          if (keepsPreloadedModules()) this.add({ ...link, onload, onerror });
+          else this.add({ type: "module", src: trustedUrl(href), integrity, onload, onerror }, "script");
+        });
+      // For sites that pass this script through a bundler.
+      const module = await import(/* webpackIgnore: true */ /* @vite-ignore */ href);
+      warnOfOtherVersion(href.replace(/.*\/|\?.*/g, ""), module.version);
+      Object.assign(this.built.hashes, module.hashes);
       return module;
     } catch (cause) {
-      if (cause instanceof RivuletError) throw cause;
-      const message = `The ${name} script could not be loaded from ${url}: ${await this.#advice(name)}.`;
+      if (PART.test(name) && href !== this.#engineUrl) {
+        // The site serves only the files that an earlier release had.
+        this.#isWhole = true;
+        return this.load("core" as Name);
+      }
+      const message = `${href} did not load. Serve it unmodified, or set data-engine; allow it by CORS and in the CSP. \`rivulet check\` finds the cause.`;
       throw new RivuletError("unsupported-browser", message, { cause });
     }
   }
 
-  #url(name: keyof Modules): string {
-    return name === "engine" ? this.#engineUrl : beside(this.#built[name].file, this.#engineUrl);
+  #resolve(file: string, base: string): string {
+    return parseUrl(/[?#]/.test(file) ? file : file + this.built.query, base)?.href ?? file;
   }
-
-  /** `import()` takes no hash. An element does, and `import()` of the same URL then gets the module that it checked. */
-  #check(name: keyof Modules): Promise<unknown> {
-    return new Promise((onload, onerror) => {
-      const url = this.#url(name);
-      const common = { integrity: this.#built[name].integrity, onload, onerror };
-      // Unlike a script, a link needs no policy under Trusted Types.
-      if (keepsPreloadedModules()) return this.preload({ ...common, rel: "modulepreload", href: url });
-      const script = { ...common, type: "module", nonce: this.#nonce, src: trustedUrl(url) };
-      document.head.append(Object.assign(document.createElement("script"), script));
-    });
-  }
-
-  async #advice(name: keyof Modules): Promise<string> {
-    if (await Promise.race([lacksCors(this.#url(name)), sleep(DIAGNOSIS_MS)]))
-      return "its host must send the header Access-Control-Allow-Origin (CORS)";
-    const exactly = this.#hasSri
-      ? ` of ${VERSION}, unmodified (the tag's integrity attribute enables SRI),`
-      : "";
-    const where = name === "engine" ? "rivulet.js, or set its URL with data-engine" : "the engine";
-    return `serve rivulet-${name}.js${exactly} beside ${where}`;
-  }
-}
-
-function engineUrl(file: string, tag: HTMLScriptElement | undefined): string {
-  const given = tag?.dataset.engine;
-  if (given) {
-    // Our query keeps a cache from serving an older engine.
-    const query = /[?#]/.test(given) ? "" : file.slice(file.indexOf("?"));
-    return beside(given + query, document.baseURI);
-  }
-  const own = tag?.src || document.baseURI;
-  return beside(file, own.replace(SHORT_ADDRESS, `/@rivulet/sdk@${VERSION}/dist/`));
-}
-
-function beside(file: string, base: string): string {
-  return parseUrl(file, base)?.href ?? file;
 }
 
 /** True of Chromium and Firefox, and not known of Safari. A module that was fetched a second time would run unchecked. */
@@ -124,11 +106,4 @@ function keepsPreloadedModules(): boolean {
   return (
     document.createElement("link").relList.supports("modulepreload") && !navigator.vendor.startsWith("Apple")
   );
-}
-
-/** Browsers do not tell a page why a module failed. A host without CORS headers responds only in `no-cors` mode. */
-async function lacksCors(url: string): Promise<boolean> {
-  if (url.startsWith(`${origin}/`)) return false;
-  const responds = (mode: RequestMode) => fetch(url, { method: "HEAD", mode }).then(Boolean, () => false);
-  return !(await responds("cors")) && responds("no-cors");
 }

@@ -1,32 +1,36 @@
 import { RivuletError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { fixedWaitMs } from "../client/deadlines.ts";
+import { debugSetting } from "../client/debug-log.ts";
 import type { GivenOptions } from "../client/options.ts";
-import { pageQuality } from "../client/quality/page-quality.ts";
-import { readScriptTag, readSiteTag } from "../client/script-attributes.ts";
+import { looksValid, readScriptTag, readSiteTag, type SiteOptions } from "../client/script-attributes.ts";
 import { warnInConsole, warnOfOtherVersion } from "../platform/console.ts";
-import { type AssetSource, serveElements } from "./elements/elements.ts";
-import { Consent, forget } from "./forget.ts";
+import { earlyElements } from "./elements/early-elements.ts";
+import { watchElements } from "./elements/element-watcher.ts";
 import type { RivuletGlobal } from "./global.ts";
 import { ownTag } from "./own-tag.ts";
 import { type BuiltScripts, ScriptLoader } from "./script-loader.ts";
 import { SharedRivulet } from "./shared-rivulet.ts";
-import { Site } from "./site.ts";
+import { loadSite, Visit } from "./visit.ts";
 
 /*
- * `rivulet.js`, which pages load with a script tag. It stays small by leaving the engine to `rivulet-engine.js`, which only
- * the leader tab loads. The build fills in the names and hashes of the other scripts.
+ * `rivulet.js`, which pages load with a script tag. It is all that a visitor without peers needs. The build fills in the
+ * names and hashes of the other scripts.
  */
 declare const BUILT_SCRIPTS: BuiltScripts;
 
 const tag = ownTag();
 const scripts = new ScriptLoader(BUILT_SCRIPTS, tag);
-const consent = new Consent();
+/** That of the script tag's instance. */
+let visit: Visit | undefined;
+let allow = (): void => undefined;
 
 /** For pages that create their own instances. All instances for one manifest share one engine. */
 class Rivulet extends SharedRivulet {
   constructor(options: GivenOptions) {
-    super(options, new Site(scripts, options, {}).environment(Promise.resolve()));
+    const own = new Visit(scripts, options, {});
+    super(options, own);
+    own.start(false);
   }
 }
 
@@ -35,18 +39,21 @@ const rivuletGlobal: RivuletGlobal = {
   Rivulet,
   RivuletError,
   current: undefined,
-  controlled: Promise.resolve(false),
-  allow: () => consent.give(),
-  forget: () => forget(rivuletGlobal.current),
-  panel: async () => undefined,
-};
-
-/** Without an instance, elements with `data-rivulet` load from the origin. */
-const BROWSER: AssetSource = {
-  ready: Promise.resolve(),
-  controlled: Promise.resolve(false),
-  fetch: (url) => fetch(url),
-  sizeOf: () => undefined,
+  get controlled() {
+    visit?.wake();
+    return (
+      visit?.site.then(
+        (site) => site.controlled,
+        () => false,
+      ) ?? Promise.resolve(false)
+    );
+  },
+  allow: () => allow(),
+  async forget() {
+    await rivuletGlobal.current?.destroy();
+    await (await loadSite(scripts)).forget();
+  },
+  panel: togglePanel,
 };
 
 // A page that only wants the class uses a tag without attributes.
@@ -62,49 +69,43 @@ if (!existing?.current) {
 } else if (hasAttributes)
   warnInConsole("rivulet.js is on this page twice: only the first script tag is used.");
 
-function start(tag: HTMLScriptElement): void {
+function start({ dataset }: HTMLScriptElement): void {
   try {
-    const options = readScriptTag(tag.dataset);
-    const siteOptions = readSiteTag(tag.dataset);
-    if (siteOptions.consent !== "required") consent.give();
-    const site = new Site(scripts, options, siteOptions);
-    const environment = site.environment(consent.given);
-    // What happened before the visitor's consent is never reported.
-    if (!consent.isGiven) void consent.given.then(() => environment.quality?.take());
-    const current = new SharedRivulet(options, environment);
-    rivuletGlobal.current = current;
-    const served = consent.given.then(() => site.start(current));
-    rivuletGlobal.controlled = consent.given.then(() => site.controlled(served));
-    rivuletGlobal.panel = () => site.togglePanel(current);
-    serveElements(
-      {
-        ready: consent.isGiven ? current.ready : Promise.reject(new Error("The visitor has not consented.")),
-        controlled: consent.isGiven ? served : Promise.resolve(false),
-        patienceMs: fixedWaitMs(options),
-        servesAtOnce: () => consent.isGiven && site.servesAtOnce,
-        isFirstVisit: wasDownloaded(tag),
-        fetch: (url) => current.fetch(url),
-        sizeOf: (url) => current.sizeOf(url),
-        lookUp: (url) => current.lookUp(url),
-        onNeeded: () => site.needEngine(),
-        mark: (urls) => site.mark(urls),
-        serviceWorker: () => site.serviceWorker,
-        storeBytes: site.storeBytes,
-        quality: pageQuality(),
-      },
-      document,
-    );
+    const options = readScriptTag(dataset);
+    const siteOptions = readSiteTag(dataset);
+    const own = new Visit(scripts, options, siteOptions);
+    const current = new SharedRivulet(options, own);
+    visit = own;
+    rivuletGlobal.current = own.current = current;
+    allow = () => {
+      if (own.hasConsent) return;
+      own.start(mayWait(options, siteOptions));
+      if (siteOptions.beacon)
+        scripts.load("beacon").then(({ sendBeacons }) => sendBeacons(own, current), warnInConsole);
+      document.addEventListener("keydown", ({ altKey, shiftKey, code }) => {
+        if (altKey && shiftKey && code === "KeyR") void togglePanel();
+      });
+    };
+    if (!siteOptions.consent) allow();
   } catch (error) {
-    // An unknown attribute, or an invalid site attribute. The instance reports invalid options itself.
+    // An unknown attribute, or an invalid site attribute. The engine reports invalid options.
     warnInConsole(error);
-    serveElements(BROWSER, document);
   }
+  watchElements(earlyElements(visit), document);
 }
 
-/** False for a script from the browser's cache, and where its server does not allow Resource Timing. */
-function wasDownloaded({ src }: HTMLScriptElement): boolean {
-  const [timing] = performance.getEntriesByName(src) as PerformanceResourceTiming[];
-  return timing !== undefined && timing.encodedBodySize > 0 && timing.transferSize > timing.encodedBodySize;
+/** False where the engine has work without a peer: other ways to find one, requests that wait for one, or an error to report. */
+function mayWait(options: GivenOptions, { engineStart, panel }: SiteOptions): boolean {
+  const needsEngine = options.authHeaders ?? options.superPeers ?? options.gateways ?? fixedWaitMs(options);
+  const isDebugged = panel || debugSetting(options.debug);
+  const canShare = isSecureContext && "RTCPeerConnection" in window && looksValid(options);
+  return engineStart !== "eager" && !needsEngine && !isDebugged && canShare;
+}
+
+function togglePanel(): Promise<void> {
+  return loadSite(scripts)
+    .then((site) => visit && site.togglePanel(visit))
+    .catch(warnInConsole);
 }
 
 /** Without this, elements with `data-rivulet` would stay empty. */
@@ -113,5 +114,5 @@ function serveWithoutInstance(): void {
   warnInConsole(
     "Some elements have data-rivulet, but the script tag has neither data-signal nor data-manifest.",
   );
-  serveElements(BROWSER, document);
+  watchElements(earlyElements(), document);
 }

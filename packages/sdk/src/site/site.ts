@@ -1,156 +1,92 @@
-import { second } from "../base/time.ts";
-import { fixedWaitMs, LAZY_START_MS, startTimeoutMs } from "../client/deadlines.ts";
+import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
-import type { PrefetchSite } from "../client/next-page/wishes.ts";
-import type { GivenOptions } from "../client/options.ts";
-import { pageQuality } from "../client/quality/page-quality.ts";
-import type { SiteOptions } from "../client/script-attributes.ts";
-import { startWorker } from "../client/start-worker.ts";
-import { storedUnreachable } from "../client/unreachable.ts";
+import { pageQuality, type QualityReader } from "../client/quality/page-quality.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
-import { deferred, within } from "../platform/timers.ts";
-import { dialEarly } from "../platform/tracker/early-dial.ts";
-import { isIpfs, pageUrl, parseUrl } from "../platform/urls.ts";
-import { type Beacon, startBeacon } from "./beacon.ts";
+import { deferred } from "../platform/timers.ts";
+import { pageUrl, parseUrl } from "../platform/urls.ts";
 import { ifAllowed } from "./csp.ts";
+import { elementServer } from "./elements/elements.ts";
+import { loadEngine } from "./engine-loader.ts";
+import { adoptFromHttpCache } from "./http-cache.ts";
 import { watchLinks } from "./link-watcher.ts";
 import { watchNativeHls } from "./native-hls-loader.ts";
+import { togglePanel } from "./on-demand.ts";
+import { honoursOnlyIfCached } from "./only-if-cached.ts";
 import { watchPeers } from "./peer-watch.ts";
-import type { Modules, ScriptLoader } from "./script-loader.ts";
+import { seedHeld } from "./presence/takeover.ts";
 import { personalLoads, reportPageLoads } from "./seeding/page-loads.ts";
-import { hasRivuletName } from "./service-worker-name.ts";
 import type { SharedRivulet } from "./shared-rivulet.ts";
 import { startedMedia } from "./started-media.ts";
+import { JoinedPage } from "./tabs/joined-page.ts";
+import { LeaderTab } from "./tabs/leader-tab.ts";
 import { ServiceWorkerClient } from "./tabs/service-worker-client.ts";
-import type { TabEnvironment, TabRole } from "./tabs/tab-role.ts";
+import type { OriginRequests, RoleEnvironment } from "./tabs/tab-role.ts";
+import type { VisitState } from "./visit-state.ts";
 
-/** Everything around a page's instance: it loads the engine's script, and runs the Service Worker, the beacon and the panel. */
+/** A page that has woken: it joins the site's tabs, and connects their engine to the Service Worker and the elements. */
 export class Site {
-  readonly #scripts: ScriptLoader;
-  readonly #options: GivenOptions;
-  readonly #siteOptions: SiteOptions;
-  /** The options' URLs are relative to the address that the page had when it was loaded. */
-  readonly #base = pageUrl();
-  /** False: nothing may be written on disk. */
-  readonly #mayStore: boolean;
-  /** The last visit had no peers. The engine then waits until the page's own files are loaded. */
-  readonly #wasAlone: boolean;
-  readonly #isLazy: boolean;
-  /** A Service Worker has seen all requests of this page. */
-  readonly #wasControlled = Boolean(ifAllowed(() => navigator.serviceWorker)?.controller);
-  readonly #needed = deferred();
+  readonly page: JoinedPage;
+  readonly controlled: Promise<boolean>;
+  readonly #visit: VisitState;
   readonly #started = deferred();
+  readonly #mayStore: boolean;
+  #onQuality: (() => void) | undefined;
   #serviceWorker: ServiceWorkerClient | undefined;
-  #beacon: Beacon | undefined;
-  #panel: ReturnType<Modules["panel"]["openPanel"]> | undefined;
 
-  constructor(scripts: ScriptLoader, options: GivenOptions, siteOptions: SiteOptions) {
-    this.#scripts = scripts;
-    this.#options = options;
-    this.#siteOptions = siteOptions;
-    this.#mayStore = mayStore(options);
-    this.#wasAlone = this.#mayStore && storedUnreachable.has("others");
-    this.#isLazy = siteOptions.engineStart === "lazy";
+  constructor(visit: VisitState) {
+    this.#visit = visit;
+    this.#mayStore = mayStore(visit.options);
+    this.page = new JoinedPage(visit.options, this.#environment(), visit.page);
+    const current = visit.page.signal.aborted ? undefined : visit.current;
+    const served = Promise.resolve(current ? this.#startServiceWorker(current) : false);
+    void served.finally(this.#started.resolve);
+    this.controlled = (this.#servesAtOnce && this.#serviceWorker?.controlled) || served;
+    if (current) this.#servePage(current, served);
+    if (visit.siteOptions.panel) togglePanel(visit, false).catch(warnInConsole);
+    visit.onHeld = () => void seedHeld(visit, this.page.role);
+    visit.onHeld();
+    const isControlled = () => this.#serviceWorker?.isControlled ?? visit.controller !== undefined;
+    reportPageLoads(
+      { manifest: visit.options.manifest ?? "", log: visit.requests },
+      this.page.role,
+      isControlled,
+    );
+    // A follower has no use for its socket.
+    void this.page.ready.catch(Boolean).then(() => visit.waiting?.stop());
   }
 
-  environment(consent: Promise<void>): TabEnvironment {
-    const scripts = this.#scripts;
-    let module: Modules["engine"];
-    const wasControlled = this.#wasControlled;
-    let tabRole: TabRole | undefined;
-    const quality = pageQuality()?.reader((url) => {
-      const tab = tabRole?.tab;
-      return tab?.state === "running" ? (tab.sizeOf(url) ?? 0) : undefined;
-    });
-    const mayLoad = this.#deferral() ?? consent;
-    // Electing the leader tab takes a while. In the other tabs the script is in the browser's cache already.
-    void Promise.all([consent, mayLoad]).then(() => {
-      scripts.preloadModule("engine");
-      if (this.#options.superPeers?.length) scripts.preloadModule("network");
-    });
+  #environment(): RoleEnvironment {
+    const visit = this.#visit;
+    const quality = this.#takeOverQuality();
     return {
       get pageUrl() {
         return pageUrl();
       },
       locks: ifAllowed(() => navigator.locks),
-      consent,
+      startedAt: visit.wokenAt,
       quality,
-      extension: scripts.load.bind(scripts),
       watchLinks: this.#linkWatcher(),
-      isLazy: this.#isLazy,
-      onNeeded: this.#needed.resolve,
       loadEngine: async () => {
-        await mayLoad;
-        // The engine needs the manifest and the signaling server. Starting both now saves one or more round trips.
-        if (isIpfs(this.#manifest)) scripts.preloadModule("ipfs");
-        else if (this.#manifest)
-          scripts.preload({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: this.#manifest });
-        const socket = dialEarly(this.#options);
-        const dialledAt = performance.now();
-        const url = this.#options.engineWorker ?? scripts.workerUrl;
-        const start = () => (typeof url === "string" && url ? startWorker(url) : undefined);
-        // The engine worker starts while the page loads the same script, and is terminated unless an engine then uses it.
-        let early = start();
-        const endEarly = () => {
-          early?.worker?.terminate();
-          early = undefined;
-        };
-        module = await scripts.load("engine").finally(() => setTimeout(endEarly, UNUSED_WORKER_MS));
-        const worker = () => {
-          const started = early ?? start();
-          early = undefined;
-          return started;
-        };
-        const { LeaderTab, Rivulet, browserEnvironment } = module;
-        const environment = Object.assign(browserEnvironment(socket, socket && dialledAt), {
-          extension: scripts.load.bind(scripts),
-          worker,
-          // The page's reader outlives its engines.
-          quality: () => quality && { ...quality, close: () => undefined },
-          prefetchSite: {
-            readCached: async (url) =>
-              (await module.honoursOnlyIfCached(url)) ? this.#serviceWorker?.read(url) : undefined,
-            onStored: (page, urls) => this.#serviceWorker?.prefetched(page, urls),
-          } satisfies PrefetchSite,
+        const createEngine = await loadEngine(visit, {
+          quality: (onChange) => {
+            this.#onQuality = onChange;
+            return quality;
+          },
+          readCached: async (url) =>
+            (await honoursOnlyIfCached(url)) ? this.#serviceWorker?.read(url) : undefined,
+          onStored: (page, urls) => this.#serviceWorker?.prefetched(page, urls),
         });
-        return (options, parts) => new LeaderTab({ ...parts, engine: new Rivulet(options, environment) });
-      },
-      onRole: (role) => {
-        tabRole = role;
-        reportPageLoads(this.#manifest, role, () => this.#serviceWorker?.isControlled ?? wasControlled);
+        return (parts) => new LeaderTab({ ...parts, engine: createEngine() });
       },
       onLead: (tab, originRequests) => {
-        const connect = () => {
-          const stops = [
-            module.adoptFromHttpCache(tab.engine, this.#serviceWorker, {
-              tab,
-              wasControlled,
-              options: this.#options,
-            }),
-            this.#serviceWorker?.lead(tab, originRequests),
-          ];
-          tab.report?.(personalLoads(this.#manifest));
-          void tab.started.then(() => {
-            if (tab.state !== "running") return;
-            const stop = watchPeers(tab.engine, (hasPeers, hadPeers) => {
-              this.#serviceWorker?.reportPeers(hasPeers, hadPeers === undefined);
-              if (hasPeers !== undefined && this.#mayStore)
-                storedUnreachable.set("others", hadPeers === undefined ? this.#wasAlone : !hadPeers);
-            });
-            stops.push(stop);
-          });
-          return () => {
-            for (const stop of stops) stop?.();
-          };
-        };
-        let disconnect = connect();
+        let disconnect = this.#connect(tab, originRequests);
         const unlisten = tab.engine.on("recovered", () => {
           disconnect();
-          disconnect = connect();
+          disconnect = this.#connect(tab, originRequests);
         });
         return () => {
-          this.#beacon?.reset();
+          visit.beacon?.reset();
           unlisten();
           disconnect();
         };
@@ -158,113 +94,108 @@ export class Site {
     };
   }
 
-  /** Starts what needs the visitor's consent. True when the Service Worker handles this page's requests from now on. */
-  async start(current: SharedRivulet): Promise<boolean> {
-    const named = (this.#siteOptions.prefetch ?? "").split(",").map((one) => one.trim());
-    if (this.#siteOptions.prefetch) current.prefetch(named.filter((one) => one && parseUrl(one, this.#base)));
-    return this.#start(current).finally(this.#started.resolve);
+  #takeOverQuality(): QualityReader | undefined {
+    const visit = this.#visit;
+    const reader = pageQuality(visit.media.seen)?.reader(
+      (url) => {
+        const { tab } = this.page.role;
+        return tab?.state === "running" ? (tab.sizeOf(url) ?? 0) : undefined;
+      },
+      () => this.#onQuality?.(),
+    );
+    // What happened before the visitor's consent is never reported.
+    if (visit.siteOptions.consent && visit.plugins.length === 0) reader?.take();
+    for (const plugin of visit.plugins) plugin.close();
+    if (reader) visit.quality = reader;
+    return reader;
   }
 
-  async #start(current: SharedRivulet): Promise<boolean> {
-    const { worker, beacon, panel } = this.#siteOptions;
-    if (beacon !== undefined) this.#beacon = startBeacon(current, { url: new URL(beacon, this.#base).href });
-    if (panel) void this.togglePanel(current, false);
-    document.addEventListener("keydown", ({ altKey, shiftKey, code }) => {
-      if (altKey && shiftKey && code === "KeyR") void this.togglePanel(current);
+  /** Returns a function that disconnects the engine again. */
+  #connect(tab: LeaderTab, originRequests: OriginRequests): () => void {
+    const { options, controller, requests } = this.#visit;
+    const worker = this.#serviceWorker;
+    const stops = [
+      adoptFromHttpCache(tab.engine, worker, { tab, options, wasControlled: controller !== undefined }),
+      worker?.lead(tab, originRequests),
+    ];
+    tab.report(personalLoads(requests));
+    void tab.started.then(() => {
+      if (worker && tab.state === "running")
+        stops.push(watchPeers(tab.engine, worker.reportPeers.bind(worker)));
     });
+    return () => {
+      for (const stop of stops) stop?.();
+    };
+  }
+
+  /** True when the Service Worker handles this page's requests from now on. */
+  async #startServiceWorker(current: SharedRivulet): Promise<boolean> {
+    const { options, siteOptions, scripts, base } = this.#visit;
+    const { worker = "off" } = siteOptions;
     const container = ifAllowed(() => navigator.serviceWorker);
-    if (worker === undefined || worker === "off" || !container) return false;
-    watchNativeHls(container, this.#scripts, {
+    if (worker === "off" || !container) return false;
+    watchNativeHls(container, scripts, {
       rivulet: current,
-      authHeaders: this.#options.authHeaders,
+      authHeaders: options.authHeaders,
       announce: (isServing) => this.#serviceWorker?.servesStreams(isServing),
     });
     this.#serviceWorker = new ServiceWorkerClient({
       container,
-      url: new URL(worker, this.#base).href,
-      manifest: this.#manifest,
+      url: new URL(worker, base).href,
+      manifest: options.manifest ?? "",
       mayStore: this.#mayStore,
-      isGuarded: Boolean(this.#options.authHeaders),
+      isGuarded: Boolean(options.authHeaders),
       startedMedia,
-      waitsForPeers: (fixedWaitMs(this.#options) ?? 0) > 0,
+      waitsForPeers: (fixedWaitMs(options) ?? 0) > 0,
     });
-    return this.#serviceWorker.serves(current, startTimeoutMs(this.#options));
+    return this.#serviceWorker.serves(current, startTimeoutMs(options));
   }
 
-  /** What the page's own scripts wait for. `served`: the result of `start`, which waits for an engine that may be deferred. */
-  controlled(served: Promise<boolean>): Promise<boolean> {
-    const isDeferred = this.#wasAlone || this.#isLazy;
-    return ((isDeferred || this.servesAtOnce) && this.#serviceWorker?.controlled) || served;
+  #servePage(current: SharedRivulet, served: Promise<boolean>): void {
+    const visit = this.#visit;
+    const { options, siteOptions, base } = visit;
+    const { quotaBytes = DEFAULT_QUOTA_BYTES, memoryBytes = DEFAULT_MEMORY_BYTES } = options;
+    const named = (siteOptions.prefetch ?? "").split(",").map((one) => one.trim());
+    current.prefetch(named.filter((one) => one && parseUrl(one, base)));
+    visit.elements = elementServer({
+      ready: current.ready,
+      controlled: served,
+      patienceMs: fixedWaitMs(options),
+      startedAt: visit.wokenAt,
+      servesAtOnce: () => this.#servesAtOnce,
+      isFirstVisit: wasDownloaded(import.meta.url),
+      fetch: (url) => current.fetch(url),
+      sizeOf: (url) => current.sizeOf(url),
+      lookUp: (url) => current.lookUp(url),
+      mark: async (urls) => this.#serviceWorker?.mark(urls),
+      serviceWorker: () => this.#serviceWorker?.worker,
+      storeBytes: this.#mayStore ? quotaBytes : memoryBytes,
+    });
   }
 
   /**
    * The Service Worker knows the manifest from an earlier page, so nothing need wait for the engine: by default no request
    * waits for peers to connect.
    */
-  get servesAtOnce(): boolean {
-    const { controller = null } = ifAllowed(() => navigator.serviceWorker) ?? {};
-    const isOurs = this.#serviceWorker?.isControlled ?? hasRivuletName(controller);
-    return this.#wasControlled && isOurs && this.#mayStore && !fixedWaitMs(this.#options);
-  }
-
-  /** Starts a deferred engine, because an element with `data-rivulet` waits for it. */
-  needEngine(): void {
-    this.#needed.resolve();
-  }
-
-  get serviceWorker(): ServiceWorker | null | undefined {
-    return this.#serviceWorker?.worker;
-  }
-
-  get storeBytes(): number {
-    const { quotaBytes = DEFAULT_QUOTA_BYTES, memoryBytes = DEFAULT_MEMORY_BYTES } = this.#options;
-    return this.#mayStore ? quotaBytes : memoryBytes;
-  }
-
-  async mark(urls: readonly string[]): Promise<void> {
-    await this.#serviceWorker?.mark(urls);
-  }
-
-  async togglePanel(current: SharedRivulet, focus = true): Promise<void> {
-    if (this.#panel) return this.#panel.toggle();
-    try {
-      const { openPanel } = await this.#scripts.load("panel");
-      this.#panel ??= openPanel(current, { focus });
-    } catch (error) {
-      warnInConsole(error);
-    }
-  }
-
-  /** Settles when a deferred engine is due. */
-  #deferral(): Promise<unknown> | undefined {
-    if (this.#isLazy) return within(LAZY_START_MS, this.#needed.promise);
-    return this.#wasAlone ? Promise.race([pageLoaded(), this.#needed.promise]) : undefined;
+  get #servesAtOnce(): boolean {
+    const { controller, options } = this.#visit;
+    return Boolean(
+      controller && this.#serviceWorker?.isControlled && this.#mayStore && !fixedWaitMs(options),
+    );
   }
 
   /** Links are followed only where the next page gets their files: from the Service Worker, which reads the disk. */
-  #linkWatcher(): TabEnvironment["watchLinks"] {
-    const { worker = "off", prefetch } = this.#siteOptions;
-    if (this.#options.prefetchBytes === 0 || (worker === "off" && !prefetch)) return undefined;
+  #linkWatcher(): RoleEnvironment["watchLinks"] {
+    const { worker = "off", prefetch } = this.#visit.siteOptions;
+    if (this.#visit.options.prefetchBytes === 0 || (worker === "off" && !prefetch)) return undefined;
     const isWanted = () => this.#mayStore && this.#serviceWorker?.isControlled === true;
     return (report, signal) =>
       void this.#started.promise.then(() => watchLinks(report, { signal, isWanted }));
   }
-
-  /** The manifest's URL; empty without one, and where the option is no URL, which the engine reports. */
-  get #manifest(): string {
-    const { manifest } = this.#options;
-    return (manifest && parseUrl(manifest, this.#base)?.href) || "";
-  }
 }
 
-const UNUSED_WORKER_MS = 5 * second;
-
-/** The engine does not wait longer than this for a page to load. */
-const PAGE_LOAD_TIMEOUT_MS = 5 * second;
-
-/** Settles when the page and its files are loaded, or when that takes too long. */
-function pageLoaded(): Promise<unknown> {
-  if (document.readyState === "complete") return Promise.resolve();
-  const loaded = new Promise((resolve) => addEventListener("load", resolve, { once: true }));
-  return within(PAGE_LOAD_TIMEOUT_MS, loaded);
+/** False for a script from the browser's cache, and where its server does not allow Resource Timing. */
+function wasDownloaded(url: string): boolean {
+  const [timing] = performance.getEntriesByName(url) as PerformanceResourceTiming[];
+  return timing !== undefined && timing.encodedBodySize > 0 && timing.transferSize > timing.encodedBodySize;
 }

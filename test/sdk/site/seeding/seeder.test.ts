@@ -2,8 +2,8 @@ import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { ListedFileEntry } from "#sdk/client/manifest/listed-files.ts";
+import { type Load, loadOf, type Timing } from "#sdk/platform/loads.ts";
 import type { CachedPart, CacheQuery } from "#sdk/site/seeding/cache-reader.ts";
-import { type Load, loadOf, type Timing } from "#sdk/site/seeding/loads.ts";
 import { Seeder } from "#sdk/site/seeding/seeder.ts";
 
 const ORIGIN = "https://site.example";

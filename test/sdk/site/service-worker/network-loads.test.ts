@@ -1,7 +1,7 @@
 import "../../../support/own-process.ts";
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Timing } from "#sdk/site/seeding/loads.ts";
+import type { Timing } from "#sdk/platform/loads.ts";
 import { NetworkLoads } from "#sdk/site/service-worker/network-loads.ts";
 
 const FILE = "https://site.example/a.bin";

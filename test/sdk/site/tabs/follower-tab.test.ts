@@ -257,3 +257,16 @@ test("a follower's aborted fetch fails immediately with its reason, and the lead
   await waitFor(() => engine.inits[1]?.signal?.aborted === true);
   await assert.rejects(follower.fetch("/video.bin", { signal: late.signal }), reason);
 });
+
+test("addManifest fails when the leader never replies", async (t) => {
+  const { open, engines, lateTimers } = openBrowser(t);
+  await open().ready;
+  const follower = open();
+  await follower.ready;
+  const called = deferred<void>();
+  Object.assign(engines[0] ?? {}, { addManifest: () => new Promise(() => called.resolve()) });
+  const adding = follower.addManifest("/more.json");
+  await called.promise;
+  for (const timeout of lateTimers.splice(0)) timeout();
+  await assert.rejects(adding, { code: "manifest-unreachable", message: /did not reply to addManifest/ });
+});

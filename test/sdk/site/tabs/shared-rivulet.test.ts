@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Consent } from "#sdk/site/forget.ts";
-import type { TabEnvironment } from "#sdk/site/tabs/tab-role.ts";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";
 import { openBrowser, VIDEO_BYTES } from "../../../support/site/browser.ts";
@@ -15,8 +13,8 @@ test("a new instance can fetch immediately", async (t) => {
 
 test("before the visitor agrees nothing is joined, and the page fetches as without it", async (t) => {
   const { open, locks, engines, plain } = openBrowser(t);
-  const consent = new Consent();
-  const tab = open({ consent: consent.given });
+  const consent = deferred<void>();
+  const tab = open({ consent: consent.promise });
   let isReady = false;
   void tab.ready.then(() => {
     isReady = true;
@@ -27,20 +25,20 @@ test("before the visitor agrees nothing is joined, and the page fetches as witho
     [locks.requests, engines.length, isReady, tab.state, tab.role],
     [0, 0, false, "starting", undefined],
   );
-  assert.deepEqual([plain, tab.lists("/video.bin"), consent.isGiven], [["/video.bin"], false, false]);
+  assert.deepEqual([plain, tab.lists("/video.bin")], [["/video.bin"], false]);
 
-  consent.give();
+  consent.resolve();
   await tab.ready;
-  assert.deepEqual([tab.role, consent.isGiven], ["leader", true]);
+  assert.equal(tab.role, "leader");
   assert.deepEqual(await bytesIn(await tab.fetch("/video.bin")), VIDEO_BYTES);
 });
 
 test("a tab that was destroyed before the visitor agreed does not join when they do", async (t) => {
   const { open, locks } = openBrowser(t);
-  const consent = new Consent();
-  const tab = open({ consent: consent.given });
+  const consent = deferred<void>();
+  const tab = open({ consent: consent.promise });
   await tab.destroy();
-  consent.give();
+  consent.resolve();
   await settled();
   assert.equal(locks.requests, 0);
   await assert.rejects(tab.ready, { code: "destroyed" });
@@ -178,27 +176,14 @@ function within<T>(page: EventTarget, act: () => T): T {
   }
 }
 
-test("a relative URL means what it meant when it was asked for, and so does the manifest's", async (t) => {
+test("a relative URL means what it meant when it was asked for", async (t) => {
   const { open, plain } = openBrowser(t);
-  let pageUrl = "https://site.example/shoes/";
-  const consent = new Consent();
-  const manifests: (string | undefined)[] = [];
-  const loadEngine: TabEnvironment["loadEngine"] = async () => (options) => {
-    manifests.push(options.manifest);
-    throw new Error("There is no engine here.");
-  };
-  const overrides = {
-    consent: consent.given,
-    loadEngine,
+  let pageUrl = "https://site.example/hats/";
+  const tab = open({
     get pageUrl() {
       return pageUrl;
     },
-  };
-  const tab = open(overrides, { manifest: "rivulet.json" });
-  pageUrl = "https://site.example/hats/";
-  consent.give();
-  await assert.rejects(tab.ready);
-  assert.deepEqual(manifests, ["https://site.example/shoes/rivulet.json"]);
+  });
   const asked = tab.fetch("prices.csv");
   pageUrl = "https://site.example/";
   await asked;

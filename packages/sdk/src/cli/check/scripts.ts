@@ -22,6 +22,9 @@ const JAVASCRIPT = /^(text|application)\/(x-)?(java|ecma)script$/;
 const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
 
+/** What pages load in place of `rivulet-engine.js`. */
+const PARTS = ["site", "core", "worker", "plugins-always", "plugins-manifest", "plugins-player"];
+
 export const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
 
 /** @param isLive whether the manifest is that of a live stream */
@@ -35,9 +38,10 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
   const version = versionOf(main);
   const hasSri = Boolean(attributeOf(tag, "integrity"));
 
-  /** Each script's query is the start of its hash. */
+  // In earlier releases each script's query is the start of its own hash.
   const hashOf = (name: string) => new RegExp(`rivulet-${name}\\.js\\?([0-9a-f]+)`).exec(text)?.[1];
-  const queryOf = (name: string) => (hashOf(name) ? `?${hashOf(name)}` : "");
+  const commonQuery = /["'`](\?[0-9a-f]{12})["'`]/.exec(text)?.[1];
+  const queryOf = (name: string) => commonQuery ?? (hashOf(name) ? `?${hashOf(name)}` : "");
   const named = attributeOf(tag, "data-engine");
   const own = urlIn(setup, attributeOf(tag, "src") ?? "").href;
   const engineUrl = named
@@ -47,21 +51,39 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
         own.replace(SHORT_ADDRESS, `/@rivulet/sdk@${version}/dist/`),
       );
 
-  const loadModule = async (name: string) => {
+  const load = (name: string) => {
     const url = name === "engine" ? engineUrl : new URL(`rivulet-${name}.js${queryOf(name)}`, engineUrl);
-    const response = await loadScript(setup, url, { what: `rivulet-${name}.js` });
-    const isSame = createHash("sha256")
-      .update(response.body)
-      .digest("hex")
-      .startsWith(hashOf(name) ?? "");
-    return { response, finding: !isSame && (otherRelease(response, version) ?? modified(url, hasSri)) };
+    return loadScript(setup, url, { what: `rivulet-${name}.js` });
   };
+  const engine = await load("engine");
+  const loadModule = async (name: string) => {
+    const response = name === "engine" ? engine : await load(name);
+    const hash = createHash("sha256").update(response.body).digest();
+    const isSame = commonQuery
+      ? [main, engine].some(({ body }) => body.includes(hash.toString("base64")))
+      : hash.toString("hex").startsWith(hashOf(name) ?? "");
+    return {
+      response,
+      finding: !isSame && (otherRelease(response, version) ?? modified(response.url, hasSri)),
+    };
+  };
+  const loadPart = (name: string) =>
+    load(name).then(
+      (response) => otherRelease(response, version),
+      () =>
+        warning(
+          `rivulet-${name}.js does not load, so visitors download all of rivulet-engine.js.`,
+          COPY_SCRIPTS,
+        ),
+    );
+  const waiting = new Set(text.match(/(?<=["'`])waiting-\w+/g));
+  const parts = [...waiting, ...(commonQuery && !hasSri && !named ? PARTS : [])].map(loadPart);
   const players = html.all("script").filter((one) => PLAYER_SCRIPT.test(attributeOf(one, "src") ?? ""));
   const loading = [
     loadModule("engine"),
     options.superPeers.length > 0 && loadModule("network"),
     isIpfs(options.manifest) && loadModule("ipfs"),
-    isLive.then(async (is) => is && hashOf("chain") !== undefined && loadModule("chain")),
+    isLive.then(async (is) => is && queryOf("chain") !== "" && loadModule("chain")),
     ...players.slice(0, 2).map(async (player) => {
       const response = await loadTag(setup, player);
       return { response, finding: otherRelease(response, version) };
@@ -75,10 +97,7 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
   const responses = [main, ...others.map(({ response }) => response)];
   const names = responses.map(({ url }) => url.pathname.replace(/.*\//, "")).join(", ");
   const fine = ok(`${names}${version ? ` of release ${version}` : ""}${hasSri ? ", with integrity" : ""}.`);
-  const finding = worstOf(
-    others.map((one) => one.finding),
-    fine,
-  );
+  const finding = worstOf([...others.map((one) => one.finding), ...(await Promise.all(parts))], fine);
   if (finding.status === "failed") stop(finding);
   return { ...finding, value: { version, engineUrl, responses } };
 }

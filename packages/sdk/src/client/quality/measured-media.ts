@@ -12,6 +12,15 @@ export interface PlayerState {
   readonly buffering?: () => boolean;
 }
 
+/** What is known of a media element from before it is measured. Times are by `performance.now()`. */
+export interface EarlyStart {
+  player?: PlayerState;
+  /** The intent to play. */
+  sinceMs?: number;
+  /** The first frame. */
+  playingMs?: number;
+}
+
 /** What a measured element needs of its page. */
 export interface MediaPage {
   isHidden(): boolean;
@@ -56,6 +65,12 @@ export class MeasuredMedia {
     this.#page = page;
     this.#meter = new PlaybackMeter(page.count, media.played.length > 0);
     for (const type of EVENTS.split(" ")) media.addEventListener(type, () => this.update(type));
+  }
+
+  /** Takes over a start that began before the element was measured. */
+  continue({ player = {}, sinceMs, playingMs }: EarlyStart): void {
+    this.player = player;
+    if (sinceMs !== undefined) this.#meter.began(sinceMs, playingMs);
   }
 
   update(event?: string): void {

@@ -1,11 +1,14 @@
 import { isInstance } from "../../base/realms.ts";
 import { second } from "../../base/time.ts";
+import { isPageEnding } from "../../platform/page-lifecycle.ts";
 import { watchLargestPaint } from "./largest-paint.ts";
-import { MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
+import { type EarlyStart, MeasuredMedia, type MediaPage, type PlayerState } from "./measured-media.ts";
 import { addQuality, NO_QUALITY, type QualityStats } from "./quality-stats.ts";
 
 /** One Rivulet's share of what its page measures. */
 export interface QualityReader {
+  /** What the page measured and reported before it had an engine. */
+  readonly reported?: QualityStats | undefined;
   /** All since the last call, up to this moment. */
   take(): QualityStats;
   /** Measures an element, for this reader alone. */
@@ -22,12 +25,14 @@ interface Account {
 /** All scripts of a page, of any release, share the object under this key: its public methods must stay as they are. */
 const KEY = Symbol.for("rivulet.quality");
 
-/** Starts measuring at the first call. Undefined outside a page. */
-export function pageQuality(): PageQuality | undefined {
+/** Starts measuring at the first call. Undefined outside a page. `earlier`: see `EarlyMedia`; it is emptied. */
+export function pageQuality(earlier?: Map<HTMLMediaElement, EarlyStart>): PageQuality | undefined {
   // Servers that render pages may define some of these: Angular has the classes, and no document.
   if (!globalThis.HTMLVideoElement || !globalThis.document || !globalThis.addEventListener) return undefined;
   const page = document as { [KEY]?: PageQuality };
-  page[KEY] ??= new PageQuality();
+  page[KEY] ??= new PageQuality(earlier);
+  for (const [media, { player }] of earlier ?? []) page[KEY].measure(media, player);
+  earlier?.clear();
   return page[KEY];
 }
 
@@ -46,7 +51,8 @@ export class PageQuality {
   #isLeft = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor() {
+  constructor(earlier?: ReadonlyMap<HTMLMediaElement, EarlyStart>) {
+    for (const [media, start] of earlier ?? []) this.#mediaOf(media).continue(start);
     this.observe(document);
     for (const type of ["pagehide", "pageshow", "visibilitychange"])
       addEventListener(type, () => this.#onVisibility(type), true);
@@ -123,7 +129,7 @@ export class PageQuality {
   }
 
   get #isHidden(): boolean {
-    return this.#isLeft || document.hidden;
+    return this.#isLeft || isPageEnding();
   }
 
   #onVisibility(type: string): void {

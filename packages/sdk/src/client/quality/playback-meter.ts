@@ -62,6 +62,7 @@ const EXCUSED: Phase = { name: "excused" };
 export class PlaybackMeter {
   readonly #count: (period: Partial<QualityStats>) => void;
   #phase: Phase;
+  #earlierMs: number | undefined;
   #last: MediaState | undefined;
 
   /** `hasPlayed`: the element started before it was seen, so its startup time is unknown. */
@@ -75,11 +76,20 @@ export class PlaybackMeter {
     return ["starting", "playing", "stalled"].includes(this.#phase.name);
   }
 
+  /** The start began before the first update, and may have ended. */
+  began(sinceMs: number, playingMs: number | undefined): void {
+    this.#earlierMs = sinceMs;
+    if (playingMs === undefined) return;
+    this.#count({ starts: 1, startMs: playingMs - sinceMs });
+    this.#phase = EXCUSED;
+  }
+
   update(state: MediaState): void {
     const last = this.#last ?? state;
     if (state.nowMs - last.nowMs > MAX_GAP_MS) this.#interrupt(last.nowMs);
     this.#phase = this.#next(state, last);
     this.#last = state;
+    this.#earlierMs = undefined;
   }
 
   /** The element has dropped its source; the next one is another start. */
@@ -104,7 +114,7 @@ export class PlaybackMeter {
         if (isHidden) return isAdvancing(state) ? playing(state) : phase;
         if (state.hasFailed || (isPaused && (!state.autoplays || phase.isBlocked))) return phase;
         const autoplay = isPaused ? { wasAllowed: state.mayAutoplay } : undefined;
-        return this.#start({ name: "starting", sinceMs: nowMs, autoplay }, state);
+        return this.#start({ name: "starting", sinceMs: this.#earlierMs ?? nowMs, autoplay }, state);
       }
       case "starting":
         return this.#start(phase, state);

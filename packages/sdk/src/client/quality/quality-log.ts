@@ -4,11 +4,12 @@ import { addQuality, NO_QUALITY, type QualityStats, qualityChange } from "./qual
 /** The quality of a visit: that of the engine's own page, and what its follower tabs send. */
 export class QualityLog {
   readonly #takeOwn: (() => QualityStats) | undefined;
-  #total = NO_QUALITY;
-  #taken = NO_QUALITY;
+  #total: QualityStats;
+  #taken: QualityStats;
 
-  /** `takeOwn`: what this page has measured since the last call. */
-  constructor(takeOwn?: () => QualityStats) {
+  /** `takeOwn`: what this page has measured since the last call. `reported`: see `QualityReader`. */
+  constructor(takeOwn?: () => QualityStats, reported = NO_QUALITY) {
+    this.#total = this.#taken = reported;
     this.#takeOwn = takeOwn;
   }
 

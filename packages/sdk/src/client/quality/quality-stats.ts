@@ -32,7 +32,7 @@ export const NO_QUALITY: QualityStats = {
   pageViews: 0,
 };
 
-const COUNTS = Object.keys(NO_QUALITY) as (keyof QualityStats)[];
+const COUNTS = /* @__PURE__ */ Object.keys(NO_QUALITY) as (keyof QualityStats)[];
 /** Each mean, with the count that weighs it. */
 const MEANS = [
   ["startMs", "starts"],

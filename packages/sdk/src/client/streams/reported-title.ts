@@ -18,5 +18,9 @@ export function reportedTitle(
   const { href = "" } = parseUrl(url, "") ?? {};
   if (!/^(https?|ipfs):/.test(href)) return "";
   const { title } = new StreamNames(href, offer.for(href) ?? NO_RULES, options);
+  return shortTitle(title);
+}
+
+export function shortTitle(title: string): string {
   return title.replace(/^https?:\/\/|[?#].*/gs, "").slice(0, MAX_TITLE_LENGTH);
 }

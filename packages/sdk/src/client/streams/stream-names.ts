@@ -3,10 +3,8 @@ import { canonicalUrl, type IgnoreRules, withoutSession } from "../../content/st
 import { keyOf } from "../../platform/urls.ts";
 import type { CheckedOptions } from "../options.ts";
 import { segmentUrl } from "./byte-ranges.ts";
+import { canonicalNames, TOKEN } from "./canonical-names.ts";
 import { keyOfSegment, type PlayedSegment } from "./played-segment.ts";
-
-/** `name=value` in a path or query, where the value is long and has letters and digits, as a token does. */
-const TOKEN = /([/?&])([\w-]+)=(?=[^/?&]*\d)(?=[^/?&]*[a-z])[^/?&]{12,}/i;
 
 let hasSuggested = false;
 
@@ -29,23 +27,14 @@ export class StreamNames {
   ) {
     const { mediaQuery, streamId } = options;
     const byService = canonicalUrl(service);
-    const byPage = canonicalUrl({
-      ignoreQuery: [
-        ...service.ignoreQuery,
-        ...options.ignoreQuery,
-        ...(mediaQuery === "ignore" ? ["*"] : []),
-      ],
-      ignorePath: [...service.ignorePath, ...options.ignorePath],
-    });
-    // A token's claim may name the session.
-    const loosely = options.authHeaders ? (url: string) => url : withoutSession;
-    this.canonical = (url) => loosely(byPage(url));
+    const { title, canonical } = canonicalNames(playlist, service, options);
+    this.canonical = canonical;
     this.#byService = byService;
     this.#isNamed = service.named === true;
     // With `match`, a signature may select the bytes.
     this.#atService = mediaQuery === "match" ? keyOf : byService;
     this.ownTitle = ownName(streamId, playlist);
-    this.title = this.ownTitle ?? loosely(canonicalUrl(options)(byService(playlist)));
+    this.title = this.ownTitle ?? title;
   }
 
   /** What identifies a segment in this page. */

@@ -11,38 +11,41 @@ const MAX_PATTERNS = 128;
  * Finds the name that all segments of a track have in common: their canonical URL with `*` for the number that advances.
  * Packagers put that number anywhere: `seg-4-v1-a1.ts`, `4/720p.m4s`, `segment.php?n=4`.
  */
-export class Tracks {
+export class TrackNames {
   /** How many different numbers each pattern has had in a row, the last of them, and by how much that rose. */
-  readonly #patterns = new Map<
+  protected readonly patterns = new Map<
     string,
     { readonly count: number; readonly digits: string; readonly step: number }
   >();
 
   played(url: string): void {
     for (const { pattern, digits } of patternsOf(url)) {
-      const { count = 0, digits: before, step = 0 } = this.#patterns.get(pattern) ?? {};
-      this.#patterns.delete(pattern);
-      this.#patterns.set(
+      const { count = 0, digits: before, step = 0 } = this.patterns.get(pattern) ?? {};
+      this.patterns.delete(pattern);
+      this.patterns.set(
         pattern,
         digits === before
           ? { count, digits, step }
           : { count: count + 1, digits, step: Number(digits) - Number(before) },
       );
     }
-    dropOldest(this.#patterns, MAX_PATTERNS);
+    dropOldest(this.patterns, MAX_PATTERNS);
   }
 
   /** Undefined until one number has changed more often than the others, and for names without an order, such as hashes. */
   nameOf(url: string): string | undefined {
     const [best, second] = patternsOf(url)
-      .map(({ pattern }) => ({ pattern, count: this.#patterns.get(pattern)?.count ?? 0 }))
+      .map(({ pattern }) => ({ pattern, count: this.patterns.get(pattern)?.count ?? 0 }))
       .sort((a, b) => b.count - a.count);
     return best && best.count > Math.max(1, second?.count ?? 0) ? best.pattern : undefined;
   }
+}
 
+/** Also guesses a track's next segments. */
+export class Tracks extends TrackNames {
   /** The URLs that probably follow the last one of a track, for a player that does not say. */
   after(url: string, name: string): string[] {
-    const { digits = "", step = 0 } = this.#patterns.get(name) ?? {};
+    const { digits = "", step = 0 } = this.patterns.get(name) ?? {};
     if (name.replace("*", digits) !== url || !(step > 0) || digits.length > MAX_DIGITS) return [];
     const numberAt = (ahead: number) => String(Number(digits) + ahead * step).padStart(digits.length, "0");
     return Array.from({ length: NAMED_SEGMENTS - 1 }, (_, at) => name.replace("*", numberAt(at + 1)));

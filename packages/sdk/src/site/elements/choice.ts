@@ -1,5 +1,5 @@
-import { isInstance } from "../../base/realms.ts";
 import { parseUrl } from "../../platform/urls.ts";
+import { partsOf } from "./element-watcher.ts";
 
 /** A file that the browser may choose for an element. */
 export interface Candidate {
@@ -23,14 +23,6 @@ const BLANK = URL.createObjectURL(
   new Blob(["GIF89a\x01\0\x01\0\0\0\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;"]),
 );
 let blankCount = 0;
-
-/** The element itself, after the `source` elements of its picture. */
-export function partsOf(element: HTMLElement): HTMLElement[] {
-  const { parentElement: picture } = element;
-  return isInstance(picture, HTMLPictureElement)
-    ? [...picture.querySelectorAll("source"), element]
-    : [element];
-}
 
 /** `src`: what the element's `src` would be without `data-rivulet`. */
 export function candidatesOf(element: HTMLElement, src: string): Candidate[] {

@@ -35,11 +35,10 @@ export class DownloadLinks {
     });
   }
 
-  /** A click is decided immediately, so the engine and the link's part of the manifest are loaded before it. */
+  /** A click is decided immediately, so the link's part of the manifest is loaded before it. */
   readonly onApproach = ({ target }: Event): void => {
     const link = (target as Partial<Element>).closest?.("a");
     if (!isInstance(link, HTMLAnchorElement) || !isDownload(link) || !this.#source.serviceWorker?.()) return;
-    this.#source.onNeeded?.();
     void this.#source.lookUp?.(link.href);
   };
 
@@ -91,7 +90,6 @@ export class DownloadLinks {
     };
     const target = element.target || document.querySelector<HTMLBaseElement>("base[target]")?.target;
     const click = { link, target, onShown, onEnd: (state: "done" | "origin") => setState(element, state) };
-    source.onNeeded?.();
     const worker = source.serviceWorker?.();
     if (worker && !this.#support?.needsFrame) return void announceDownload(worker, click);
     event.preventDefault();

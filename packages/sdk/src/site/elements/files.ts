@@ -2,7 +2,6 @@ import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { elementTimeoutMs } from "../../client/deadlines.ts";
 import { lengthOf } from "../../client/http.ts";
-import type { PageQuality } from "../../client/quality/page-quality.ts";
 import { warnInConsole } from "../../platform/console.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
@@ -10,8 +9,8 @@ import { isPlaylist } from "../media-urls.ts";
 
 /** What elements with `data-rivulet` need of Rivulet. */
 export interface AssetSource {
-  /** Measures the videos that are found. */
-  readonly quality?: Pick<PageQuality, "observe" | "measure"> | undefined;
+  /** Since when elements wait, by `performance.now()`. Default: now. */
+  readonly startedAt?: number;
   readonly ready: Promise<void>;
   /** True once a Service Worker handles the requests of this page's elements; false when none will. */
   readonly controlled: Promise<boolean>;
@@ -25,8 +24,6 @@ export interface AssetSource {
   lookUp?(url: string): Promise<unknown>;
   /** The Service Worker serves the page's own host without the engine. */
   servesAtOnce?(): boolean;
-  /** An element waits for `ready`. */
-  onNeeded?(): void;
   /** Tells the Service Worker that these URLs have `data-rivulet`. Settles when it has confirmed. */
   mark?(urls: readonly string[]): Promise<void>;
   /** Rivulet's Service Worker, while it controls this page. */
@@ -58,7 +55,8 @@ export class Files {
 
   constructor(source: AssetSource) {
     this.#source = source;
-    this.#ready = within(elementTimeoutMs(source), this.#start());
+    const waitedMs = source.startedAt ? performance.now() - source.startedAt : 0;
+    this.#ready = within(elementTimeoutMs(source) - waitedMs, this.#start());
   }
 
   async #start(): Promise<void> {
@@ -72,7 +70,6 @@ export class Files {
 
   /** Settles when the Service Worker or the engine is ready, or on timeout. A late engine serves later elements. */
   whenReady(): Promise<void> {
-    this.#source.onNeeded?.();
     return this.#ready;
   }
 

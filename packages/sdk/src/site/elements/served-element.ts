@@ -1,13 +1,7 @@
 import { isInstance } from "../../base/realms.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
-import {
-  type BrowserChoice,
-  type Candidate,
-  candidatesOf,
-  partsOf,
-  srcsetOf,
-  watchBrowserChoice,
-} from "./choice.ts";
+import { type BrowserChoice, type Candidate, candidatesOf, srcsetOf, watchBrowserChoice } from "./choice.ts";
+import { partsOf } from "./element-watcher.ts";
 import { type Files, SVG_DATA, urlOf } from "./files.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { deferred, within } from "../../platform/timers.ts";
 import { isPrivate } from "../personal.ts";
 import { fetchNetwork } from "../service-worker/network.ts";
 import { firstByteOf } from "../tabs/resumable-body.ts";
-import { observeTimings, type Timing } from "./loads.ts";
 
 /* Reads the browser's HTTP cache, in a page or in the Service Worker. */
 

@@ -1,5 +1,5 @@
 import { Spans } from "../../base/spans.ts";
-import type { ResponseLoad } from "./loads.ts";
+import type { ResponseLoad } from "../../platform/loads.ts";
 
 /**
  * What the leader tab knows of the browser's own requests for one listed file. It counts each byte from the origin once: an

@@ -1,11 +1,12 @@
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
-import { marked } from "../../platform/origin/mark.ts";
+import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
+import { isMarked, marked } from "../../platform/origin/mark.ts";
 import { ifAllowed } from "../csp.ts";
 import { startedMedia } from "../started-media.ts";
 import type { Tab } from "../tabs/messages.ts";
-import { type Load, loadOf, observeTimings, type Timing } from "./loads.ts";
-import { tapRequests } from "./request-tap.ts";
+import type { RequestLog } from "./request-log.ts";
+import { tapRequest } from "./request-tap.ts";
 
 /** How much is kept until an engine runs. Copies of ranges leave room for the reports of what must not be seeded. */
 const MAX_QUEUED_BYTES = 24 * MIB;
@@ -13,8 +14,6 @@ const MAX_QUEUED_BYTES = 24 * MIB;
 const REPORT_BYTES = 1024;
 /** Aborted requests may never get a Resource Timing entry. */
 const MAX_OWN_REQUESTS = 500;
-
-const MAX_PERSONAL = 1000;
 
 /** An instance's role among the tabs. */
 interface Role {
@@ -26,29 +25,33 @@ interface Role {
 const watchers = new Map<string, PageLoads>();
 
 /** `isControlled`: whether Rivulet's Service Worker gets this page's requests now. */
-export function reportPageLoads(manifest: string, role: Role, isControlled: () => boolean): void {
+export function reportPageLoads(
+  { manifest, log }: { readonly manifest: string; readonly log: RequestLog },
+  role: Role,
+  isControlled: () => boolean,
+): void {
   const known = watchers.get(manifest);
   const loads = known ?? new PageLoads();
   watchers.set(manifest, loads);
   loads.roles.push(role);
-  if (!known) loads.watch(isControlled);
+  if (!known) loads.watch(log, isControlled);
 }
 
 /** This page's requests with credentials so far. A new engine must know them before it searches the HTTP cache. */
-export function personalLoads(manifest: string): Load[] {
-  return [...(watchers.get(manifest)?.personal.values() ?? [])];
+export function personalLoads({ personal }: RequestLog): Load[] {
+  return [...personal]
+    .filter((url) => !isMarked(url))
+    .map((url) => ({ kind: "request", url, isPersonal: true }));
 }
 
 /** Notices what this page loads without the engine, and reports it to the leader tab. */
-export class PageLoads {
+class PageLoads {
   readonly roles: Role[] = [];
   #queue: Load[] = [];
   #queuedBytes = 0;
   #isWaiting = false;
-  /** What must not be seeded, by URL. */
-  readonly personal = new Map<string, Load>();
 
-  watch(isControlled: () => boolean): void {
+  watch(log: RequestLog, isControlled: () => boolean): void {
     const report = (load: Load) => this.report(load);
     const mayBeRevalidated = "mozInnerScreenX" in window;
     // WebKit's Resource Timing drops the fragment that marks the engine's requests, so those in flight are noted.
@@ -56,9 +59,16 @@ export class PageLoads {
     const onTiming = (timing: Timing) => {
       const own = timing.initiatorType === "fetch" ? ownRequests.indexOf(marked(timing.name)) : -1;
       const [name] = own < 0 ? [] : ownRequests.splice(own, 1);
-      report({ ...loadOf(timing, name), mayBeRevalidated });
+      report({ ...loadOf(timing, name), mayBeRevalidated, ...(log.counted.has(timing) && { wireBytes: 0 }) });
     };
-    observeTimings(onTiming, { buffered: true });
+    personalLoads(log).forEach(report);
+    // The log's observer may not have been called with the latest entries yet.
+    const earlier = new Set([
+      ...log.timings,
+      ...(performance.getEntriesByType("resource") as PerformanceResourceTiming[]),
+    ]);
+    earlier.forEach(onTiming);
+    observeTimings(onTiming, { buffered: false });
     const onParsed = () => {
       // An iframe's document is among its parent's resources.
       if (!window.frameElement)
@@ -67,21 +77,21 @@ export class PageLoads {
     };
     if (document.readyState === "loading") addEventListener("DOMContentLoaded", onParsed, { once: true });
     else onParsed();
-    tapRequests({
-      report,
-      mayBeListed: (url) => !this.#tab || this.#tab.sizeOf(url) !== undefined,
-      onMarked: (url) => {
-        if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
-          ownRequests.shift();
-      },
-      hasRoom: () => this.#queuedBytes < MAX_QUEUED_BYTES / 2,
-    });
+    log.listeners.push((request) =>
+      tapRequest(request, {
+        report,
+        mayBeListed: (url) => !this.#tab || this.#tab.sizeOf(url) !== undefined,
+        onMarked: (url) => {
+          if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
+            ownRequests.shift();
+        },
+        hasRoom: () => this.#queuedBytes < MAX_QUEUED_BYTES / 2,
+      }),
+    );
     watchPlayers(report, isControlled);
   }
 
   report(load: Load): void {
-    if (load.kind === "request" && load.isPersonal && this.personal.size < MAX_PERSONAL)
-      this.personal.set(load.url, load);
     const bytes = load.kind === "range" ? load.bytes.byteLength : REPORT_BYTES;
     if (this.#queuedBytes > MAX_QUEUED_BYTES * (load.kind === "range" ? 0.75 : 1)) return;
     this.#queuedBytes += bytes;
@@ -90,7 +100,7 @@ export class PageLoads {
   }
 
   get #role(): Role | undefined {
-    return this.roles.find(({ tab }) => tab);
+    return this.roles.find(({ tab }) => tab) ?? this.roles.at(-1);
   }
 
   /** Undefined while no engine runs. */
@@ -106,7 +116,7 @@ export class PageLoads {
     this.#isWaiting = false;
     const tab = this.#tab;
     if (!tab) return;
-    tab.report?.(this.#queue);
+    tab.report(this.#queue);
     this.#queue = [];
     this.#queuedBytes = 0;
   }

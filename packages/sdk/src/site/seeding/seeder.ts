@@ -1,10 +1,10 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
+import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "../../platform/loads.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { CachedPart, CacheQuery } from "./cache-reader.ts";
 import { ListedLoad } from "./listed-load.ts";
-import type { Load, PlayerLoad, RequestLoad, ResponseLoad } from "./loads.ts";
 
 export interface SeederParts {
   readonly engine: Pick<Rivulet, "sizeOf" | "adopt" | "has" | "used" | "catalogue">;

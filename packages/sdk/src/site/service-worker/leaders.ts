@@ -3,8 +3,8 @@ import { second } from "../../base/time.ts";
 import { VERSION } from "../../base/version.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
+import type { Load } from "../../platform/loads.ts";
 import { deferred, within } from "../../platform/timers.ts";
-import type { Load } from "../seeding/loads.ts";
 import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
 import type { PageMessage, ServiceWorkerMessage, ToPage, ToServiceWorker } from "./messages.ts";
 

@@ -98,10 +98,19 @@ export class KnownManifests {
       if (isInUse(manifest) || this.#checked.has(manifest)) continue;
       this.#checked.add(manifest);
       const response = await fetch(manifest, { method: "HEAD", cache: "no-cache" }).catch(() => undefined);
-      if (response?.status !== 404 && response?.status !== 410) continue;
-      this.#known.delete(manifest);
-      await deleteCatalogue(manifest).catch(() => undefined);
+      if (response?.status === 404 || response?.status === 410) await this.#drop(manifest);
     }
+  }
+
+  /** Forgets the files of an earlier deployment, which no engine replaces while the visitor is alone. */
+  async dropOutdated(manifest: string, published: string): Promise<void> {
+    await this.loaded;
+    if ((this.#known.get(manifest)?.content ?? published) !== published) await this.#drop(manifest);
+  }
+
+  async #drop(manifest: string): Promise<void> {
+    this.#known.delete(manifest);
+    await deleteCatalogue(manifest).catch(() => undefined);
   }
 
   #set(manifest: string, files: ListedFiles): void {

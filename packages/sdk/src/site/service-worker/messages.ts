@@ -1,7 +1,7 @@
 import type { ListedFiles } from "../../client/manifest/listed-files.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
+import type { Load } from "../../platform/loads.ts";
 import type { CacheQuery } from "../seeding/cache-reader.ts";
-import type { Load } from "../seeding/loads.ts";
 import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
 
 /*
@@ -14,6 +14,7 @@ import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
  *           ◀─────────────────────  who  it has restarted, and asks which page leads
  *     playing ───────────────────▶       what the page's players began to load before it controlled the page
  *     guarded ───────────────────▶       this page has `authHeaders`: no other page's engine may get its files
+ *     waiting ───────────────────▶       this page waits for a peer, with this version of the manifest
  *     lead  ─────────────────────▶       this page leads; its engine is reached over the transferred port:
  *           ◀─────────────────────  serving: listed files are served from now on
  *     company ───────────────────▶       whether the engine has peers
@@ -50,6 +51,7 @@ import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
 export type ToServiceWorker =
   | { readonly rivulet: "here" }
   | { readonly rivulet: "guarded" }
+  | { readonly rivulet: "waiting"; readonly manifest: string; readonly content: string }
   | {
       readonly rivulet: "claim";
       /** URLs of what the page's players have started to load. */

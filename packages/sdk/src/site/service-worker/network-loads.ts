@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
+import { type Load, loadOf, type Timing } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import { keyOf } from "../../platform/urls.ts";
-import { type Load, loadOf, type Timing } from "../seeding/loads.ts";
 
 /** A response from the HTTP cache has ended by then, and its Resource Timing says where it came from. */
 const REPORT_AFTER_MS = second;

@@ -1,6 +1,6 @@
 import { dropOldest } from "../../base/drop-oldest.ts";
+import type { Load } from "../../platform/loads.ts";
 import { keyOf } from "../../platform/urls.ts";
-import type { Load } from "../seeding/loads.ts";
 import { Leaders, type Pages } from "./leaders.ts";
 import { KnownManifests } from "./listed-files.ts";
 import { NetworkLoads } from "./network-loads.ts";

@@ -1,4 +1,5 @@
 import { second } from "../../base/time.ts";
+import { type Load, observeTimings } from "../../platform/loads.ts";
 import { isMarked } from "../../platform/origin/mark.ts";
 import { within } from "../../platform/timers.ts";
 import { mayFetchSite } from "../csp.ts";
@@ -6,7 +7,6 @@ import { downloadSupport } from "../download-support.ts";
 import { isPlaylist, isWholeMedia } from "../media-urls.ts";
 import { isPersonal } from "../personal.ts";
 import { readCache } from "../seeding/cache-reader.ts";
-import { type Load, observeTimings } from "../seeding/loads.ts";
 import { sendParts, sendWhole } from "../seeding/remote-cache.ts";
 import { hasRivuletName, STAND_IN } from "../service-worker-name.ts";
 import { Downloads } from "./downloads.ts";
@@ -113,6 +113,10 @@ scope.addEventListener("message", (event) => {
   switch (message?.rivulet) {
     case "guarded":
       return players.setGuarded(pageId);
+    case "waiting":
+      if (leaders.get(message.manifest)) return;
+      peerHistory.record(message.manifest, false);
+      return event.waitUntil(manifests.dropOutdated(message.manifest, message.content));
     case "here":
       return event.ports[0]?.postMessage("here");
     case "claim":

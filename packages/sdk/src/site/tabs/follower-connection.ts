@@ -1,7 +1,7 @@
 import { RivuletError, toPlain } from "../../base/errors.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
-import type { Load } from "../seeding/loads.ts";
+import type { Load } from "../../platform/loads.ts";
 import type { AddedManifests } from "./added-manifests.ts";
 import type { FollowerMessage, LeaderMessage } from "./messages.ts";
 import { RemoteFetchServer } from "./remote-fetch.ts";

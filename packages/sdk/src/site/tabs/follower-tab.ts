@@ -1,4 +1,4 @@
-import { fromPlain, type PlainError, type RivuletError } from "../../base/errors.ts";
+import { fromPlain, type PlainError, RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
 import { type CallerInit, lengthOf } from "../../client/http.ts";
@@ -8,11 +8,11 @@ import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
 import { isEmptyQuality, type QualityStats } from "../../client/quality/quality-stats.ts";
 import { respond } from "../../client/responses/response.ts";
+import type { Load } from "../../platform/loads.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
 import { abortable, deferred } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
-import type { Load } from "../seeding/loads.ts";
 import type {
   BroadcastMessage,
   Emit,
@@ -33,7 +33,7 @@ const TAKEN_WITHIN_MS = second;
 /** A leader that has left, or is of a release without the call, never replies. */
 const REPLY_WITHIN_MS = 10 * second;
 
-const QUALITY_EVERY_MS = second;
+const QUALITY_EVERY_MS = 2 * second;
 
 interface FollowerParts {
   /** The channel of all tabs, which the caller closes. */
@@ -141,9 +141,12 @@ export class FollowerTab implements Tab {
     if (name === "lookUp" && (!this.#isSplit || this.#sizes.get(url) !== undefined)) return;
     await this.#calls.start((id) => {
       this.#post({ type: "call", id, name, url });
+      if (name === "lookUp")
+        return void setTimeout(() => this.#calls.resolve(id, undefined), TAKEN_WITHIN_MS);
+      const message = `The tab that runs the engine did not reply to ${name}(). Try again, or reload the site's other tabs.`;
       setTimeout(
-        () => this.#calls.resolve(id, undefined),
-        name === "lookUp" ? TAKEN_WITHIN_MS : REPLY_WITHIN_MS,
+        () => this.#calls.reject(id, new RivuletError("manifest-unreachable", message)),
+        REPLY_WITHIN_MS,
       );
     });
   }

@@ -5,9 +5,9 @@ import type { Wishes } from "../../client/next-page/wishes.ts";
 import type { SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
+import type { Load } from "../../platform/loads.ts";
 import { sleep, within } from "../../platform/timers.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
-import type { Load } from "../seeding/loads.ts";
 import { AddedManifests } from "./added-manifests.ts";
 import { FollowerConnection } from "./follower-connection.ts";
 import type {
@@ -21,8 +21,9 @@ import type {
 } from "./messages.ts";
 import { RemoteFetchServer } from "./remote-fetch.ts";
 
-/** How often followers get the engine's status, if it changed. */
+/** How often followers get the engine's status, if it changed. The interval doubles while it does not. */
 const STATUS_EVERY_MS = second / 2;
+const MAX_STATUS_MS = 16 * second;
 
 /** How long a manifest that was current is taken to be so. */
 const CURRENT_FOR_MS = 5 * second;
@@ -54,7 +55,8 @@ export class LeaderTab implements Tab {
   readonly #manifests: AddedManifests;
   readonly #followers = new Map<string, FollowerConnection>();
   readonly #eventNames = new Set<keyof RivuletEvents>();
-  readonly #statusTimer: ReturnType<typeof setInterval>;
+  #statusTimer: ReturnType<typeof setTimeout> | undefined;
+  #unlistenStats: (() => void) | undefined;
   #sentStatus = "";
   #checkedAt = Date.now();
   #checked = Promise.resolve();
@@ -76,7 +78,6 @@ export class LeaderTab implements Tab {
       this.#sendStatus();
     });
     this.#adopt(parts.unsaved);
-    this.#statusTimer = setInterval(() => this.#sendStatus(), STATUS_EVERY_MS);
     void this.started.then(() => this.#sendStatus());
     if (!this.#channel) return;
     this.#channel.onmessage = ({ data }: MessageEvent<BroadcastMessage>) => {
@@ -133,8 +134,8 @@ export class LeaderTab implements Tab {
     this.engine.prefetchFor(this, wishes);
   }
 
-  keep(url: string, bytes: Uint8Array, details: SegmentDetails): void {
-    void this.engine.keep(url, bytes, details);
+  keep(url: string, bytes: Uint8Array, details: SegmentDetails): Promise<void> {
+    return this.engine.keep(url, bytes, details);
   }
 
   pausePrefetch(playlist: string | undefined): void {
@@ -156,15 +157,14 @@ export class LeaderTab implements Tab {
   }
 
   /**
-   * For the Service Worker's requests. Created here, so that `rivulet.js` need not contain the class. Older
-   * releases of `rivulet.js` call it by this name.
+   * For the Service Worker's requests. Older releases of `rivulet.js` call it by this name.
    */
   answerer(...parts: ConstructorParameters<typeof RemoteFetchServer>): RemoteFetchServer {
     return new RemoteFetchServer(...parts);
   }
 
   async close(lingerMs = 0): Promise<void> {
-    clearInterval(this.#statusTimer);
+    clearTimeout(this.#statusTimer);
     if (this.#followers.size > 0) this.#broadcast({ type: "leaving", unsaved: this.engine.unsaved() });
     this.#closeFollowers();
     await sleep(lingerMs);
@@ -198,6 +198,7 @@ export class LeaderTab implements Tab {
     const follower = this.#followers.get(tab) ?? this.#connect(tab);
     if (this.state === "running") follower.send(this.#listed);
     follower.send({ type: "status", status: this.#status });
+    this.#sendStatusSoon();
   }
 
   #connect(tab: string): FollowerConnection {
@@ -212,11 +213,13 @@ export class LeaderTab implements Tab {
       },
     });
     this.#followers.set(tab, follower);
+    this.#unlistenStats ??= this.engine.on("stats", () => this.#sendStatus());
     return follower;
   }
 
   #closeFollowers(): void {
     this.#isClosed = true;
+    this.#unlistenStats?.();
     for (const follower of this.#followers.values()) follower.close();
     this.#followers.clear();
   }
@@ -231,13 +234,19 @@ export class LeaderTab implements Tab {
     return { state, error: error && toPlain(error), stats, line, sharing };
   }
 
-  #sendStatus(): void {
+  #sendStatus(idleMs = STATUS_EVERY_MS): void {
     if (this.#followers.size === 0) return;
     const status = this.#status;
     const text = JSON.stringify(status);
+    this.#sendStatusSoon(text === this.#sentStatus ? idleMs : STATUS_EVERY_MS);
     if (text === this.#sentStatus) return;
     this.#sentStatus = text;
     this.#sendToAll({ type: "status", status });
+  }
+
+  #sendStatusSoon(ms = STATUS_EVERY_MS): void {
+    clearTimeout(this.#statusTimer);
+    this.#statusTimer = setTimeout(() => this.#sendStatus(Math.min(MAX_STATUS_MS, 2 * ms)), ms);
   }
 
   #sendToAll(message: LeaderMessage): void {

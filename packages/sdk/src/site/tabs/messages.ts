@@ -8,8 +8,8 @@ import type { Line, Playback, RivuletRequestInit, SegmentDetails } from "../../c
 import type { QualityStats } from "../../client/quality/quality-stats.ts";
 import type { Sharing } from "../../client/sharing.ts";
 import type { RivuletStats } from "../../client/statistics.ts";
+import type { Load } from "../../platform/loads.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
-import type { Load } from "../seeding/loads.ts";
 import type { Heartbeat } from "./election.ts";
 
 /** This tab as its page uses it: the leader, which has the engine, or a follower, which fetches through the leader. */
@@ -24,21 +24,21 @@ export interface Tab {
   /** Settles when `state` is no longer `starting`. Never rejects. */
   readonly started: Promise<void>;
   sizeOf(url: string): number | undefined;
-  /** As that of `Rivulet`. An engine script of an earlier release lacks it. */
-  needManifest?(): void;
+  /** As that of `Rivulet`. */
+  needManifest(): void;
   /** Undefined for what only the origin can serve. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined>;
   search(words: string, options?: SearchOptions): Promise<SearchHit[]>;
-  /** As that method of `Rivulet`, for an absolute URL. An engine script of an earlier release lacks it. */
-  callManifests?(name: ManifestCall, url: string): Promise<void>;
-  /** Replaces what this tab wants prefetched. An engine script of an earlier release lacks it. */
-  prefetch?(wishes: Wishes): void;
-  /** As those of `Rivulet`. An engine script of an earlier release lacks them. */
-  keep?(url: string, bytes: Uint8Array, details: SegmentDetails): void;
-  bypassed?(bytes: number): void;
-  pausePrefetch?(playlist: string | undefined): void;
-  /** Tells the leader what the browser loaded itself. An engine script of an earlier release lacks it. */
-  report?(loads: readonly Load[]): void;
+  /** As that method of `Rivulet`, for an absolute URL. */
+  callManifests(name: ManifestCall, url: string): Promise<void>;
+  /** Replaces what this tab wants prefetched. */
+  prefetch(wishes: Wishes): void;
+  /** As those of `Rivulet`. */
+  keep(url: string, bytes: Uint8Array, details: SegmentDetails): unknown;
+  bypassed(bytes: number): void;
+  pausePrefetch(playlist: string | undefined): void;
+  /** Tells the leader what the browser loaded itself. */
+  report(loads: readonly Load[]): void;
   /** Events of this name are emitted from now on. */
   listen(name: keyof RivuletEvents): void;
   /** `lingerMs`: how long responses in flight may continue. */

@@ -20,7 +20,6 @@ import {
 } from "../service-worker-registration.ts";
 import type { SharedRivulet } from "../shared-rivulet.ts";
 import type { LeaderTab } from "./leader-tab.ts";
-import type { Tab } from "./messages.ts";
 import type { RemoteFetchServer } from "./remote-fetch.ts";
 import type { OriginRequests } from "./tab-role.ts";
 
@@ -228,10 +227,10 @@ export class ServiceWorkerClient {
           return void engine.lookUp(data.url).then(() => this.#post({ rivulet: "looked-up", url: data.url }));
         case "adopt":
           void engine.adopt(data.url, data.bytes, data.offset);
-          if (data.isReported && (tab as Tab).report) return;
+          if (data.isReported) return;
           return engine.used(data.url, data.offset, data.offset + data.bytes.byteLength, "origin");
         case "loaded":
-          return (tab as Tab).report?.([data.load]);
+          return tab.report([data.load]);
         case "used":
           return engine.used(data.url, data.start, data.end, data.from);
         default:

@@ -1,42 +1,40 @@
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
-import { setupWaitMs, startTimeoutMs } from "../../client/deadlines.ts";
-import type { LoadExtension } from "../../client/extensions/index.ts";
+import { later, setupWaitMs, startTimeoutMs } from "../../client/deadlines.ts";
 import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { QualityReader } from "../../client/quality/page-quality.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
-import { keyOf, parseUrl } from "../../platform/urls.ts";
+import { keyOf } from "../../platform/urls.ts";
 import { ifAllowed } from "../csp.ts";
 import type { PageLinks } from "../link-watcher.ts";
 import { LeaderElection, type Locks } from "./election.ts";
 import { FollowerTab } from "./follower-tab.ts";
 import type { LeaderParts, LeaderTab } from "./leader-tab.ts";
 import type { Emit, Tab } from "./messages.ts";
+import { tabsName } from "./site-tabs.ts";
 
-/** What a `SharedRivulet` needs of its page. */
-export interface TabEnvironment {
+/** What a tab needs of its page. */
+export interface RoleEnvironment {
   /** What relative URLs are relative to now. */
   readonly pageUrl: string;
   readonly locks: Locks | undefined;
-  /** Settles when the visitor has agreed, or need not be asked. */
-  readonly consent: Promise<void>;
+  /** When the page began to load its scripts, by `performance.now()`. Default: now. */
+  readonly startedAt?: number;
   /** Loads the engine's script in the leader tab. Resolves with a function that creates the engine. */
-  loadEngine(): Promise<(options: GivenOptions, parts: Omit<LeaderParts, "engine">) => LeaderTab>;
-  /** Loads a script that few pages need. */
-  readonly extension?: LoadExtension;
+  loadEngine(): Promise<(parts: Omit<LeaderParts, "engine">) => LeaderTab>;
   /** What this page measures. Its engine takes that while it leads. */
   readonly quality?: QualityReader | undefined;
-  /** A segment that playback waits for neither starts the engine nor waits for it. */
-  readonly isLazy?: boolean;
-  /** The page fetches something, so `loadEngine` must not put loading off any longer. */
-  onNeeded?(): void;
   /** Reports what the page links to and its script tag names. Without it, only what `prefetch` names is prefetched. */
   readonly watchLinks?: ((report: (links: PageLinks) => void, signal: AbortSignal) => void) | undefined;
-  /** Called once, with the instance's role. */
-  onRole?(role: TabRole): void;
   /** This tab leads. The returned function is called when it stops leading, while its engine's stats can still be read. */
   onLead?(tab: LeaderTab, originRequests: OriginRequests): () => void;
+}
+
+/** Since when a request waits for an engine, by `performance.now()`, and whether it may wait any longer. */
+export interface EngineWait {
+  readonly since: number;
+  readonly mayWait: boolean;
 }
 
 /** How long responses may continue when their engine is replaced by one with a newer manifest. */
@@ -44,7 +42,7 @@ const LINGER_MS = minute;
 
 interface TabRoleParts {
   readonly options: GivenOptions;
-  readonly environment: TabEnvironment;
+  readonly environment: RoleEnvironment;
   readonly emit: Emit;
   /** This tab follows or leads from now on. */
   readonly onTab: (tab: Tab) => void;
@@ -71,7 +69,6 @@ export class TabRole {
 
   constructor(parts: TabRoleParts) {
     this.#parts = parts;
-    parts.environment.onRole?.(this);
   }
 
   /** The leader or follower that this tab is; undefined while it has not joined. */
@@ -82,13 +79,12 @@ export class TabRole {
   join(): void {
     if (this.#isJoined) return;
     this.#isJoined = true;
-    this.#restartWait();
     const generation = ++this.#generation;
     const { options, environment, emit } = this.#parts;
-    const { pageUrl } = environment;
+    this.#restartWait(generation === 1 ? environment.startedAt : undefined);
     // A guarded tab leads itself: another tab's engine has another token, or would give the video to anybody.
     const locks = options.authHeaders ? undefined : environment.locks;
-    const name = `rivulet 2 ${parseUrl(options.manifest ?? options.signal ?? "/", pageUrl)?.href}`;
+    const name = tabsName(options);
     const channel = locks && ifAllowed(() => new BroadcastChannel(name));
     this.#channel = channel;
     const follower =
@@ -96,8 +92,10 @@ export class TabRole {
       new FollowerTab({
         channel,
         emit,
-        fetchFromNext: (url, init, isRest) =>
-          isRest ? this.#fetchFrom(this.running(), url, init) : this.fetchListed(url, init),
+        fetchFromNext: async (url, init, isRest) =>
+          isRest
+            ? (await abortable(this.running(), init.signal ?? undefined))?.fetchListed(url, init)
+            : this.fetchListed(url, init),
         takeQuality: environment.quality?.take,
         onLeaderChange: () => {
           this.#restartWait();
@@ -132,22 +130,22 @@ export class TabRole {
   }
 
   /** Undefined for what only the origin can serve. Waits a limited time for a leader. */
-  fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
-    const { playback } = init;
-    const { environment } = this.#parts;
-    const mayWait = !(environment.isLazy && playback?.dueInMs === 0);
-    if (mayWait) environment.onNeeded?.();
-    this.#tab?.needManifest?.();
-    const running = this.running();
-    const leftMs = mayWait ? this.#waitUntilMs - performance.now() : 0;
-    // Media that is due soon does not wait for a script or a manifest that loads slowly.
-    const timeout = within(playback ? Math.min(setupWaitMs(playback), leftMs) : leftMs, running);
-    return this.#fetchFrom(Promise.race([running, timeout]), url, init);
-  }
-
-  async #fetchFrom(running: Promise<unknown>, url: string, init: RivuletRequestInit) {
-    const tab = (await abortable(running, init.signal ?? undefined)) as Tab | undefined;
-    return tab ? tab.fetchListed(url, init) : undefined;
+  async fetchListed(
+    url: string,
+    init: RivuletRequestInit,
+    { since, mayWait }: EngineWait = { since: performance.now(), mayWait: true },
+  ): Promise<Response | undefined> {
+    const { playback, signal } = init;
+    this.#tab?.needManifest();
+    if (mayWait && this.#tab?.state !== "running") {
+      // Media that is due soon does not wait for a script or a manifest that loads slowly.
+      const untilMs = playback
+        ? Math.min(since + setupWaitMs(playback), this.#waitUntilMs)
+        : this.#waitUntilMs;
+      await abortable(within(untilMs - performance.now(), this.running()), signal ?? undefined);
+      if (playback) init = { ...init, playback: later(playback, performance.now() - since) };
+    }
+    return this.#tab?.state === "running" ? this.#tab.fetchListed(url, init) : undefined;
   }
 
   /** The tab, once its engine or its leader's runs; undefined when that will not happen. */
@@ -163,8 +161,8 @@ export class TabRole {
   }
 
   /** Another leader is about to start. */
-  #restartWait(): void {
-    this.#waitUntilMs = performance.now() + startTimeoutMs(this.#parts.options);
+  #restartWait(since = performance.now()): void {
+    this.#waitUntilMs = since + startTimeoutMs(this.#parts.options);
   }
 
   async #lead(
@@ -172,11 +170,11 @@ export class TabRole {
     channel: BroadcastChannel | undefined,
     follower: FollowerTab | undefined,
   ): Promise<void> {
-    const { options, environment, emit, onFail } = this.#parts;
+    const { environment, emit, onFail } = this.#parts;
     try {
       const createLeader = await environment.loadEngine();
       if (generation !== this.#generation) return;
-      const tab = createLeader(options, {
+      const tab = createLeader({
         room: channel,
         emit,
         unsaved: follower?.unsaved ?? [],

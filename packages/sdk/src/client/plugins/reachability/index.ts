@@ -1,11 +1,8 @@
-import type { DialId } from "../../../base/ids.ts";
+import { PROBE } from "../../../protocol/signaling/introduce.ts";
 import type { Hooks, Plugin, PluginSession } from "../../plugin.ts";
 import { provided } from "../../plugin.ts";
 import { diagnose, peersUnreachable } from "./diagnosis.ts";
 import { DialLog } from "./dial-log.ts";
-
-/** Peers of all releases ignore a candidate of an unknown dial; the tracker says `unknown-peer` if the peer has left. */
-const PROBE = { dial: "0".repeat(16) as DialId, signal: { type: "candidate" } };
 
 export const reachability: Plugin = { start };
 

@@ -1,4 +1,4 @@
-import { isMarked } from "../../platform/origin/mark.ts";
+import { isMarked } from "./origin/mark.ts";
 
 /**
  * What a page or the Service Worker noticed of a request that bypassed the engine. The leader tab counts and seeds by these.

@@ -1,0 +1,52 @@
+import type { Emitter } from "../base/emitter.ts";
+import type { Timing } from "../platform/loads.ts";
+import type { ClientMessage, WelcomeMessage } from "../protocol/signaling/index.ts";
+import type { SitePolicy } from "../protocol/signaling/policy.ts";
+import type { VisitGroup } from "../protocol/signaling/report.ts";
+import type { Account } from "./account.ts";
+import type { RivuletEvents } from "./events.ts";
+import type { KeptDetails } from "./playback.ts";
+import type { EarlyMedia } from "./quality/early-media.ts";
+import type { QualityReader } from "./quality/page-quality.ts";
+import type { RivuletStats } from "./statistics.ts";
+
+/** The part of a plugin that runs in a page without an engine, from its `load` event on. */
+export interface WaitingPlugin {
+  stats(): Partial<RivuletStats>;
+  /** The engine starts, or the instance is destroyed. */
+  close(): void;
+}
+
+/** The part of `VisitState` that plugins may use. */
+export interface WaitingVisit {
+  readonly account: Account;
+  readonly media: EarlyMedia;
+  readonly stats: RivuletStats;
+  readonly isWanted: boolean;
+  readonly page: { readonly emitter: Emitter<RivuletEvents> };
+  readonly requests: { readonly timings: readonly Timing[]; readonly counted: Set<Timing> };
+  readonly held: { readonly latest: readonly { url: string; sizeBytes: number; details: KeptDetails }[] };
+  quality: Pick<QualityReader, "measure">;
+  onHeld: (() => void) | undefined;
+}
+
+/** Likewise, of `Presence`. */
+export interface WaitingPresence {
+  readonly state: RivuletStats["tracker"];
+  readonly welcome: WelcomeMessage | undefined;
+  readonly policy: SitePolicy;
+  readonly group: VisitGroup;
+  readonly swarms: ReadonlyMap<unknown, number>;
+  readonly isPending: boolean;
+  send(message: ClientMessage): void;
+  on(name: "change" | "closing", listener: () => void): () => void;
+}
+
+/** The export `start` of a plugin's `waiting.ts`. */
+export type StartWaiting = (
+  visit: WaitingVisit,
+  page: {
+    readonly presence: WaitingPresence;
+    readonly swarms: { readonly title: string; lists(url: string): boolean };
+  },
+) => WaitingPlugin;

@@ -1,0 +1,60 @@
+import { elementTimeoutMs, fixedWaitMs } from "../../client/deadlines.ts";
+import { isPlaylist } from "../media-urls.ts";
+import type { Visit } from "../visit.ts";
+import { type ElementServer, partsOf, type Serving } from "./element-watcher.ts";
+
+/**
+ * Serves elements from the first script on. While the page waits for a peer, images that the browser would load immediately
+ * come from the origin. Other elements wait briefly to learn whether there is one. `visit`: undefined without an instance.
+ */
+export function earlyElements(visit?: Visit): ElementServer {
+  const timeoutAt = performance.now() + elementTimeoutMs({ patienceMs: fixedWaitMs(visit?.options ?? {}) });
+  return {
+    serve(element) {
+      const { baseURI } = element;
+      let serving: Serving | undefined;
+      let isOver = false;
+      const serve = () => {
+        if (isOver) return;
+        serving = visit?.elements?.serve(element);
+        if (!serving) leaveToBrowser(element, baseURI);
+      };
+      // The time for which Rivulet withholds a source is part of the video's start.
+      const video = element.closest("video");
+      if (video)
+        visit?.quality.measure(video, { autoplay: () => (video.currentSrc ? undefined : video.autoplay) });
+      if (!visit || visit.elements || (visit.waiting && element.matches("img:not([loading=lazy]),link")))
+        serve();
+      else void Promise.allSettled([visit.settled(timeoutAt), visit.ipfs]).then(serve);
+      return {
+        onAttributeChange: (attribute) => serving?.onAttributeChange(attribute),
+        end() {
+          isOver = true;
+          serving?.end();
+        },
+      };
+    },
+    onEvent(event) {
+      const target = event.target as HTMLVideoElement;
+      if (target.localName === "video") visit?.quality.measure(target);
+      // The browser's own HLS player, and downloads, are shared through the Service Worker.
+      if (isPlaylist(target.currentSrc ?? "") || target.closest?.("a[data-rivulet]")) visit?.wake();
+      visit?.elements?.onEvent(event);
+    },
+  };
+}
+
+/** `base`: what its URL was relative to when the element was found. */
+function leaveToBrowser(element: HTMLElement, base: string): void {
+  const { dataset, localName, parentElement, baseURI } = element;
+  dataset.rivuletState = "origin";
+  for (const part of partsOf(element))
+    if (part.dataset.rivuletSrcset) part.setAttribute("srcset", part.dataset.rivuletSrcset);
+  if (!dataset.rivulet) return;
+  const url = base === baseURI ? dataset.rivulet : new URL(dataset.rivulet, base).href;
+  const player = parentElement as Partial<HTMLMediaElement> | null;
+  // A player does not notice a `source` that changes. One that plays another source continues.
+  const mustLoad = localName === "source" && (element.hasAttribute("src") || !player?.currentSrc);
+  element.setAttribute(localName === "link" ? "href" : "src", url);
+  if (mustLoad) player?.load?.();
+}

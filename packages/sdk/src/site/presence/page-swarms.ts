@@ -1,0 +1,92 @@
+import { toHex } from "../../base/bytes.ts";
+import type { ContentId } from "../../base/ids.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
+import { canonicalNames, TOKEN } from "../../client/streams/canonical-names.ts";
+import { TrackNames } from "../../client/streams/tracks.ts";
+import type { Manifest } from "../../content/manifest.ts";
+import { normalizePath } from "../../content/url-path.ts";
+import { sha256 } from "../../platform/crypto.ts";
+import { marked } from "../../platform/origin/mark.ts";
+import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+
+/** Joins the swarm in which a URL's file is shared. False if the manifest does not list it. */
+type Listing = (url: string) => boolean;
+
+/**
+ * Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by
+ * them. Where one is missing or malformed, a method rejects, and the engine can say why.
+ */
+export class PageSwarms {
+  /** By the page's own manifest. */
+  lists: Listing = () => false;
+  /** The name of the stream that was played last. */
+  title = "";
+  readonly #options: GivenOptions;
+  readonly #join: (swarm: ContentId) => void;
+  readonly #tracks = new TrackNames();
+  readonly #besidePlaylists = new Map<string, Promise<[Listing, ContentId]>>();
+
+  constructor(options: GivenOptions, join: (swarm: ContentId) => void) {
+    this.#options = options;
+    this.#join = join;
+  }
+
+  async useManifest(url: string): Promise<ContentId> {
+    const [lists, content] = await this.#load(url);
+    this.lists = lists;
+    return content;
+  }
+
+  async played(
+    url: string,
+    { headers, playback }: RivuletRequestInit,
+    offered: ManifestServiceInfo | undefined,
+  ): Promise<void> {
+    const playlist = playback?.playlist ?? new URL(".", url).href;
+    const both = [playlist, url];
+    const service = both.some((one) => offered?.origins.includes(new URL(one).origin)) ? offered : undefined;
+    const { title, canonical } = canonicalNames(playlist, service, this.#options);
+    this.title = title;
+    if (this.lists(url) || this.#options.streamDiscovery === false) return;
+    if (!service) {
+      const beside = new URL(`rivulet.json${new URL(playlist).search}`, playlist).href;
+      const loading = this.#besidePlaylists.get(beside) ?? this.#load(beside);
+      this.#besidePlaylists.set(beside, loading);
+      const [lists] = await loading;
+      return void lists(url);
+    }
+    if (service.exclude?.some((prefix) => both.some((one) => one.startsWith(prefix.replace(/\/?$/, "/")))))
+      return;
+    const segment = canonical(url);
+    if (TOKEN.test(title) && TOKEN.test(segment)) throw new Error("Viewers with tokens never meet.");
+    this.#tracks.played(segment);
+    for (const name of [title, new Headers(headers).has("range") ? segment : this.#tracks.nameOf(segment)])
+      if (name) this.#join(await idOf(`rivulet stream swarm ${name}`));
+  }
+
+  async #load(url: string): Promise<[Listing, ContentId]> {
+    const response = await fetch(marked(url));
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    const { base = ".", live, parts = [], resources }: Manifest = JSON.parse(new TextDecoder().decode(bytes));
+    const folder = new URL(".", new URL(base, response.url)).href;
+    const paths = new Set(resources.map(({ path }) => path));
+    const content = await idOf(live ? `rivulet live stream ${live.stream}` : bytes);
+    // The index of a split manifest has no swarm.
+    if (parts.length === 0) this.#join(content);
+    const lists = (file: string) => {
+      const path = normalizePath(file.slice(folder.length).replace(/[?#].*/s, ""));
+      const swarm = live || paths.has(path) ? content : parts.filter(({ from }) => from <= path).pop()?.id;
+      if (!swarm || !file.startsWith(folder)) return false;
+      this.#join(swarm);
+      return true;
+    };
+    return [lists, content];
+  }
+}
+
+async function idOf(named: string | Uint8Array): Promise<ContentId> {
+  return toHex(
+    await sha256(typeof named === "string" ? new TextEncoder().encode(named) : named),
+  ) as ContentId;
+}

@@ -1,0 +1,63 @@
+import { second } from "../../base/time.ts";
+import { plainGet } from "../../client/http.ts";
+import type { RivuletRequestInit } from "../../client/playback.ts";
+import type { ServerMessage } from "../../protocol/signaling/index.ts";
+import type { TabRole } from "../tabs/tab-role.ts";
+import type { VisitState } from "../visit-state.ts";
+import { readHeld } from "./held-segments.ts";
+import type { Presence } from "./presence.ts";
+
+/** By then the engine has joined the swarms that it wants, and the dials that wait for it have timed out. */
+const JOINED_WITHIN_MS = 15 * second;
+
+/**
+ * Ends a page's presence, and returns its socket for the engine. An engine refuses offers in a swarm that it has not joined
+ * yet, so a swarm's signals are held until the server responds to the engine's own announce.
+ */
+export function takeOver(presence: Presence): WebSocket | undefined {
+  const socket = presence.release();
+  if (!socket) return undefined;
+  const { swarms, queued } = presence;
+  let isWelcomed = false;
+  const onMessage = (event: MessageEvent<string>) => {
+    const message: ServerMessage = JSON.parse(event.data);
+    isWelcomed ||= message.type === "welcome";
+    if (message.type === "introduce" && swarms.has(message.content)) {
+      queued.push(message);
+      event.stopImmediatePropagation();
+    } else if (message.type === "peers" && isWelcomed && swarms.delete(message.content))
+      for (const signal of queued.filter(({ content }) => content === message.content))
+        socket.dispatchEvent(new MessageEvent("message", { data: JSON.stringify(signal) }));
+  };
+  socket.addEventListener("message", onMessage);
+  setTimeout(() => {
+    socket.removeEventListener("message", onMessage);
+    if (socket.readyState !== socket.OPEN) return;
+    // An engine that failed to start has not taken it.
+    if (!isWelcomed) return socket.close();
+    for (const content of swarms.keys()) socket.send(JSON.stringify({ type: "leave", content }));
+  }, JOINED_WITHIN_MS);
+  return socket;
+}
+
+/** No viewer of a live stream is further behind. */
+const LIVE_WINDOW_MS = 30 * second;
+
+/** Gives the engine the held segments one by one, so that no more than one is read from disk at a time. */
+export async function seedHeld(
+  { held, options }: Pick<VisitState, "held" | "options">,
+  role: Pick<TabRole, "running">,
+): Promise<void> {
+  await role.running();
+  for (const { url, details, loadedAt, body, sizeBytes } of held.take()) {
+    const { playback, request, offset, isCounted } = details;
+    const isPast = playback?.live && performance.now() > loadedAt + LIVE_WINDOW_MS;
+    // The response to any other request may be for this viewer alone.
+    const isPlain = plainGet(url, { ...request, playback } as RivuletRequestInit, url, options.authHeaders);
+    const bytes =
+      isPlain && !isPast && !Number.isNaN(offset) && (await readHeld(body).catch(() => undefined));
+    const tab = await role.running();
+    if (bytes) await tab?.keep(url, bytes, details);
+    else if (!isCounted) tab?.bypassed(sizeBytes);
+  }
+}

@@ -1,0 +1,21 @@
+import type { GivenOptions } from "../../client/options.ts";
+import { pageUrl, parseUrl } from "../../platform/urls.ts";
+
+/** The name of the leader's lock, and of the channel of the tabs that share its engine. */
+export function tabsName({ manifest, signal = "/" }: GivenOptions): string {
+  return `rivulet 2 ${parseUrl(manifest ?? signal, pageUrl())?.href}`;
+}
+
+/** A page in the back/forward cache, or frozen in the background, must not hold up other tabs or peers. */
+export function watchPageAway(onAway: () => void, onBack: () => void, signal: AbortSignal): void {
+  let isAway = false;
+  for (const type of ["pagehide", "pageshow", "freeze", "resume"]) {
+    const leaves = type === "pagehide" || type === "freeze";
+    const listener = () => {
+      if (leaves === isAway) return;
+      isAway = leaves;
+      (leaves ? onAway : onBack)();
+    };
+    globalThis.addEventListener?.(type, listener, { signal, capture: !type.startsWith("page") });
+  }
+}

@@ -1,0 +1,161 @@
+import { RivuletError } from "../base/errors.ts";
+import { LAZY_START_MS, setupWaitMs, startTimeoutMs } from "../client/deadlines.ts";
+import { mayStore } from "../client/may-store.ts";
+import type { RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
+import type { PlayerState } from "../client/quality/measured-media.ts";
+import { DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
+import { deferred, within } from "../platform/timers.ts";
+import { pageUrl, parseUrl } from "../platform/urls.ts";
+import type { FallbackReason } from "../protocol/signaling/report.ts";
+import { ifAllowed } from "./csp.ts";
+import { WaitingPage } from "./presence/waiting-page.ts";
+import type { ScriptLoader } from "./script-loader.ts";
+import { hasRivuletName } from "./service-worker-name.ts";
+import type { TabEnvironment } from "./shared-rivulet.ts";
+import type { Site } from "./site.ts";
+import type { JoinedPage, PageParts } from "./tabs/joined-page.ts";
+import { VisitState } from "./visit-state.ts";
+
+/** Decides when an instance loads its engine, and stands in for it until then. */
+export class Visit extends VisitState implements TabEnvironment {
+  hasConsent = false;
+  readonly #woken = deferred();
+  /** A player has enough for its first frame. */
+  readonly #ahead = deferred();
+  /** Settles once the page is awake. */
+  readonly site: Promise<Site> = this.#woken.promise.then(async () => {
+    const loading = loadSite(this.scripts);
+    this.scripts.add(this.scripts.linkTo("core"));
+    const { Site } = await loading;
+    if (!Site) throw new RivuletError("unsupported-browser", "Serve all scripts from one release.");
+    return new Site(this);
+  });
+  readonly ipfs = this.options.gateways && loadSite(this.scripts).then((site) => site.serveIpfs(this));
+
+  get pageUrl(): string {
+    return pageUrl();
+  }
+
+  /** Call it with the visitor's consent. `mayWait`: false where the page needs the engine even without a peer. */
+  start(mayWait: boolean): void {
+    this.hasConsent = true;
+    if (this.isWanted || this.page.signal.aborted) this.wake();
+    else if (!mayWait || !ifAllowed(() => this.#wait())) this.#wakeAfterFirstFrame();
+  }
+
+  wake(): void {
+    this.isWanted = true;
+    if (!this.hasConsent || this.page.signal.aborted) return;
+    this.wokenAt ||= performance.now();
+    this.#woken.resolve();
+  }
+
+  join(page: PageParts): Promise<JoinedPage> {
+    this.page = page;
+    this.ipfs?.catch(Boolean);
+    return this.site.then((site) => site.page);
+  }
+
+  async waitFor(url: string, segment: RivuletRequestInit): Promise<boolean> {
+    const { playback } = segment;
+    const timeoutAt = performance.now() + (playback ? setupWaitMs(playback) : Number.POSITIVE_INFINITY);
+    if (playback) {
+      this.waiting?.played(url, segment);
+      this.hasPlayer = true;
+      // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
+      if (this.#isLazy && playback.dueInMs === 0) return false;
+      this.#ahead.resolve();
+      if (!(await this.#wantsEngine(setupWaitMs(playback) / 2))) return false;
+    }
+    this.wake();
+    await this.#whenJoined(Math.min(timeoutAt, this.wokenAt + startTimeoutMs(this.options)));
+    return true;
+  }
+
+  /** Settles when the page turns out to be alone or has joined its tabs, and at this time at the latest. */
+  async settled(timeoutAt: number): Promise<void> {
+    if (!this.hasConsent || !(await this.#wantsEngine(timeoutAt - performance.now()))) return;
+    this.wake();
+    await this.#whenJoined(timeoutAt);
+  }
+
+  hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
+    if (!this.hasConsent) return;
+    const { options, waiting } = this;
+    const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
+    const diskBytes = mayStore(options) && waiting?.presence.seeds ? quotaBytes : 0;
+    this.#count("too-early", this.held.add(url, bytes, details, diskBytes));
+    this.onHeld?.();
+  }
+
+  bypassed(bytes: number): void {
+    if (this.hasConsent) this.#count("not-listed", bytes);
+  }
+
+  measure(media: HTMLMediaElement, player?: PlayerState): void {
+    this.hasPlayer = true;
+    this.quality.measure(media, player);
+  }
+
+  close(): void {
+    this.waiting?.stop();
+    this.held.take();
+    for (const plugin of this.plugins.splice(0)) plugin.close();
+  }
+
+  get #isLazy(): boolean {
+    return this.siteOptions.engineStart === "lazy" || (this.hasPlayer && this.waiting !== undefined);
+  }
+
+  #wait(): WaitingPage {
+    const { options, controller = null, scripts, siteOptions } = this;
+    const wake = () => this.#wakeAfterFirstFrame();
+    const isOurs =
+      hasRivuletName(controller) ||
+      controller?.scriptURL === parseUrl(siteOptions.worker ?? "", this.base)?.href;
+    const waiting = new WaitingPage({ options, wake, serviceWorker: isOurs ? this.controller : undefined });
+    this.waiting = waiting;
+    // The site's own Service Worker needs help to replace Rivulet's.
+    if (hasRivuletName(controller))
+      void navigator.serviceWorker.ready.then((registration) => {
+        registration.addEventListener("updatefound", wake);
+        if (registration.installing ?? registration.waiting) wake();
+      });
+    const loadPlugins = () => {
+      for (const name of this.isWanted ? [] : scripts.built.waiting)
+        scripts.load(name).then(({ start }) => {
+          if (!this.isWanted && !this.page.signal.aborted) this.plugins.push(start(this, waiting));
+        }, wake);
+    };
+    if (document.readyState === "complete") loadPlugins();
+    else addEventListener("load", loadPlugins);
+    return waiting;
+  }
+
+  #wakeAfterFirstFrame(): void {
+    this.isWanted = true;
+    if (this.#isLazy) void within(LAZY_START_MS, this.#ahead.promise).then(() => this.wake());
+    else this.wake();
+  }
+
+  async #wantsEngine(timeoutMs: number): Promise<boolean> {
+    if (!this.isWanted) await this.waiting?.responded(timeoutMs);
+    return this.isWanted;
+  }
+
+  #whenJoined(timeoutAt: number): Promise<void> {
+    return within(
+      timeoutAt - performance.now(),
+      this.site.then(({ page }) => page, Boolean),
+    );
+  }
+
+  #count(reason: FallbackReason, bytes: number): void {
+    this.account.addOrigin(reason, bytes);
+    this.account.add("unlistedBytes", bytes);
+  }
+}
+
+export function loadSite(scripts: ScriptLoader): Promise<typeof import("./site-script.ts")> {
+  return scripts.load("site") as never;
+}

@@ -1,0 +1,103 @@
+// The scripts that a site serves. Each function returns the files that it wrote, so that their sizes can be printed.
+
+import { createHash } from "node:crypto";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { root } from "../root.mjs";
+import { bundleSmall } from "./browser.mjs";
+import { onlyPlugins, pluginScripts, waitingScripts } from "./plugins.mjs";
+
+const SDK = "packages/sdk/src";
+
+/** Each connects a player's global to the page's `rivulet.js`. */
+export const PLAYER_SCRIPTS = {
+  "rivulet-hls": `${SDK}/players/hls-script.ts`,
+  "rivulet-videojs": `${SDK}/players/videojs-script.ts`,
+};
+
+/** Each sets a global, and needs no other file. */
+export const ROOM_SCRIPTS = {
+  "rivulet-room": `${SDK}/room/script.ts`,
+  "rivulet-call": `${SDK}/room/call/script.ts`,
+};
+
+/** The extensions that `rivulet.js` loads for the engine, with their folders; see client/extensions/index.ts. */
+export const EXTENSIONS = { chain: "chain", ipfs: "ipfs", network: "overlay" };
+
+/** A plugin that resolves the imports that match `filter` to this file. */
+export function replacing(filter, file) {
+  return {
+    name: file,
+    setup: (bundler) => bundler.onResolve({ filter }, () => ({ path: join(root, SDK, file) })),
+  };
+}
+
+const esm = (name, entry, ...plugins) => ({
+  name: `rivulet-${name}.js`,
+  entry: `${SDK}/${entry}`,
+  format: "esm",
+  plugins,
+});
+const classic = (entries, ...plugins) =>
+  Object.entries(entries).map(([name, entry]) => ({ name: `${name}.js`, entry, format: "iife", plugins }));
+const without = (filter) => replacing(filter, "site/no-extensions.ts");
+
+export async function buildScripts(outDir) {
+  await mkdir(outDir, { recursive: true });
+  const write = (scripts) => Promise.all(scripts.map((script) => writeSmall(outDir, script)));
+  const [parts, early, late, standalone] = await Promise.all([
+    // `rivulet-engine.js` has these too.
+    write([
+      esm("site", "site/site-script.ts"),
+      esm(
+        "core",
+        "site/core-script.ts",
+        without(/\/(extensions\/index|engine-worker\/bundled)\.ts$/),
+        onlyPlugins([]),
+      ),
+      esm("worker", "site/worker-script.ts"),
+      ...pluginScripts(),
+    ]),
+    write([esm("beacon", "site/beacon-script.ts"), ...waitingScripts()]),
+    write([
+      esm("native", "site/native-hls/index.ts"),
+      esm("panel", "site/panel/index.ts"),
+      ...Object.entries(EXTENSIONS).map(([name, folder]) =>
+        esm(name, `client/extensions/${folder}/index.ts`),
+      ),
+    ]),
+    write([
+      ...classic(PLAYER_SCRIPTS, replacing(/\/lazy-source\.ts$/, "players/script-source.ts")),
+      // Classic, so that a site's own Service Worker can import it.
+      ...classic({ "rivulet-sw": `${SDK}/site/service-worker/service-worker.ts`, ...ROOM_SCRIPTS }),
+    ]),
+  ]);
+  const whole = await writeSmall(outDir, {
+    ...esm("engine", "site/whole-script.ts", without(/\/extensions\/index\.ts$/)),
+    define: { BUILT_HASHES: JSON.stringify(hashesOf(late)) },
+  });
+  const hashes = hashesOf([whole, ...early]);
+  const built = {
+    query: `?${sha256(JSON.stringify(hashes), "hex").slice(0, 12)}`,
+    hashes,
+    waiting: Object.keys(hashes).filter((name) => name.startsWith("waiting-")),
+  };
+  const [first] = classic({ rivulet: `${SDK}/site/script.ts` });
+  const script = await writeSmall(outDir, { ...first, define: { BUILT_SCRIPTS: JSON.stringify(built) } });
+  return [script, ...early, ...parts, whole, ...late, ...standalone];
+}
+
+function hashesOf(scripts) {
+  return Object.fromEntries(scripts.map(({ name, hash }) => [name.replace(/^rivulet-|\.js$/g, ""), hash]));
+}
+
+async function writeSmall(outDir, options) {
+  const { code, map } = await bundleSmall(options);
+  const file = join(outDir, options.name);
+  await Promise.all([writeFile(file, code), writeFile(`${file}.map`, map)]);
+  return { name: options.name, hash: sha256(code, "base64"), file: relative(root, file), parts: [file] };
+}
+
+function sha256(text, encoding) {
+  return createHash("sha256").update(text).digest(encoding);
+}
