@@ -72,7 +72,8 @@ export class SimTracker {
     const { randomShare } = parts.options;
     const choice = randomShare < 1 ? rankedPeers({ random, randomShare }) : randomPeers(random);
     this.#directory = new Directory(limits, choice);
-    this.#directory.onMoved = (peer) => this.#queue.after(this.options.latencyMs, () => this.#onMoved(peer));
+    this.#directory.onOutdated = (peer) =>
+      this.#queue.after(this.options.latencyMs, () => this.#onMoved(peer));
   }
 
   join(host: SimHost, network: string): void {

@@ -171,3 +171,21 @@ for (const count of casesOf([2000, 100_000]))
     assert.ok(Math.max(...steps) <= count / 200);
     assert.equal(pages.filter((page) => stage.news(page).includes("policy off")).length, count);
   });
+
+test("a waiting page is sent its peers when `minViewers` is reached or a dry run ends, even across a repeated hello", () => {
+  for (const policy of [{ minViewers: 2 }, { mode: "dry-run" }] as const) {
+    for (const greetsAgain of [false, true]) {
+      const stage = new PolicyStage({ "*": policy });
+      const waiting = stage.joined("page");
+      stage.joined("page");
+      if ("mode" in policy) {
+        stage.pass(100);
+        stage.policies.setPolicies({});
+      }
+      const { connection, peer, secret } = waiting;
+      if (greetsAgain) stage.send(connection, { type: "hello", version: 1, peer, secret, policy: true });
+      stage.pass(100);
+      assert.equal(stage.news(waiting).at(-1), "1 listed of 2");
+    }
+  }
+});

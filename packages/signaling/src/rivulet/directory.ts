@@ -13,7 +13,7 @@ import { type ClusterPort, type Entry, NO_CLUSTER, type ProcessId, SWARM_PREFIX 
 import { addressGroupOf, isAddressGroup, type Placement } from "./address-groups.ts";
 import { type Gate, isSameGate } from "./gate.ts";
 import { formatMember, hasNews, parseMember } from "./member-entry.ts";
-import { isNear, type PeerChoice, playsFor } from "./peer-selection.ts";
+import { isCandidate, isNear, type PeerChoice, playsFor } from "./peer-selection.ts";
 import { type Member, parseCoverage, Swarm } from "./swarm.ts";
 
 export type DirectoryLimits = SwarmBudgetOptions &
@@ -64,8 +64,8 @@ export class Directory {
   #members = 0;
   /** Called when a swarm has grown or shrunk past a size at which the standing of members changes. */
   onThreshold: (content: ContentId, change: "grown" | "shrunk") => void = () => {};
-  /** Called when a peer here has changed its site group. `update` has its new listings. */
-  onMoved: (peer: PeerId) => void = () => {};
+  /** Called when a peer here has changed its site group, or is no longer alone. `update` has its new listings. */
+  onOutdated: (peer: PeerId) => void = () => {};
 
   constructor(limits: DirectoryLimits, choose: PeerChoice, cluster: ClusterPort = NO_CLUSTER) {
     this.#limits = limits;
@@ -177,11 +177,11 @@ export class Directory {
   #move(peer: PeerId, placement: Placement, now: number): Placement {
     const { siteGroup, isStranded } = placement;
     this.#change(peer, now, (known) => ({ ...known, siteGroup, isStranded, told: undefined }));
-    if (this.#contentsOf.has(peer)) this.onMoved(peer);
+    if (this.#contentsOf.has(peer)) this.onOutdated(peer);
     return placement;
   }
 
-  /** A new listing for a member here whose standing or site group has changed since its last one; otherwise undefined. */
+  /** A new listing for a member here whose last one is outdated; otherwise undefined. */
   update(peer: PeerId, content: ContentId, now: number): Listing | undefined {
     const swarm = this.#swarms.get(content);
     const member = swarm?.get(peer);
@@ -195,6 +195,7 @@ export class Directory {
     const part = swarm.within(member);
     const seeders = firstSeeders(part, member);
     const chosen = member.told === "open" ? this.#peersFor(part, member, { seeders, now }) : [];
+    if (member.told === "open" && member.want) part.waiting = chosen.length === 0 ? member.peer : undefined;
     // Pages dial near peers first. Within a site group that is for connections with its first seeders.
     const near = (other: Member) =>
       siteGroup === undefined ? isNear(other, member) : seeders.includes(other) || seeders.includes(member);
@@ -344,6 +345,17 @@ export class Directory {
     if (!known && swarm.size - swarm.localSize >= this.#limits.maxMembersPerRoom) return;
     this.#put(content, swarm, member);
     this.#groupByAddress(swarm, member, news.now);
+    this.#wake(swarm, member, known);
+  }
+
+  /** Members of two processes may each be listed nobody before they are replicated, and a waiting page announces only once. */
+  #wake(swarm: Swarm, remote: Member, before: Member | undefined): void {
+    const { waiting: peer } = swarm.within(remote);
+    const waiting = peer && swarm.get(peer);
+    if (!waiting || !isCandidate(swarm, remote, waiting)) return;
+    if (before && isCandidate(swarm, before, waiting)) return;
+    waiting.told = undefined;
+    this.onOutdated(waiting.peer);
   }
 
   goneElsewhere(home: ProcessId, content: ContentId, peer: string): void {

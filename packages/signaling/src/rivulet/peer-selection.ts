@@ -142,7 +142,7 @@ function* candidates(swarm: Swarm, asker: Member, random: Random): Generator<Mem
 }
 
 /** A full peer cannot be dialled, and two complete peers have nothing to exchange. */
-function isCandidate(swarm: Swarm, other: Member, asker: Member): boolean {
+export function isCandidate(swarm: Swarm, other: Member, asker: Member): boolean {
   if (other.peer === asker.peer || other.free === 0 || (asker.complete && other.complete)) return false;
   return swarm.mayMeet(asker, other);
 }

@@ -65,11 +65,13 @@ export class PolicyEnforcer {
       else this.#shrunk.set(content, parts.runtime.now() + SHRINK_GRACE_MS);
       this.onWork();
     };
-    parts.directory.onMoved = (peer) => {
-      const page = this.#pages.get(peer);
-      if (page) this.#due.add(page);
-      this.onWork();
-    };
+    parts.directory.onOutdated = (peer) => this.#review(peer);
+  }
+
+  #review(peer: PeerId): void {
+    const page = this.#pages.get(peer);
+    if (page) this.#due.add(page);
+    this.onWork();
   }
 
   /** Returns the policy for the welcome, if there is one to send. */
@@ -86,6 +88,7 @@ export class PolicyEnforcer {
     this.#pages.set(peer, { peer, site, followsPolicy, connection, caller, policy, gate, told: policy });
     // A repeated hello finds the peer in swarms.
     directory.setGate(peer, gate, this.#parts.runtime.now());
+    if (directory.contentsOf(peer).length > 0) this.#review(peer);
     return followsPolicy && policy !== OPEN_POLICY ? policy : undefined;
   }
 

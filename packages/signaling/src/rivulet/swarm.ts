@@ -78,6 +78,8 @@ export class Swarm {
   readonly #part: { readonly whole: Swarm; readonly seeders: Set<Member> } | undefined;
   readonly addresses = new AddressCensus();
   readonly sample = new ReplicatedSample();
+  /** The member here that last asked for peers, if it got none. */
+  waiting: PeerId | undefined;
   #localSize = 0;
 
   constructor(openedBy: string, whole?: Swarm) {

@@ -4,6 +4,7 @@ import { minute, second } from "@rivulet/sdk/protocol";
 import { publicAudienceMetrics } from "#signaling/services/reports/metrics.ts";
 import { sumsOf } from "#signaling/services/reports/verdict.ts";
 import { AudienceStage, SITE } from "../../../support/signaling/audience-stage.ts";
+import { reportOf } from "../../../support/signaling/reports.ts";
 import { ann, messageOf } from "../../../support/signaling/stage.ts";
 
 const hour = 60 * minute;
@@ -185,4 +186,18 @@ test("public metrics with many series are computed at most every 2 s, and small 
   assert.equal(accepted(), "40");
   stage.pass(2 * second);
   assert.equal(accepted(), "41");
+});
+
+test("a page that repeats its hello minutes later is still one viewer and one visit", () => {
+  const stage = new AudienceStage();
+  const connection = stage.connect({ site: SITE });
+  for (const peerBytes of [1, 2]) {
+    const welcome = messageOf(stage.hello(connection, ann)[0]);
+    assert.equal(welcome?.type === "welcome" && welcome.reportMs, 15 * second);
+    stage.join(connection);
+    stage.send(connection, reportOf({ peerBytes }));
+    stage.pass(5 * minute);
+  }
+  const { viewers, visits, peerBytes } = stage.status().totals;
+  assert.deepEqual([viewers, visits.peers, peerBytes], [1, 1, 3]);
 });
