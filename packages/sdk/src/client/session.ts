@@ -15,7 +15,6 @@ import {
   setupWaitMs,
   superPeerTimeoutMs,
 } from "./deadlines.ts";
-import { enforceLimits } from "./enforce-limits.ts";
 import { isSegment, type PlainGet } from "./http.ts";
 import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
 import { Manifests, type ManifestsPorts } from "./manifests.ts";
@@ -24,7 +23,8 @@ import { OpenManifest } from "./open-manifest.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { type Hooks, type PluginSession, provided, type SegmentSource } from "./plugin.ts";
 import type { PluginHost } from "./plugin-host.ts";
-import { FallbackClassifier } from "./reasons/fallback-classifier.ts";
+import { enforceLimits } from "./plugins/policy/enforce-limits.ts";
+import { FallbackClassifier } from "./plugins/reasons/fallback-classifier.ts";
 import { OriginLedger } from "./reasons/ledger.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";

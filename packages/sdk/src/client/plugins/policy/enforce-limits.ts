@@ -1,5 +1,5 @@
-import type { RunningEngine } from "../runtime/running-engine.ts";
-import type { SessionParts } from "./session-parts.ts";
+import type { RunningEngine } from "../../../runtime/running-engine.ts";
+import type { SessionParts } from "../../session-parts.ts";
 
 /**
  * Holds the engine to the visitor's conditions and the site's policy, whichever is stricter, on all its connections

@@ -4,12 +4,12 @@ import { second } from "#sdk/base/time.ts";
 import type { Environment } from "#sdk/client/environment.ts";
 import type { Rivulet } from "#sdk/client/rivulet.ts";
 import { type FallbackReason, OPEN_POLICY, rankReasons, type SitePolicy } from "#sdk/protocol/index.ts";
-import { ChangingConditions } from "../../support/client/changing-conditions.ts";
-import type { MemoryNetwork } from "../../support/client/memory-network.ts";
-import { bytesOf, deferred } from "../../support/client/sample.ts";
-import { bytesIn, FILES, openSite, type Site, VIDEO } from "../../support/client/site.ts";
-import { openStreamSite, SEGMENT_BYTES } from "../../support/client/stream-site.ts";
-import { waitFor } from "../../support/wait-for.ts";
+import { ChangingConditions } from "../../../../support/client/changing-conditions.ts";
+import type { MemoryNetwork } from "../../../../support/client/memory-network.ts";
+import { bytesOf, deferred } from "../../../../support/client/sample.ts";
+import { bytesIn, FILES, openSite, type Site, VIDEO } from "../../../../support/client/site.ts";
+import { openStreamSite, SEGMENT_BYTES } from "../../../../support/client/stream-site.ts";
+import { waitFor } from "../../../../support/wait-for.ts";
 
 const PATIENT = { patienceMs: 60_000, minBytesPerSecond: 1 };
 

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ContentId, DialId } from "#sdk/base/ids.ts";
 import { Account } from "#sdk/client/account.ts";
-import { FallbackClassifier } from "#sdk/client/reasons/fallback-classifier.ts";
+import { FallbackClassifier } from "#sdk/client/plugins/reasons/fallback-classifier.ts";
 import { OriginLedger } from "#sdk/client/reasons/ledger.ts";
 import type { Party } from "#sdk/client/unreachable.ts";
 import { rankReasons } from "#sdk/protocol/index.ts";
 import { discoveryStage } from "#test/support/client/discovery-stage.ts";
-import { CONTENT, peerId } from "../../../support/client/sample.ts";
+import { CONTENT, peerId } from "../../../../support/client/sample.ts";
 
 const OTHER = peerId("a");
 const DIAL = "0".repeat(16) as DialId;

@@ -1,16 +1,16 @@
-import type { ContentId, PeerId } from "../../base/ids.ts";
-import { second } from "../../base/time.ts";
-import type { Announcement, EngineEvent } from "../../engine/io.ts";
+import type { ContentId, PeerId } from "../../../base/ids.ts";
+import { second } from "../../../base/time.ts";
+import type { Announcement, EngineEvent } from "../../../engine/io.ts";
 import type {
   DiscoveryHooks,
   PeerList,
   ReceivedSignal,
   TrackerStatus,
-} from "../../platform/tracker/discovery.ts";
-import type { FallbackReason } from "../../protocol/signaling/report.ts";
-import type { Unreachable } from "../unreachable.ts";
-import { type Cause, isUnshareable } from "./cause.ts";
-import type { Verdict } from "./ledger.ts";
+} from "../../../platform/tracker/discovery.ts";
+import type { FallbackReason } from "../../../protocol/signaling/report.ts";
+import { type Cause, isUnshareable } from "../../reasons/cause.ts";
+import type { Verdict } from "../../reasons/ledger.ts";
+import type { Unreachable } from "../../unreachable.ts";
 
 /** The signaling server responds and a dial opens within this time, as a rule. */
 const USUAL_MS = 1 * second;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { KIB } from "#sdk/base/bytes.ts";
 import { openStage } from "../../support/pages/stage.ts";
 import { fetchAll, waitForStats } from "../../support/pages/visit.ts";
-import { controlled, get, servePage, serveWorker, text, workerTag } from "./support/worker-page.ts";
+import { controlled, get, servePage, serveWorker, text, workerTag } from "../site/support/worker-page.ts";
 
 const SIZES = {
   "model.glb": 300 * KIB,
