@@ -34,7 +34,6 @@ interface OpenPartsPorts {
   readonly problem: (error: RivuletError) => void;
   readonly waitMs: number;
   readonly now: () => number;
-  /** Undefined where nothing may be kept for the next page. */
   /** Has the first paths of the parts that earlier pages used last. Their files are probably in the store. */
   readonly storage: PageStorage | undefined;
 }

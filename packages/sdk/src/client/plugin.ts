@@ -18,7 +18,8 @@ import type { OpenContents } from "./open-contents.ts";
 import type { ContentHooks, OpenManifest } from "./open-manifest.ts";
 import type { SearchOptions } from "./options.ts";
 import type { LoadedSegment, Playback } from "./playback.ts";
-import type { OriginLedger } from "./reasons/ledger.ts";
+import type { Cause } from "./reasons/cause.ts";
+import type { OriginLedger, Verdict } from "./reasons/ledger.ts";
 import type { SessionContext, SessionParts } from "./session-parts.ts";
 import type { Policy, Sharing } from "./sharing.ts";
 import type { RivuletStats } from "./statistics.ts";
@@ -61,6 +62,8 @@ export interface Provided {
   readonly nat: { readonly kind: NatKind | undefined; readonly limitsPairing: boolean };
   /** No manifest that may change is opened without it. */
   readonly follow: (open: OpenManifest) => LiveListing;
+  /** Without it, origin bytes count under the cause of their request. */
+  readonly reasons: { judge(cause: Cause): Verdict };
   readonly segments: SegmentSource;
   readonly search: (session: PluginSession, words: string, options?: SearchOptions) => Promise<SearchHit[]>;
 }

@@ -23,8 +23,6 @@ import { OpenManifest } from "./open-manifest.ts";
 import type { Line, LoadedSegment } from "./playback.ts";
 import { type Hooks, type PluginSession, provided, type SegmentSource } from "./plugin.ts";
 import type { PluginHost } from "./plugin-host.ts";
-import { enforceLimits } from "./plugins/policy/enforce-limits.ts";
-import { FallbackClassifier } from "./plugins/reasons/fallback-classifier.ts";
 import { OriginLedger } from "./reasons/ledger.ts";
 import { OpenStreams } from "./responses/response.ts";
 import type { SessionParts } from "./session-parts.ts";
@@ -63,18 +61,10 @@ export class Session implements PluginSession {
     const { now } = environment;
     const { maxConnections, uploadSlots, uploadBytesPerSecond, maxUploadBytes } = options;
     const mayStore = options.store === "indexeddb";
-    const classifier = new FallbackClassifier({
-      now,
-      unreachable,
-      restriction: () =>
-        parts.conditions.sharingLimit === "no-peers" ? "visitor-policy" : parts.policy.reason,
-      isUnpaired: () => !!provided(hooks, "nat")?.limitsPairing && parts.policy.audience.size > 1,
-    });
-    this.ledger = new OriginLedger(parts.account, (cause) => classifier.judge(cause));
-    for (const watcher of [classifier, new SignalingTimeoutWatch(unreachable)]) {
-      watcher.onState(discovery.state);
-      hooks.push(watcher);
-    }
+    this.ledger = new OriginLedger(
+      parts.account,
+      (cause) => provided(hooks, "reasons")?.judge(cause) ?? { reason: cause },
+    );
 
     const engineOptions = {
       maxConnections,
@@ -266,15 +256,17 @@ export class Session implements PluginSession {
     if (video) for (const hook of this.hooks) hook.onVideo?.(video);
   }
 
-  /** Listens to the signaling server, the page and the visitor's conditions. The function that it returns stops that. */
+  /** Listens to the signaling server and the page. The function that it returns stops that. */
   #watch(): () => void {
     const { emitter, problem, offer, discovery, trackerGraceMs } = this.parts;
     const { input, connections, unsaved } = this.engine;
+    const timeoutWatch = new SignalingTimeoutWatch(this.parts.unreachable);
     discovery.listen(
       trackerInputs({
         input,
         connections,
         onState: (state) => {
+          timeoutWatch.onState(state);
           if (state === "down") offer.expectNone();
           emitter.emit("tracker", { state });
         },
@@ -286,9 +278,8 @@ export class Session implements PluginSession {
       onEnd: () => connections.leave(),
       onHidden: () => void unsaved.flush(),
     });
-    const unwatchLimits = enforceLimits(this.parts, this.engine);
     return () => {
-      unwatchLimits();
+      timeoutWatch.close();
       unwatchPage();
     };
   }

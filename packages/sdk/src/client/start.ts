@@ -97,6 +97,7 @@ export async function startSession(
     discovery.allow(conditions.sharingLimit !== "no-peers");
     const dialledAt = (retry ? undefined : environment.dialledAt) ?? environment.now();
     const source = await loading;
+    if (source?.manifest.mayChange) void plugins.load("live");
     // A manifest that the page had loaded before came from the browser's cache.
     const manifestMs = source
       ? Math.max(await loadingMs, networkMs(options.manifest))

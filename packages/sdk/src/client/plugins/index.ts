@@ -10,5 +10,6 @@ export { overlay } from "./overlay/index.ts"; // need: always
 export { policy } from "./policy/index.ts"; // need: always
 export { prefetch } from "./prefetch/index.ts"; // need: manifest
 export { reachability } from "./reachability/index.ts"; // need: always
+export { reasons } from "./reasons/index.ts"; // need: always
 export { reports } from "./reports/index.ts"; // need: always
 export { streams } from "./streams/index.ts"; // need: player

@@ -2,6 +2,7 @@ import { second } from "../../../base/time.ts";
 import { isOffer, REFUSE } from "../../../engine/signals.ts";
 import type { Discovery } from "../../../platform/tracker/discovery.ts";
 import type { Hooks, Plugin } from "../../plugin.ts";
+import { enforceLimits } from "./enforce-limits.ts";
 import { PagePolicy } from "./page-policy.ts";
 
 /**
@@ -19,6 +20,7 @@ export const policy: Plugin = {
     policy.onChange(statsChanged);
     return policyHooks(policy, discovery, now);
   },
+  start: ({ parts, engine }) => ({ close: enforceLimits(parts, engine) }),
 };
 
 /**

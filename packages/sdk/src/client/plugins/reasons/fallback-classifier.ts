@@ -38,6 +38,7 @@ interface Swarm {
 
 /** Follows the signaling connection, the swarms and the peers of a page, to say what stood between it and peers. */
 export class FallbackClassifier implements DiscoveryHooks {
+  readonly reasons = this;
   readonly #parts: ClassifierParts;
   readonly #swarms = new Map<ContentId, Swarm>();
   readonly #connected = new Set<PeerId>();
