@@ -34,6 +34,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     /^FileSystem\w+\.\w+ in share\/browser\/(save-into|selected-files)/,
     "only on handles that this browser made",
   ],
+  [/^\?\.getAsFileSystemHandle in share\/browser\/selected-files/, "called with ?."],
   [/^StorageManager\.estimate in share\/browser\/opfs-sink/, "in a try; the free space is then unknown"],
   [
     /^ReadableStreamBYOBReader\.read in share\/browser\/file-source/,
