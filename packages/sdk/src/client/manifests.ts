@@ -5,8 +5,8 @@ import { within } from "../platform/timers.ts";
 import type { RivuletEvents } from "./events.ts";
 import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
 import type { OpenManifest } from "./open-manifest.ts";
-import { OpenParts } from "./open-parts.ts";
 import type { PageStorage } from "./page-storage.ts";
+import { OpenParts } from "./plugins/parts/index.ts";
 import { StreamRenewal } from "./stream-renewal.ts";
 
 /** With the open parts and the manifests that are draining, this stays below the 64 contents that a peer accepts. */

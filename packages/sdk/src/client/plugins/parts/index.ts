@@ -1,9 +1,9 @@
-import type { RivuletError } from "../base/errors.ts";
-import { minute, second } from "../base/time.ts";
-import { type ManifestPart, partFor } from "../content/manifest-parts.ts";
-import { within } from "../platform/timers.ts";
-import type { OpenManifest } from "./open-manifest.ts";
-import type { PageStorage } from "./page-storage.ts";
+import type { RivuletError } from "../../../base/errors.ts";
+import { minute, second } from "../../../base/time.ts";
+import { type ManifestPart, partFor } from "../../../content/manifest-parts.ts";
+import { within } from "../../../platform/timers.ts";
+import type { OpenManifest } from "../../open-manifest.ts";
+import type { PageStorage } from "../../page-storage.ts";
 
 /** Beyond this number the least recently used part is dropped. */
 const MAX_OPEN = 16;
