@@ -6,7 +6,6 @@ import type { RivuletEvents } from "./events.ts";
 import type { ManifestSource, ManifestSources } from "./manifest/manifest-sources.ts";
 import type { OpenManifest } from "./open-manifest.ts";
 import type { PageStorage } from "./page-storage.ts";
-import { OpenParts } from "./plugins/parts/index.ts";
 import { StreamRenewal } from "./stream-renewal.ts";
 
 /** With the open parts and the manifests that are draining, this stays below the 64 contents that a peer accepts. */
@@ -36,22 +35,32 @@ export interface ManifestsPorts {
   /** How long all requests together wait for a manifest or a part, ms. */
   readonly waitMs: number;
   readonly storage: PageStorage | undefined;
+  readonly openParts: (ports: PartsPorts) => Parts | undefined;
+}
+
+export interface PartsPorts extends ManifestsPorts {
+  readonly onChange: () => void;
+}
+
+/** The loaded parts of split manifests. */
+export interface Parts {
+  of(index: OpenManifest): OpenManifest[];
+  /** Loads the part that can list a URL. Undefined when there is nothing to wait for. Never rejects. */
+  need(index: OpenManifest, url: string): Promise<void> | undefined;
+  /** Loads the parts that earlier pages used. Their files are probably in the store. */
+  restore(index: OpenManifest): void;
+  dropAll(index: OpenManifest): void;
 }
 
 /** The manifests that a session uses, and which of them a URL belongs to. */
 export class Manifests {
   readonly #ports: ManifestsPorts;
   readonly #named = new Map<string, Named>();
-  readonly #parts: OpenParts;
+  #parts: Parts | undefined;
   #all: readonly OpenManifest[] = [];
 
   constructor(ports: ManifestsPorts) {
     this.#ports = ports;
-    this.#parts = new OpenParts({
-      ...ports,
-      open: async (index, part) => ports.open(await ports.sources.loadPart(index.source, part)),
-      onChange: () => this.#changed(),
-    });
   }
 
   /** With the loaded parts of split ones, the most recently added first. */
@@ -134,8 +143,8 @@ export class Manifests {
     for (const { open, awaited } of named.reverse()) {
       // Older manifests do not count for this URL.
       if (listing && open === listing) break;
-      waits.push(open ? this.#parts.need(open, url) : awaited?.then(() => this.need(url)));
-      if (listing && open && this.#parts.of(open).includes(listing)) break;
+      waits.push(open ? this.#parts?.need(open, url) : awaited?.then(() => this.need(url)));
+      if (listing && open && this.#parts?.of(open).includes(listing)) break;
     }
     return waits.some(Boolean) ? Promise.all(waits) : undefined;
   }
@@ -153,18 +162,19 @@ export class Manifests {
     if (!isWanted()) return this.#ports.drop(open);
     if (named.open) this.#drop(named.open);
     named.open = open;
+    this.#parts ??= this.#ports.openParts({ ...this.#ports, onChange: () => this.#changed() });
     this.#changed();
-    this.#parts.restore(open);
+    this.#parts?.restore(open);
   }
 
   #drop(open: OpenManifest): void {
-    this.#parts.dropAll(open);
+    this.#parts?.dropAll(open);
     this.#ports.drop(open);
   }
 
   #changed(): void {
     const named = [...this.#named.values()].flatMap(({ open }) => open ?? []);
-    this.#all = named.reverse().flatMap((open) => [open, ...this.#parts.of(open)]);
+    this.#all = named.reverse().flatMap((open) => [open, ...(this.#parts?.of(open) ?? [])]);
     this.#ports.emitter?.emit("manifests", { urls: this.#all.map(({ file }) => file.url) });
   }
 }

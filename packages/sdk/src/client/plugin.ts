@@ -12,7 +12,7 @@ import type { PlainGet } from "./http.ts";
 import type { LiveListing } from "./manifest/lookup.ts";
 import type { ManifestFile } from "./manifest/manifest-loader.ts";
 import type { ManifestSources } from "./manifest/manifest-sources.ts";
-import type { Manifests } from "./manifests.ts";
+import type { Manifests, ManifestsPorts } from "./manifests.ts";
 import type { Wishes } from "./next-page/wishes.ts";
 import type { OpenContents } from "./open-contents.ts";
 import type { ContentHooks, OpenManifest } from "./open-manifest.ts";
@@ -64,6 +64,7 @@ export interface Provided {
   readonly follow: (open: OpenManifest) => LiveListing;
   /** Without it, origin bytes count under the cause of their request. */
   readonly reasons: { judge(cause: Cause): Verdict };
+  readonly openParts: ManifestsPorts["openParts"];
   readonly segments: SegmentSource;
   readonly search: (session: PluginSession, words: string, options?: SearchOptions) => Promise<SearchHit[]>;
 }

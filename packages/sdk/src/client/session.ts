@@ -238,12 +238,14 @@ export class Session implements PluginSession {
       now: environment.now,
       random: environment.random,
       open: (source) => this.#open(source),
+      openParts: (ports) => provided(this.hooks, "openParts")?.(ports),
       drop: (open) => this.contents.drop(open),
       waitMs: manifestTimeoutMs(options),
     });
   }
 
   async #open(source: ManifestSource): Promise<OpenManifest> {
+    if (source.manifest.parts.length > 0) await this.#plugins.load("manifest");
     if (!source.manifest.mayChange) return this.contents.open(source);
     await this.#plugins.load("live");
     // Streams reuse file names, so a listing that is not kept up to date would serve old segments.

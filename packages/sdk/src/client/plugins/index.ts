@@ -7,6 +7,7 @@ export { hints } from "./hints/index.ts"; // need: manifest
 export { live } from "./live/index.ts"; // need: live
 export { nat } from "./nat/index.ts"; // need: always
 export { overlay } from "./overlay/index.ts"; // need: always
+export { parts } from "./parts/index.ts"; // need: manifest
 export { policy } from "./policy/index.ts"; // need: always
 export { prefetch } from "./prefetch/index.ts"; // need: manifest
 export { reachability } from "./reachability/index.ts"; // need: always

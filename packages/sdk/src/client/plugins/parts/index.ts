@@ -2,8 +2,9 @@ import type { RivuletError } from "../../../base/errors.ts";
 import { minute, second } from "../../../base/time.ts";
 import { type ManifestPart, partFor } from "../../../content/manifest-parts.ts";
 import { within } from "../../../platform/timers.ts";
+import type { Parts, PartsPorts } from "../../manifests.ts";
 import type { OpenManifest } from "../../open-manifest.ts";
-import type { PageStorage } from "../../page-storage.ts";
+import type { Plugin } from "../../plugin.ts";
 
 /** Beyond this number the least recently used part is dropped. */
 const MAX_OPEN = 16;
@@ -27,27 +28,18 @@ interface Part {
     | { readonly is: "failed"; readonly at: number };
 }
 
-interface OpenPartsPorts {
-  readonly open: (index: OpenManifest, part: ManifestPart) => Promise<OpenManifest>;
-  readonly drop: (open: OpenManifest) => void;
-  readonly onChange: () => void;
-  readonly problem: (error: RivuletError) => void;
-  readonly waitMs: number;
-  readonly now: () => number;
-  /** Has the first paths of the parts that earlier pages used last. Their files are probably in the store. */
-  readonly storage: PageStorage | undefined;
-}
+export const parts: Plugin = { start: () => ({ openParts: (ports) => new OpenParts(ports) }) };
 
 /** The parts of split manifests that a page has loaded: those of the URLs that it used last. */
-export class OpenParts {
-  readonly #ports: OpenPartsPorts;
+export class OpenParts implements Parts {
+  readonly #ports: PartsPorts;
   /** The least recently used first. */
   readonly #parts = new Map<ManifestPart, Part>();
   /** The time at which all loads so far are paid for. */
   #paidAt = Number.NEGATIVE_INFINITY;
   #hasReported = false;
 
-  constructor(ports: OpenPartsPorts) {
+  constructor(ports: PartsPorts) {
     this.#ports = ports;
   }
 
@@ -57,13 +49,11 @@ export class OpenParts {
     );
   }
 
-  /** Loads the part that can list a URL. Undefined when there is nothing to wait for. Never rejects. */
   need(index: OpenManifest, url: string): Promise<void> | undefined {
     const listed = index.manifest.partFor(url);
     return listed && this.#need(index, listed);
   }
 
-  /** Loads the parts that earlier pages used. */
   restore(index: OpenManifest): void {
     const { parts } = index.manifest;
     if (parts.length === 0) return;
@@ -93,22 +83,25 @@ export class OpenParts {
   }
 
   #load(index: OpenManifest, listed: ManifestPart): Part {
-    const { open, drop, onChange, problem, now, storage } = this.#ports;
-    const done = open(index, listed).then(
-      (opened) => {
-        if (this.#parts.get(listed) !== part) return drop(opened);
-        part.state = { is: "open", open: opened };
-        const recent = Array.from(this.#parts.keys(), ({ from }) => from).slice(-REMEMBERED);
-        storage?.write("manifest parts", recent.length > 0 ? recent.join(" ") : undefined);
-        onChange();
-      },
-      (error: RivuletError) => {
-        part.state = { is: "failed", at: now() };
-        // Parts fail together, as when their folder was not uploaded.
-        if (!this.#hasReported && error.code !== "destroyed") problem(error);
-        this.#hasReported = true;
-      },
-    );
+    const { sources, open, drop, onChange, problem, now, storage } = this.#ports;
+    const done = sources
+      .loadPart(index.source, listed)
+      .then(open)
+      .then(
+        (opened) => {
+          if (this.#parts.get(listed) !== part) return drop(opened);
+          part.state = { is: "open", open: opened };
+          const recent = Array.from(this.#parts.keys(), ({ from }) => from).slice(-REMEMBERED);
+          storage?.write("manifest parts", recent.length > 0 ? recent.join(" ") : undefined);
+          onChange();
+        },
+        (error: RivuletError) => {
+          part.state = { is: "failed", at: now() };
+          // Parts fail together, as when their folder was not uploaded.
+          if (!this.#hasReported && error.code !== "destroyed") problem(error);
+          this.#hasReported = true;
+        },
+      );
     const loading: Loading = {
       is: "loading",
       awaited: within(this.#ports.waitMs, done).then(() => {
