@@ -23,6 +23,8 @@ const MAX_DELAY_MS = 50;
 const THROTTLED_MS = 500;
 /** How long a page counts as busy after a late timer. */
 const BUSY_MS = second;
+/** A hidden page's timers fire once a second, and a busy page's fire late. Only a sleep takes longer. */
+const SLEPT_MS = 3 * second;
 
 /** For an engine in a worker: calls back after a round trip to the page, so that a busy page delays the timer too. */
 export type AfterPage = (then: () => void) => void;
@@ -34,12 +36,14 @@ export class EngineRunner {
   readonly #now: () => number;
   readonly #afterPage: AfterPage;
   readonly #queue: Input[] = [];
-  readonly #wakeWatch = new WakeWatch(() => this.input({ type: "woke" }));
+  readonly #onOnline = (): void => this.input({ type: "woke" });
   #isRunning = false;
   #isStopped = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
   #busyUntil = 0;
+  /** The last check for a sleep, by `now` and by the wall clock. */
+  #checked: { readonly at: number; readonly date: number };
 
   constructor(parts: {
     readonly engine: Engine;
@@ -51,6 +55,8 @@ export class EngineRunner {
     this.#engine = parts.engine;
     this.#perform = parts.perform;
     this.#now = parts.now;
+    this.#checked = { at: parts.now(), date: Date.now() };
+    globalThis.addEventListener?.("online", this.#onOnline);
   }
 
   /**
@@ -59,7 +65,7 @@ export class EngineRunner {
   readonly input = (input: Input): void => {
     if (this.#isStopped) return;
     // The engine must learn of a sleep first, or it would time out its peers.
-    if (input.type !== "woke" && this.#wakeWatch.hasSlept()) this.#queue.push({ type: "woke" });
+    if (this.#hasSlept() && input.type !== "woke") this.#queue.push({ type: "woke" });
     this.#queue.push(input);
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -84,8 +90,19 @@ export class EngineRunner {
 
   stop(): void {
     this.#isStopped = true;
-    this.#wakeWatch.stop();
+    globalThis.removeEventListener?.("online", this.#onOnline);
     clearTimeout(this.#timer);
+  }
+
+  /**
+   * True once after the machine has slept or the browser has frozen the page. Either the timer is overdue then, or `now`
+   * has stopped while the wall clock ran.
+   */
+  #hasSlept(): boolean {
+    const { at, date } = this.#checked;
+    this.#checked = { at: this.#now(), date: Date.now() };
+    const awakeMs = Math.max(0, Math.min(this.#checked.at, this.#timerAt) - at);
+    return this.#checked.date - date - awakeMs > SLEPT_MS;
   }
 
   /** An earlier timer is kept, and sets the next one when it fires. A new timer for each input would cost too much. */
@@ -106,8 +123,10 @@ export class EngineRunner {
       if (lateMs > LATE_MS && lateMs < THROTTLED_MS) this.#busyUntil = this.#now() + BUSY_MS;
       if (lateMs > toleratedMs && lateMs < THROTTLED_MS)
         return this.#setTimer(Math.min(lateMs, MAX_DELAY_MS), THROTTLED_MS);
+      const hasSlept = this.#hasSlept();
       this.#timerAt = Number.POSITIVE_INFINITY;
-      if (this.#engine.wakeAt <= this.#now()) this.input({ type: "tick" });
+      if (hasSlept) this.input({ type: "woke" });
+      else if (this.#engine.wakeAt <= this.#now()) this.input({ type: "tick" });
       else this.#schedule();
     };
     const timer = setTimeout(() => this.#afterPage(onTime), delayMs);
@@ -271,41 +290,4 @@ export function trackerInputs(parts: {
     onUnknownPeer: (peer, dial) => connections.dialFailed(peer, dial),
     onRefused,
   };
-}
-
-const CHECK_EVERY_MS = 1 * second;
-/** A hidden page's timers fire once a second, and a busy page's fire late. */
-const SLEPT_MS = 3 * second;
-
-/**
- * Detects that the machine has slept or the browser has frozen the page: the clock advanced, but no timer fired. The
- * `online` event counts too.
- */
-export class WakeWatch {
-  readonly #onWake: () => void;
-  readonly #timer: ReturnType<typeof setInterval>;
-  /** Wall-clock time, because `performance.now` stops during sleep on some machines. */
-  #seenAt = Date.now();
-
-  constructor(onWake: () => void) {
-    this.#onWake = onWake;
-    if (typeof addEventListener === "function") addEventListener("online", onWake);
-    this.#timer = setInterval(() => {
-      if (this.hasSlept()) onWake();
-    }, CHECK_EVERY_MS);
-    // Node's timer would keep a program running.
-    if (typeof this.#timer === "object") this.#timer.unref();
-  }
-
-  /** True once after each sleep, also before any timer has fired. */
-  hasSlept(): boolean {
-    const before = this.#seenAt;
-    this.#seenAt = Date.now();
-    return this.#seenAt - before > SLEPT_MS;
-  }
-
-  stop(): void {
-    clearInterval(this.#timer);
-    if (typeof removeEventListener === "function") removeEventListener("online", this.#onWake);
-  }
 }
