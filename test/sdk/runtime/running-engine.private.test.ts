@@ -5,7 +5,6 @@ import { seededRandom } from "#sdk/base/random.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { MemoryStore } from "#sdk/platform/store/memory.ts";
 import type { PageEffect } from "#sdk/runtime/engine-runner.ts";
-import { PieceStores } from "#sdk/runtime/piece-stores.ts";
 import { LocalEngine } from "#sdk/runtime/running-engine.ts";
 import {
   bytesOf,
@@ -26,7 +25,8 @@ async function started(t: TestContext, store: MemoryStore) {
   const parts = {
     platform: { now: () => 0, random: seededRandom(1), randomBytes: () => assert.fail() },
     transport: { connect: () => assert.fail() },
-    stores: new PieceStores(async (kind) => (kind ? assert.fail("not the configured store") : store)),
+    store: Promise.resolve(store),
+    openLiveStore: () => assert.fail("not the configured store"),
     hasher: sha256,
     maxHeldBytes: MIB,
   };
@@ -46,7 +46,7 @@ async function started(t: TestContext, store: MemoryStore) {
     const range = { resource, start: 0, end: PIECE_BYTES };
     content.input({ type: "wanted", want: { want: 1, content: CONTENT, ...range, deadline } });
   };
-  return { engine, content, effects, add, want };
+  return { content, effects, add, want };
 }
 
 test("a segment that an earlier visit stored is delivered without an origin request", async (t) => {
@@ -62,8 +62,8 @@ test("a segment that an earlier visit stored is delivered without an origin requ
 
 test("a segment that is added again counts as stored, even before its first copy is written", async (t) => {
   const store = new MemoryStore({ quotaBytes: MIB });
-  const { engine, content, add } = await started(t, store);
-  engine.unsaved.pageWaits(() => true);
+  const { content, add } = await started(t, store);
+  content.unsaved.pageWaits(() => true);
   assert.ok(await content.adopt(add(), BYTES.slice()));
   add();
   await settled();

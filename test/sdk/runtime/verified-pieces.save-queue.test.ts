@@ -26,7 +26,7 @@ function slowStore() {
 
 function add(queue: SaveQueue, from: number, to: number): string[] {
   const names = Array.from({ length: to - from }, (_, at) => String(from + at));
-  for (const name of names) queue.add(Number(name), name, PIECE);
+  for (const name of names) queue.add(Number(name), { name, bytes: PIECE });
   return names;
 }
 

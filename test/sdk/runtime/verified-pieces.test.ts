@@ -71,7 +71,7 @@ test("a kept piece can be read before the store has settled, and after", async (
   assert.equal(await one.read(0), FIRST);
   assert.deepEqual(reads, []);
   putting.resolve();
-  await settled();
+  await one.unsaved.flush();
   assert.deepEqual(await one.read(0), FIRST);
   assert.deepEqual(reads, [NAME]);
 });
@@ -101,7 +101,7 @@ test("a kept piece that the store refused is gone, and nothing breaks", async ()
   const store = storeWith({ put: () => Promise.reject(new Error("full")) });
   const { kept: one } = kept(store);
   one.keep(0, FIRST);
-  await settled();
+  await one.unsaved.flush();
   assert.equal(await one.read(0), undefined);
 });
 
@@ -121,7 +121,7 @@ test("a piece that was verified here is not hashed again when it is read", async
   const verified = await one.verify(0, [FIRST]);
   assert.ok(verified);
   one.keep(0, verified);
-  await settled();
+  await one.unsaved.flush();
   assert.deepEqual(await one.read(0), FIRST);
   assert.equal(hashed.length, 1);
 });
@@ -169,7 +169,7 @@ test("the page may change and transfer what it is given: the store's bytes stay 
     const again = await one.readForPage(0, 0, PIECE_BYTES);
     assert.deepEqual(concatBytes(again ?? []), FIRST, `turn ${turn}`);
     ruin(again);
-    await settled();
+    await one.unsaved.flush();
   }
   assert.deepEqual(await one.read(0), FIRST);
 });
@@ -181,7 +181,7 @@ test("of a piece that a peer sent in one frame, the store and the page have byte
   assert.ok(verified);
   one.keep(0, verified);
   frame.fill(0);
-  await settled();
+  await one.unsaved.flush();
   assert.deepEqual(await store.get(NAME), FIRST);
 });
 
@@ -221,4 +221,22 @@ test("received parts that the page never reads are not kept for long", async () 
   );
   assert.equal(asReceived.filter(Boolean).length, (16 * MIB) / PIECE_BYTES);
   assert.ok(!asReceived[0], "The oldest go first.");
+});
+
+test("a piece is written with the rest of its file, when the page's requests end, or after a second", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const causes: ((pieces: VerifiedPieces) => void)[] = [
+    (pieces) => pieces.keep(1, BYTES.slice(PIECE_BYTES)),
+    (pieces) => pieces.unsaved.pageWaits(undefined),
+    () => t.mock.timers.tick(1),
+  ];
+  for (const cause of causes) {
+    const written: string[] = [];
+    const { kept: pieces } = kept(storeWith({ put: async (name) => void written.push(name) }));
+    pieces.keep(0, FIRST);
+    t.mock.timers.tick(999);
+    assert.equal(written.length, 0);
+    cause(pieces);
+    assert.equal(written[0], NAME);
+  }
 });

@@ -83,7 +83,7 @@ export class Session implements PluginSession {
     };
     const engine = parts.createEngine(
       { self: parts.peer, options: engineOptions },
-      { perform: (effect) => perform(effect), onChunk: (bytes) => this.#estimator.peersSent(bytes) },
+      { perform: (effect) => perform(effect), onChunk: (...chunks) => this.#estimator.peersSent(...chunks) },
     );
     this.engine = engine;
     const history = environment.bandwidthHistory;
@@ -93,7 +93,7 @@ export class Session implements PluginSession {
       if (speed.trustedMs > 0) stored?.write(speed.bytesPerSecond);
     });
     this.#estimator = new BandwidthEstimator(now, capacity);
-    const streams = new OpenStreams(engine.unsaved, () => engine.isBusy);
+    const streams = new OpenStreams();
     const shared = {
       ...parts,
       streams,
@@ -261,7 +261,7 @@ export class Session implements PluginSession {
   /** Listens to the signaling server and the page. The function that it returns stops that. */
   #watch(): () => void {
     const { emitter, problem, offer, discovery, trackerGraceMs } = this.parts;
-    const { input, connections, unsaved } = this.engine;
+    const { input, connections } = this.engine;
     const timeoutWatch = new SignalingTimeoutWatch(this.parts.unreachable);
     discovery.listen(
       trackerInputs({
@@ -278,7 +278,7 @@ export class Session implements PluginSession {
     );
     const unwatchPage = watchPageEnd({
       onEnd: () => connections.leave(),
-      onHidden: () => void unsaved.flush(),
+      onHidden: () => void this.engine.flush(),
     });
     return () => {
       timeoutWatch.close();

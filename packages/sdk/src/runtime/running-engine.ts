@@ -2,18 +2,17 @@ import type { ContentId, PeerId } from "../base/ids.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { Engine, type PeerReport } from "../engine/engine.ts";
-import type { Input } from "../engine/io.ts";
+import type { Input, WantId } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
-import type { Hasher, Transport } from "../engine/ports.ts";
+import type { Hasher, PieceStore, Transport } from "../engine/ports.ts";
 import { hasGzip } from "../platform/gzip.ts";
 import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { syncSha256 } from "../platform/sync-sha256.ts";
 import { within } from "../platform/timers.ts";
 import { type AfterPage, EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
-import type { PieceStores } from "./piece-stores.ts";
 import { LocalContent, type RunningContent } from "./running-content.ts";
-import { type SaveQueue, VerifiedPieces } from "./verified-pieces.ts";
+import { VerifiedPieces } from "./verified-pieces.ts";
 
 /**
  * The engine, with everything that handles its contents' bytes: data channels, hashing and the store. It runs in the page
@@ -24,9 +23,8 @@ export interface RunningEngine {
   load(content: ContentId, geometry: Geometry): Promise<RunningContent>;
   readonly input: (input: Input) => void;
   readonly connections: Pick<PeerConnections, "dialFailed" | "allow" | "leave">;
-  readonly unsaved: Pick<SaveQueue, "pageWaits" | "flush">;
-  /** True while the page's CPU is saturated. */
-  readonly isBusy: boolean;
+  /** Writes the pieces that wait for the store. */
+  flush(): Promise<void>;
   /** Whether any peer is connected or being dialled; undefined while that is unknown. */
   readonly hasPeers: boolean | undefined;
   peers(): readonly PeerReport[];
@@ -43,8 +41,10 @@ export interface EngineSettings {
 /** The page's side of an engine. */
 export interface EngineListener {
   perform(effect: PageEffect): void;
-  /** Peers sent this many bytes of chunks. */
-  onChunk(bytes: number): void;
+  /** Peers sent this many bytes of chunks, the last of them `ageMs` ago. */
+  onChunk(bytes: number, ageMs?: number): void;
+  /** The engine's state may have changed without an effect. */
+  onInput?(): void;
 }
 
 /** Creates the engine in the page or the worker. */
@@ -53,7 +53,9 @@ export type CreateEngine = (settings: EngineSettings, listener: EngineListener) 
 export interface LocalEngineParts {
   readonly platform: Pick<PeerPlatform, "now" | "random" | "randomBytes">;
   readonly transport: Transport;
-  readonly stores: PieceStores;
+  readonly store: Promise<PieceStore>;
+  /** Live streams stay in memory: their old segments are never requested again. */
+  readonly openLiveStore: () => Promise<PieceStore>;
   readonly hasher: Hasher;
   /** See `VerifiedPieces`. */
   readonly maxHeldBytes: number;
@@ -67,23 +69,20 @@ const LAST_WRITES_MS = 2 * second;
 export class LocalEngine implements RunningEngine {
   readonly connections: PeerConnections;
   readonly contents = new Map<ContentId, LocalContent>();
-  readonly unsaved: RunningEngine["unsaved"] = {
-    pageWaits: (isBusy) => {
-      for (const { unsaved } of this.contents.values()) unsaved.pageWaits(isBusy);
-    },
-    flush: async () => {
-      await Promise.all(Array.from(this.contents.values(), ({ unsaved }) => unsaved.flush()));
-    },
-  };
+  /** What the page waits for. */
+  readonly #wants = new Set<WantId>();
   readonly #parts: LocalEngineParts;
+  readonly #listener: EngineListener;
   readonly #engine: Engine;
   readonly #runner: EngineRunner;
+  #liveStore: Promise<PieceStore> | undefined;
 
   constructor(parts: LocalEngineParts, settings: EngineSettings, listener: EngineListener) {
     const { transport } = parts;
     const { now, random, randomBytes } = parts.platform;
     const { input } = this;
     this.#parts = parts;
+    this.#listener = listener;
     this.#engine = new Engine({
       ...settings,
       options: { gzip: hasGzip(), ...settings.options },
@@ -97,12 +96,24 @@ export class LocalEngine implements RunningEngine {
     this.#runner = new EngineRunner({ engine: this.#engine, perform, now, afterPage: parts.afterPage });
   }
 
-  readonly input = (input: Input): void => this.#runner.input(input);
+  readonly input = (input: Input): void => {
+    if (input.type === "wanted" || input.type === "want-cancelled") {
+      if (input.type === "wanted") this.#wants.add(input.want.want);
+      else this.#wants.delete(input.want);
+      const isBusy = this.#wants.size > 0 ? () => this.#runner.isBusy : undefined;
+      for (const { unsaved } of this.contents.values()) unsaved.pageWaits(isBusy);
+    }
+    this.#runner.input(input);
+    this.#listener.onInput?.();
+  };
 
   async load(content: ContentId, geometry: Geometry): Promise<LocalContent> {
-    const { stores, hasher } = this.#parts;
-    const maxHeldBytes = geometry.isBroadcast ? 0 : this.#parts.maxHeldBytes;
-    const pieces = new VerifiedPieces({ geometry, store: await stores.for(geometry), hasher, maxHeldBytes });
+    let { store, hasher, maxHeldBytes } = this.#parts;
+    if (geometry.isBroadcast) {
+      this.#liveStore ??= this.#parts.openLiveStore();
+      [store, maxHeldBytes] = [this.#liveStore, 0];
+    }
+    const pieces = new VerifiedPieces({ geometry, store: await store, hasher, maxHeldBytes });
     const loaded = new LocalContent({
       content,
       geometry,
@@ -118,8 +129,8 @@ export class LocalEngine implements RunningEngine {
     return loaded;
   }
 
-  get isBusy(): boolean {
-    return this.#runner.isBusy;
+  async flush(): Promise<void> {
+    await Promise.all(Array.from(this.contents.values(), ({ unsaved }) => unsaved.flush()));
   }
 
   get hasPeers(): boolean | undefined {
@@ -137,7 +148,7 @@ export class LocalEngine implements RunningEngine {
   async close(): Promise<void> {
     this.#runner.stop();
     this.connections.leave();
-    await within(LAST_WRITES_MS, this.unsaved.flush());
-    await this.#parts.stores.close();
+    await within(LAST_WRITES_MS, this.flush());
+    for (const store of [this.#parts.store, this.#liveStore]) await (await store)?.close();
   }
 }

@@ -80,8 +80,12 @@ export class VerifiedPieces {
   keep(piece: number, bytes: Uint8Array): void {
     this.#forgetOldPieces();
     this.#verified.add(piece);
-    const { sizeBytes } = this.#geometry.resource(this.#geometry.resourceOf(piece));
-    this.unsaved.add(piece, this.#nameOf(piece), bytes, sizeBytes);
+    const resource = this.#geometry.resourceOf(piece);
+    const { sizeBytes: fileBytes } = this.#geometry.resource(resource);
+    const { first, count } = this.#geometry.piecesOf(resource);
+    let missing = first + count - 1;
+    while (missing >= first && this.#verified.has(missing)) missing--;
+    this.unsaved.add(piece, { name: this.#nameOf(piece), bytes, fileBytes }, missing >= first);
   }
 
   /** The piece, verified; undefined when it is gone, or was damaged in the store. The caller must not change it. */
@@ -170,6 +174,9 @@ function totalLength(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
 }
 
+/** A transaction costs as much CPU as the piece in it. So a file's pieces are collected, up to this size and time. */
+const COLLECT_BYTES = 1 * MIB;
+const COLLECT_MS = 1 * second;
 /** The size of a write batch, and the backlog at which `room` waits for the store. */
 const BATCH_BYTES = 8 * MIB;
 /** The batch size when the page unloads: later batches may never be written. */
@@ -198,6 +205,7 @@ export class SaveQueue {
   #isBusy: (() => boolean) | undefined;
   #isWriting = false;
   #batch: Promise<unknown> = Promise.resolve();
+  #collectTimer: ReturnType<typeof setTimeout> | undefined;
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** `maxHeldBytes`: how much is held while a busy page waits; beyond it the oldest pieces are written. */
@@ -214,13 +222,15 @@ export class SaveQueue {
     return this.#bytes;
   }
 
-  add(piece: number, name: string, bytes: Uint8Array, fileBytes?: number): void {
+  /** `expectsMore`: its file is not complete yet. */
+  add(piece: number, { name, bytes, fileBytes }: Unsaved, expectsMore = false): void {
     this.#remove(piece);
     if (this.#bytes > this.#maxHeldBytes + MAX_BACKLOG_BYTES)
       return void this.#store.put(name, bytes, fileBytes).catch(() => undefined);
     this.#pieces.set(piece, { name, bytes, fileBytes });
     this.#bytes += bytes.byteLength;
-    void this.#write(BATCH_BYTES);
+    if (!expectsMore || this.#bytes >= COLLECT_BYTES) void this.#write(BATCH_BYTES);
+    else this.#collectTimer ??= setTimeout(() => this.#write(BATCH_BYTES), COLLECT_MS);
   }
 
   /**
@@ -229,7 +239,8 @@ export class SaveQueue {
   pageWaits(isBusy: (() => boolean) | undefined): void {
     clearTimeout(this.#idleTimer);
     if (isBusy) this.#isBusy = isBusy;
-    else if (this.#isBusy) this.#idleTimer = setTimeout(() => this.#writeAll(BATCH_BYTES), IDLE_DELAY_MS);
+    else if (this.#heldBytes === 0) this.#writeAll(BATCH_BYTES);
+    else this.#idleTimer = setTimeout(() => this.#writeAll(BATCH_BYTES), IDLE_DELAY_MS);
   }
 
   /** Backpressure: resolves when more may be added. Bytes that are being held back do not count. */
@@ -255,6 +266,8 @@ export class SaveQueue {
   }
 
   async #write(batchBytes: number): Promise<void> {
+    clearTimeout(this.#collectTimer);
+    this.#collectTimer = undefined;
     if (this.#isWriting) return;
     this.#isWriting = true;
     while (this.#bytes > this.#heldBytes) {

@@ -12,8 +12,7 @@ test("an error keeps its class, code and status wherever a message has it", () =
   const error = new RivuletError("origin-failed", "HTTP 404.", { cause: 404 });
   const found = [
     crossed({ error }).error,
-    crossed({ input: { error } }).input.error,
-    crossed({ input: { failure: { error } } }).input.failure.error,
+    crossed({ failure: { error } }).failure.error,
     crossed({ effect: { error } }).effect.error,
     crossed({ effect: { event: { error } } }).effect.event.error,
   ];

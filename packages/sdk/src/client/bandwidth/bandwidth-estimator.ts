@@ -54,8 +54,9 @@ export class BandwidthEstimator {
     this.#origin.addSample(bytes, bodyMs, this.#now());
   }
 
-  peersSent(bytes: number): void {
-    this.#peers.add(bytes, this.#now());
+  /** The last of these bytes arrived `ageMs` ago. */
+  peersSent(bytes: number, ageMs = 0): void {
+    this.#peers.add(bytes, this.#now() - ageMs);
     this.#capacity?.peersSent(bytes);
   }
 

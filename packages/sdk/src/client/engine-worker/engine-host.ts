@@ -1,11 +1,11 @@
 import { MIB } from "../../base/bytes.ts";
 import { asRivuletError } from "../../base/errors.ts";
-import type { ContentId } from "../../base/ids.ts";
+import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { Input } from "../../engine/io.ts";
 import { mathRandom, randomBytes, webCryptoSha256 } from "../../platform/crypto.ts";
-import { WorkerTransport } from "../../platform/webrtc/handed-over.ts";
+import { type FromPagePeers, WorkerTransport } from "../../platform/webrtc/handed-over.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { AfterPage, Delivery, PageEffect } from "../../runtime/engine-runner.ts";
 import type { EngineSettings, LocalEngine } from "../../runtime/running-engine.ts";
@@ -15,7 +15,6 @@ import {
   type Batch,
   type ContentKind,
   decodeErrors,
-  type EngineCalls,
   encodeErrors,
   type FromWorker,
   MESSAGES_VERSION,
@@ -26,10 +25,10 @@ import {
 } from "./messages.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
-/** What the page does not wait for is sent this often at most, or when this many bytes have come together. */
+/** The middle of a response is sent this often at most, or when this many bytes have come together. */
 const BATCH_MS = 40;
 const BATCH_BYTES = 1 * MIB;
-/** Rates fall, and discovery times out, without any event. */
+/** What only changes the page's stats is sent this often at most. */
 const STATUS_MS = second / 4;
 
 /** In the engine's worker, does what its page says. Anywhere else it does nothing. */
@@ -37,7 +36,7 @@ export function hostEngineInWorker(): void {
   if (typeof document !== "undefined" || Reflect.get(globalThis, "name") !== WORKER_NAME) return;
   const host = new EngineHost();
   addEventListener("message", ({ data }: MessageEvent<readonly ToWorker[]>) => {
-    for (const message of data) host.receive(decodeErrors(message));
+    for (const message of data) host.receive(message);
   });
   postMessage({
     version: MESSAGES_VERSION,
@@ -45,9 +44,9 @@ export function hostEngineInWorker(): void {
   } satisfies WorkerHello);
 }
 
-/** The worker's side: runs a `LocalEngine`, and sends the page what is for the page. */
-class EngineHost implements EngineCalls {
-  readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }, true));
+/** The worker's side: runs a `LocalEngine`, whose page calls the public methods by message. */
+export class EngineHost {
+  readonly #transport = new WorkerTransport((message) => this.#send({ type: "peers", message }));
   readonly #readAhead = new ReadAhead({
     read: (delivery) => this.#readForPage(delivery),
     send: (effect, isUrgent) => this.#sendDelivery(effect, isUrgent),
@@ -61,53 +60,109 @@ class EngineHost implements EngineCalls {
   #buffers = new Set<ArrayBuffer>();
   #bytes = 0;
   #chunkBytes = 0;
+  #chunkAt = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #statusTimer: ReturnType<typeof setTimeout> | undefined;
-  #isDue = false;
+  /** The pending flush comes this long after the last batch. */
+  #intervalMs = Number.POSITIVE_INFINITY;
   #sentAt = Number.NEGATIVE_INFINITY;
   #knownStatus = "";
   /** What the page knows of each content: the pieces that the engine has, and the content's first one. */
   readonly #known = new Map<ContentId, { readonly have: Set<number>; first: number }>();
 
-  receive(message: ToWorker): void {
-    const engine = this.#engine;
-    switch (message.type) {
-      case "open":
-        return this.#open(message.settings);
-      case "create":
-        return this.#create(message.settings);
-      case "start":
-        engine?.contents.get(message.content)?.start(message.host);
-        this.#knownStatus = "";
-        return this.#flushSoon(false);
-      case "remove":
-        this.#known.delete(message.content);
-        return engine?.contents.get(message.content)?.close();
-      case "input":
-        return this.#input(message.input);
-      case "grew":
-        return this.#grow(message.content, message.resources);
-      case "dial-failed":
-        return engine?.connections.dialFailed(message.peer, message.dial);
-      case "allow":
-        return engine?.connections.allow(message.isAllowed);
-      case "leave":
-        return engine?.connections.leave();
-      case "pong":
-        return this.#pings.shift()?.();
-      case "used": {
-        const open = engine?.contents.get(message.content);
-        return open?.pieces.used(message.pieces.filter((piece) => open.geometry.has(piece)));
-      }
-      case "peers":
-        return this.#transport.receive(message.message);
-      case "ask":
-        return void this.#handleCall(message);
-      default:
-        return message satisfies never;
-    }
+  receive({ name, args, id }: ToWorker): void {
+    const result = Reflect.apply(this[name as keyof EngineHost], this, args);
+    if (id === undefined) return;
+    (result as Promise<unknown>).then(
+      (result) => this.#send({ type: "result", id, result }),
+      (cause) => {
+        const error = asRivuletError(cause, "worker-unavailable", `The engine's worker failed: ${cause}`);
+        this.#send({ type: "result", id, error });
+      },
+    );
   }
 
+  open(store: StoreSettings): void {
+    this.#prepared = prepareEngine({
+      platform: { now: () => performance.now(), random: mathRandom, randomBytes },
+      transport: this.#transport,
+      hasher: webCryptoSha256(),
+      store,
+      problem: (error) => this.#send({ type: "problem", error }),
+      // A worker ends with its page, and gets no time to write what it held back.
+      maxHeldBytes: 0,
+      afterPage: this.#afterPage,
+    });
+  }
+
+  create(settings: EngineSettings): void {
+    this.#engine = this.#prepared.create(settings, {
+      perform: (effect) => this.#perform(effect),
+      onChunk: (bytes) => {
+        this.#chunkBytes += bytes;
+        this.#chunkAt = performance.now();
+      },
+      onInput: () => this.#flushSoon(STATUS_MS),
+    });
+  }
+
+  grow(content: ContentId, resources: ResourceColumns): void {
+    const geometry = this.#engine?.contents.get(content)?.geometry;
+    const manifest = manifestOf(resources, true);
+    if (geometry?.isPrivate) for (const resource of manifest.resources) geometry.add(resource);
+    else geometry?.grow(manifest);
+    this.input({ type: "content-grew", content });
+  }
+
+  input(input: Input): void {
+    if (input.type === "wanted") this.#readAhead.add(input.want);
+    else if (input.type === "consumed") this.#readAhead.consumed(input.want, input.position);
+    else if (input.type === "want-cancelled") this.#readAhead.remove(input.want);
+    this.#engine?.input(decodeErrors(input));
+    // Urgent, because whether there are peers decides how the page loads its next files.
+    if (input.type === "candidates" || input.type === "tracker") this.#flushSoon(0);
+  }
+
+  start(content: ContentId, host: string | undefined): void {
+    this.#engine?.contents.get(content)?.start(host);
+    this.#knownStatus = "";
+    this.#flushSoon(BATCH_MS);
+  }
+
+  remove(content: ContentId): void {
+    this.#known.delete(content);
+    this.#engine?.contents.get(content)?.close();
+  }
+
+  used(content: ContentId, pieces: readonly number[]): void {
+    const open = this.#engine?.contents.get(content);
+    open?.pieces.used(pieces.filter((piece) => open.geometry.has(piece)));
+  }
+
+  dialFailed(peer: PeerId, dial: DialId): void {
+    this.#engine?.connections.dialFailed(peer, dial);
+  }
+
+  allow(isAllowed: boolean): void {
+    this.#engine?.connections.allow(isAllowed);
+  }
+
+  leave(): void {
+    this.#engine?.connections.leave();
+  }
+
+  peers(message: FromPagePeers): void {
+    this.#transport.receive(message);
+  }
+
+  pong(): void {
+    this.#pings.shift()?.();
+  }
+
+  async flush(): Promise<void> {
+    await this.#engine?.flush();
+  }
+
+  /** Returns the pieces that an earlier visit stored. */
   async load(content: ContentId, resources: ResourceColumns, kind: ContentKind): Promise<readonly number[]> {
     const geometry = new Geometry(
       manifestOf(resources, kind === "live"),
@@ -142,63 +197,17 @@ class EngineHost implements EngineCalls {
   readonly #afterPage: AfterPage = (then) => {
     if (this.#engine?.peers().length !== 0 || this.#engine.hasPeers === false) return then();
     this.#pings.push(then);
-    this.#send({ type: "ping" }, true);
+    this.#send({ type: "ping" });
   };
-
-  #open(store: StoreSettings): void {
-    this.#prepared = prepareEngine({
-      platform: { now: () => performance.now(), random: mathRandom, randomBytes },
-      transport: this.#transport,
-      hasher: webCryptoSha256(),
-      store,
-      problem: (error) => this.#send({ type: "problem", error }, true),
-      // A worker ends with its page, and gets no time to write what it held back.
-      maxHeldBytes: 0,
-      afterPage: this.#afterPage,
-    });
-  }
-
-  #create(settings: EngineSettings): void {
-    this.#engine = this.#prepared.create(settings, {
-      perform: (effect) => this.#perform(effect),
-      onChunk: (bytes) => {
-        this.#chunkBytes += bytes;
-        this.#flushSoon(false);
-      },
-    });
-  }
-
-  #grow(content: ContentId, resources: ResourceColumns): void {
-    const geometry = this.#engine?.contents.get(content)?.geometry;
-    const manifest = manifestOf(resources, true);
-    if (geometry?.isPrivate) for (const resource of manifest.resources) geometry.add(resource);
-    else geometry?.grow(manifest);
-    this.#input({ type: "content-grew", content });
-  }
-
-  async #handleCall({ id, name, args }: Extract<ToWorker, { type: "ask" }>): Promise<void> {
-    try {
-      this.#send({ type: "answer", id, answer: await Reflect.apply(this[name], this, args) }, true);
-    } catch (cause) {
-      const error = asRivuletError(cause, "worker-unavailable", `The engine's worker failed: ${cause}`);
-      this.#send({ type: "answer", id, error }, true);
-    }
-  }
-
-  #input(input: Input): void {
-    if (input.type === "wanted") this.#readAhead.add(input.want);
-    else if (input.type === "consumed") this.#readAhead.consumed(input.want, input.position);
-    else if (input.type === "want-cancelled") this.#readAhead.remove(input.want);
-    this.#engine?.input(input);
-    // Urgent, because whether there are peers decides how the page loads its next files.
-    this.#flushSoon(input.type === "candidates" || input.type === "tracker");
-  }
 
   #perform(effect: PageEffect): void {
     if (effect.type === "deliver") return this.#readAhead.deliver(effect);
     const event = effect.type === "event" ? effect.event : undefined;
     if (event?.type === "piece") this.#known.get(event.content)?.have.add(event.piece);
-    this.#send({ type: "effect", effect }, event?.type !== "piece" && event?.type !== "uploaded");
+    this.#send(
+      { type: "effect", effect },
+      event?.type === "piece" || event?.type === "uploaded" ? STATUS_MS : 0,
+    );
   }
 
   async #readForPage({ content, piece, start, end }: Delivery): Promise<readonly Uint8Array[] | undefined> {
@@ -211,43 +220,47 @@ class EngineHost implements EngineCalls {
   #sendDelivery(effect: Delivery, isUrgent: boolean): void {
     for (const { buffer } of effect.parts ?? []) this.#buffers.add(buffer as ArrayBuffer);
     this.#bytes += effect.end - effect.start;
-    this.#send({ type: "effect", effect }, isUrgent || this.#bytes >= BATCH_BYTES);
+    this.#send({ type: "effect", effect }, isUrgent || this.#bytes >= BATCH_BYTES ? 0 : BATCH_MS);
   }
 
-  #send(message: FromWorker, isUrgent: boolean): void {
+  #send(message: FromWorker, intervalMs = 0): void {
     this.#messages.push(encodeErrors(message));
-    this.#flushSoon(isUrgent);
+    this.#flushSoon(intervalMs);
   }
 
-  /** In a microtask at the earliest, so that all effects of a step go together. */
-  #flushSoon(isUrgent: boolean): void {
-    if (this.#isDue || (this.#timer !== undefined && !isUrgent)) return;
-    const waitMs = isUrgent ? 0 : this.#sentAt + BATCH_MS - performance.now();
-    this.#isDue = waitMs <= 0;
-    if (this.#isDue) queueMicrotask(() => this.#flush());
-    else this.#timer = setTimeout(() => this.#flush(), waitMs);
+  /** `intervalMs` after the last batch, and in a microtask at the earliest, so that all effects of a step go together. */
+  #flushSoon(intervalMs: number): void {
+    if (intervalMs >= this.#intervalMs) return;
+    clearTimeout(this.#timer);
+    const waitMs = this.#sentAt + intervalMs - performance.now();
+    this.#intervalMs = waitMs > 0 ? intervalMs : 0;
+    if (waitMs > 0) this.#timer = setTimeout(() => this.#flush(), waitMs);
+    else queueMicrotask(() => this.#flush());
   }
 
   #flush(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.#isDue = false;
+    this.#intervalMs = Number.POSITIVE_INFINITY;
     this.#noteLostPieces();
     const status = { peers: this.#engine?.peers() ?? [], hasPeers: this.#engine?.hasPeers };
-    clearTimeout(this.#statusTimer);
-    const hasSwarm = [...(this.#engine?.contents.values() ?? [])].some(({ have }) => have);
-    const isAlone = (status.hasPeers === false || !hasSwarm) && status.peers.length === 0;
-    if (!isAlone) this.#statusTimer = setTimeout(() => this.#flush(), STATUS_MS);
+    if (this.#isChanging(status)) this.#timer = setTimeout(() => this.#flush(), STATUS_MS);
     const text = JSON.stringify(status);
     if (this.#messages.length === 0 && text === this.#knownStatus) return;
     this.#knownStatus = text;
     this.#sentAt = performance.now();
-    const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
+    const chunkAgeMs = this.#sentAt - this.#chunkAt;
+    const batch: Batch = { status, chunkBytes: this.#chunkBytes, chunkAgeMs, messages: this.#messages };
     postMessage(batch, { transfer: [...this.#buffers] });
     this.#messages = [];
     this.#buffers = new Set();
     this.#bytes = 0;
     this.#chunkBytes = 0;
+  }
+
+  /** Rates fall, and discovery times out, without any input. */
+  #isChanging({ peers, hasPeers }: Batch["status"]): boolean {
+    if (peers.some((peer) => peer.downloadBytesPerSecond + peer.uploadBytesPerSecond > 0)) return true;
+    if (hasPeers !== undefined) return hasPeers && peers.length === 0;
+    return [...(this.#engine?.contents.values() ?? [])].some(({ have }) => have);
   }
 
   /** The page learns of new pieces by their events. Those that go have none. */

@@ -1,6 +1,5 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { openStore } from "../../platform/store/open.ts";
-import { PieceStores } from "../../runtime/piece-stores.ts";
 import {
   type EngineListener,
   type EngineSettings,
@@ -15,7 +14,7 @@ export interface PreparedEngine {
   close(): Promise<void>;
 }
 
-interface PreparedEngineParts extends Omit<LocalEngineParts, "stores"> {
+interface PreparedEngineParts extends Omit<LocalEngineParts, "store" | "openLiveStore"> {
   readonly store: StoreSettings;
   readonly open?: OpenStore | undefined;
   readonly problem: (error: RivuletError) => void;
@@ -26,10 +25,11 @@ const openBrowserStore: OpenStore = ({ store, quotaBytes, memoryBytes }, onProbl
 
 /** Opens the store for an engine on this thread, while the page still loads the manifest. */
 export function prepareEngine(parts: PreparedEngineParts): PreparedEngine {
-  const { store, open = openBrowserStore, problem } = parts;
-  const stores = new PieceStores((kind) => open({ ...store, store: kind ?? store.store }, problem));
+  const { open = openBrowserStore, problem } = parts;
+  const store = open(parts.store, problem);
+  const openLiveStore = () => open({ ...parts.store, store: "memory" }, problem);
   return {
-    create: (settings, listener) => new LocalEngine({ ...parts, stores }, settings, listener),
-    close: () => stores.close(),
+    create: (settings, listener) => new LocalEngine({ ...parts, store, openLiveStore }, settings, listener),
+    close: async () => (await store).close(),
   };
 }

@@ -1,20 +1,17 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { fromPlain, type PlainError, type RivuletError, toPlain } from "../../base/errors.ts";
-import type { ContentId, DialId, PeerId } from "../../base/ids.ts";
+import type { ContentId } from "../../base/ids.ts";
 import { VERSION } from "../../base/version.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { type Manifest, pieceCount, type Resource } from "../../content/manifest.ts";
 import type { PeerReport } from "../../engine/engine.ts";
-import type { Input } from "../../engine/io.ts";
 import type { PieceStore } from "../../engine/ports.ts";
-import type { FromPagePeers, ToPagePeers } from "../../platform/webrtc/handed-over.ts";
-import type { PieceRun } from "../../protocol/piece-run.ts";
+import type { ToPagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
-import type { EngineSettings } from "../../runtime/running-engine.ts";
 import type { CheckedOptions } from "../options.ts";
 
 /** Page and worker must agree on this. The suffix counts changes of these messages between releases. */
-export const MESSAGES_VERSION = `${VERSION}+6`;
+export const MESSAGES_VERSION = `${VERSION}+7`;
 
 /*
  * What a page and its engine's worker send each other. Both are of one release, so nothing here has to stay. The engine's
@@ -30,44 +27,19 @@ export type OpenStore = (
 
 export type ContentKind = "fixed" | "live" | "private" | "private-live";
 
-/** The worker's methods that the page calls. */
-export interface EngineCalls {
-  /** Returns the pieces that an earlier visit stored. */
-  load(content: ContentId, resources: ResourceColumns, kind: ContentKind): Promise<readonly number[]>;
-  read(content: ContentId, piece: number): Promise<Uint8Array | undefined>;
-  adopt(content: ContentId, piece: number, bytes: Uint8Array): Promise<boolean>;
-  offered(content: ContentId, run?: PieceRun): Promise<ReadonlySet<number>>;
-  close(): Promise<void>;
+/** A call of a method of `EngineHost`. With an `id`, the page awaits its result. */
+export interface ToWorker {
+  readonly name: string;
+  readonly args: readonly unknown[];
+  readonly id?: number;
 }
-
-export type CallEngine = <Name extends keyof EngineCalls>(
-  name: Name,
-  args: Parameters<EngineCalls[Name]>,
-  transfer?: Transferable,
-) => Promise<Awaited<ReturnType<EngineCalls[Name]>>>;
-
-export type ToWorker =
-  /** The store opens while the page loads the manifest. */
-  | { readonly type: "open"; readonly settings: StoreSettings }
-  | { readonly type: "create"; readonly settings: EngineSettings }
-  | { readonly type: "start"; readonly content: ContentId; readonly host: string | undefined }
-  | { readonly type: "remove"; readonly content: ContentId }
-  | { readonly type: "leave" | "pong" }
-  | { readonly type: "input"; readonly input: Input }
-  /** New resources of a growing content. */
-  | { readonly type: "grew"; readonly content: ContentId; readonly resources: ResourceColumns }
-  | { readonly type: "dial-failed"; readonly peer: PeerId; readonly dial: DialId }
-  | { readonly type: "allow"; readonly isAllowed: boolean }
-  | { readonly type: "used"; readonly content: ContentId; readonly pieces: readonly number[] }
-  | { readonly type: "peers"; readonly message: FromPagePeers }
-  | { readonly type: "ask"; readonly id: number; readonly name: keyof EngineCalls; readonly args: unknown[] };
 
 export type FromWorker =
   | { readonly type: "effect"; readonly effect: PageEffect }
   | { readonly type: "peers"; readonly message: ToPagePeers }
   | { readonly type: "ping" }
   | { readonly type: "problem"; readonly error: RivuletError }
-  | { readonly type: "answer"; readonly id: number; readonly answer?: unknown; readonly error?: RivuletError }
+  | { readonly type: "result"; readonly id: number; readonly result?: unknown; readonly error?: RivuletError }
   /** A growing content's pieces before `first` are forgotten. `lost`: pieces that the engine no longer has. */
   | {
       readonly type: "pieces";
@@ -80,8 +52,9 @@ export type FromWorker =
 export interface Batch {
   /** What the page reads synchronously, as of the end of this batch. */
   readonly status: { readonly peers: readonly PeerReport[]; readonly hasPeers: boolean | undefined };
-  /** Bytes of chunks that came since the last batch. */
+  /** Bytes of chunks that came since the last batch, and how long ago the last one did. */
   readonly chunkBytes: number;
+  readonly chunkAgeMs: number;
   readonly messages: readonly FromWorker[];
 }
 
@@ -133,7 +106,7 @@ export function manifestOf(columns: ResourceColumns, isLive: boolean): Manifest 
 }
 
 /** Where messages have errors. A cloned error would lose its class and its code. */
-const ERROR_PATH = ["input", "effect", "event", "failure", "error"];
+const ERROR_PATH = ["effect", "event", "failure", "error"];
 
 /** The message with its error, if it has one, as plain data. */
 export function encodeErrors<Message extends object>(message: Message): Message {

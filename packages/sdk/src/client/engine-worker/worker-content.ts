@@ -4,13 +4,28 @@ import type { PeerReport } from "../../engine/engine.ts";
 import type { Input } from "../../engine/io.ts";
 import type { PieceRun } from "../../protocol/piece-run.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
-import { type CallEngine, columnsOf, type ResourceColumns, type ToWorker } from "./messages.ts";
+import type { EngineHost } from "./engine-host.ts";
+import { columnsOf, type ResourceColumns } from "./messages.ts";
+
+/** Calls a method in the worker. */
+export type Notify = <Name extends keyof EngineHost>(
+  name: Name,
+  args: Parameters<EngineHost[Name]>,
+  transfer?: Transferable,
+) => void;
+
+/** Calls an asynchronous one, and returns its result. */
+export type Call = <Name extends keyof EngineHost>(
+  name: Name,
+  args: Parameters<EngineHost[Name]>,
+  transfer?: Transferable,
+) => Promise<Awaited<ReturnType<EngineHost[Name]>>>;
 
 interface WorkerContentParts {
   readonly content: ContentId;
   readonly geometry: Geometry;
-  readonly send: (message: ToWorker) => void;
-  readonly call: CallEngine;
+  readonly notify: Notify;
+  readonly call: Call;
   readonly input: (input: Input) => void;
   readonly peers: () => readonly PeerReport[];
   readonly onClose: () => void;
@@ -18,7 +33,7 @@ interface WorkerContentParts {
 
 /** The page's side of a content whose engine runs in a worker. */
 export class WorkerContent implements RunningContent {
-  /** The worker writes each piece immediately, and nothing waits in the page. */
+  /** Nothing waits in the page. */
   readonly unsaved: RunningContent["unsaved"] = { pieces: new Map() };
   readonly pieces: RunningContent["pieces"] = {
     read: (piece) => this.#parts.call("read", [this.#parts.content, piece]).catch(() => undefined),
@@ -26,7 +41,7 @@ export class WorkerContent implements RunningContent {
       const bytes = await this.pieces.read(piece);
       return bytes && [bytes.subarray(start, end)];
     },
-    used: (pieces) => this.#parts.send({ type: "used", content: this.#parts.content, pieces }),
+    used: (pieces) => this.#parts.notify("used", [this.#parts.content, pieces]),
   };
   readonly peers: () => readonly PeerReport[];
   readonly #parts: WorkerContentParts;
@@ -47,15 +62,15 @@ export class WorkerContent implements RunningContent {
   }
 
   start(host?: string): void {
-    const { content, geometry, send } = this.#parts;
+    const { content, geometry, notify } = this.#parts;
     // It may have grown while it was loading.
     if (geometry.indices.end > this.#resourcesEnd) this.input({ type: "content-grew", content });
-    send({ type: "start", content, host });
+    notify("start", [content, host]);
   }
 
   readonly input = (input: Input): void => {
     if (input.type !== "content-grew") return this.#parts.input(input);
-    this.#parts.send({ type: "grew", content: input.content, resources: this.#newResources() });
+    this.#parts.notify("grow", [input.content, this.#newResources()]);
   };
 
   has(piece: number): boolean {
@@ -72,7 +87,7 @@ export class WorkerContent implements RunningContent {
   }
 
   close(): void {
-    this.#parts.send({ type: "remove", content: this.#parts.content });
+    this.#parts.notify("remove", [this.#parts.content]);
     this.#parts.onClose();
   }
 

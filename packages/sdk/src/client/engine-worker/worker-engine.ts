@@ -16,7 +16,6 @@ import type { CreateEngine, EngineListener, RunningEngine } from "../../runtime/
 import type { StartedWorker, WorkerHello } from "../start-worker.ts";
 import {
   type Batch,
-  type CallEngine,
   decodeErrors,
   encodeErrors,
   type FromWorker,
@@ -24,7 +23,7 @@ import {
   type StoreSettings,
   type ToWorker,
 } from "./messages.ts";
-import { WorkerContent } from "./worker-content.ts";
+import { type Call, type Notify, WorkerContent } from "./worker-content.ts";
 
 /** The worker learns how far the page has read in steps of this size, and when it has read all that it was sent. */
 const CONSUMED_STEP_BYTES = 512 * KIB;
@@ -41,19 +40,13 @@ interface WorkerEngineParts {
 
 /** The page's side of an engine in a worker. State that the page reads synchronously is mirrored here, slightly late. */
 export class WorkerEngine implements RunningEngine {
-  readonly isBusy = false;
-  /** The worker writes each piece immediately, and nothing waits in the page. */
-  readonly unsaved: RunningEngine["unsaved"] = {
-    pageWaits: () => undefined,
-    flush: async () => undefined,
-  };
   readonly connections: RunningEngine["connections"] = {
-    dialFailed: (peer, dial) => this.#send({ type: "dial-failed", peer, dial }),
+    dialFailed: (peer, dial) => this.#notify("dialFailed", [peer, dial]),
     allow: (isAllowed) => {
       this.#isAllowed = isAllowed;
-      this.#send({ type: "allow", isAllowed });
+      this.#notify("allow", [isAllowed]);
     },
-    leave: () => this.#send({ type: "leave" }),
+    leave: () => this.#notify("leave", []),
   };
 
   readonly #parts: WorkerEngineParts;
@@ -80,7 +73,7 @@ export class WorkerEngine implements RunningEngine {
       (initiator, isFirstTry) => transport.createPeer(initiator, isFirstTry),
       (message) => {
         const isChannel = message.type === "channel";
-        this.#send({ type: "peers", message }, isChannel ? (message.channel as Transferable) : undefined);
+        this.#notify("peers", [message], isChannel ? (message.channel as Transferable) : undefined);
         if (isChannel) this.#flush();
       },
     );
@@ -90,7 +83,7 @@ export class WorkerEngine implements RunningEngine {
       if (!this.#worker || !canRun(hello)) return;
       this.#worker.onerror = null;
       this.#worker.onmessage = ({ data }: MessageEvent<Batch>) => this.#receive(data);
-      this.#send({ type: "open", settings: store });
+      this.#notify("open", [store]);
     });
   }
 
@@ -115,7 +108,7 @@ export class WorkerEngine implements RunningEngine {
     if (!runs) return void this.end();
     return (settings, listener) => {
       this.#listener = listener;
-      this.#send({ type: "create", settings });
+      this.#notify("create", [settings]);
       return this;
     };
   }
@@ -124,7 +117,7 @@ export class WorkerEngine implements RunningEngine {
     const loaded = new WorkerContent({
       content,
       geometry,
-      send: (message) => this.#send(message),
+      notify: this.#notify,
       call: this.#call,
       input: this.input,
       peers: () => this.peers(),
@@ -146,7 +139,11 @@ export class WorkerEngine implements RunningEngine {
       if (!want || input.position < Math.min(want.delivered, want.consumed + CONSUMED_STEP_BYTES)) return;
       want.consumed = input.position;
     }
-    this.#send({ type: "input", input }, input.type === "origin-piece" ? bufferOf(input.data) : undefined);
+    this.#notify(
+      "input",
+      [encodeErrors(input)],
+      input.type === "origin-piece" ? bufferOf(input.data) : undefined,
+    );
   };
 
   get hasPeers(): boolean | undefined {
@@ -155,6 +152,10 @@ export class WorkerEngine implements RunningEngine {
 
   peers(): readonly PeerReport[] {
     return this.#isAllowed ? this.#status.peers : [];
+  }
+
+  flush(): Promise<void> {
+    return this.#call("flush", []).catch(() => undefined);
   }
 
   async close(): Promise<void> {
@@ -176,14 +177,16 @@ export class WorkerEngine implements RunningEngine {
     this.#calls.rejectAll(ended());
   }
 
-  readonly #call: CallEngine = (name, args, transfer) => {
+  readonly #notify: Notify = (name, args, transfer) => this.#send({ name, args }, transfer);
+
+  readonly #call: Call = (name, args, transfer) => {
     if (!this.#worker) return Promise.reject(ended());
-    return this.#calls.start((id) => this.#send({ type: "ask", id, name, args }, transfer));
+    return this.#calls.start((id) => this.#send({ id, name, args }, transfer));
   };
 
   /** In a microtask, together with what else is sent until then. */
   #send(message: ToWorker, transfer?: Transferable): void {
-    if (this.#messages.push(encodeErrors(message)) === 1) queueMicrotask(() => this.#flush());
+    if (this.#messages.push(message) === 1) queueMicrotask(() => this.#flush());
     if (transfer) this.#transfer.push(transfer);
   }
 
@@ -194,9 +197,9 @@ export class WorkerEngine implements RunningEngine {
     if (messages.length > 0) this.#worker?.postMessage(messages, transfer);
   }
 
-  #receive({ status, chunkBytes, messages }: Batch): void {
+  #receive({ status, chunkBytes, chunkAgeMs, messages }: Batch): void {
     this.#status = status;
-    if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes);
+    if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes, chunkAgeMs);
     for (const message of messages) this.#handle(decodeErrors(message));
   }
 
@@ -209,12 +212,12 @@ export class WorkerEngine implements RunningEngine {
         if (this.#peers.size === 0) this.#onPeersGone();
         return;
       case "ping":
-        return this.#send({ type: "pong" });
+        return this.#notify("pong", []);
       case "problem":
         return this.#parts.problem(message.error);
-      case "answer":
+      case "result":
         if (message.error) return this.#calls.reject(message.id, message.error);
-        return this.#calls.resolve(message.id, message.answer);
+        return this.#calls.resolve(message.id, message.result);
       case "pieces":
         return this.#contents.get(message.content)?.lost(message.lost, message.first);
       default:

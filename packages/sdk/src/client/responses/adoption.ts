@@ -1,9 +1,13 @@
+import { MIB } from "../../base/bytes.ts";
 import { ENGINE_DEFAULTS } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
 import { PartialPieces } from "./partial-pieces.ts";
 import type { ByteRange } from "./response.ts";
+
+/** So much goes to the engine worker in one message. */
+const BATCH_BYTES = 1 * MIB;
 
 interface AdoptionParts {
   readonly manifest: ManifestIndex;
@@ -67,15 +71,18 @@ export class Adoption {
     };
     if (!geometry.hasResource(resource)) return 0;
     const pieces = this.#piecesIn(resource, offset, offset + bytes.byteLength);
+    const batch = Math.ceil(BATCH_BYTES / geometry.resource(resource).pieceBytes);
     // Immediately, because a player's next request continues in this piece.
     const last = assemble(pieces.at(-1));
     if (!(await manifest.hasValidHashes(resource))) return 0;
-    let adoptedBytes = 0;
-    for (const piece of pieces) {
+    const adopt = async (piece: number) => {
       const whole = piece === pieces.at(-1) ? last : assemble(piece);
       const length = whole?.byteLength ?? 0;
-      if (whole && (await engine.adopt(piece, whole))) adoptedBytes += length;
-    }
+      return whole && (await engine.adopt(piece, whole)) ? length : 0;
+    };
+    let adoptedBytes = 0;
+    for (let at = 0; at < pieces.length; at += batch)
+      for (const length of await Promise.all(pieces.slice(at, at + batch).map(adopt))) adoptedBytes += length;
     return adoptedBytes;
   }
 

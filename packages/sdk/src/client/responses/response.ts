@@ -2,7 +2,7 @@ import { MIB, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Resource } from "../../content/manifest.ts";
 import type { Deadline, Input, PieceSource, WantId } from "../../engine/io.ts";
-import type { SaveQueue, VerifiedPieces } from "../../runtime/verified-pieces.ts";
+import type { VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Delivered } from "../manifest-statistics.ts";
 
@@ -280,15 +280,7 @@ function nextTask(): Promise<void> {
 /** The streams that the page waits for, by the ids under which the engine delivers to them. */
 export class OpenStreams {
   readonly #streams = new Map<WantId, WantStream>();
-  readonly #unsaved: Pick<SaveQueue, "pageWaits">;
-  readonly #isBusy: () => boolean;
   #nextWant = 1;
-
-  /** `unsaved` is notified when the page begins to wait for bytes, and when it stops waiting. */
-  constructor(unsaved: Pick<SaveQueue, "pageWaits">, isBusy: () => boolean) {
-    this.#unsaved = unsaved;
-    this.#isBusy = isBusy;
-  }
 
   get(want: WantId): WantStream | undefined {
     return this.#streams.get(want);
@@ -298,12 +290,10 @@ export class OpenStreams {
   add(stream: WantStream): WantId {
     const want = this.#nextWant++;
     this.#streams.set(want, stream);
-    this.#unsaved.pageWaits(this.#isBusy);
     return want;
   }
 
   delete(want: WantId): void {
     this.#streams.delete(want);
-    if (this.#streams.size === 0) this.#unsaved.pageWaits(undefined);
   }
 }
