@@ -2,6 +2,7 @@ import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
 import type { Bitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
+import { matchesPiece } from "../content/piece-hash.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
 import { OpenFiles, readFully } from "../share/terminal/open-files.ts";
 import type { Terminal } from "./command.ts";
@@ -69,7 +70,7 @@ export class SeededFolder {
       .use(resource, (handle) => readFully(handle, bytes, offset))
       .catch(() => false);
     if (!isComplete) return undefined;
-    return (await this.#geometry.matches(piece, bytes, sha256)) ? bytes : undefined;
+    return (await matchesPiece(bytes, { geometry: this.#geometry, piece }, sha256)) ? bytes : undefined;
   }
 
   close(): Promise<void> {

@@ -1,6 +1,6 @@
 import { Spans } from "../base/spans.ts";
 import type { PieceSource } from "../engine/io.ts";
-import { ENGINE_DEFAULTS } from "../engine/options.ts";
+import { SMALL_RESOURCE_BYTES } from "../engine/options.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
 import type { ManifestIndex } from "./manifest/manifest-index.ts";
 import { CAUSES, type Cause, type TransferReason } from "./reasons/cause.ts";
@@ -138,8 +138,7 @@ export class ManifestStatistics {
   #causeOf(resource: number): Cause {
     const { geometry } = this.#manifest;
     const isSmall =
-      geometry.hasResource(resource) &&
-      geometry.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
+      geometry.hasResource(resource) && geometry.resource(resource).sizeBytes <= SMALL_RESOURCE_BYTES;
     // Without a request of its own, the engine was not asked in time.
     return isSmall ? "too-small" : (this.#causes.get(resource) ?? "too-early");
   }

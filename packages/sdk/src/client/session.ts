@@ -1,6 +1,6 @@
 import { RivuletError } from "../base/errors.ts";
 import type { EngineEvent } from "../engine/io.ts";
-import { ENGINE_DEFAULTS } from "../engine/options.ts";
+import { ANNOUNCE_TIMEOUT_MS } from "../engine/options.ts";
 import { watchPageEnd } from "../platform/page-lifecycle.ts";
 import { abortable, within } from "../platform/timers.ts";
 import { performInPage, trackerInputs } from "../runtime/engine-runner.ts";
@@ -76,7 +76,7 @@ export class Session implements PluginSession {
       announceTimeoutMs:
         options.superPeers.length > 0
           ? superPeerTimeoutMs(options)
-          : Math.max(ENGINE_DEFAULTS.announceTimeoutMs, minDiscoveryStepMs(options)),
+          : Math.max(ANNOUNCE_TIMEOUT_MS, minDiscoveryStepMs(options)),
       guarded: options.authHeaders !== undefined,
       minConnectTimeoutMs: connectTimeoutMs(options),
       peersUnreachable: unreachable?.has("peers") ?? false,

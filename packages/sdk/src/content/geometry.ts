@@ -3,7 +3,6 @@ import { Bitfield } from "./bitfield.ts";
 import { HASH_BYTES } from "./limits.ts";
 import type { Manifest, Resource } from "./manifest.ts";
 import { pieceCount } from "./manifest.ts";
-import { matchesPieceHash } from "./piece-hash.ts";
 
 /**
  * The piece layout of one content: which piece covers which bytes. Pieces are numbered across the whole content, and
@@ -95,17 +94,6 @@ export class Geometry {
     const resource = this.resourceOf(piece);
     const at = (piece - this.#firstOf(resource)) * HASH_BYTES;
     return this.resource(resource).hashes.subarray(at, at + HASH_BYTES);
-  }
-
-  /** True if these are the piece's bytes. */
-  async matches(
-    piece: number,
-    bytes: Uint8Array,
-    sha256: (bytes: Uint8Array) => Promise<Uint8Array>,
-  ): Promise<boolean> {
-    if (bytes.byteLength !== this.length(piece)) return false;
-    const { dagPb } = this.resource(this.resourceOf(piece));
-    return matchesPieceHash(bytes, { hash: this.hash(piece), dagPb }, sha256);
   }
 
   /** The indices of all known resources, as [first, end). */

@@ -1,8 +1,20 @@
 import { concatBytes, equalBytes } from "../base/bytes.ts";
+import type { Geometry } from "./geometry.ts";
 import type { Resource } from "./manifest.ts";
 
 /** The UnixFS types that importers give a leaf: File in a balanced DAG, Raw in a trickle DAG. */
 const LEAF_TYPES = [2, 0];
+
+/** True if these are the piece's bytes. */
+export async function matchesPiece(
+  bytes: Uint8Array,
+  { geometry, piece }: { readonly geometry: Geometry; readonly piece: number },
+  sha256: (bytes: Uint8Array) => Promise<Uint8Array>,
+): Promise<boolean> {
+  if (bytes.byteLength !== geometry.length(piece)) return false;
+  const { dagPb } = geometry.resource(geometry.resourceOf(piece));
+  return matchesPieceHash(bytes, { hash: geometry.hash(piece), dagPb }, sha256);
+}
 
 /** True if `hash` is the hash that the resource's manifest has for a piece with these bytes. */
 export async function matchesPieceHash(

@@ -147,6 +147,10 @@ export interface EngineOptions {
   readonly backupAfterMs: number;
 }
 
+// The page's script needs these two defaults without the others.
+export const ANNOUNCE_TIMEOUT_MS = 500;
+export const SMALL_RESOURCE_BYTES = 16 * KIB;
+
 export const ENGINE_DEFAULTS: EngineOptions = {
   maxConnections: 12,
   targetConnections: 8,
@@ -163,7 +167,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   maxContentsPerPeer: 64,
 
   announceWant: 20,
-  announceTimeoutMs: 500,
+  announceTimeoutMs: ANNOUNCE_TIMEOUT_MS,
   announceAloneMs: Number.POSITIVE_INFINITY,
   gossip: true,
   exchangeEveryMs: 1 * minute,
@@ -209,7 +213,7 @@ export const ENGINE_DEFAULTS: EngineOptions = {
 
   maxOriginFetches: 6,
   originLeadMs: 150,
-  smallResourceBytes: 16 * KIB,
+  smallResourceBytes: SMALL_RESOURCE_BYTES,
   assignmentBlockBytes: 1 * MIB,
   backupAfterMs: 3 * second,
 };

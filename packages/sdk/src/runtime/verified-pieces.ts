@@ -1,6 +1,7 @@
 import { concatBytes, MIB, toHex } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
+import { matchesPiece } from "../content/piece-hash.ts";
 import type { Hasher, PieceStore } from "../engine/ports.ts";
 import type { Payload } from "../protocol/payload.ts";
 import type { PieceRun } from "../protocol/piece-run.ts";
@@ -71,7 +72,7 @@ export class VerifiedPieces {
     // A single part that is a view of a larger frame is copied too, because it would keep the frame in memory.
     const isOwned = bytes.length === 1 && only?.byteLength === only?.buffer.byteLength;
     const whole = isOwned && only ? only : concatBytes(bytes);
-    if (!(await this.#geometry.matches(piece, whole, this.#hasher))) return undefined;
+    if (!(await matchesPiece(whole, { geometry: this.#geometry, piece }, this.#hasher))) return undefined;
     if (whole !== only) this.#addReceived(piece, bytes);
     return whole;
   }
@@ -99,7 +100,7 @@ export class VerifiedPieces {
     if (this.#verified.has(piece)) return bytes;
     // It may have been evicted meanwhile.
     if (!this.#geometry.has(piece)) return undefined;
-    if (!(await this.#geometry.matches(piece, bytes, this.#hasher))) {
+    if (!(await matchesPiece(bytes, { geometry: this.#geometry, piece }, this.#hasher))) {
       await this.#store.delete(name).catch(() => undefined);
       return undefined;
     }

@@ -1,5 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
-import { ENGINE_DEFAULTS } from "../../engine/options.ts";
+import { SMALL_RESOURCE_BYTES } from "../../engine/options.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { ManifestStatistics } from "../manifest-statistics.ts";
@@ -96,7 +96,7 @@ export class Adoption {
     const resource = find(url);
     if (resource === undefined) return "none";
     // A small resource is never requested from peers.
-    const isSmall = manifest.resource(resource).sizeBytes <= ENGINE_DEFAULTS.smallResourceBytes;
+    const isSmall = manifest.resource(resource).sizeBytes <= SMALL_RESOURCE_BYTES;
     const offered = isSmall
       ? new Set()
       : await engine.offered(manifest.geometry.piecesIn(resource, start, end));

@@ -16,6 +16,7 @@ import { Gateways } from "#sdk/client/extensions/ipfs/gateways.ts";
 import { manifestOf } from "#sdk/client/extensions/ipfs/listing.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { formatManifest, type Manifest, parseManifest } from "#sdk/content/manifest.ts";
+import { matchesPiece } from "#sdk/content/piece-hash.ts";
 import { sha256 } from "#sdk/platform/node/peer-platform.ts";
 import { bytesOf } from "#test/support/client/sample.ts";
 import { casesOf } from "#test/support/full.ts";
@@ -58,7 +59,7 @@ async function verified(manifest: Manifest, files: Readonly<Record<string, Uint8
     const { resource, offset, length } = geometry.locate(piece);
     const { path } = geometry.resource(resource);
     const bytes = files[path]?.subarray(offset, offset + length) ?? new Uint8Array();
-    if (!(await geometry.matches(piece, bytes, sha256))) good.delete(path);
+    if (!(await matchesPiece(bytes, { geometry, piece }, sha256))) good.delete(path);
   }
   return [...good];
 }

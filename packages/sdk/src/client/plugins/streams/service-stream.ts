@@ -2,7 +2,7 @@ import { equalBytes, toBase64Url } from "../../../base/bytes.ts";
 import { minute, second } from "../../../base/time.ts";
 import type { FileHashes } from "../../../content/manifest.ts";
 import type { SegmentQuery } from "../../../content/segment-query.ts";
-import { ENGINE_DEFAULTS } from "../../../engine/options.ts";
+import { SMALL_RESOURCE_BYTES } from "../../../engine/options.ts";
 import type { ManifestServiceInfo } from "../../../protocol/signaling/index.ts";
 import type { LoadedSegment, Playback } from "../../playback.ts";
 import type { ByteRange } from "../../responses/response.ts";
@@ -125,7 +125,7 @@ export class ServiceStream implements StreamHashes {
     const token = hasCompany ? undefined : this.#names.suggestRules(url);
     if (token) void this.#lists.request("", () => this.#query({ token }));
     this.#report.count(this.#names.placeOf(segment).folder, "originBytes", bytes.byteLength);
-    const isSmall = bytes.byteLength <= ENGINE_DEFAULTS.smallResourceBytes;
+    const isSmall = bytes.byteLength <= SMALL_RESOURCE_BYTES;
     if (!isSmall || !this.#isSmall.has(segment.group)) this.#isSmall.set(segment.group, isSmall);
     if (isSmall) return why === "too-early" ? "too-small" : why;
     let hashing: Promise<FileHashes> | undefined;
