@@ -32,13 +32,10 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
   if (!started) return inPage(parts);
   const { store, quotaBytes, memoryBytes } = options;
   const worker = new WorkerEngine({ started, transport, store: { store, quotaBytes, memoryBytes }, problem });
-  const waiting = {
-    waitMs: workerTimeoutMs(options),
-    // A site that did not ask for a worker has nothing to fix.
-    onUnusable: options.engineWorker ? problem : () => undefined,
-  };
+  // A site that did not ask for a worker has nothing to fix.
+  const onUnusable = options.engineWorker ? problem : undefined;
   return {
-    ready: async () => (await worker.ready(waiting)) ?? inPage(parts).ready(),
+    ready: async () => (await worker.ready(workerTimeoutMs(options), onUnusable)) ?? inPage(parts).ready(),
     close: () => worker.end(),
   };
 }

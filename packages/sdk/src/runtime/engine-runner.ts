@@ -168,7 +168,7 @@ interface BesideEngine {
 }
 
 /** Performs the other effects, in the page. */
-interface InPage {
+export interface InPage {
   /** Undefined where no content has an origin. */
   readonly origin?: {
     start(effect: EffectOf<"fetch-origin">): void;
@@ -182,10 +182,6 @@ interface InPage {
 }
 
 /** Dispatches each effect; results come back as inputs. */
-export function performEffects(performers: BesideEngine & InPage): (effect: Effect) => void {
-  return performBesideEngine(performers, performInPage(performers));
-}
-
 export function performBesideEngine(
   { input, piecesOf, connections }: BesideEngine,
   inPage: (effect: PageEffect) => void,

@@ -10,7 +10,13 @@ import type { Identity } from "../platform/crypto.ts";
 import { deferred } from "../platform/timers.ts";
 import type { Discovery, TrackerStatus } from "../platform/tracker/discovery.ts";
 import type { SyncHasher } from "../protocol/knowledge.ts";
-import { EngineRunner, performEffects, trackerInputs } from "./engine-runner.ts";
+import {
+  EngineRunner,
+  type InPage,
+  performBesideEngine,
+  performInPage,
+  trackerInputs,
+} from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
 import type { VerifiedPieces } from "./verified-pieces.ts";
 
@@ -27,7 +33,7 @@ export interface SwarmSessionParts {
   readonly signaling: Discovery;
   readonly pieces: Pick<VerifiedPieces, "verify" | "keep" | "read">;
   /** Undefined where no content has an origin. */
-  readonly origin?: Parameters<typeof performEffects>[0]["origin"];
+  readonly origin?: InPage["origin"];
   readonly onEvent: (event: EngineEvent) => void;
   readonly onWantFailed?: ((want: WantId) => void) | undefined;
   readonly onTracker: (state: TrackerStatus) => void;
@@ -65,15 +71,13 @@ export class SwarmSession {
     // What is delivered is on disk, so nobody has to read it first.
     const deliver = ({ want, end }: Extract<Effect, { type: "deliver" }>) =>
       input({ type: "consumed", want, position: end });
-    const perform = performEffects({
-      input,
-      piecesOf: () => parts.pieces,
-      connections,
+    const inPage = performInPage({
       ...(parts.origin && { origin: parts.origin }),
       tracker: this.#signaling,
       streams: { get: (want) => ({ deliver, fail: () => parts.onWantFailed?.(want) }) },
       onEvent,
     });
+    const perform = performBesideEngine({ input, piecesOf: () => parts.pieces, connections }, inPage);
     this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
     const timeoutMs = TRACKER_TIMEOUT_MS;
     const listener = trackerInputs({ input, connections, onState: onTracker, onRefused, timeoutMs });

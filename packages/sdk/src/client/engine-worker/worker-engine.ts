@@ -91,21 +91,12 @@ export class WorkerEngine implements RunningEngine {
    * Undefined when the worker cannot run the engine, or has not started within `waitMs`; it is ended then.
    * `onUnusable` is called if the site's owner has to fix something.
    */
-  async ready({
-    waitMs,
-    onUnusable,
-  }: {
-    readonly waitMs: number;
-    readonly onUnusable: (error: RivuletError) => void;
-  }): Promise<CreateEngine | undefined> {
+  async ready(waitMs: number, onUnusable?: (error: RivuletError) => void): Promise<CreateEngine | undefined> {
     const { url, hello } = this.#parts.started;
-    let runs = false;
-    const checked = hello.then((received) => {
-      runs = canRun(received);
-      if (received?.version !== MESSAGES_VERSION) onUnusable(unusable(url, received));
+    void hello.then((received) => {
+      if (received?.version !== MESSAGES_VERSION) onUnusable?.(unusable(url, received));
     });
-    await within(waitMs, checked);
-    if (!runs) return void this.end();
+    if (!canRun(await within(waitMs, hello))) return void this.end();
     return (settings, listener) => {
       this.#listener = listener;
       this.#notify("create", [settings]);

@@ -1,7 +1,8 @@
 import { MIB, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Resource } from "../../content/manifest.ts";
-import type { Deadline, Input, PieceSource, WantId } from "../../engine/io.ts";
+import type { Deadline, Input, WantId } from "../../engine/io.ts";
+import type { Delivery } from "../../runtime/engine-runner.ts";
 import type { VerifiedPieces } from "../../runtime/verified-pieces.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
 import type { Delivered } from "../manifest-statistics.ts";
@@ -95,15 +96,7 @@ function withSource(response: Response, { url, redirected = false, type = respon
 }
 
 /** A part of a piece that the engine delivers: it is verified and can be read. */
-interface ReadyRange {
-  readonly piece: number;
-  /** Bytes [start, end) of the resource. */
-  readonly start: number;
-  readonly end: number;
-  readonly source: PieceSource;
-  /** The bytes, where they were read ahead. */
-  readonly parts?: readonly Uint8Array[];
-}
+type ReadyRange = Pick<Delivery, "piece" | "start" | "end" | "source" | "parts">;
 
 interface WantStreamParts {
   readonly manifest: ManifestIndex;
@@ -278,22 +271,12 @@ function nextTask(): Promise<void> {
 }
 
 /** The streams that the page waits for, by the ids under which the engine delivers to them. */
-export class OpenStreams {
-  readonly #streams = new Map<WantId, WantStream>();
-  #nextWant = 1;
-
-  get(want: WantId): WantStream | undefined {
-    return this.#streams.get(want);
-  }
+export class OpenStreams extends Map<WantId, WantStream> {
+  #lastWant = 0;
 
   /** Returns the new id of the stream. */
   add(stream: WantStream): WantId {
-    const want = this.#nextWant++;
-    this.#streams.set(want, stream);
-    return want;
-  }
-
-  delete(want: WantId): void {
-    this.#streams.delete(want);
+    this.set(++this.#lastWant, stream);
+    return this.#lastWant;
   }
 }

@@ -1,4 +1,5 @@
 import { backoffDelayMs } from "../../base/backoff.ts";
+import { dropOldest } from "../../base/drop-oldest.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
@@ -54,8 +55,8 @@ type Outcome =
 /** Fetches from the origin with the browser's own fetch. */
 export class FetchOrigin implements Origin {
   readonly #options: FetchOriginOptions & typeof DEFAULTS & Required<Pick<FetchOriginOptions, "fetch">>;
-  /** What is known of each URL. */
-  readonly #urls = new Map<string, UrlFacts>();
+  /** URLs whose server cannot send ranges. */
+  readonly #withoutRanges = new Set<string>();
   /** Servers whose responses this page could read. */
   readonly #readable = new Set<string>();
 
@@ -88,14 +89,6 @@ export class FetchOrigin implements Origin {
     return probeCompression((own) => this.#options.fetch(url, { ...init, ...own, mode: "cors" }), sizeBytes);
   }
 
-  #knownOf(url: string): UrlFacts {
-    const known = this.#urls.get(url) ?? { hasRanges: true };
-    this.#urls.set(url, known);
-    const [oldest = url] = this.#urls.keys();
-    if (this.#urls.size > MAX_URLS) this.#urls.delete(oldest);
-    return known;
-  }
-
   #waitMs(failures: number, { retryAfterMs = 0 }: Failure): number {
     const { backoffMs, backoffMaxMs, random } = this.#options;
     return backoffDelayMs(failures, { firstMs: backoffMs, maxMs: backoffMaxMs, retryAfterMs }, random);
@@ -124,7 +117,7 @@ export class FetchOrigin implements Origin {
 
   async #read(reader: RangeReader, attempt: Attempt): Promise<Outcome> {
     const { url, init, signal } = reader.request;
-    const range = this.#urls.get(url)?.hasRanges === false ? undefined : reader.rangeHeader;
+    const range = this.#withoutRanges.has(url) ? undefined : reader.rangeHeader;
     let response: Response;
     try {
       response = await attempt.step(() =>
@@ -145,7 +138,7 @@ export class FetchOrigin implements Origin {
     if (verdict.kind === "failed") return verdict;
     attempt.failure = undefined;
     if (verdict.kind === "no-ranges") {
-      this.#knownOf(url).hasRanges = false;
+      dropOldest(this.#withoutRanges.add(url), MAX_URLS);
       return { kind: "more" };
     }
     const from = reader.position;
@@ -174,10 +167,6 @@ export class FetchOrigin implements Origin {
     const isOffline = globalThis.navigator?.onLine === false;
     return isCrossOrigin && error instanceof TypeError && !isOffline && !this.#readable.has(origin);
   }
-}
-
-interface UrlFacts {
-  hasRanges: boolean;
 }
 
 function requestInit(range: string | undefined, signal: AbortSignal, init: RequestInit = {}): RequestInit {

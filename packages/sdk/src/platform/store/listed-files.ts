@@ -1,4 +1,4 @@
-import { promisifyRequest } from "idb-keyval";
+import { clear, del, get, getMany, promisifyRequest, set } from "idb-keyval";
 import { connect } from "./connection.ts";
 import { CATALOGUE, DATABASE, keysFrom } from "./indexeddb-records.ts";
 
@@ -50,10 +50,7 @@ export async function readCatalogues(): Promise<Map<string, unknown>> {
 
 /** @throws DOMException when storage is forbidden. */
 export async function deleteCatalogue(manifestUrl: string): Promise<void> {
-  return store("readwrite", (records) => {
-    records.delete(CATALOGUE + manifestUrl);
-    return promisifyRequest(records.transaction);
-  });
+  return del(CATALOGUE + manifestUrl, store);
 }
 
 async function catalogues(records: IDBObjectStore): Promise<[string, CatalogueRecord | undefined][]> {
@@ -89,15 +86,12 @@ export interface OriginHead {
  * @throws DOMException when storage is forbidden or full.
  */
 export async function writeRecords(key: string, map: ReadonlyMap<string, unknown>): Promise<void> {
-  return store("readwrite", (records) => {
-    records.put(map, key);
-    return promisifyRequest(records.transaction);
-  });
+  return set(key, map, store);
 }
 
 /** @throws DOMException when storage is forbidden. */
 export async function readRecords(key: string): Promise<ReadonlyMap<string, unknown>> {
-  const map = await store("readonly", (records) => promisifyRequest<unknown>(records.get(key)));
+  const map = await get<unknown>(key, store);
   return map instanceof Map ? map : new Map();
 }
 
@@ -107,9 +101,7 @@ export async function readRecords(key: string): Promise<ReadonlyMap<string, unkn
  * @throws DOMException when storage is forbidden.
  */
 export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array | undefined)[]> {
-  const values = await store("readonly", (records) =>
-    Promise.all(hashes.map((hash) => promisifyRequest<unknown>(records.get(hash)))),
-  );
+  const values = await getMany<unknown>([...hashes], store);
   return values.map((value) => (value instanceof Uint8Array ? value : undefined));
 }
 
@@ -119,8 +111,5 @@ export async function readPieces(hashes: readonly string[]): Promise<(Uint8Array
  * @throws DOMException when storage is forbidden.
  */
 export async function clearAll(): Promise<void> {
-  return store("readwrite", (records) => {
-    records.clear();
-    return promisifyRequest(records.transaction);
-  });
+  return clear(store);
 }

@@ -1,6 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
+import { within } from "../timers.ts";
 import { IndexedDbStore } from "./indexeddb.ts";
 import { DATABASE } from "./indexeddb-records.ts";
 import { LateStore } from "./late.ts";
@@ -35,28 +36,15 @@ export async function openStore(given: OpenStoreOptions): Promise<PieceStore> {
     options.onProblem(new RivuletError("storage-unavailable", message, { cause }));
     return undefined;
   });
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(new LateStore(memory, opening)), options.openWaitMs);
-    void opening.then((disk) => {
-      clearTimeout(timer);
-      resolve(disk ?? memory);
-    });
-  });
+  const opened = opening.then((disk) => disk ?? memory);
+  return (await within(options.openWaitMs, opened)) ?? new LateStore(memory, opening);
 }
 
 /** Some browsers never complete a request to open a database: while another tab upgrades it, or after a crash. */
 async function openInTime(opening: Promise<IndexedDbStore>, timeoutMs: number): Promise<IndexedDbStore> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      // It may still open, and nobody would use it then.
-      opening.then((store) => store.close()).catch(() => undefined);
-      reject(new RivuletError("storage-unavailable", `IndexedDB did not open within ${timeoutMs} ms.`));
-    }, timeoutMs);
-  });
-  try {
-    return await Promise.race([opening, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const store = await within(timeoutMs, opening);
+  if (store) return store;
+  // It may still open, and nobody would use it then.
+  opening.then((late) => late.close()).catch(() => undefined);
+  throw new RivuletError("storage-unavailable", `IndexedDB did not open within ${timeoutMs} ms.`);
 }
