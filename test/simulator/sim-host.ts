@@ -2,7 +2,7 @@ import type { ContentId, PeerId } from "#sdk/base/ids.ts";
 import { type Random, seededRandom } from "#sdk/base/random.ts";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
 import { OriginCapacity } from "#sdk/client/bandwidth/origin-capacity.ts";
-import type { Bitfield } from "#sdk/content/bitfield.ts";
+import { type Bitfield, emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
 import type { Deadline, Effect, EngineEvent, Input } from "#sdk/engine/io.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
@@ -110,7 +110,7 @@ export class SimHost extends HostMetrics {
   }
 
   add(content: SimContent, have: Iterable<number> = []): void {
-    const field = content.geometry.emptyBitfield();
+    const field = emptyBitfield(content.geometry);
     for (const piece of have) field.add(piece);
     this.disk.add(content, field);
     this.input({ type: "content-added", ...content, have: field });

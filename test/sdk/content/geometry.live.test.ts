@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { MIN_PIECE_BYTES } from "#sdk/content/limits.ts";
 import type { Manifest, Resource } from "#sdk/content/manifest.ts";
@@ -82,11 +83,11 @@ test("a resource is forgotten once all its pieces lie before the given one", () 
 });
 
 test("a live content's bitfield begins at a whole byte, and extends to the last piece", () => {
-  const field = new Geometry(manifestOf(segment(21, 2))).emptyBitfield();
+  const field = emptyBitfield(new Geometry(manifestOf(segment(21, 2))));
   assert.deepEqual([field.growing, field.first, field.end, field.count], [true, 16, 23, 0]);
   const fixed = new Geometry({ base: undefined, resources: [{ ...segment(0, 3), firstPiece: undefined }] });
   assert.deepEqual(
-    [fixed.live, fixed.emptyBitfield().growing, fixed.emptyBitfield().length],
+    [fixed.live, emptyBitfield(fixed).growing, emptyBitfield(fixed).length],
     [false, false, 3],
   );
 });

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { PeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
 import { minute, second } from "#sdk/base/time.ts";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import { syncSha256 } from "#sdk/platform/sync-sha256.ts";
 import { contentNo, simSegment } from "#test/simulator/sim-content.ts";
@@ -42,7 +43,7 @@ function idle(peerCount: number): { wakesPerMinute: number; longestSilenceMs: nu
     stage.now = until;
   };
   stage.input({ type: "tracker", tracker: { state: "up" } });
-  stage.input({ type: "content-added", ...site, have: site.geometry.emptyBitfield(), host: "site.example" });
+  stage.input({ type: "content-added", ...site, have: emptyBitfield(site.geometry), host: "site.example" });
   for (let n = 1; n <= peerCount; n++) {
     wait(3700);
     stage.meet(peerNo(n), { content: site });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RivuletError } from "#sdk/base/errors.ts";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 import { RarestFirst } from "#sdk/engine/transfer/picker.ts";
 import { ContentTransfer } from "#sdk/engine/transfer/transfer.ts";
@@ -92,7 +93,7 @@ test("a segment that peers or the origin are sending is not forgotten", () => {
     const { content, geometry, publish } = liveContent(7, 3);
     publish(SEGMENT);
     const picker = new RarestFirst(1);
-    const have = geometry.emptyBitfield();
+    const have = emptyBitfield(geometry);
     const transfer = new ContentTransfer({ content, geometry, have, options: ENGINE_DEFAULTS, picker });
     begin(transfer);
     publish(MAX_LIVE_PIECES);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { toHex } from "#sdk/base/bytes.ts";
 import { type ContentId, type PeerId, parseContentId } from "#sdk/base/ids.ts";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Geometry } from "#sdk/content/geometry.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import type { Effect, Input } from "#sdk/engine/io.ts";
@@ -100,7 +101,7 @@ export class Visitor extends Stage {
   loads(site: Deployment, stored: readonly Resource[] = [], host = "example.org"): Effect[] {
     const { content, geometry, files } = site;
     this.#deployments.set(content, site);
-    const have = geometry.emptyBitfield();
+    const have = emptyBitfield(geometry);
     const isStored = new Set(stored);
     for (let piece = 0; piece < geometry.end; piece++)
       if (isStored.has(files[geometry.resourceOf(piece)] as Resource)) have.add(piece);

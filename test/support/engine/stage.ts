@@ -1,5 +1,6 @@
 import { type PeerId, parsePeerId } from "#sdk/base/ids.ts";
 import { seededRandom } from "#sdk/base/random.ts";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import { Engine } from "#sdk/engine/engine.ts";
 import type { Deadline, Effect, Input, OriginFetchId, Want } from "#sdk/engine/io.ts";
 import type { EngineOptions } from "#sdk/engine/options.ts";
@@ -58,7 +59,7 @@ export class Stage {
 
   add(content: SimContent = CONTENT, have: Iterable<number> = []): Effect[] {
     const { geometry } = content;
-    const field = geometry.emptyBitfield();
+    const field = emptyBitfield(geometry);
     for (const piece of have) field.add(piece);
     return this.input({ type: "content-added", content: content.content, geometry, have: field });
   }
@@ -96,7 +97,7 @@ export class Stage {
 
   /** The peer opens a content, of which it has these pieces. */
   opens(peer: PeerId, { content, geometry }: SimContent, have: Iterable<number> = []): Effect[] {
-    const field = geometry.emptyBitfield();
+    const field = emptyBitfield(geometry);
     for (const piece of have) field.add(piece);
     const { first, length: pieces } = field;
     const frame = { type: "open", handle: 1, request: 0, content, pieces, bits: field.toBytes() } as const;

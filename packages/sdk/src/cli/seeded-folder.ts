@@ -1,6 +1,6 @@
 import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
-import type { Bitfield } from "../content/bitfield.ts";
+import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
@@ -24,7 +24,7 @@ export async function verify(
   geometry: Geometry,
   progressStream: Terminal["stderr"] | undefined,
 ): Promise<VerifiedFolder> {
-  const have = geometry.emptyBitfield();
+  const have = emptyBitfield(geometry);
   const { first, end } = geometry.indices;
   const files = end - first;
   let totalBytes = 0;

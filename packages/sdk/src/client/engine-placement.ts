@@ -1,7 +1,7 @@
 import { MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { Hasher, Transport } from "../engine/ports.ts";
-import { SimplePeerTransport } from "../platform/webrtc/transport.ts";
+import type { CreatePeer } from "../platform/webrtc/peer-connection.ts";
 import type { CreateEngine } from "../runtime/running-engine.ts";
 import { workerTimeoutMs } from "./deadlines.ts";
 import { loadWorkerScript } from "./engine-worker/bundled.ts";
@@ -13,7 +13,7 @@ import type { SessionParts } from "./session-parts.ts";
 const MAX_HELD_BYTES = 64 * MIB;
 
 interface PlacementParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
-  readonly transport: Transport;
+  readonly transport: Transport | CreatePeer;
   readonly hasher: Hasher;
 }
 
@@ -27,11 +27,12 @@ interface EnginePlacement {
 /** Chooses once: a worker where one starts in time and has data channels, or else the page. */
 export function placeEngine(parts: PlacementParts): EnginePlacement {
   const { options, environment, problem, transport } = parts;
-  if (options.engineWorker === false || !(transport instanceof SimplePeerTransport)) return inPage(parts);
+  if (options.engineWorker === false || typeof transport !== "function") return inPage(parts);
   const started = environment.worker?.(options.engineWorker);
   if (!started) return inPage(parts);
   const { store, quotaBytes, memoryBytes } = options;
-  const worker = new WorkerEngine({ started, transport, store: { store, quotaBytes, memoryBytes }, problem });
+  const settings = { store, quotaBytes, memoryBytes };
+  const worker = new WorkerEngine({ started, createPeer: transport, store: settings, problem });
   // A site that did not ask for a worker has nothing to fix.
   const onUnusable = options.engineWorker ? problem : undefined;
   return {

@@ -1,15 +1,16 @@
 import type { Random } from "../base/random.ts";
 import type { Hasher, Tracker, Transport } from "../engine/ports.ts";
 import { browserConditions, type ConditionPolicy, type Conditions } from "../platform/conditions.ts";
-import { type Identity, webCryptoSha256 } from "../platform/crypto.ts";
+import { type Identity, mathRandom, randomBytes, webCryptoSha256 } from "../platform/crypto.ts";
 import { FetchOrigin } from "../platform/origin/origin.ts";
 import type { Origin } from "../platform/origin/port.ts";
-import { browserPlatformWithoutHasher } from "../platform/peer-platform.ts";
-import type { TrackerClientOptions } from "../platform/tracker/client.ts";
+import { TrackerClient, type TrackerClientOptions } from "../platform/tracker/client.ts";
 import { reuseSocket } from "../platform/tracker/connection.ts";
+import { assignedIceServers } from "../platform/tracker/ice-servers.ts";
 import { pageUrl } from "../platform/urls.ts";
 import type { probeNat } from "../platform/webrtc/nat-probe.ts";
-import { webRtcSupported } from "../platform/webrtc/transport.ts";
+import type { CreatePeer } from "../platform/webrtc/peer-connection.ts";
+import { peerFactory, webRtcSupported } from "../platform/webrtc/transport.ts";
 import type { Account } from "./account.ts";
 import { type BandwidthHistory, browserBandwidthHistory } from "./bandwidth/bandwidth-history.ts";
 import type { CohortAssignment } from "./cohort.ts";
@@ -61,7 +62,8 @@ export interface Environment {
   /** The page's own ICE servers, and those that the signaling server named last. */
   iceServers?(own: readonly RTCIceServer[]): () => RTCIceServer[];
   hasher(): Hasher;
-  transport(options: CheckedOptions & { readonly isBehindCone?: () => boolean }): Transport;
+  /** The engine can run in a worker only with a `CreatePeer`. */
+  transport(options: CheckedOptions & { readonly isBehindCone?: () => boolean }): Transport | CreatePeer;
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
   /** `fetch`: in place of the page's. */
   origin(fetch?: Environment["fetch"]): Origin;
@@ -73,9 +75,14 @@ export interface Environment {
 export function browserEnvironment(early?: WebSocket, dialledAt?: number): Environment {
   const fetch = globalThis.fetch.bind(globalThis);
   const sockets = early && { WebSocket: reuseSocket(early, WebSocket) };
-  const { assignedIceServers, ...platform } = browserPlatformWithoutHasher(sockets);
+  const ice = assignedIceServers();
   return {
-    ...platform,
+    now: () => performance.now(),
+    random: mathRandom,
+    randomBytes,
+    transport: (options) => peerFactory({ ...options, iceServers: ice.after(options.iceServers) }),
+    tracker: (options) =>
+      new TrackerClient({ ...options, ...sockets, random: mathRandom, onIceServers: ice.onIceServers }),
     get pageUrl() {
       return pageUrl();
     },
@@ -88,8 +95,8 @@ export function browserEnvironment(early?: WebSocket, dialledAt?: number): Envir
     worker: (url) => (url ? startWorker(url) : undefined),
     quality: (sizeOf, onChange) => pageQuality()?.reader(sizeOf, onChange),
     conditions: (policy) => browserConditions(policy),
-    iceServers: (own) => () => [...own, ...assignedIceServers()],
+    iceServers: (own) => ice.after(own),
     hasher: webCryptoSha256,
-    origin: (given = fetch) => new FetchOrigin({ fetch: given, random: platform.random }),
+    origin: (given = fetch) => new FetchOrigin({ fetch: given, random: mathRandom }),
   };
 }

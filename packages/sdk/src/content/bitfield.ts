@@ -133,3 +133,13 @@ export class Bitfield {
 function bit(bytes: Uint8Array, index: number): boolean {
   return (((bytes[index >> 3] ?? 0) >> (7 - (index & 7))) & 1) === 1;
 }
+
+/** An empty bitfield for a content with this `Geometry`. */
+export function emptyBitfield(
+  geometry: Record<"first" | "end", number> & Record<"isGrowing" | "isIdOnly", boolean>,
+): Bitfield {
+  // An id-only content gets a growing one too: a fixed one of length 0 would count as complete.
+  if (!geometry.isGrowing && !geometry.isIdOnly) return new Bitfield(geometry.end - geometry.first);
+  const first = geometry.first - (geometry.first % 8);
+  return new Bitfield(geometry.end - first, { first });
+}

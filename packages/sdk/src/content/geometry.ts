@@ -1,5 +1,5 @@
 import type { PieceRun } from "../protocol/piece-run.ts";
-import { Bitfield } from "./bitfield.ts";
+import type { Bitfield } from "./bitfield.ts";
 import { HASH_BYTES } from "./limits.ts";
 import type { Manifest, Resource } from "./manifest.ts";
 import { pieceCount } from "./manifest.ts";
@@ -125,15 +125,6 @@ export class Geometry {
     const first = Math.floor(start / pieceBytes);
     const count = stop <= start ? 0 : Math.ceil(stop / pieceBytes) - first;
     return { first: this.#firstOf(resource) + first, count };
-  }
-
-  /** An empty bitfield for this content. */
-  emptyBitfield(): Bitfield {
-    const first = this.first - (this.first % 8);
-    // An id-only content gets a growing one too: a fixed one of length 0 would count as complete.
-    return this.isGrowing || this.isIdOnly
-      ? new Bitfield(this.#end - first, { first })
-      : new Bitfield(this.pieceCount);
   }
 
   /** False for a peer's bitfield that does not match this content's pieces, and must be ignored. */

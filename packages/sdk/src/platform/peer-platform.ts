@@ -16,8 +16,6 @@ export interface PeerPlatform {
   transport(options: {
     readonly iceServers: readonly RTCIceServer[];
     readonly iceTransportPolicy: "all" | "relay";
-    /** Lets connections that need no relay leave TURN out. */
-    readonly isBehindCone?: () => boolean;
   }): Transport;
   tracker(options: Omit<TrackerClientOptions, "random" | "onIceServers">): Tracker;
   /** The ICE servers that the signaling server sent last. */
@@ -26,26 +24,16 @@ export interface PeerPlatform {
 
 /** @throws RivuletError `insecure-context` where there is no Web Crypto. */
 export function browserPlatform(): PeerPlatform {
-  return { ...browserPlatformWithoutHasher(), hasher: webCryptoSha256() };
-}
-
-/**
- * Never throws, so it also serves an insecure page and server-side rendering.
- * @param sockets replaces the global `WebSocket` for signaling
- */
-export function browserPlatformWithoutHasher(
-  sockets?: Pick<TrackerClientOptions, "WebSocket">,
-): Required<Omit<PeerPlatform, "hasher">> {
   const random = mathRandom;
   const ice = assignedIceServers();
   return {
     now: () => performance.now(),
     random,
     randomBytes,
-    transport: ({ iceServers, iceTransportPolicy, isBehindCone }) =>
-      new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy, isBehindCone }),
-    tracker: (options) =>
-      new TrackerClient({ ...options, ...sockets, random, onIceServers: ice.onIceServers }),
+    hasher: webCryptoSha256(),
+    transport: ({ iceServers, iceTransportPolicy }) =>
+      new SimplePeerTransport({ iceServers: ice.after(iceServers), iceTransportPolicy }),
+    tracker: (options) => new TrackerClient({ ...options, random, onIceServers: ice.onIceServers }),
     assignedIceServers: ice.after([]),
   };
 }

@@ -1,5 +1,5 @@
 import type { ContentId } from "../base/ids.ts";
-import type { Bitfield } from "../content/bitfield.ts";
+import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import type { Engine, PeerReport } from "../engine/engine.ts";
 import type { Input } from "../engine/io.ts";
@@ -61,7 +61,7 @@ export class LocalContent implements RunningContent {
 
   start(host?: string): void {
     const { content, geometry, stored } = this.#parts;
-    const have = geometry.emptyBitfield();
+    const have = emptyBitfield(geometry);
     for (const piece of stored) have.add(piece);
     this.input({ type: "content-added", content, geometry, have, host });
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ContentId } from "#sdk/base/ids.ts";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import type { Resource } from "#sdk/content/manifest.ts";
 import { fileSwarmId } from "#sdk/protocol/knowledge.ts";
 import { liveContent } from "#test/simulator/sim-content.ts";
@@ -95,7 +96,7 @@ test("live streams, contents without a host and tiny files have no file swarm", 
   const visitor = visitorOf(deployment(file("tiny", 0.25)));
   const live = liveContent(1);
   live.publish(100);
-  visitor.input({ type: "content-added", ...live, have: live.geometry.emptyBitfield(), host: "example.org" });
+  visitor.input({ type: "content-added", ...live, have: emptyBitfield(live.geometry), host: "example.org" });
   visitor.add(SITE);
   visitor.requests(SITE, LARGEST);
   assert.deepEqual(joined(visitor), []);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { emptyBitfield } from "#sdk/content/bitfield.ts";
 import type { Effect } from "#sdk/engine/io.ts";
 import { CONTENT, of, peerNo, Stage } from "#test/support/engine/stage.ts";
 
@@ -7,7 +8,7 @@ const { content, geometry } = CONTENT;
 
 function newcomer(origin = false): Stage {
   const stage = new Stage();
-  stage.input({ type: "content-added", content, geometry, have: geometry.emptyBitfield(), origin });
+  stage.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry), origin });
   stage.want();
   return stage;
 }

@@ -189,12 +189,12 @@ test("a browser that refuses one more RTCPeerConnection closes the connection af
 
 fullTest("a page can make more connections, one after the other, than Chromium lets it have", async () => {
   const page = await (await chromium.browser.createBrowserContext()).newPage();
-  const contents = `import { SimplePeerTransport } from "#sdk/platform/webrtc/transport.ts";
-    const transport = new SimplePeerTransport({ iceServers: () => [], iceTransportPolicy: "all" });
+  const contents = `import { peerFactory } from "#sdk/platform/webrtc/transport.ts";
+    const createPeer = peerFactory({ iceServers: () => [], iceTransportPolicy: "all" });
     globalThis.countRefusals = async () => {
       let refused = 0;
       for (let made = 0; made < 700; made++) {
-        const peer = transport.createPeer(false);
+        const peer = createPeer(false, false);
         peer.on("error", () => refused++);
         await new Promise((resolve) => {
           peer.on("close", resolve);

@@ -5,6 +5,7 @@ import { SEEDER_RANK } from "../../client/extensions/chain/follower.ts";
 import { ChainRunner } from "../../client/extensions/chain/runner.ts";
 import type { ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import type { ManifestFile } from "../../client/manifest/manifest-loader.ts";
+import { emptyBitfield } from "../../content/bitfield.ts";
 import type { Manifest } from "../../content/manifest.ts";
 import type { Deadline, EngineEvent, Input } from "../../engine/io.ts";
 import { FetchOrigin } from "../../platform/origin/origin.ts";
@@ -71,7 +72,7 @@ export class SeededStream {
       (input) => this.#input(input),
     );
     this.#timer = setInterval(() => this.#plan(), PLAN_EVERY_MS);
-    session.input({ type: "content-added", content, geometry, have: geometry.emptyBitfield() });
+    session.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry) });
     session.input({ type: "chain-followed", content });
   }
 

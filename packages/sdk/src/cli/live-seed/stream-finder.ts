@@ -3,6 +3,7 @@ import { parseContentId } from "../../base/ids.ts";
 import { DEFAULTS } from "../../client/options.ts";
 import { ServiceOffer, serviceUrl } from "../../client/streams/service-offer.ts";
 import { StreamNames } from "../../client/streams/stream-names.ts";
+import { emptyBitfield } from "../../content/bitfield.ts";
 import { Geometry } from "../../content/geometry.ts";
 import { streamSwarmId } from "../../content/stream-swarms.ts";
 import type { PeerPlatform } from "../../platform/peer-platform.ts";
@@ -47,7 +48,7 @@ export class StreamFinder {
     const { title } = new StreamNames(url, service, { ...DEFAULTS, signal, manifest: "" });
     const swarms = [await streamSwarmId(title, this.#platform.hasher)];
     const [content, geometry] = [this.#meeting, Geometry.growing()];
-    session.input({ type: "content-added", content, geometry, have: geometry.emptyBitfield() });
+    session.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry) });
     session.input({ type: "meet", content, swarms });
     return serviceUrl(signal, "/manifest", { url, watched: "1" });
   }

@@ -1,5 +1,6 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { openStore } from "../../platform/store/open.ts";
+import { type CreatePeer, connector } from "../../platform/webrtc/peer-connection.ts";
 import {
   type EngineListener,
   type EngineSettings,
@@ -14,7 +15,8 @@ export interface PreparedEngine {
   close(): Promise<void>;
 }
 
-interface PreparedEngineParts extends Omit<LocalEngineParts, "store" | "openLiveStore"> {
+interface PreparedEngineParts extends Omit<LocalEngineParts, "store" | "openLiveStore" | "transport"> {
+  readonly transport: LocalEngineParts["transport"] | CreatePeer;
   readonly store: StoreSettings;
   readonly open?: OpenStore | undefined;
   readonly problem: (error: RivuletError) => void;
@@ -26,10 +28,13 @@ const openBrowserStore: OpenStore = ({ store, quotaBytes, memoryBytes }, onProbl
 /** Opens the store for an engine on this thread, while the page still loads the manifest. */
 export function prepareEngine(parts: PreparedEngineParts): PreparedEngine {
   const { open = openBrowserStore, problem } = parts;
+  const transport =
+    typeof parts.transport === "function" ? { connect: connector(parts.transport) } : parts.transport;
   const store = open(parts.store, problem);
   const openLiveStore = () => open({ ...parts.store, store: "memory" }, problem);
   return {
-    create: (settings, listener) => new LocalEngine({ ...parts, store, openLiveStore }, settings, listener),
+    create: (settings, listener) =>
+      new LocalEngine({ ...parts, transport, store, openLiveStore }, settings, listener),
     close: async () => (await store).close(),
   };
 }

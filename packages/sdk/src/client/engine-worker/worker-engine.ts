@@ -10,7 +10,7 @@ import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
 import { within } from "../../platform/timers.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
-import type { SimplePeerTransport } from "../../platform/webrtc/transport.ts";
+import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
 import type { CreateEngine, EngineListener, RunningEngine } from "../../runtime/running-engine.ts";
 import type { StartedWorker, WorkerHello } from "../start-worker.ts";
@@ -33,7 +33,7 @@ const BYE_MS = 1.5 * second;
 
 interface WorkerEngineParts {
   readonly started: StartedWorker;
-  readonly transport: Pick<SimplePeerTransport, "createPeer">;
+  readonly createPeer: CreatePeer;
   readonly store: StoreSettings;
   readonly problem: (error: RivuletError) => void;
 }
@@ -66,17 +66,14 @@ export class WorkerEngine implements RunningEngine {
   #onPeersGone = (): void => undefined;
 
   constructor(parts: WorkerEngineParts) {
-    const { started, transport, store } = parts;
+    const { started, createPeer, store } = parts;
     this.#parts = parts;
     this.#worker = started.worker;
-    this.#peers = new PagePeers(
-      (initiator, isFirstTry) => transport.createPeer(initiator, isFirstTry),
-      (message) => {
-        const isChannel = message.type === "channel";
-        this.#notify("peers", [message], isChannel ? (message.channel as Transferable) : undefined);
-        if (isChannel) this.#flush();
-      },
-    );
+    this.#peers = new PagePeers(createPeer, (message) => {
+      const isChannel = message.type === "channel";
+      this.#notify("peers", [message], isChannel ? (message.channel as Transferable) : undefined);
+      if (isChannel) this.#flush();
+    });
     // A worker ends with its page before it can send `bye`.
     this.#unwatchPage = watchPageEnd({ onEnd: () => this.#peers.destroyAll() });
     void started.hello.then((hello) => {

@@ -1,5 +1,6 @@
 import { violation } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
+import { emptyBitfield } from "../../content/bitfield.ts";
 import type { Frame } from "../../protocol/frame.ts";
 import type { FilesFrame } from "../../protocol/frames/files.ts";
 import type { OpenFrame } from "../../protocol/frames/open.ts";
@@ -213,7 +214,7 @@ function applyUpdates(state: EngineState, peer: Peer, updates: readonly Update[]
     const open = content && state.contents.get(content);
     if (!content || !open) continue;
     if (!peer.remote(content)) {
-      const none = open.transfer.geometry.emptyBitfield();
+      const none = emptyBitfield(open.transfer.geometry);
       onOpen(state, peer, {
         type: "open",
         handle,

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import type { Bitfield } from "../../content/bitfield.ts";
+import { type Bitfield, emptyBitfield } from "../../content/bitfield.ts";
 import type { Geometry } from "../../content/geometry.ts";
 import type { DuePiece, DueWindow } from "./deadlines.ts";
 
@@ -91,7 +91,7 @@ export class Availability {
     this.#geometry = geometry;
     this.#first = geometry.first;
     this.#counts = new Uint16Array(geometry.pieceCount);
-    this.any = geometry.emptyBitfield();
+    this.any = emptyBitfield(geometry);
   }
 
   of(piece: number): number {

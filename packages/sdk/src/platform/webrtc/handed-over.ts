@@ -3,14 +3,13 @@ import { Emitter } from "../../base/emitter.ts";
 import { asRivuletError, fromPlain, type PlainError, toPlain } from "../../base/errors.ts";
 import type { Transport } from "../../engine/ports.ts";
 import {
+  type CreatePeer,
   channelOf,
   connectionOf,
-  DEFAULT_LIMITS,
+  connector,
   type PeerLink,
   refuseMoreChannels,
-  SimplePeerConnection,
 } from "./peer-connection.ts";
-import type { ConnectOptions } from "./transport.ts";
 
 /*
  * Connections whose data channel is in a worker. Only a page can have an RTCPeerConnection, so simple-peer stays there and
@@ -33,8 +32,6 @@ export type FromPagePeers = { readonly link: number } & (
   | { readonly type: "channel"; readonly channel: RTCDataChannel }
   | { readonly type: "end"; readonly error?: PlainError }
 );
-
-type CreatePeer = (initiator: boolean, isFirstTry: boolean) => SimplePeer.Instance;
 
 /** The page's half. `post` must send synchronously, and transfer the channel of a message that has one. */
 export class PagePeers {
@@ -112,7 +109,7 @@ export class WorkerTransport implements Transport {
     this.#post = post;
   }
 
-  connect({ peer, initiator, isFirstTry = false, events }: ConnectOptions): SimplePeerConnection {
+  readonly connect: ReturnType<typeof connector> = connector((initiator, isFirstTry) => {
     const link = ++this.#lastLink;
     const simplePeer = new ChannelLink((signal) => this.#post({ type: "signal", link, signal }));
     this.#links.set(link, simplePeer);
@@ -121,8 +118,8 @@ export class WorkerTransport implements Transport {
       this.#post({ type: "destroy", link });
     });
     this.#post({ type: "connect", link, initiator, isFirstTry });
-    return new SimplePeerConnection({ peer, initiator, events, simplePeer, limits: DEFAULT_LIMITS });
-  }
+    return simplePeer;
+  });
 
   receive(message: FromPagePeers): void {
     const link = this.#links.get(message.link);

@@ -3,7 +3,7 @@ import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
+import type { Connection, ConnectionEvents, Transport } from "../../engine/ports.ts";
 import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
 import { type PeerSignal, readPeerSignal } from "./signal.ts";
 
@@ -36,6 +36,24 @@ export interface PeerLink extends Partial<Internals> {
   signal(signal: Parameters<Instance["signal"]>[0]): void;
   send(frame: Uint8Array): void;
   destroy(error?: Error): unknown;
+}
+
+/** Creates the WebRTC side of a connection, which stays in the page wherever the engine runs. */
+export type CreatePeer<Peer = Instance> = (initiator: boolean, isFirstTry: boolean) => Peer;
+
+/** The `connect` of a transport. It never throws, and no event comes before it has returned. */
+export function connector(
+  createPeer: CreatePeer<PeerLink>,
+  limits: ConnectionLimits = DEFAULT_LIMITS,
+): (...options: Parameters<Transport["connect"]>) => SimplePeerConnection {
+  return ({ peer, initiator, isFirstTry = false, events }) =>
+    new SimplePeerConnection({
+      peer,
+      initiator,
+      events,
+      limits,
+      simplePeer: createPeer(initiator, isFirstTry),
+    });
 }
 
 type Timer = ReturnType<typeof setTimeout>;

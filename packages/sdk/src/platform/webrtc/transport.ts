@@ -1,8 +1,13 @@
-import type SimplePeer from "simple-peer";
 import { RivuletError } from "../../base/errors.ts";
 import type { Transport } from "../../engine/ports.ts";
 import { countConnection } from "./connection-limit.ts";
-import { type ConnectionLimits, DEFAULT_LIMITS, SimplePeerConnection } from "./peer-connection.ts";
+import {
+  type ConnectionLimits,
+  type CreatePeer,
+  connector,
+  DEFAULT_LIMITS,
+  type SimplePeerConnection,
+} from "./peer-connection.ts";
 import { RelaySaver } from "./relay-saver.ts";
 import { createSimplePeer, type Wrtc } from "./simple-peer.ts";
 
@@ -22,34 +27,30 @@ export type ConnectOptions = Parameters<Transport["connect"]>[0];
 
 /** Connects peers by WebRTC, with one reliable, ordered data channel each. */
 export class SimplePeerTransport implements Transport {
-  readonly #options: SimplePeerOptions & ConnectionLimits;
-  readonly #relays: RelaySaver | undefined;
+  readonly connect: (options: ConnectOptions) => SimplePeerConnection;
 
-  /** @throws RivuletError `unsupported-browser` where `webRtcSupported()` is false and no `wrtc` was given. */
+  /** @throws as `peerFactory`. */
   constructor(options: SimplePeerOptions) {
-    if (!options.wrtc && !webRtcSupported()) {
-      throw new RivuletError("unsupported-browser", "This browser has no WebRTC, or it is turned off.");
-    }
-    this.#options = { ...DEFAULT_LIMITS, ...options };
-    this.#relays = options.isBehindCone && new RelaySaver(options.isBehindCone);
+    this.connect = connector(peerFactory(options), { ...DEFAULT_LIMITS, ...options });
   }
+}
 
-  /** Never throws, and no event comes before it has returned. */
-  connect({ peer, initiator, isFirstTry, events }: ConnectOptions): SimplePeerConnection {
-    const simplePeer = this.createPeer(initiator, isFirstTry);
-    return new SimplePeerConnection({ peer, initiator, events, simplePeer, limits: this.#options });
-  }
-
-  /** The WebRTC side of a connection alone, for one whose channel goes to a worker. */
-  createPeer(initiator: boolean, isFirstTry = false): SimplePeer.Instance {
-    const { iceServers, iceTransportPolicy, wrtc } = this.#options;
+/** @throws RivuletError `unsupported-browser` where `webRtcSupported()` is false and no `wrtc` was given. */
+export function peerFactory({
+  iceServers,
+  iceTransportPolicy,
+  isBehindCone,
+  wrtc,
+}: SimplePeerOptions): CreatePeer {
+  if (!wrtc && !webRtcSupported())
+    throw new RivuletError("unsupported-browser", "This browser has no WebRTC, or it is turned off.");
+  const relays = isBehindCone && new RelaySaver(isBehindCone);
+  return (initiator, isFirstTry) => {
     countConnection();
     const create = (servers: RTCIceServer[]) =>
       createSimplePeer({ initiator, config: { iceServers: servers, iceTransportPolicy }, wrtc });
-    return isFirstTry && this.#relays
-      ? this.#relays.createPeer(initiator, iceServers(), create)
-      : create(iceServers());
-  }
+    return isFirstTry && relays ? relays.createPeer(initiator, iceServers(), create) : create(iceServers());
+  };
 }
 
 /** False in workers, and in browsers in which WebRTC is turned off. */

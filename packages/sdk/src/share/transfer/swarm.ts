@@ -1,6 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
+import { emptyBitfield } from "../../content/bitfield.ts";
 import { Geometry } from "../../content/geometry.ts";
 import { HASH_BYTES, MAX_PIECES } from "../../content/limits.ts";
 import type { EngineEvent } from "../../engine/io.ts";
@@ -144,7 +145,7 @@ function passwordWrong(by: "us" | "them"): RivuletError {
 /** Looks for peers. The id of a share is enough for that; its files become known later. */
 export function findPeers(swarm: SwarmSession, { content }: ShareKeys): void {
   const geometry = new Geometry();
-  swarm.input({ type: "content-added", content, geometry, have: geometry.emptyBitfield(), origin: false });
+  swarm.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry), origin: false });
 }
 
 /** Opens the share for transfers, as one resource: the stream of all its files. */
@@ -160,5 +161,5 @@ export function openStream(swarm: SwarmSession, { content }: ShareKeys, stream: 
     hashes: new Uint8Array(0),
   };
   const geometry = new Geometry({ base: undefined, resources: [resource] });
-  swarm.input({ type: "content-added", content, geometry, have: geometry.emptyBitfield(), origin: false });
+  swarm.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry), origin: false });
 }
