@@ -29,9 +29,11 @@ export function plainAddress(text: string): string | undefined {
   return isMapped ? all.slice(6).flatMap(bytesOf).join(".") : bare;
 }
 
-/** The 4 or 16 bytes of an address as `plainAddress` writes it. */
+/** The 4 or 16 bytes of an address. */
 export function addressBytes(address: string): number[] {
-  return isIPv4(address) ? address.split(".").map(Number) : groups(address).flatMap(bytesOf);
+  return isIPv4(address)
+    ? address.split(".").map(Number)
+    : groups(address.replace(/%.*/, "")).flatMap(bytesOf);
 }
 
 /** The eight groups of an IPv6 address, with the zeros that `::` leaves out. IPv4 at its end makes two groups. */

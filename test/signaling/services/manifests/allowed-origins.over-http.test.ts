@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
+import type { LookupAddress } from "node:dns";
 import { test } from "node:test";
 import { AllowedOrigins } from "#signaling/services/manifests/allowed-origins.ts";
-import type { ResolvedAddress } from "#signaling/services/manifests/resolve.ts";
 import { serve, stage } from "../../../support/signaling/manifest-stage.ts";
 
 /*
@@ -10,8 +10,8 @@ import { serve, stage } from "../../../support/signaling/manifest-stage.ts";
  * should a guard ever fail, nobody else is asked.
  */
 
-const ipv4 = (address: string): ResolvedAddress => ({ address, family: 4 });
-const ipv6 = (address: string): ResolvedAddress => ({ address, family: 6 });
+const ipv4 = (address: string): LookupAddress => ({ address, family: 4 });
+const ipv6 = (address: string): LookupAddress => ({ address, family: 6 });
 
 /** An inner machine that must not be asked; says whether it was. */
 async function innerMachine(t: Parameters<typeof serve>[0]) {
@@ -63,7 +63,7 @@ test("scheme, host and port must be those of a named origin, and a URL has neith
 test("a name that leads to a private address is not connected to, in whatever form it is", async (t) => {
   const inner = await innerMachine(t);
   const { port } = new URL(inner.url);
-  let addresses: readonly ResolvedAddress[] = [];
+  let addresses: readonly LookupAddress[] = [];
   const looked: string[] = [];
   const { failure, clock } = await stage(t, {
     options: { manifestAllowPrivate: false },
@@ -152,7 +152,7 @@ test("a redirect from one allowed name to another is not followed to a private a
  * Public when it is judged, this machine when it is connected to: as no real answer is, so that a test needs no network.
  * The public address is of a range that was given back, and nobody's.
  */
-function looksPublic(): ResolvedAddress {
+function looksPublic(): LookupAddress {
   const reads = ["3ffe::1"];
   return {
     get address() {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { bytesOf, mediaPlaylist } from "../../../support/signaling/manifest-stage.ts";
 import { readAll, readerStage } from "../../../support/signaling/reader-stage.ts";
 
-test("byte ranges continue from the previous one, also over a gap, and each segment has its time and init", async (t) => {
+test("byte ranges continue from the previous one, also over a gap, and each segment has its duration and init", async (t) => {
   const { read, nameOf } = await readerStage(t);
   const text = `#EXTM3U
     #EXT-X-MEDIA-SEQUENCE:7
@@ -30,15 +30,13 @@ test("byte ranges continue from the previous one, also over a gap, and each segm
   assert.deepEqual(
     [...reading.segments].map((one) => [
       nameOf(one),
-      one.sequence,
-      Math.round(one.startMs),
-      Math.round(one.durationMs),
+      Math.round(one.durationMs ?? 0),
       one.init && nameOf(one.init),
     ]),
     [
-      ["/a.mp4 100-149", 7, 0, 2002, "/a.mp4 0-99"],
-      ["/a.mp4 160-199", 9, 3002, 2000, "/a.mp4 0-99"],
-      ["/b.m4s", 11, 6002, 4000, "/b.mp4 5-24"],
+      ["/a.mp4 100-149", 2002, "/a.mp4 0-99"],
+      ["/a.mp4 160-199", 2000, "/a.mp4 0-99"],
+      ["/b.m4s", 4000, "/b.mp4 5-24"],
     ],
   );
   assert.deepEqual(reading.inits.map(nameOf), ["/a.mp4 0-99", "/b.mp4 5-24"]);

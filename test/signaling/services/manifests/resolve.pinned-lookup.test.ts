@@ -1,20 +1,13 @@
 import assert from "node:assert/strict";
+import type { LookupAddress } from "node:dns";
 import { test } from "node:test";
-import {
-  isRefusedLiteral,
-  pinnedLookup,
-  type ResolvedAddress,
-} from "#signaling/services/manifests/resolve.ts";
+import { isRefusedLiteral, pinnedLookup } from "#signaling/services/manifests/resolve.ts";
 
 const FOUR = { address: "93.184.215.14", family: 4 };
 const SIX = { address: "2606:2800:21f:cb07:6820:80da:af6b:8b2c", family: 6 };
 
 /** What a socket gets of a name: addresses, or the code or the message of an error. */
-function look(
-  addresses: readonly ResolvedAddress[],
-  options: object,
-  allowPrivate = false,
-): Promise<unknown> {
+function look(addresses: readonly LookupAddress[], options: object, allowPrivate = false): Promise<unknown> {
   const lookup = pinnedLookup({ resolve: async () => addresses, allowPrivate });
   return new Promise((resolve) => {
     lookup("site.example", options, (error, address, family) => {

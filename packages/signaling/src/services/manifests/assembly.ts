@@ -2,6 +2,7 @@ import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
+import { Caches } from "./cache.ts";
 import type { Clock } from "./clock.ts";
 import { DigestCache } from "./digest-cache.ts";
 import { DigestSource } from "./digest-source.ts";
@@ -47,7 +48,7 @@ export function assemble(given: AssemblyParts) {
   const problems = new Problems({ warn, clock, options });
   const client = new OriginClient({ options, origins, resolve });
   const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
-  const parts = { options, clock, signer, origins, problems, fetcher, store };
+  const parts = { options, clock, signer, origins, problems, fetcher, store, caches: new Caches() };
   const ofManifests = options.manifestCacheBytes / 4;
   // The last sixteenth is for sessions.
   const ofSegments = options.manifestSegmentCacheBytes / 16;
@@ -60,6 +61,5 @@ export function assemble(given: AssemblyParts) {
   const files = new FileManifests({ ...parts, digests, cacheBytes: ofManifests });
   const streams = new StreamManifests({ ...parts, reader, digests, files, ledger, cacheBytes: ofManifests });
   const lists = new SegmentLists({ ...parts, reader, digests, ledger, positions });
-  const caches = [digests, ledger, documents, positions, files, streams];
-  return { ...parts, client, digests, ledger, documents, reader, files, streams, lists, caches };
+  return { ...parts, client, digests, ledger, documents, reader, files, streams, lists };
 }

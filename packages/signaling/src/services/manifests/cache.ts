@@ -20,6 +20,21 @@ export function byteCache<Value extends NonNullable<unknown>>(
   });
 }
 
+/** Creates the caches of one service, and adds up their memory. */
+export class Caches {
+  readonly #all: { readonly calculatedSize: number }[] = [];
+
+  readonly create: typeof byteCache = (...limits) => {
+    const cache = byteCache(...limits);
+    this.#all.push(cache);
+    return cache;
+  };
+
+  get bytes(): number {
+    return this.#all.reduce((sum, { calculatedSize }) => sum + calculatedSize, 0);
+  }
+}
+
 /** A short key for strings of any length, which nobody can make collide. It is also a valid file name. */
 export function keyFor(...parts: readonly (string | number | boolean | undefined)[]): string {
   return createHash("sha256").update(JSON.stringify(parts)).digest("hex");

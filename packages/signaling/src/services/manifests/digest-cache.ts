@@ -1,12 +1,13 @@
 import { withoutPlayerParameters } from "@rivulet/sdk/content";
 import { minute, second } from "@rivulet/sdk/protocol";
-import { type ByteCache, byteCache, keyFor, shared } from "./cache.ts";
-import type { DigestSource, DigestSourceParts, Lookup, Terms, Wanted } from "./digest-source.ts";
+import { type ByteCache, keyFor, shared } from "./cache.ts";
+import type { CachingParts } from "./common-parts.ts";
+import type { DigestSource, Lookup, Terms, Wanted } from "./digest-source.ts";
 import type { DigestStore, StoredDigest } from "./digest-store.ts";
-import { type Failure, failed, isOfOrigin, isOutage, RETRY_MS } from "./failure.ts";
+import { type Failure, failed, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
 import { type Credential, OriginHabits } from "./origin-habits.ts";
 import { type Digested, isSameDigest, memoryOf } from "./piece-digest.ts";
-import { type Problems, withoutQuery } from "./problems.ts";
+import { withoutQuery } from "./problems.ts";
 import { contradicts, hasValidator, tagOf } from "./response-head.ts";
 import { isPage } from "./segment-rules.ts";
 
@@ -35,11 +36,9 @@ interface Confirmation {
   readonly changes: number;
 }
 
-interface DigestCacheParts extends Pick<DigestSourceParts, "clock" | "options"> {
+interface DigestCacheParts extends CachingParts {
   readonly source: DigestSource;
-  readonly problems: Problems;
   readonly store: DigestStore | undefined;
-  readonly cacheBytes: number;
 }
 
 /**
@@ -61,22 +60,18 @@ export class DigestCache {
   #hits = 0;
 
   constructor(parts: DigestCacheParts) {
+    const { create } = parts.caches;
     const share = parts.cacheBytes / 16;
     this.#parts = parts;
     this.#habits = new OriginHabits({ ...parts, cacheBytes: 3 * share });
-    this.#versions = byteCache(6 * share, (all) => all.reduce((sum, one) => sum + memoryOf(one.outcome), 0));
-    this.#confirmed = byteCache(6 * share, ({ version }) => memoryOf(version.outcome));
-    this.#failures = byteCache(share, ({ failure }) => memoryOf(failure));
+    this.#versions = create(6 * share, (all) => all.reduce((sum, one) => sum + memoryOf(one.outcome), 0));
+    this.#confirmed = create(6 * share, ({ version }) => memoryOf(version.outcome));
+    this.#failures = create(share, ({ failure }) => memoryOf(failure));
   }
 
   /** How often `digestOf` needed no fetch. */
   get hits(): number {
     return this.#hits;
-  }
-
-  get cacheBytes(): number {
-    const caches = [this.#versions, this.#confirmed, this.#failures];
-    return caches.reduce((sum, { calculatedSize }) => sum + calculatedSize, this.#habits.cacheBytes);
   }
 
   /** The digest, if the origin has confirmed it for this caller within `maxAgeMs`. */
@@ -107,7 +102,7 @@ export class DigestCache {
     const isJoining = this.#running.has(lookup.key);
     // The running one may have had stricter terms.
     const found = this.#failureOf(lookup) ?? (await run()) ?? (isJoining ? await run() : undefined);
-    const last = found?.type === "failed" && isOutage(found) && isOfOrigin(found) && this.#lastKnown(lookup);
+    const last = found?.type === "failed" && isOriginOutage(found) && this.#lastKnown(lookup);
     return last ? this.#confirm(lookup, last) : found;
   }
 
@@ -229,6 +224,16 @@ export class DigestCache {
       own && hasValidator(own.validators) ? own : tagged && isTagged(tagged) ? tagged : undefined;
     if (expected && (kind === "file" || !folder.isBlind))
       return mayDownload || folder.confirms ? this.#hash(lookup, { own, expected }) : undefined;
+    return this.#withoutValidators(lookup, own, mayDownload);
+  }
+
+  /** The origin cannot confirm a version. One of the same variant counts while the head fits it, with a sample now and then. */
+  async #withoutValidators(
+    lookup: Lookup,
+    own: Version | undefined,
+    mayDownload: boolean,
+  ): Promise<Version | Failure | undefined> {
+    const { folder, kind } = lookup;
     const alike = kind === "file" || lookup.mayBeReplaced ? undefined : this.#ofVariant(lookup);
     if (!alike) return mayDownload ? this.#download(lookup, { own }) : undefined;
     const head = await this.#parts.source.probe(lookup);

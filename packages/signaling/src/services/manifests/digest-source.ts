@@ -1,11 +1,9 @@
-import type { ManifestOptions } from "../../config/options.ts";
-import type { AllowedOrigins } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
-import type { Clock } from "./clock.ts";
+import type { CommonParts } from "./common-parts.ts";
 import { type Failure, failed, isOutage } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginRequest, OriginResponse } from "./origin-client.ts";
-import type { OriginFetcher, Turn } from "./origin-fetcher.ts";
+import type { Turn } from "./origin-fetcher.ts";
 import { hashFile } from "./origin-folder.ts";
 import type { Credential, Folder } from "./origin-habits.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
@@ -52,18 +50,11 @@ export interface Lookup extends Wanted, Terms {
 /** `isElsewhere`: it was redirected to a file of another name. */
 type Download = Hashed & { readonly type: "hashed" | "unchanged"; readonly isElsewhere: boolean };
 
-export interface DigestSourceParts {
-  readonly fetcher: OriginFetcher;
-  readonly origins: AllowedOrigins;
-  readonly clock: Clock;
-  readonly options: ManifestOptions;
-}
-
 /** The reads of the digest cache: from the origin, and from the targets of `--origin-map`. Nothing rejects. */
 export class DigestSource {
-  readonly #parts: DigestSourceParts;
+  readonly #parts: CommonParts;
 
-  constructor(parts: DigestSourceParts) {
+  constructor(parts: CommonParts) {
     this.#parts = parts;
   }
 

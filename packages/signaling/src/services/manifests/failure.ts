@@ -108,3 +108,8 @@ export function isOutage(failure: Failure): boolean {
 export function isOfOrigin({ code }: Failure): boolean {
   return !OWN.has(code);
 }
+
+/** An outage that is not the service's own. */
+export function isOriginOutage(failure: Failure): boolean {
+  return isOutage(failure) && isOfOrigin(failure);
+}

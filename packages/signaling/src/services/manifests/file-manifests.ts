@@ -6,15 +6,15 @@ import {
   MAX_RESOURCES,
   type Resource,
 } from "@rivulet/sdk/content";
-import type { ManifestOptions } from "../../config/options.ts";
-import { type ByteCache, byteCache } from "./cache.ts";
+import type { ByteCache } from "./cache.ts";
 import type { Caller } from "./caller.ts";
+import type { CachingParts } from "./common-parts.ts";
 import type { DigestCache } from "./digest-cache.ts";
 import { type Failure, failed, isTransient } from "./failure.ts";
 import type { Digested } from "./piece-digest.ts";
 import { playlistKind } from "./playlists.ts";
 import type { FileRequest } from "./request.ts";
-import type { ManifestSigner, SealedManifest } from "./signer.ts";
+import type { SealedManifest } from "./signer.ts";
 
 /** A manifest to respond with. */
 export interface Served {
@@ -49,11 +49,8 @@ type DigestOf<File> = (file: File) => Promise<Digested | Failure>;
 /** Fetches for one manifest at a time: a long list must not take all slots. */
 const CONCURRENT_FETCHES = 4;
 
-interface FileManifestsParts {
+interface FileManifestsParts extends CachingParts {
   readonly digests: DigestCache;
-  readonly signer: ManifestSigner;
-  readonly options: ManifestOptions;
-  readonly cacheBytes: number;
 }
 
 /** Makes the manifests of files that do not change. */
@@ -63,11 +60,10 @@ export class FileManifests {
 
   constructor(parts: FileManifestsParts) {
     this.#parts = parts;
-    this.#cache = byteCache(parts.cacheBytes, ({ manifest }, key) => manifest.bytes.byteLength + key.length);
-  }
-
-  get cacheBytes(): number {
-    return this.#cache.calculatedSize;
+    this.#cache = parts.caches.create(
+      parts.cacheBytes,
+      ({ manifest }, key) => manifest.bytes.byteLength + key.length,
+    );
   }
 
   /** How many fetches `manifestOf` would cause now. */

@@ -143,9 +143,9 @@ function readMediaPlaylist(
   );
   const segments = lazySegments(kept.length, (index) => {
     const { segment, map } = kept[index] as (typeof kept)[number];
-    const { uri, range, sequence, startMs, durationMs } = segment;
+    const { uri, range, durationMs } = segment;
     const url = new URL(uri.replace(/#.*/, ""), foundAt);
-    return { url, range, sequence, startMs, durationMs, init: initOfMap[map] };
+    return { url, range, durationMs, init: initOfMap[map] };
   });
   const { isEnded, isVod } = playlist;
   return { track, isEnded, isVod, inits: [...inits.values()], segments };

@@ -1,8 +1,9 @@
 import { type LoadedFolder, placeOf, type SegmentQuery } from "@rivulet/sdk/content";
 import { minute } from "@rivulet/sdk/protocol";
 import { quoted } from "./allowed-origins.ts";
-import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
 import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import type { Wanted } from "./digest-source.ts";
 import type { Problems } from "./problems.ts";
 
@@ -63,15 +64,12 @@ export class Ledger {
   readonly #accounts: ByteCache<Account>;
   readonly #named: ByteCache<Naming>;
 
-  constructor(parts: { readonly clock: Clock; readonly problems: Problems; readonly cacheBytes: number }) {
+  constructor(parts: CachingParts) {
+    const { create } = parts.caches;
     this.#clock = parts.clock;
     this.#problems = parts.problems;
-    this.#accounts = byteCache(parts.cacheBytes / 4, () => 0);
-    this.#named = byteCache((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
-  }
-
-  get cacheBytes(): number {
-    return this.#accounts.calculatedSize + this.#named.calculatedSize;
+    this.#accounts = create(parts.cacheBytes / 4, () => 0);
+    this.#named = create((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
   }
 
   reported(by: Viewer, { folder, files, originBytes, peerBytes }: LoadedFolder): void {

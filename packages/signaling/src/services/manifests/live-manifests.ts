@@ -3,18 +3,18 @@ import { LiveListing } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import type { ManifestOptions } from "../../config/options.ts";
 import type { Caller } from "./caller.ts";
-import { type Clock, within } from "./clock.ts";
+import { within } from "./clock.ts";
+import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Wanted } from "./digest-source.ts";
-import { type Failure, failed, isOfOrigin, isOutage } from "./failure.ts";
+import { type Failure, failed, isOriginOutage } from "./failure.ts";
 import { resourceAt, type Served } from "./file-manifests.ts";
 import type { Ledger } from "./ledger.ts";
 import { canonicalizer } from "./naming.ts";
 import { type Digested, isSameDigest } from "./piece-digest.ts";
 import { mainOrigin, onOrigin, type Segment, segmentsOf } from "./playlists.ts";
 import type { TrackReading } from "./presentation.ts";
-import type { Problems } from "./problems.ts";
-import { type ManifestSigner, newChainWriter } from "./signer.ts";
+import { newChainWriter } from "./signer.ts";
 
 /** The newest segments of a live stream, as one viewer's playlist has them. */
 export interface LiveWindow {
@@ -39,13 +39,9 @@ export function windowOf(
   return { type: "live", url, caller, tracks };
 }
 
-interface LiveParts {
+interface LiveParts extends CommonParts {
   readonly digests: DigestCache;
   readonly ledger: Ledger;
-  readonly signer: ManifestSigner;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly options: ManifestOptions;
   /** Undefined if the playlist cannot be read, or has ended. */
   readonly read: (url: URL, caller: Caller) => Promise<LiveWindow | undefined>;
 }
@@ -271,7 +267,7 @@ export class LiveManifests {
         sample && (await digests.digestOf(asLive(sample), { caller: own.caller, maxAgeMs: RECHECK_MS }));
       // Some origins respond to an expired signature with 404 or 410.
       if (found?.type === "failed" && found.code === "resource-missing") continue;
-      if (found?.type === "failed" && !(isOutage(found) && isOfOrigin(found))) return found;
+      if (found?.type === "failed" && !isOriginOutage(found)) return found;
       if (listed && found?.type === "digested" && !isSameDigest(found, listed)) continue;
       const feed = await read(url, { ...caller, address: own.caller.address, charge: own.caller.charge });
       stream.note(feed ?? (stream.covers(own) ? own : stream.feed));

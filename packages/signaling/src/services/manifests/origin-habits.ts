@@ -1,8 +1,8 @@
 import { minute } from "@rivulet/sdk/protocol";
-import type { ManifestOptions } from "../../config/options.ts";
-import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import { folderOf } from "./naming.ts";
 
 /** What the origin has shown about the segments of one folder. */
@@ -94,19 +94,12 @@ export class OriginHabits {
   readonly #credentials: ByteCache<Credential>;
   #variants = 0;
 
-  constructor(parts: {
-    readonly clock: Clock;
-    readonly options: ManifestOptions;
-    readonly cacheBytes: number;
-  }) {
+  constructor(parts: CachingParts) {
+    const { create } = parts.caches;
     this.#clock = parts.clock;
     this.#sessions = parts.options.manifestIgnorePath.map((source) => new RegExp(source, "g"));
-    this.#folders = byteCache(parts.cacheBytes / 4, () => 0);
-    this.#credentials = byteCache((3 * parts.cacheBytes) / 4, () => 0);
-  }
-
-  get cacheBytes(): number {
-    return this.#folders.calculatedSize + this.#credentials.calculatedSize;
+    this.#folders = create(parts.cacheBytes / 4, () => 0);
+    this.#credentials = create((3 * parts.cacheBytes) / 4, () => 0);
   }
 
   folderOf(name: string): Folder {

@@ -1,10 +1,11 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { second } from "@rivulet/sdk/protocol";
-import { type ByteCache, byteCache, keyFor, shared } from "./cache.ts";
+import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import { CODINGS, decompress } from "./content-coding.ts";
-import { type Failure, isOfOrigin, isOutage, RETRY_MS } from "./failure.ts";
+import { type Failure, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
 import { folderOf } from "./naming.ts";
 import type { OriginFetcher } from "./origin-fetcher.ts";
 import type { FetchDocument, Fetched, Section } from "./presentation.ts";
@@ -39,24 +40,14 @@ export class PlaylistDocuments {
   readonly #readers: ByteCache<true>;
   readonly #fetching = new Map<string, Promise<Stored | Failure>>();
 
-  constructor(parts: {
-    readonly fetcher: OriginFetcher;
-    readonly clock: Clock;
-    readonly cacheBytes: number;
-  }) {
+  constructor(parts: CachingParts) {
+    const { create } = parts.caches;
     const eighth = parts.cacheBytes / 8;
     this.#fetcher = parts.fetcher;
     this.#clock = parts.clock;
-    this.#stored = byteCache(
-      6 * eighth,
-      (one) => one.compressed.length + one.foundAt.href.length + ENTRY_BYTES,
-    );
-    this.#failures = byteCache(eighth, () => ENTRY_BYTES);
-    this.#readers = byteCache(eighth, () => 0);
-  }
-
-  get cacheBytes(): number {
-    return this.#stored.calculatedSize + this.#failures.calculatedSize + this.#readers.calculatedSize;
+    this.#stored = create(6 * eighth, (one) => one.compressed.length + one.foundAt.href.length + ENTRY_BYTES);
+    this.#failures = create(eighth, () => ENTRY_BYTES);
+    this.#readers = create(eighth, () => 0);
   }
 
   has(url: URL, caller: Caller): boolean {
@@ -96,7 +87,7 @@ export class PlaylistDocuments {
     if (found.type !== "failed") this.#readers.set(admission, true);
     if (found.type !== "failed" || !stored) return found;
     const isKept = isOutage(found) || (found.code === "origin-failed" && stored.kind !== "live");
-    if ((isOutage(found) && isOfOrigin(found)) || (isKept && this.#readers.has(admission))) return stored;
+    if (isOriginOutage(found) || (isKept && this.#readers.has(admission))) return stored;
     return found;
   }
 

@@ -3,9 +3,10 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { MIB, withoutPlayerParameters } from "@rivulet/sdk/content";
 import type { ManifestOptions } from "../../config/options.ts";
 import { quoted } from "./allowed-origins.ts";
-import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import { RECHECK_MS } from "./digest-cache.ts";
 import { type Failure, failed, RETRY_MS } from "./failure.ts";
 import { canonicalizer, folderOf, naming } from "./naming.ts";
@@ -47,16 +48,12 @@ export class PlaylistPositions {
     readonly atMs: number;
   }>;
 
-  constructor(parts: { reader: PlaylistReader; clock: Clock; options: ManifestOptions; cacheBytes: number }) {
+  constructor(parts: CachingParts & { readonly reader: PlaylistReader }) {
     this.#reader = parts.reader;
     this.#clock = parts.clock;
     this.#options = parts.options;
     this.#canonical = canonicalizer(parts.options);
-    this.#windows = byteCache(parts.cacheBytes, ({ rows }) => rows.length);
-  }
-
-  get cacheBytes(): number {
-    return this.#windows.calculatedSize;
+    this.#windows = parts.caches.create(parts.cacheBytes, ({ rows }) => rows.length);
   }
 
   async find(playhead: Playhead, caller: Caller): Promise<Position | Failure> {

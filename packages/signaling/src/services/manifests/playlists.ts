@@ -1,5 +1,6 @@
 import type { ManifestOptions } from "../../config/options.ts";
-import { type AllowedOrigins, listedPath, quoted } from "./allowed-origins.ts";
+import { listedPath, quoted } from "./allowed-origins.ts";
+import type { CommonParts } from "./common-parts.ts";
 import { openDash } from "./dash/dash-presentation.ts";
 import { type Failure, failed, QUEUE_FULL } from "./failure.ts";
 import { OriginSlots } from "./fetch-slots.ts";
@@ -7,14 +8,10 @@ import { openHls } from "./hls.ts";
 import { folderOf, naming } from "./naming.ts";
 import type { PlaylistDocuments, Reading } from "./playlist-documents.ts";
 import { fetchPlaylist, type Presentation, type Section, type TrackReading } from "./presentation.ts";
-import type { Problems } from "./problems.ts";
 import { exclusion } from "./segment-rules.ts";
 
-interface PlaylistReaderParts {
+interface PlaylistReaderParts extends CommonParts {
   readonly documents: PlaylistDocuments;
-  readonly origins: AllowedOrigins;
-  readonly problems: Problems;
-  readonly options: ManifestOptions;
 }
 
 /** Reads playlists of allowed origins. */

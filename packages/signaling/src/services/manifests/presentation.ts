@@ -106,11 +106,8 @@ export interface Section {
 }
 
 export interface MediaSegment extends Section {
-  /** The media sequence number, or `$Number$` in its period. */
-  readonly sequence: number;
-  /** HLS: from the first segment of this reading. DASH: on the MPD's timeline. */
-  readonly startMs: number;
-  readonly durationMs: number;
+  /** To estimate its size. Left out where an index gives its range. */
+  readonly durationMs?: number;
   /** One of the reading's `inits`. */
   readonly init: Section | undefined;
 }
@@ -118,7 +115,6 @@ export interface MediaSegment extends Section {
 /** Like a read-only array. A segment is built on each access, so that a long video takes little memory. */
 export interface Segments extends Iterable<MediaSegment> {
   readonly length: number;
-  at(index: number): MediaSegment | undefined;
   slice(start?: number, end?: number): MediaSegment[];
 }
 
@@ -126,7 +122,6 @@ export function lazySegments(length: number, build: (index: number) => MediaSegm
   const clamp = (index: number) => Math.max(0, Math.min(length, index < 0 ? length + index : index));
   return {
     length,
-    at: (index) => (index >= -length && index < length ? build(clamp(index)) : undefined),
     slice: (start = 0, end = length) =>
       Array.from({ length: clamp(end) - clamp(start) }, (_, index) => build(clamp(start) + index)),
     *[Symbol.iterator]() {

@@ -1,24 +1,18 @@
-import type { ManifestOptions } from "../../config/options.ts";
-import { type ByteCache, byteCache, keyFor, shared } from "./cache.ts";
+import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
-import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS, SEGMENT_MAX_AGE_MS } from "./digest-cache.ts";
 import { type Failure, failed, isOutage, isTransient } from "./failure.ts";
 import { FetchSlots } from "./fetch-slots.ts";
 import type { FileManifests, Served } from "./file-manifests.ts";
 import type { Digested } from "./piece-digest.ts";
 import type { Segment } from "./playlists.ts";
-import type { Problems } from "./problems.ts";
 import type { Recording } from "./recording.ts";
 import { byPath } from "./request.ts";
 
-interface RecordingManifestsParts {
+interface RecordingManifestsParts extends CachingParts {
   readonly digests: DigestCache;
   readonly files: FileManifests;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly options: ManifestOptions;
-  readonly cacheBytes: number;
 }
 
 /** VOD streams that are hashed concurrently: each takes long, and much of the bandwidth to the origin. */
@@ -34,11 +28,7 @@ export class RecordingManifests {
 
   constructor(parts: RecordingManifestsParts) {
     this.#parts = parts;
-    this.#built = byteCache(parts.cacheBytes, ({ served }) => served.manifest.bytes.byteLength);
-  }
-
-  get cacheBytes(): number {
-    return this.#built.calculatedSize;
+    this.#built = parts.caches.create(parts.cacheBytes, ({ served }) => served.manifest.bytes.byteLength);
   }
 
   /** The samples show another broadcast with the same names, a token that selects other bytes, and one that has expired. */

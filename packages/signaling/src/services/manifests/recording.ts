@@ -83,6 +83,6 @@ function isTooLong({ segments }: TrackReading, maxFiles: number): boolean {
 function estimatedBytes({ track, segments }: TrackReading): number {
   const bytesPerMs = (track.bandwidth ?? (track.kind === "text" ? 0 : USUAL_BANDWIDTH)) / 8000;
   let bytes = 0;
-  for (const { range, durationMs } of segments) bytes += range?.sizeBytes ?? durationMs * bytesPerMs;
+  for (const { range, durationMs = 0 } of segments) bytes += range?.sizeBytes ?? durationMs * bytesPerMs;
   return bytes;
 }

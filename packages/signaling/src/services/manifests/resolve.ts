@@ -1,15 +1,12 @@
+import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { BlockList, isIP, isIPv4, isIPv6, type LookupFunction } from "node:net";
 import { second } from "@rivulet/sdk/protocol";
-
-/** An address from a look-up. */
-export interface ResolvedAddress {
-  readonly address: string;
-  readonly family: number;
-}
+import { addressBytes } from "../../admission/client-address.ts";
+import { nodeClock, within } from "./clock.ts";
 
 /** All addresses of a name; rejects when it has none. */
-export type Resolve = (hostname: string) => Promise<readonly ResolvedAddress[]>;
+export type Resolve = (hostname: string) => Promise<readonly LookupAddress[]>;
 
 export const systemResolve: Resolve = (hostname) => lookup(hostname, { all: true });
 
@@ -31,7 +28,7 @@ export function pinnedLookup(options: {
   readonly allowPrivate: boolean;
 }): LookupFunction {
   const { resolve, allowPrivate } = options;
-  const resolveChecked = async (hostname: string): Promise<readonly ResolvedAddress[]> => {
+  const resolveChecked = async (hostname: string): Promise<readonly LookupAddress[]> => {
     const addresses = await resolve(hostname);
     // A single private address is enough to refuse the name: it is either a mistake or a trap.
     if (!allowPrivate)
@@ -151,9 +148,9 @@ const UNUSED_BYTE = 8;
 
 /** The IPv4 address that this network translates an IPv6 address to; undefined when it does not translate it. */
 export async function ipv4Behind(address: string, resolve: Resolve): Promise<string | undefined> {
-  const bytes = bytesOf(address);
-  const response = await withinLimit(resolve(PROBE));
-  for (const probe of response.filter(({ family }) => family === 6).map((one) => bytesOf(one.address)))
+  const bytes = addressBytes(address);
+  const response = (await within(nodeClock, PROBE_TIMEOUT_MS, resolve(PROBE)).catch(() => [])) ?? [];
+  for (const probe of response.filter(({ family }) => family === 6).map((one) => addressBytes(one.address)))
     for (const length of PREFIX_LENGTHS)
       if (
         PROBE_ADDRESSES.has(embedded(probe, length)) &&
@@ -163,33 +160,9 @@ export async function ipv4Behind(address: string, resolve: Resolve): Promise<str
   return undefined;
 }
 
-/** No addresses when the response is late, or an error. */
-async function withinLimit(response: ReturnType<Resolve>): ReturnType<Resolve> {
-  let cancel = () => {};
-  const late = new Promise<readonly ResolvedAddress[]>((settle) => {
-    const timer = setTimeout(() => settle([]), PROBE_TIMEOUT_MS);
-    cancel = () => clearTimeout(timer);
-  });
-  return Promise.race([response, late])
-    .catch(() => [])
-    .finally(cancel);
-}
-
 function embedded(bytes: readonly number[], prefixLength: number): string {
   return bytes
     .filter((_, index) => index >= prefixLength && index !== UNUSED_BYTE)
     .slice(0, 4)
     .join(".");
-}
-
-/** The 16 bytes of an IPv6 address. */
-function bytesOf(address: string): readonly number[] {
-  // `URL` writes an address in its shortest form, without dots.
-  const host = new URL(`http://[${address.replace(/%.*/, "")}]`).hostname.slice(1, -1);
-  const [before = [], after = []] = host.split("::").map((half) => half.split(":").filter(Boolean));
-  const zeros = Array.from({ length: 8 - before.length - after.length }, () => "0");
-  return [...before, ...zeros, ...after].flatMap((group) => {
-    const number = Number.parseInt(group, 16);
-    return [number >> 8, number & 0xff];
-  });
 }

@@ -70,13 +70,9 @@ export function listResponse({ bytes, signature }: SealedManifest): ManifestResp
   return { status: 200, headers: { ...JSON_HEADERS, [SIGNATURE_HEADER]: signature }, body: bytes };
 }
 
-function wantsChain(accept: string | undefined): accept is string {
-  return accept?.startsWith(LINKS_TYPE) ?? false;
-}
-
 /** The chain entries that an Accept header requests; undefined when it requests none. */
 export function chainResponse({ tails }: Served, accept: string | undefined): ManifestResponse | undefined {
-  if (!wantsChain(accept)) return undefined;
+  if (!accept?.startsWith(LINKS_TYPE)) return undefined;
   const body = tails?.get(/after=([\w-]+)/.exec(accept)?.[1] ?? "");
   const response = body
     ? { status: 200, headers: { "content-type": LINKS_TYPE, "cache-control": "no-store" }, body }

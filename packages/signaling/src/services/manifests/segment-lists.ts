@@ -1,10 +1,10 @@
 import { type ListedSegment, MAX_PATH_LENGTH, type SegmentList, withoutSession } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
-import type { ManifestOptions } from "../../config/options.ts";
-import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
+import { quoted } from "./allowed-origins.ts";
 import type { Caller } from "./caller.ts";
-import { type Clock, within } from "./clock.ts";
+import { within } from "./clock.ts";
+import type { CommonParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
 import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
@@ -14,7 +14,6 @@ import type { Digested } from "./piece-digest.ts";
 import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
 import type { PlaylistReader } from "./playlists.ts";
 import type { Section } from "./presentation.ts";
-import type { Problems } from "./problems.ts";
 import { type ListRequest, type NamedRequest, notAllowed } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
 import { notInToken } from "./token-guard.ts";
@@ -26,15 +25,11 @@ const PATIENCE_MS = 2 * second;
 /** For the other segments. */
 const LINGER_MS = 100;
 
-interface SegmentListsParts {
+interface SegmentListsParts extends CommonParts {
   readonly digests: DigestCache;
   readonly ledger: Ledger;
   readonly positions: PlaylistPositions;
   readonly reader: PlaylistReader;
-  readonly origins: AllowedOrigins;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly options: ManifestOptions;
 }
 
 /** One segment of a response. */

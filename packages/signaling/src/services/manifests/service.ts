@@ -12,7 +12,7 @@ import type { ServiceStatus } from "../../monitoring/status.ts";
 import type { HttpRequest } from "../../ports.ts";
 import type { Service } from "../../service.ts";
 import { type Assembly, type AssemblyParts, assemble } from "./assembly.ts";
-import { type ByteCache, byteCache, keyFor } from "./cache.ts";
+import { type ByteCache, keyFor } from "./cache.ts";
 import { type Caller, Session } from "./caller.ts";
 import { type Clock, nodeClock, within } from "./clock.ts";
 import { defaultStoreFolder } from "./digest-store.ts";
@@ -80,9 +80,7 @@ export async function openManifests({ options, runtime, tokens, scaleOf }: Servi
 export class ManifestService implements Service {
   readonly welcome: Partial<WelcomeMessage>;
   readonly #options: ManifestOptions;
-  readonly #clock: Clock;
   readonly #warn: (line: string) => void;
-  readonly #signer: ManifestSigner;
   readonly #pages: PageOrigins;
   readonly #guard: TokenGuard | undefined;
   /** For new files and playlists; and for requests about streams, with the fetches of segment lists. */
@@ -114,16 +112,15 @@ export class ManifestService implements Service {
     const { options, scaleOf } = parts;
     this.welcome = parts.info ? { manifests: parts.info } : {};
     this.#options = options;
-    this.#clock = parts.clock;
     this.#warn = parts.warn;
-    this.#signer = parts.signer;
     this.#guard = options.manifestRequireToken ? new TokenGuard(parts.tokens, options) : undefined;
     this.#pages = new PageOrigins(parts.pageOrigins);
     const allowance = (perSecond: number, burst: number) => new FetchAllowance({ perSecond, burst }, scaleOf);
     this.#fetches = allowance(options.manifestFetchRate, options.manifestFetchBurst);
     this.#requests = allowance(options.manifestSegmentRate, options.manifestSegmentBurst);
-    this.#sessions = byteCache(options.manifestSegmentCacheBytes / 16, ({ session }) => session.sizeBytes);
     this.#parts = assemble(parts);
+    const sessionBytes = options.manifestSegmentCacheBytes / 16;
+    this.#sessions = this.#parts.caches.create(sessionBytes, ({ session }) => session.sizeBytes);
   }
 
   /** Undefined when the path is not one of this service. Never rejects. */
@@ -163,11 +160,7 @@ export class ManifestService implements Service {
   /** What is running and held in memory now. */
   load() {
     const { fetcher, streams, caches } = this.#parts;
-    return {
-      ...fetcher.load,
-      playlists: streams.playlists,
-      cacheBytes: caches.reduce((sum, { cacheBytes }) => sum + cacheBytes, this.#sessions.calculatedSize),
-    };
+    return { ...fetcher.load, playlists: streams.playlists, cacheBytes: caches.bytes };
   }
 
   /** Ends all fetches. Resolves when the hashes are on disk. */
@@ -191,7 +184,7 @@ export class ManifestService implements Service {
     if (method === "OPTIONS") return preflightResponse();
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && path === SEGMENTS_PATH))
       return failed("method-not-allowed", "Request manifests with GET.");
-    if (path === KEY_PATH) return keyResponse(this.#signer.publicKey);
+    if (path === KEY_PATH) return keyResponse(this.#parts.signer.publicKey);
     const allows = await this.#guard?.allowed(headers.authorization);
     if (typeof allows === "object") return allows;
     const caller: Caller = { address, allows, site: pageOf(headers), charge: () => undefined };
@@ -226,7 +219,7 @@ export class ManifestService implements Service {
     const isAllowed = origins.read(playlist.href).type === "allowed";
     if (request.type === "named" && request.token && isAllowed) problems.token(playlist, request.token);
     const found = await lists.listOf(request, { ...page, charge, session: this.#sessionOf(playlist, page) });
-    return "type" in found ? found : listResponse(this.#signer.seal(formatSegmentList(found)));
+    return "type" in found ? found : listResponse(this.#parts.signer.seal(formatSegmentList(found)));
   }
 
   async #find(query: string, caller: Caller): Promise<Served | Failure> {
@@ -242,7 +235,7 @@ export class ManifestService implements Service {
         ? this.#ofStream(request.url, caller, "isWatched" in request)
         : this.#ofFiles(request, caller);
     const done = work.catch((error) => this.#internal(error));
-    const found = await within(this.#clock, this.#options.manifestPatienceMs, done);
+    const found = await within(this.#parts.clock, this.#options.manifestPatienceMs, done);
     return found ?? failed("manifest-preparing", "The manifest is being built; retry in a moment.");
   }
 
@@ -278,7 +271,7 @@ export class ManifestService implements Service {
   }
 
   #charge(allowance: FetchAllowance, { address }: Caller, count: number): Failure | undefined {
-    if (allowance.take(address, count, this.#clock.now())) return undefined;
+    if (allowance.take(address, count, this.#parts.clock.now())) return undefined;
     const flag = allowance === this.#fetches ? "--manifest-fetch-rate" : "--manifest-segment-rate";
     return failed(
       "too-many-fetches-from-address",

@@ -1,29 +1,21 @@
 import { formatManifest } from "@rivulet/sdk/content";
-import type { ManifestOptions } from "../../config/options.ts";
 import { keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
-import type { Clock } from "./clock.ts";
+import type { CachingParts } from "./common-parts.ts";
 import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Failure } from "./failure.ts";
 import type { FileManifests, Served } from "./file-manifests.ts";
 import type { Ledger } from "./ledger.ts";
 import { LiveManifests, type LiveWindow, windowOf } from "./live-manifests.ts";
 import type { PlaylistReader } from "./playlists.ts";
-import type { Problems } from "./problems.ts";
 import { type Recording, recordingOf } from "./recording.ts";
 import { RecordingManifests } from "./recording-manifests.ts";
-import type { ManifestSigner } from "./signer.ts";
 
-interface StreamParts {
+interface StreamParts extends CachingParts {
   readonly reader: PlaylistReader;
   readonly digests: DigestCache;
   readonly files: FileManifests;
   readonly ledger: Ledger;
-  readonly signer: ManifestSigner;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly options: ManifestOptions;
-  readonly cacheBytes: number;
 }
 
 const NEW_STREAM_COST = 10;
@@ -53,10 +45,6 @@ export class StreamManifests {
   /** Live media playlists that have a manifest. */
   get playlists(): number {
     return this.#live.playlists;
-  }
-
-  get cacheBytes(): number {
-    return this.#recordings.cacheBytes;
   }
 
   /** What the first request for a playlist counts as, in fetches. */

@@ -77,13 +77,13 @@ test("a track runs through all periods, which end by their duration, the next st
   const readings = await read("/a.mpd", mpd(periods.join(""), 'mediaPresentationDuration="PT21S"'));
   assert.deepEqual(
     readings.flatMap(({ segments }) =>
-      [...segments].map((one) => [nameOf(one), one.startMs, one.init && nameOf(one.init)]),
+      [...segments].map((one) => [nameOf(one), one.init && nameOf(one.init)]),
     ),
     [
-      ["/a/1.m4s", 0, "/a/init.mp4"],
-      ["/a/2.m4s", 2000, "/a/init.mp4"],
-      ["/ad/1.m4s", 4000, "/ad/init.mp4"],
-      ["/b/1.m4s", 20_000, "/b/init.mp4"],
+      ["/a/1.m4s", "/a/init.mp4"],
+      ["/a/2.m4s", "/a/init.mp4"],
+      ["/ad/1.m4s", "/ad/init.mp4"],
+      ["/b/1.m4s", "/b/init.mp4"],
     ],
   );
   assert.equal(readings.length, 1);

@@ -82,7 +82,7 @@ test("a damaged index gives no segments or valid ranges, and never throws", () =
   fc.assert(
     fc.property(indexes, after("18538067ff1549a96680"), (bytes, head) =>
       [...(readSidx(bytes, 0) ?? []), ...(readCues(bytes, head) ?? [])].every(
-        ({ range }) => Number.isSafeInteger(range.offset) && range.sizeBytes > 0,
+        (range) => Number.isSafeInteger(range.offset) && range.sizeBytes > 0,
       ),
     ),
     { numRuns: 500 },

@@ -25,13 +25,16 @@ for (const name of casesOf(Object.keys(ON_DEMAND) as (keyof typeof ON_DEMAND)[],
     );
     for (const { segments, inits } of readings) {
       assert.ok(segments.length >= 4 && inits.length > 0);
-      const { startMs, durationMs } = segments.at(-1) ?? assert.fail();
-      assert.ok(Math.abs(startMs + durationMs - 8000) <= 2000, `ends at ${startMs + durationMs} ms`);
       const all = [...segments];
+      const totalMs = all.reduce((sum, { durationMs = 0 }) => sum + durationMs, 0);
+      assert.ok(all.every(({ range }) => range) || Math.abs(totalMs - 8000) <= 2000, `lasts ${totalMs} ms`);
       for (const [index, { url, range }] of all.entries()) {
         const file = await readFile(join(root, url.pathname));
         const offset = range?.offset ?? 0;
         assert.match(file.toString("latin1", offset, offset + 8), SEGMENT_START);
+        const end = offset + (range?.sizeBytes ?? file.length);
+        if (index === all.length - 1)
+          assert.doesNotMatch(file.toString("latin1", end, end + 8), SEGMENT_START);
         if (range) assert.equal(offset + range.sizeBytes, all[index + 1]?.range?.offset ?? file.length);
       }
     }

@@ -4,7 +4,6 @@ import type { AllowedOrigins } from "../allowed-origins.ts";
 import { type ByteRange, isRelativePath, type MediaSegment, type Section } from "../presentation.ts";
 import type { Representation } from "./mpd.ts";
 import { MpdError } from "./mpd-error.ts";
-import type { Subsegment } from "./segment-index.ts";
 import { countWhile, Timeline } from "./timeline.ts";
 
 /** The segments of a Representation in one period. */
@@ -109,37 +108,33 @@ export function listedSpan(
     length: entries?.length ?? end - first,
     at(position) {
       const index = entries?.[position] ?? first + position;
-      const { time, ...times } = timesAt(index);
+      const { time, durationMs } = timesAt(index);
       const sequence = timeline.at(index).number ?? startNumber + index;
       const entry = list?.[index]?.attributes;
       const uri = entry ? (entry.media ?? "") : fill(media ?? "", source, { Number: sequence, Time: time });
       const url = new URL(uri.replace(/#.*/s, ""), source.baseUrl);
-      return { url, range: rangeOf(entry?.mediaRange), sequence, ...times, init };
+      return { url, range: rangeOf(entry?.mediaRange), durationMs, init };
     },
   };
 }
 
 /** The segments of a single file: those of its index, or else the whole file as one. */
 export function singleFileSpan(
-  { startMs, endMs, addressing }: Representation,
+  { startMs, endMs }: Representation,
   file: { readonly url: URL; readonly init: Section | undefined },
-  index: { readonly range: ByteRange; readonly subsegments: readonly Subsegment[] } | undefined,
+  index: { readonly range: ByteRange; readonly subsegments: readonly ByteRange[] } | undefined,
 ): Span {
   const { url, init } = file;
   if (!index) {
     const durationMs = Number.isFinite(endMs) ? endMs - startMs : 0;
-    const whole = { url, sequence: 1, startMs, durationMs, init };
+    const whole = { url, durationMs, init };
     return { inits: init ? [init] : [], length: 1, at: () => whole };
   }
   const { subsegments } = index;
-  const offsetMs = ((addressing.presentationTimeOffset || 0) * second) / (addressing.timescale || 1);
   return {
     inits: [...(init ? [init] : []), { url, range: index.range }],
     length: subsegments.length,
-    at(position) {
-      const one = subsegments[position] as Subsegment;
-      return { ...one, url, sequence: position + 1, startMs: startMs + one.startMs - offsetMs, init };
-    },
+    at: (position) => ({ url, range: subsegments[position], init }),
   };
 }
 

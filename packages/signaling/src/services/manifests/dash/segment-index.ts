@@ -1,18 +1,10 @@
-import { second } from "@rivulet/sdk/protocol";
 import type { ByteRange } from "../presentation.ts";
-
-/** A part of a single-file Representation. Its time is the media's own. */
-export interface Subsegment {
-  readonly range: ByteRange;
-  readonly startMs: number;
-  readonly durationMs: number;
-}
 
 /**
  * Reads the `sidx` box (ISO/IEC 14496-12 §8.16.3) among the boxes in `bytes`, which begin at `offset` of their file.
  * Undefined if there is none, or it is truncated or refers to further indexes.
  */
-export function readSidx(bytes: Buffer, offset: number): readonly Subsegment[] | undefined {
+export function readSidx(bytes: Buffer, offset: number): readonly ByteRange[] | undefined {
   return unlessTruncated(() => {
     let box = 0;
     while (bytes.toString("latin1", box + 4, box + 8) !== "sidx") box += Math.max(8, bytes.readUInt32BE(box));
@@ -20,64 +12,44 @@ export function readSidx(bytes: Buffer, offset: number): readonly Subsegment[] |
     const boxBytes = isLarge ? Number(bytes.readBigUInt64BE(box + 8)) : bytes.readUInt32BE(box);
     const body = bytes.subarray(box + (isLarge ? 16 : 8));
     const width = body.readUInt8(0) === 0 ? 4 : 8;
-    const wide = (at: number) => (width === 4 ? body.readUInt32BE(at) : Number(body.readBigUInt64BE(at)));
-    const tickMs = second / body.readUInt32BE(8);
-    let time = wide(12);
-    let next = offset + box + boxBytes + wide(12 + width);
+    const firstOffset = width === 4 ? body.readUInt32BE(16) : Number(body.readBigUInt64BE(20));
+    let next = offset + box + boxBytes + firstOffset;
     const references = 16 + 2 * width;
-    const found: Subsegment[] = [];
+    const found: ByteRange[] = [];
     for (let index = 0; index < body.readUInt16BE(references - 2); index++) {
       const sizeBytes = body.readInt32BE(references + 12 * index);
-      const duration = body.readUInt32BE(references + 12 * index + 4);
       // The sign bit marks a reference to another index.
       if (sizeBytes <= 0) return undefined;
-      found.push({
-        range: { offset: next, sizeBytes },
-        startMs: time * tickMs,
-        durationMs: duration * tickMs,
-      });
+      found.push({ offset: next, sizeBytes });
       next += sizeBytes;
-      time += duration;
     }
-    return Number.isFinite(tickMs) && Number.isSafeInteger(next) ? found : undefined;
+    return Number.isSafeInteger(next) ? found : undefined;
   });
 }
 
 /** EBML element ids (RFC 9559 §5.1). */
 const ID = {
   segment: 0x18538067,
-  info: 0x1549a966,
-  timestampScale: 0x2ad7b1,
-  duration: 0x4489,
   cues: 0x1c53bb6b,
   cuePoint: 0xbb,
-  cueTime: 0xb3,
   cueTrackPositions: 0xb7,
   cueClusterPosition: 0xf1,
 } as const;
 
 /** Reads the `Cues` of a WebM file. `head`: the start of the file. The last subsegment ends with the `Segment` element. */
-export function readCues(bytes: Buffer, head: Buffer): readonly Subsegment[] | undefined {
+export function readCues(bytes: Buffer, head: Buffer): readonly ByteRange[] | undefined {
   return unlessTruncated(() => {
     const segment = child(head, ID.segment);
-    const info = child(segment.data, ID.info).data;
-    const inInfo = (id: number) => [...elements(info)].find((one) => one.id === id)?.data;
-    const scale = inInfo(ID.timestampScale);
-    const tickMs = scale ? integer(scale) / 1e6 : 1;
-    const duration = inInfo(ID.duration);
-    const endTime = duration?.length === 4 ? duration.readFloatBE() : (duration?.readDoubleBE() ?? 0);
-    const points: { readonly time: number; readonly position: number }[] = [];
+    const positions: number[] = [];
     for (const { id, data } of elements(child(bytes, ID.cues).data)) {
       if (id !== ID.cuePoint) continue;
       const position = integer(child(child(data, ID.cueTrackPositions).data, ID.cueClusterPosition).data);
-      if (position > (points.at(-1)?.position ?? -1))
-        points.push({ time: integer(child(data, ID.cueTime).data), position });
+      if (position > (positions.at(-1) ?? -1)) positions.push(position);
     }
-    return points.flatMap(({ time, position }, index) => {
-      const next = points[index + 1] ?? { time: Math.max(time, endTime), position: segment.sizeBytes };
-      const range = { offset: segment.offset + position, sizeBytes: next.position - position };
-      const isValid = range.sizeBytes > 0 && Number.isSafeInteger(segment.offset + next.position);
-      return isValid ? { range, startMs: time * tickMs, durationMs: (next.time - time) * tickMs } : [];
+    return positions.flatMap((position, index) => {
+      const end = positions[index + 1] ?? segment.sizeBytes;
+      const isValid = end > position && Number.isSafeInteger(segment.offset + end);
+      return isValid ? { offset: segment.offset + position, sizeBytes: end - position } : [];
     });
   });
 }

@@ -1,0 +1,23 @@
+import type { ManifestOptions } from "../../config/options.ts";
+import type { AllowedOrigins } from "./allowed-origins.ts";
+import type { Caches } from "./cache.ts";
+import type { Clock } from "./clock.ts";
+import type { OriginFetcher } from "./origin-fetcher.ts";
+import type { Problems } from "./problems.ts";
+import type { ManifestSigner } from "./signer.ts";
+
+/** What `assemble` gives to all parts of the service. */
+export interface CommonParts {
+  readonly options: ManifestOptions;
+  readonly clock: Clock;
+  readonly signer: ManifestSigner;
+  readonly origins: AllowedOrigins;
+  readonly problems: Problems;
+  readonly fetcher: OriginFetcher;
+}
+
+export interface CachingParts extends CommonParts {
+  readonly caches: Caches;
+  /** For all caches of this part together. */
+  readonly cacheBytes: number;
+}
