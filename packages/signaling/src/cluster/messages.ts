@@ -1,3 +1,4 @@
+import { ifValid, integer, invalid, type JsonRecord, list, matching, record, tuple } from "../json/read.ts";
 import type { Entry, ProcessId } from "../ports.ts";
 
 /** Processes of another version share nothing with this one. */
@@ -99,144 +100,60 @@ interface Received {
 /** Undefined for anything else: other versions and other programs may use the same backplane. */
 export function decodeClusterMessage(text: string, scope: Scope): Received | undefined {
   if (text.length > MAX_CLUSTER_MESSAGE_LENGTH) return undefined;
-  const reader = MessageReader.parse(text);
-  if (reader?.raw("v") !== CLUSTER_VERSION) return undefined;
-  const sender = readProcessId(reader.raw("home"));
-  const message = read(reader, scope);
-  return sender === undefined || message === undefined ? undefined : { sender, message };
+  return ifValid(() => {
+    const fields = record(JSON.parse(text));
+    if (fields.v !== CLUSTER_VERSION) return undefined;
+    return { sender: readProcessId(fields.home), message: READERS[scope](fields) };
+  });
 }
 
-function readProcessId(value: unknown): ProcessId | undefined {
-  return typeof value === "string" && /^[0-9a-f]{16}$/.test(value) ? value : undefined;
+const READERS = { all: readToAll, swarm: readToSwarm, process: readToProcess };
+
+function readToAll({ type, payload, epoch }: JsonRecord): ToAll {
+  if (type === "goodbye") return { type };
+  if (type === "broadcast") return { type, payload };
+  return type === "beat" ? { type, epoch: integer(epoch, 0) } : invalid();
 }
 
-function read(reader: MessageReader, scope: Scope): ClusterMessage | undefined {
-  switch (scope) {
-    case "all":
-      return readToAll(reader);
-    case "swarm":
-      return readToSwarm(reader);
-    case "process":
-      return readToProcess(reader);
-    default:
-      return scope satisfies never;
-  }
-}
-
-function readToAll(reader: MessageReader): ToAll | undefined {
-  const epoch = reader.integer("epoch", 0);
-  if (reader.raw("type") === "goodbye") return { type: "goodbye" };
-  if (reader.raw("type") === "broadcast") return { type: "broadcast", payload: reader.raw("payload") };
-  return reader.raw("type") === "beat" && epoch !== undefined ? { type: "beat", epoch } : undefined;
-}
-
-function readToSwarm(reader: MessageReader): ToSwarm | undefined {
-  const type = reader.raw("type");
+function readToSwarm(fields: JsonRecord): ToSwarm {
+  const { type } = fields;
   if (type === "who") return { type };
-  const version = reader.integer("version", 1);
-  const puts = reader.list("puts", MAX_CHANGES, readPut);
-  if (version === undefined || !puts) return undefined;
+  const version = integer(fields.version, 1);
+  const puts = list(fields.puts, readPut, MAX_CHANGES);
   if (type === "news") {
-    const base = reader.integer("base", 0);
-    const gone = reader.list("gone", MAX_CHANGES, readPeer);
-    return base === undefined || base >= version || !gone ? undefined : { type, base, version, puts, gone };
+    const base = integer(fields.base, 0, version - 1);
+    return { type, base, version, puts, gone: list(fields.gone, readPeer, MAX_CHANGES) };
   }
-  const parts = reader.integer("parts", 1);
-  const part = reader.integer("part", 0);
-  if (type !== "snapshot" || parts === undefined || part === undefined) return undefined;
-  if (parts > MAX_SNAPSHOT_PARTS || part >= parts) return undefined;
-  return { type, version, part, parts, puts };
+  const parts = integer(fields.parts, 1, MAX_SNAPSHOT_PARTS);
+  const part = integer(fields.part, 0, parts - 1);
+  return type === "snapshot" ? { type, version, part, parts, puts } : invalid();
 }
 
-function readToProcess(reader: MessageReader): ToProcess | undefined {
-  const type = reader.raw("type");
-  if (type === "carry") return { type, payload: reader.raw("payload") };
-  if (type === "again") {
-    const members = reader.list("members", MAX_LISTED_SWARMS, readMember);
-    return members && { type, members };
-  }
-  if (type === "ask") {
-    const swarms = reader.list("rooms", MAX_LISTED_SWARMS, readSwarm);
-    return swarms && { type, rooms: swarms };
-  }
-  const swarms = reader.list("rooms", MAX_LISTED_SWARMS, readSwarmVersion);
-  if (type === "check") return swarms && { type, rooms: swarms };
-  const at = reader.integer("at", 0);
-  return type === "versions" && swarms && at !== undefined ? { type, at, rooms: swarms } : undefined;
+function readToProcess({ type, payload, members, rooms, at }: JsonRecord): ToProcess {
+  if (type === "carry") return { type, payload };
+  if (type === "again") return { type, members: list(members, readMember, MAX_LISTED_SWARMS) };
+  if (type === "ask") return { type, rooms: list(rooms, readSwarm, MAX_LISTED_SWARMS) };
+  const versions = list(rooms, readSwarmVersion, MAX_LISTED_SWARMS);
+  if (type === "check") return { type, rooms: versions };
+  return type === "versions" ? { type, at: integer(at, 0), rooms: versions } : invalid();
 }
 
-function readSwarm(value: unknown): string | undefined {
-  return typeof value === "string" && /^(r:[0-9a-f]{64}|w:[0-9a-f]{40})$/.test(value) ? value : undefined;
-}
-
+export const readProcessId = matching(/^[0-9a-f]{16}$/);
+const readSwarm = matching(/^(r:[0-9a-f]{64}|w:[0-9a-f]{40})$/);
 /** A peer id, or the name that its process has for a WebTorrent peer. */
-function readPeer(value: unknown): string | undefined {
-  return typeof value === "string" && value.length > 0 && value.length <= 64 ? value : undefined;
+const readPeer = matching(/^.{1,64}$/s);
+
+function readPut(value: unknown): Put {
+  const [peer, entry, isNews] = tuple(value);
+  return { peer: readPeer(peer), entry, isNews: isNews === 1 };
 }
 
-function readPut(value: unknown): Put | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const [first, entry, isNews]: readonly unknown[] = value;
-  const peer = readPeer(first);
-  return peer === undefined ? undefined : { peer, entry, isNews: isNews === 1 };
+function readMember(value: unknown): SwarmMember {
+  const [swarm, peer] = tuple(value);
+  return [readSwarm(swarm), readPeer(peer)];
 }
 
-function readMember(value: unknown): SwarmMember | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const swarm = readSwarm(value[0]);
-  const peer = readPeer(value[1]);
-  return swarm === undefined || peer === undefined ? undefined : [swarm, peer];
-}
-
-function readSwarmVersion(value: unknown): SwarmVersion | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const [first, version]: readonly unknown[] = value;
-  const swarm = readSwarm(first);
-  if (swarm === undefined || typeof version !== "number") return undefined;
-  return Number.isSafeInteger(version) && version >= 0 ? [swarm, version] : undefined;
-}
-
-/** The fields of one JSON object. A method returns undefined for a field of another type or range. */
-class MessageReader {
-  readonly #fields: ReadonlyMap<string, unknown>;
-
-  private constructor(value: object) {
-    this.#fields = new Map<string, unknown>(Object.entries(value));
-  }
-
-  static parse(text: string): MessageReader | undefined {
-    try {
-      const value: unknown = JSON.parse(text);
-      return typeof value === "object" && value !== null ? new MessageReader(value) : undefined;
-    } catch {
-      return undefined;
-    }
-  }
-
-  raw(name: string): unknown {
-    return this.#fields.get(name);
-  }
-
-  /** An integer of at least `min`. */
-  integer(name: string, min: number): number | undefined {
-    const value = this.raw(name);
-    return typeof value === "number" && Number.isSafeInteger(value) && value >= min ? value : undefined;
-  }
-
-  /** Undefined also when a single item cannot be read. */
-  list<Item>(
-    name: string,
-    maxLength: number,
-    readItem: (value: unknown) => Item | undefined,
-  ): Item[] | undefined {
-    const value = this.raw(name);
-    if (!Array.isArray(value) || value.length > maxLength) return undefined;
-    const items: Item[] = [];
-    for (const each of value) {
-      const item = readItem(each);
-      if (item === undefined) return undefined;
-      items.push(item);
-    }
-    return items;
-  }
+function readSwarmVersion(value: unknown): SwarmVersion {
+  const [swarm, version] = tuple(value);
+  return [readSwarm(swarm), integer(version, 0)];
 }

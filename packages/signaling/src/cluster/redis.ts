@@ -64,12 +64,8 @@ export class RedisBackplane implements Backplane {
     const session = new RedisSession({
       primary: this.#primary,
       probeChannel: new Channels(this.#options.prefix ?? "rivulet").process(randomUUID()),
-      onMessage: (channel, text) => {
-        if (this.#state !== "closed") this.#events.onMessage(channel, text);
-      },
-      onSubscribed: (channel) => {
-        if (this.#state !== "closed") this.#events.onSubscribed(channel);
-      },
+      onMessage: (channel, text) => this.#events.onMessage(channel, text),
+      onSubscribed: (channel) => this.#events.onSubscribed(channel),
       onEnd: (cause) => this.#ended(cause),
     });
     this.#session = session;

@@ -1,4 +1,5 @@
-import { decodePlaying, parseNatKind, parsePeerId, RivuletError } from "@rivulet/sdk/protocol";
+import { decodePlaying, parseNatKind, parsePeerId } from "@rivulet/sdk/protocol";
+import { ifValid } from "../json/read.ts";
 import type { Entry, ProcessId } from "../ports.ts";
 import { isSameGate, parseGate } from "./gate.ts";
 import { formatCoverage, type Member, parseCoverage } from "./swarm.ts";
@@ -48,7 +49,7 @@ export function parseMember(entry: unknown, home: ProcessId, now: number): Membe
   if (typeof entry !== "object" || entry === null) return undefined;
   const { peer, group, complete, ageMs, superPeer, have, free, nat, playing, gate }: Entry = { ...entry };
   const { seeder, address, siteGroup, stranded }: Entry = { ...entry };
-  const id = valid(parsePeerId, peer);
+  const id = ifValid(() => parsePeerId(peer));
   if (id === undefined || typeof group !== "string" || group.length > MAX_GROUP_LENGTH) return undefined;
   if (typeof complete !== "boolean" || typeof ageMs !== "number" || !(ageMs >= 0)) return undefined;
   return {
@@ -66,18 +67,9 @@ export function parseMember(entry: unknown, home: ProcessId, now: number): Membe
     free: typeof free === "number" && free >= 0 ? free : undefined,
     ...(free === 0 && { isFull: true }),
     nat: parseNatKind(nat),
-    playing: playing === undefined ? undefined : valid(decodePlaying, playing),
+    playing: playing === undefined ? undefined : ifValid(() => decodePlaying(playing)),
     gate: parseGate(gate),
     position: 0,
     positionInGroup: 0,
   };
-}
-
-function valid<Value>(parse: (value: unknown) => Value, value: unknown): Value | undefined {
-  try {
-    return parse(value);
-  } catch (error) {
-    if (error instanceof RivuletError) return undefined;
-    throw error;
-  }
 }

@@ -1,4 +1,6 @@
 import { MAX_TITLE_LENGTH } from "@rivulet/sdk/protocol";
+import { readProcessId } from "../../cluster/messages.ts";
+import { ifValid, invalid, type JsonRecord, list, record, tuple } from "../../json/read.ts";
 import type { Selection } from "../../monitoring/status.ts";
 import type { ProcessId } from "../../ports.ts";
 import type { Steps } from "./history.ts";
@@ -39,17 +41,12 @@ export function decodeAudienceMessage(
   text: string,
 ): { readonly from: ProcessId; readonly message: AudienceMessage } | undefined {
   if (text.length > MAX_LENGTH) return undefined;
-  try {
+  return ifValid(() => {
     const fields = record(JSON.parse(text));
-    const { v, from } = fields;
-    if (v !== AUDIENCE_VERSION || typeof from !== "string" || !/^[0-9a-f]{16}$/.test(from)) return undefined;
-    return { from, message: messageOf(fields) };
-  } catch {
-    return undefined;
-  }
+    if (fields.v !== AUDIENCE_VERSION) return undefined;
+    return { from: readProcessId(fields.from), message: messageOf(fields) };
+  });
 }
-
-type JsonRecord = Readonly<Record<string, unknown>>;
 
 function messageOf(fields: JsonRecord): AudienceMessage {
   const { type, startedAt } = fields;
@@ -107,7 +104,7 @@ function stratum(value: unknown): Stratum {
 
 function steps(value: unknown): Steps {
   return list(value, (step) => {
-    const [at, tally] = list(step, (item) => item);
+    const [at, tally] = tuple(step);
     return [number(at), numbers(tally, TALLY_LENGTH)] as const;
   });
 }
@@ -124,16 +121,4 @@ function numbers(value: unknown, length: number): number[] {
 /** Bounded far below the largest number, so that no sum overflows. */
 function number(value: unknown): number {
   return typeof value === "number" && Math.abs(value) < 1e30 ? value : invalid();
-}
-
-function list<Item>(value: unknown, read: (item: unknown) => Item): Item[] {
-  return Array.isArray(value) ? value.map((item) => read(item)) : invalid();
-}
-
-function record(value: unknown): JsonRecord {
-  return typeof value === "object" && value !== null ? (value as JsonRecord) : invalid();
-}
-
-function invalid(): never {
-  throw new TypeError("Not a message about the audience.");
 }
