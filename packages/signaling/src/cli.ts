@@ -16,7 +16,7 @@ async function main(args: readonly string[]): Promise<number | undefined> {
       print(helpText(process.stdout.columns));
       return 0;
     case "version":
-      print(readVersion());
+      print(JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")).version);
       return 0;
     case "print-config":
       print(printedConfig(command.options));
@@ -52,13 +52,6 @@ function stopOnSignal(server: SignalingServer, { drainMs, closeTimeoutMs }: Sign
     void server.reloadPolicy();
     void server.reloadSiteGroups();
   });
-}
-
-function readVersion(): string {
-  const manifest: unknown = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
-  return typeof manifest === "object" && manifest !== null && "version" in manifest
-    ? String(manifest.version)
-    : "";
 }
 
 function print(text: string): void {

@@ -9,7 +9,7 @@ import { Routes } from "./http/routes.ts";
 import { WebSockets } from "./http/websocket-server.ts";
 import { summaryOf } from "./monitoring/stats.ts";
 import { nodeRuntime, type Runtime } from "./ports.ts";
-import { checkIceOptions, reportMissingStun } from "./rivulet/ice-servers.ts";
+import { reportMissingStun } from "./rivulet/ice-servers.ts";
 import { runPolicies } from "./rivulet/policy-runner.ts";
 import { SERVICES } from "./services/index.ts";
 
@@ -24,7 +24,6 @@ export async function startSignalingServer(
   connect?: ConnectBackplane,
 ): Promise<SignalingServer> {
   const options = signalingOptions(given);
-  checkIceOptions(options);
   const runtime = { ...nodeRuntime(options.logLevel), ...replaced };
   const tokens = await tokenVerifier(options, {
     epochNow: runtime.epochNow,

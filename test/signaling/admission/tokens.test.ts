@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { CompactSign, SignJWT } from "jose";
-import { RivuletError } from "#sdk/protocol/signaling/index.ts";
 import { allows, EVERYTHING } from "#signaling/admission/permissions.ts";
 import { MAX_TOKEN_LENGTH, tokenVerifier } from "#signaling/admission/tokens.ts";
 
@@ -175,13 +174,6 @@ test("a token over the limit is refused before it is looked into", async () => {
   assert.ok(fits && over && fits.length <= MAX_TOKEN_LENGTH && over.length > MAX_TOKEN_LENGTH);
   assert.equal(await codeOf(fits), "granted");
   assert.equal(await codeOf(over), "token-invalid");
-});
-
-test("a short secret, and a secret beside a key set, are refused at start", async () => {
-  const refused = (error: unknown) =>
-    error instanceof RivuletError && error.code === "bad-option" && !error.message.includes("short");
-  await assert.rejects(verifier({ tokenSecret: "short" }), refused);
-  await assert.rejects(verifier({ tokenJwks: "https://issuer.example/keys" }), refused);
 });
 
 test("any text at all is granted or refused in words that hold nothing of it", async () => {

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { decodeServerMessage, encodeServerMessage, RivuletError } from "#sdk/protocol/signaling/index.ts";
-import { checkIceOptions, iceServersFor } from "#signaling/rivulet/ice-servers.ts";
+import { signalingOptions } from "#signaling/config/assemble.ts";
+import { iceServersFor } from "#signaling/rivulet/ice-servers.ts";
 import { ann, bob, Stage, summarize } from "#test/support/signaling/stage.ts";
 
 const PEER = "0123456789abcdef0123456789abcdef";
@@ -48,10 +49,13 @@ test("a credential that lives longer than a message may say is handed out with w
 test("more URLs than clients take, and a TURN server without a secret, are refused", () => {
   const urls = Array.from({ length: 9 }, (_, n) => `stun:stun${n}.example`);
   const refused = (error: unknown) => error instanceof RivuletError && error.code === "bad-option";
-  assert.throws(() => checkIceOptions({ ...OPTIONS, stunUrls: urls }), refused);
-  assert.throws(() => checkIceOptions({ ...OPTIONS, turnUrls: urls }), refused);
-  assert.throws(() => checkIceOptions({ ...OPTIONS, turnSecret: undefined }), refused);
-  checkIceOptions(OPTIONS);
+  assert.throws(() => signalingOptions({ ...OPTIONS, stunUrls: urls }), refused);
+  assert.throws(
+    () => signalingOptions({ ...OPTIONS, turnUrls: urls.map((url) => url.replace("stun:", "turn:")) }),
+    refused,
+  );
+  assert.throws(() => signalingOptions({ ...OPTIONS, turnSecret: undefined }), refused);
+  signalingOptions(OPTIONS);
 });
 
 test("credentials are renewed at half of their lifetime without an announce, for as long as the connection lasts", () => {

@@ -33,7 +33,7 @@ export interface TokenVerifier {
 
 /**
  * Verifies JSON Web Tokens (RFC 7519) with `jose`. A token needs `exp` and `aud`; see `readClaims` for the rest.
- * @throws RivuletError `bad-option` when the secret is short, both kinds of keys are given, or a file holds no keys.
+ * @throws RivuletError `bad-option` when a file holds no keys.
  */
 export async function tokenVerifier(options: TokenOptions, context: TokenContext): Promise<TokenVerifier> {
   const keys = await openKeys(options, context);
@@ -130,8 +130,6 @@ interface Keys {
   readonly mayLackKeys: () => boolean;
 }
 
-/** As long as the hash: RFC 7518 §3.2. */
-const MIN_SECRET_BYTES = 32;
 /** Never `none`, and never HS256: its secret would be the public key, with which anybody could sign. */
 const KEY_SET_ALGORITHMS = ["RS256", "PS256", "ES256", "EdDSA", "Ed25519"];
 
@@ -140,15 +138,9 @@ async function openKeys(
   { tokenSecret, tokenJwks }: TokenOptions,
   context: TokenContext,
 ): Promise<Keys | undefined> {
-  if (tokenSecret !== undefined && tokenJwks !== undefined) {
-    throw new RivuletError("bad-option", "Set either a token secret or a JWKS, not both.");
-  }
   if (tokenJwks !== undefined) return openKeySet(tokenJwks, context);
   if (tokenSecret === undefined) return undefined;
   const key = new TextEncoder().encode(tokenSecret);
-  if (key.length < MIN_SECRET_BYTES) {
-    throw new RivuletError("bad-option", `A token secret must be at least ${MIN_SECRET_BYTES} bytes.`);
-  }
   return { algorithms: ["HS256"], keyOf: () => Promise.resolve(key), mayLackKeys: () => false };
 }
 

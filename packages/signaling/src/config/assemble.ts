@@ -1,3 +1,4 @@
+import { MAX_ICE_SERVERS } from "@rivulet/sdk/protocol";
 import { checkValue } from "./option-kinds.ts";
 import { AS_KEY, badOption, type Spelling, targetOf } from "./option-names.ts";
 import { OPTION_NAMES, type OptionName, rowOf, type SignalingOptions } from "./options.ts";
@@ -89,6 +90,8 @@ function checkCombination(options: SignalingOptions, settings: ReadonlyMap<Optio
     const names = `${label("tokenSecret")} and ${label("tokenJwks")}`;
     throw badOption(`${names} are mutually exclusive: set only one.`);
   }
+  if (Math.max(options.stunUrls.length, options.turnUrls.length) > MAX_ICE_SERVERS)
+    throw badOption(`Clients accept at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`);
   if (options.trustProxy.length > 1 && options.trustProxy.some((entry) => /^\d+$/.test(entry)))
     throw badOption(`${label("trustProxy")} takes either a hop count or addresses, not both.`);
 }

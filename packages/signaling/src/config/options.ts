@@ -35,8 +35,11 @@ const hour = 60 * minute;
 const count = { kind: "number", placeholder: "N", min: 1, max: 10_000_000 } as const;
 const duration = { kind: "number", placeholder: "MS", min: 1, max: MAX_DURATION_MS } as const;
 const size = { kind: "number", placeholder: "BYTES", min: 1, max: 1024 * 1024 * MIB } as const;
-const fetchDuration = { ...duration, max: 24 * hour } as const;
 const hourlyBytes = { ...size, max: 1024 * 1024 * GIB } as const;
+const udpPort = { ...count, default: undefined, min: 0, max: 65_535, placeholder: "PORT" } as const;
+const path = { kind: "path", default: undefined, read: nonEmpty, placeholder: "FILE" } as const;
+const pemFile = { ...path, takes: "the path of a PEM file" } as const;
+const jsonFile = { ...path, takes: "the path of a JSON file" } as const;
 const urlPrefixes = {
   kind: "list",
   default: [],
@@ -83,20 +86,12 @@ const OPTION_TABLE = {
   },
   /** PEM file with the certificate and its chain; with `tlsKey` the server terminates TLS. Reloaded when it changes. */
   tlsCert: {
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
-    takes: "the path of a PEM file",
-    placeholder: "FILE",
+    ...pemFile,
     help: "certificate chain (PEM) for wss: without a proxy; reloaded when it changes",
   },
   /** PEM file with the certificate's private key. */
   tlsKey: {
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
-    takes: "the path of a PEM file",
-    placeholder: "FILE",
+    ...pemFile,
     help: "the certificate's private key (PEM)",
   },
   /**
@@ -160,22 +155,14 @@ const OPTION_TABLE = {
   /** JSON file with the policy of each site: off, dry run, share of visitors and more. Reloaded when it changes. */
   policyFile: {
     heading: "Site policy",
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
-    takes: "the path of a JSON file",
-    placeholder: "FILE",
+    ...jsonFile,
     help: "JSON file that turns peers off or down for each site; reloaded when it changes",
   },
 
   /** JSON file with named site groups: the networks of each, and whether it may use peers. Reloaded when it changes. */
   siteGroupsFile: {
     heading: "Site groups",
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
-    takes: "the path of a JSON file",
-    placeholder: "FILE",
+    ...jsonFile,
     help: "JSON file with the networks of offices and VPNs; reloaded when it changes",
   },
   /** Viewers of one swarm at one public address from which they form a site group. With 0 no address does. */
@@ -350,11 +337,7 @@ const OPTION_TABLE = {
    */
   stunPort: {
     heading: "STUN and TURN",
-    ...count,
-    default: undefined,
-    min: 0,
-    max: 65_535,
-    placeholder: "PORT",
+    ...udpPort,
     help: "UDP port of the built-in STUN server, usually 3478; advertised to clients",
   },
   /**
@@ -362,11 +345,7 @@ const OPTION_TABLE = {
    * their first STUN URL, whose host must be this machine.
    */
   stunAltPort: {
-    ...count,
-    default: undefined,
-    min: 0,
-    max: 65_535,
-    placeholder: "PORT",
+    ...udpPort,
     help: "second UDP port for STUN, usually 3479; lets pages detect their NAT",
   },
   /** Addresses on which the STUN server listens. When empty, all of this machine, whatever `host` is. */
@@ -454,11 +433,7 @@ const OPTION_TABLE = {
   },
   /** PEM file with the Ed25519 key (PKCS #8) that signs manifests. Without one, each process makes its own. */
   manifestKeyFile: {
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
-    takes: "the path of a PEM file",
-    placeholder: "FILE",
+    ...pemFile,
     help: "Ed25519 key (PEM) that signs manifests; unset: each process generates one",
   },
   /** Whether the name of an origin may resolve to private, loopback and link-local addresses. */
@@ -548,13 +523,13 @@ const OPTION_TABLE = {
   },
   /** Milliseconds for which a live stream counts towards these limits after the last request for its manifest. */
   manifestIdleMs: {
-    ...fetchDuration,
+    ...duration,
     default: minute,
     help: "how long a live stream counts after its last request",
   },
   /** Milliseconds after which a resource is revalidated by ETag or Last-Modified. */
   manifestMaxAgeMs: {
-    ...fetchDuration,
+    ...duration,
     default: minute,
     min: 0,
     help: "age at which a file is revalidated by ETag or Last-Modified",
@@ -575,9 +550,7 @@ const OPTION_TABLE = {
   },
   /** Folder in which the hashes of video segments survive a restart. Processes may share it. */
   manifestStore: {
-    kind: "path",
-    default: undefined,
-    read: nonEmpty,
+    ...path,
     takes: "the path of a folder",
     placeholder: "DIR",
     help: "folder for the hashes of segments; unset: in the user's cache folder",
@@ -594,10 +567,10 @@ const OPTION_TABLE = {
   /** Queued fetches for each origin; further ones are refused. */
   manifestMaxQueuedFetches: { ...count, default: 1024, min: 0, help: "queued fetches for each origin" },
   /** Milliseconds that one fetch may take in total. */
-  manifestFetchTimeoutMs: { ...fetchDuration, default: 2 * minute, help: "total timeout of an origin fetch" },
+  manifestFetchTimeoutMs: { ...duration, default: 2 * minute, help: "total timeout of an origin fetch" },
   /** Milliseconds without a byte from the origin after which a fetch is given up. */
   manifestSilenceMs: {
-    ...fetchDuration,
+    ...duration,
     default: 10 * second,
     help: "idle timeout of an origin fetch",
   },
@@ -629,7 +602,7 @@ const OPTION_TABLE = {
   },
   /** Milliseconds that a request waits for its manifest before it gets 503 `manifest-preparing`. */
   manifestPatienceMs: {
-    ...fetchDuration,
+    ...duration,
     // The SDK stops waiting for a manifest after 5 s of silence.
     default: 4 * second,
     max: 60 * second,

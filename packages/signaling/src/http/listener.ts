@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
 import { createServer, type RequestListener, type Server, type ServerOptions } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
@@ -12,7 +13,7 @@ import { drainStepMs, leavingNow } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { ProtocolParts } from "../service.ts";
 import type { ClientSockets } from "./client-sockets.ts";
-import { asksForWebSocket, HttpResponder, type Routes } from "./routes.ts";
+import { asksForWebSocket, type Routes } from "./routes.ts";
 import type { WebSockets } from "./websocket-server.ts";
 
 /** A client that sends its request byte by byte holds a socket for a few seconds, and nothing more. */
@@ -40,19 +41,15 @@ interface ListenerParts extends ProtocolParts {
 export class SignalingListener {
   readonly #parts: ListenerParts;
   readonly #web: WebServer;
-  readonly #responder: HttpResponder;
   #timers: NodeJS.Timeout[] = [];
   #closing: Promise<void> | undefined;
 
   /** @throws RivuletError `bad-option` for a certificate that cannot be used. */
   constructor(parts: ListenerParts) {
     this.#parts = parts;
-    const { options, webSockets, routes, runtime } = parts;
-    const { logger } = runtime;
-    const responder = new HttpResponder({ routes, logger, isDraining: () => parts.admission.isDraining });
+    const { options, webSockets, routes } = parts;
     const limits = { ...HTTP_LIMITS, keepAliveTimeout: options.keepAliveMs };
-    this.#responder = responder;
-    this.#web = webServer(options, limits, (request, response) => responder.respond(request, response));
+    this.#web = webServer(options, limits, (request, response) => routes.respond(request, response));
     const { server } = this.#web;
     // Besides its WebSocket, a viewer requests segment lists for audio and video.
     const socketsPerClient = options.origins.length > 0 ? 3 : 1;
@@ -69,7 +66,7 @@ export class SignalingListener {
     server.on("connection", (socket: Socket) => guard.admit(socket));
     server.on("upgrade", (request, socket, head) => {
       if (asksForWebSocket(request)) void webSockets.upgrade(request, socket, head);
-      else responder.respondWithoutUpgrade(request);
+      else routes.respondWithoutUpgrade(request);
     });
   }
 
@@ -81,12 +78,9 @@ export class SignalingListener {
     const { options, runtime, clients, connections } = this.#parts;
     const { port, host, heartbeatMs } = options;
     const { server } = this.#web;
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", (cause) => {
-        const message = `Cannot listen on ${host}:${port}: ${cause.message}.`;
-        reject(new RivuletError("connection-failed", message, { cause }));
-      });
-      server.listen({ port, host }, resolve);
+    await once(server.listen({ port, host }), "listening").catch((cause: Error) => {
+      const message = `Cannot listen on ${host}:${port}: ${cause.message}.`;
+      throw new RivuletError("connection-failed", message, { cause });
     });
     // Later errors are about single connections, such as too many open files. They must not end the process.
     server.on("error", (error) => runtime.logger.error({ error }, "The listening socket failed."));
@@ -136,13 +130,13 @@ export class SignalingListener {
   }
 
   async #shutDown(): Promise<void> {
-    const { options, runtime, webSockets } = this.#parts;
+    const { options, runtime, webSockets, routes } = this.#parts;
     const { server } = this.#web;
     this.#parts.admission.isDraining = true;
     for (const timer of this.#timers) clearInterval(timer);
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
     // Plain requests have as long to get their responses as WebSockets have to close.
-    await Promise.all([webSockets.close(), this.#responder.done(options.closeTimeoutMs)]);
+    await Promise.all([webSockets.close(), routes.done(options.closeTimeoutMs)]);
     server.closeAllConnections();
     await closed;
     runtime.logger.info({}, "Stopped.");

@@ -4,7 +4,6 @@ import type { SignalingOptions } from "../config/options.ts";
 import { pathOf, rawQueryOf } from "../config/request-target.ts";
 import type { Protocol, ServerStats } from "../monitoring/counts.ts";
 import { liveness, readiness } from "../monitoring/health.ts";
-import type { Logger } from "../monitoring/logger.ts";
 import { Metrics } from "../monitoring/metrics.ts";
 import type { SignalingStats } from "../monitoring/stats.ts";
 import type { HttpRequest, HttpResponse } from "../ports.ts";
@@ -23,6 +22,9 @@ interface RoutesParts extends ProtocolParts {
 export class Routes {
   readonly #parts: RoutesParts;
   readonly #metrics: Metrics;
+  readonly #open = new Set<ServerResponse>();
+  #onDone: () => void = () => {};
+  #hasWarned = false;
 
   constructor(parts: RoutesParts) {
     this.#parts = parts;
@@ -31,7 +33,65 @@ export class Routes {
     );
   }
 
-  async respond(incoming: IncomingMessage): Promise<HttpResponse> {
+  /** Resolves when all responses are sent. After `withinMs` the rest are aborted. To be called once. */
+  async done(withinMs: number): Promise<void> {
+    if (this.#open.size === 0) return;
+    const deadline = setTimeout(() => {
+      for (const response of this.#open) response.destroy();
+    }, withinMs);
+    await new Promise<void>((resolve) => {
+      this.#onDone = resolve;
+    });
+    clearTimeout(deadline);
+  }
+
+  respond(request: IncomingMessage, response: ServerResponse): void {
+    const { runtime, admission } = this.#parts;
+    this.#open.add(response);
+    response.on("close", () => {
+      this.#open.delete(response);
+      if (this.#open.size === 0) this.#onDone();
+    });
+    this.#route(request)
+      .then((reply) => {
+        if (reply.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);
+        // Clients are to go to another server.
+        if (admission.isDraining) response.shouldKeepAlive = false;
+        response.writeHead(reply.status, responseHeaders(reply)).end(bodyOf(reply));
+      })
+      .catch((error: unknown) => {
+        runtime.logger.error({ error }, "An HTTP request failed.");
+        if (response.headersSent) response.destroy();
+        else response.writeHead(500).end();
+      });
+  }
+
+  /** A WebSocket's key without the header Upgrade shows a proxy that does not pass that header on. */
+  #warnOfProxy({ headers }: IncomingMessage): void {
+    if (this.#hasWarned || headers["sec-websocket-key"] === undefined) return;
+    this.#hasWarned = true;
+    const text =
+      "A reverse proxy blocks WebSocket upgrades: it must use HTTP/1.1 and forward the Upgrade and Connection headers.";
+    this.#parts.runtime.logger.warn({}, text);
+  }
+
+  /**
+   * Handles a request to upgrade to another protocol, such as h2c, as if it were a plain one (RFC 9110 §7.8). Node no
+   * longer handles the socket after such a request, so this is the last response on it.
+   */
+  respondWithoutUpgrade(request: IncomingMessage): void {
+    const { socket } = request;
+    const response = new ServerResponse(request);
+    response.shouldKeepAlive = false;
+    response.assignSocket(socket);
+    response.on("finish", () => socket.destroySoon());
+    // Unread bytes would truncate the response when the socket is closed.
+    socket.on("error", destroyOnError).resume();
+    socket.once("timeout", () => socket.destroy());
+    this.respond(request, response);
+  }
+
+  async #route(incoming: IncomingMessage): Promise<HttpResponse> {
     const { options, admission, operatorToken, services, stats, summary } = this.#parts;
     const { method = "", url = "", headers, socket } = incoming;
     const path = pathOf(url, options.basePath);
@@ -110,83 +170,6 @@ function textOf(request: IncomingMessage, maxBytes: number): Promise<string | un
     request.on("end", () => resolve(Buffer.concat(chunks).toString()));
     request.on("close", () => resolve(undefined));
   });
-}
-
-interface HttpResponderParts {
-  readonly routes: Pick<Routes, "respond">;
-  readonly logger: Pick<Logger, "error" | "warn">;
-  /** Whether the server is about to stop. Connections are not kept open then, so that clients go to another server. */
-  readonly isDraining: () => boolean;
-}
-
-/** Sends the responses of `Routes`. */
-export class HttpResponder {
-  readonly #parts: HttpResponderParts;
-  readonly #open = new Set<ServerResponse>();
-  #onDone: () => void = () => {};
-  #hasWarned = false;
-
-  constructor(parts: HttpResponderParts) {
-    this.#parts = parts;
-  }
-
-  /** Resolves when all responses are sent. After `withinMs` the rest are aborted. To be called once. */
-  async done(withinMs: number): Promise<void> {
-    if (this.#open.size === 0) return;
-    const deadline = setTimeout(() => {
-      for (const response of this.#open) response.destroy();
-    }, withinMs);
-    await new Promise<void>((resolve) => {
-      this.#onDone = resolve;
-    });
-    clearTimeout(deadline);
-  }
-
-  respond(request: IncomingMessage, response: ServerResponse): void {
-    const { routes, logger, isDraining } = this.#parts;
-    this.#open.add(response);
-    response.on("close", () => {
-      this.#open.delete(response);
-      if (this.#open.size === 0) this.#onDone();
-    });
-    routes
-      .respond(request)
-      .then((reply) => {
-        if (reply.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);
-        if (isDraining()) response.shouldKeepAlive = false;
-        response.writeHead(reply.status, responseHeaders(reply)).end(bodyOf(reply));
-      })
-      .catch((error: unknown) => {
-        logger.error({ error }, "An HTTP request failed.");
-        if (response.headersSent) response.destroy();
-        else response.writeHead(500).end();
-      });
-  }
-
-  /** A WebSocket's key without the header Upgrade shows a proxy that does not pass that header on. */
-  #warnOfProxy({ headers }: IncomingMessage): void {
-    if (this.#hasWarned || headers["sec-websocket-key"] === undefined) return;
-    this.#hasWarned = true;
-    const text =
-      "A reverse proxy blocks WebSocket upgrades: it must use HTTP/1.1 and forward the Upgrade and Connection headers.";
-    this.#parts.logger.warn({}, text);
-  }
-
-  /**
-   * Handles a request to upgrade to another protocol, such as h2c, as if it were a plain one (RFC 9110 §7.8). Node no
-   * longer handles the socket after such a request, so this is the last response on it.
-   */
-  respondWithoutUpgrade(request: IncomingMessage): void {
-    const { socket } = request;
-    const response = new ServerResponse(request);
-    response.shouldKeepAlive = false;
-    response.assignSocket(socket);
-    response.on("finish", () => socket.destroySoon());
-    // Unread bytes would truncate the response when the socket is closed.
-    socket.on("error", destroyOnError).resume();
-    socket.once("timeout", () => socket.destroy());
-    this.respond(request, response);
-  }
 }
 
 /** Whether a WebSocket is among the protocols that the client offers to upgrade to (RFC 6455 §4.2.1). */

@@ -1,12 +1,4 @@
-import {
-  type IceHandout,
-  type IceServer,
-  MAX_DURATION_MS,
-  MAX_ICE_SERVERS,
-  type PeerId,
-  RivuletError,
-  second,
-} from "@rivulet/sdk/protocol";
+import { type IceHandout, type IceServer, MAX_DURATION_MS, type PeerId, second } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
@@ -14,22 +6,6 @@ import type { Runtime } from "../ports.ts";
 import type { ProtocolParts } from "../service.ts";
 
 type IceOptions = Pick<SignalingOptions, "stunUrls" | "turnUrls" | "turnSecret" | "turnTtlMs">;
-
-/**
- * Checks the ICE options together, and against what clients accept.
- * @throws RivuletError `bad-option` for more URLs than clients accept, and for TURN servers without a secret.
- */
-export function checkIceOptions({ stunUrls, turnUrls, turnSecret }: IceOptions): void {
-  if (Math.max(stunUrls.length, turnUrls.length) > MAX_ICE_SERVERS) {
-    throw new RivuletError(
-      "bad-option",
-      `Clients accept at most ${MAX_ICE_SERVERS} STUN and as many TURN URLs.`,
-    );
-  }
-  if (turnUrls.length > 0 && !turnSecret) {
-    throw new RivuletError("bad-option", "TURN URLs need a secret to generate credentials.");
-  }
-}
 
 /** A TURN server tells clients their public addresses too. */
 export function reportMissingStun(options: SignalingOptions, logger: Logger): void {

@@ -191,10 +191,6 @@ export class SmallMap<Key extends string, Value> {
     return this.#entries.find((entry) => entry[0] === key)?.[1];
   }
 
-  has(key: Key): boolean {
-    return this.#entries.some(([known]) => known === key);
-  }
-
   set(key: Key, value: Value): void {
     this.#entries = [...this.#entries.filter(([known]) => known !== key), [key, value]];
   }
