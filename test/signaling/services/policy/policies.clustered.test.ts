@@ -56,7 +56,7 @@ test("a page that one process turns off is neither listed nor introduced by anot
   const foreign = await page(b, 2, "https://other.example");
   const listed = (count: number) =>
     waitFor(async () => (await foreign.announce(content)).peers.length === count);
-  await listed(1);
+  for (const client of [own, foreign]) assert.equal((await client.next("peers")).peers.length, 1);
   // The other process gets this offer before it learns of the change, or soon after.
   offer(foreign, 1);
   a.setPolicies({ [SITE]: { mode: "off" } });

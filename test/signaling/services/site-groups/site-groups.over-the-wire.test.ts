@@ -49,9 +49,16 @@ test("viewers of one address in two processes form one group", async (t) => {
     await page(b.url, 3, OFFICE),
   ];
   for (const client of [outsider, ann, bob]) await client.announce(content);
-  for (const client of [ann, bob]) assert.equal((await client.next("peers")).siteGroup, "@");
+  for (const [client, other] of [
+    [ann, 3],
+    [bob, 2],
+  ] as const) {
+    // Its own process may group it before the other one's member is grouped.
+    const first = await client.next("peers");
+    const { siteGroup, peers } = first.peers.length > 0 ? first : await client.next("peers");
+    assert.deepEqual([siteGroup, idsOf(peers)], ["@", [identity(other).peer]]);
+  }
   await waitFor(async () => (await outsider.announce(content)).members === 1);
-  await waitFor(async () => `${idsOf((await bob.announce(content)).peers)}` === identity(2).peer);
   offer(outsider, 3);
   assert.equal((await outsider.next("error")).code, "unknown-peer");
   offer(ann, 3);
