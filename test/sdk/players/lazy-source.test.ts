@@ -119,16 +119,6 @@ test("what playback waits for is requested from the origin immediately while the
   assert.equal(await (await late.fetch("/c", AT_ONCE)).text(), "peers");
 });
 
-test("no more than six segments are held for an engine that does not run yet", async (t) => {
-  withPlainFetch(t);
-  const clone = t.mock.method(Response.prototype, "clone");
-  const { late, start, adopted } = starting();
-  for (let segment = 0; segment < 9; segment++) await late.fetch(`/${segment}`, AT_ONCE);
-  assert.equal(clone.mock.callCount(), 6);
-  start();
-  await waitFor(() => adopted.length === 6);
-});
-
 test("a function is called once, by the first segment that playback does not wait for, which its source brings", async (t) => {
   const requests = withPlainFetch(t);
   let calls = 0;
@@ -269,7 +259,7 @@ test("a source with `keep` gets the segments that came before it ran, with their
   assert.deepEqual([adopt.mock.callCount(), bypassed.mock.calls.map((call) => call.arguments)], [0, [[7]]]);
 });
 
-test("every segment before a late Rivulet is counted, also those that are not held for it", async (t) => {
+test("six segments are held for a late Rivulet, and the others are counted", async (t) => {
   withPlainFetch(t);
   const arrived = deferred<SegmentSource>();
   const late = lazySource(arrived.promise);

@@ -60,6 +60,7 @@ test("what a player knows reaches the leader's engine, and what is not listed is
   const { open, engines, plain } = openBrowser(t);
   open();
   const follower = open();
+  await follower.ready;
   await bytesIn(await follower.fetch("/video.bin", { playback: { dueInMs: 500 } }));
   assert.deepEqual(engines[0]?.inits[0]?.playback, { dueInMs: 500 });
   assert.equal(await (await follower.fetch("/other.txt")).text(), "the origin's own");

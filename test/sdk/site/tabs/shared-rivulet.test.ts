@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { deferred, settled } from "../../../support/client/sample.ts";
 import { bytesIn } from "../../../support/client/site.ts";
 import { openBrowser, VIDEO_BYTES } from "../../../support/site/browser.ts";
@@ -130,16 +130,16 @@ test("a listener that was taken off hears nothing more", async (t) => {
 
 test("a page that is left keeps its stats until the listeners that send them have run", async (t) => {
   const { open, engines } = openBrowser(t);
-  const page = new EventTarget();
+  const page = asWindow(t);
   const figures: unknown[] = [];
   const onLead = () => () => void figures.push([tab.role, tab.stats.peerBytes]);
-  const tab = within(page, () => open({ onLead }));
+  const tab = open({ onLead });
   await tab.ready;
   Object.assign(engines[0] ?? {}, { stats: { ...tab.stats, peerBytes: 750 } });
   page.dispatchEvent(new Event("pagehide"));
   assert.deepEqual(figures, [["leader", 750]]);
   assert.deepEqual([tab.role, tab.stats.peerBytes], [undefined, 0]);
-  await within(page, () => tab.destroy());
+  await tab.destroy();
 });
 
 for (const [what, leaves, returns] of [
@@ -148,8 +148,8 @@ for (const [what, leaves, returns] of [
 ] as const)
   test(`a page that ${what} hands over, and joins again when it comes back`, async (t) => {
     const { open, engines } = openBrowser(t);
-    const page = new EventTarget();
-    const tab = within(page, () => open());
+    const page = asWindow(t);
+    const tab = open();
     await tab.ready;
     page.dispatchEvent(new Event(leaves));
     await waitFor(() => engines[0]?.state === "destroyed");
@@ -160,20 +160,19 @@ for (const [what, leaves, returns] of [
     page.dispatchEvent(new Event(returns));
     await waitFor(() => tab.state === "running");
     assert.deepEqual(await bytesIn(await tab.fetch("/video.bin")), VIDEO_BYTES);
-    await within(page, () => tab.destroy());
+    await tab.destroy();
     page.dispatchEvent(new Event(returns));
     assert.equal(tab.role, undefined);
   });
 
-/** Runs `act` with `page` in the place of the window, which Node lacks. */
-function within<T>(page: EventTarget, act: () => T): T {
-  const names = ["addEventListener", "removeEventListener"] as const;
-  for (const name of names) Object.assign(globalThis, { [name]: page[name].bind(page) });
-  try {
-    return act();
-  } finally {
-    for (const name of names) Reflect.deleteProperty(globalThis, name);
+/** Stands for the window, which Node lacks. */
+function asWindow(t: TestContext): EventTarget {
+  const page = new EventTarget();
+  for (const name of ["addEventListener", "removeEventListener"] as const) {
+    Object.assign(globalThis, { [name]: page[name].bind(page) });
+    t.after(() => Reflect.deleteProperty(globalThis, name));
   }
+  return page;
 }
 
 test("a relative URL means what it meant when it was asked for", async (t) => {
