@@ -44,8 +44,9 @@ export async function typeQuickStart(context: TestContext, folder: string, base 
   const url = `${site.url}${base}index.html`;
   const shown = "document.images[0]?.naturalWidth > 0";
   const first = await visit(context, url);
-  await first.page.waitForFunction(`${shown} && navigator.serviceWorker.controller`);
+  await first.page.waitForFunction(shown);
   await first.page.evaluate("Rivulet.current.fetch(document.images[0].src).then((file) => file.blob())");
+  await first.page.waitForFunction("navigator.serviceWorker.controller");
   // By default nothing waits for a peer, and on one machine the origin is the faster.
   await typeIn(folder, `${line} --set patience-ms=60000`);
   const second = await visit(context, url);

@@ -50,8 +50,8 @@ describe("while the engine's script loads on a first visit", () => {
     }
   }
 
-  it("the browser loads marked images itself, two at a time, unless the page sets `patienceMs`", async () => {
-    assert.deepEqual([await requested(""), await requested('data-patience-ms="5000"')], [2, 0]);
+  it("the browser loads marked images itself, unless the page sets `patienceMs`", async () => {
+    assert.deepEqual([await requested(""), await requested('data-patience-ms="5000"')], [4, 0]);
   });
 });
 

@@ -12,15 +12,11 @@ test("by default a page that the Service Worker controls from its start does not
     return stage.close();
   });
   await serveWorker(stage);
-  const tag = blankPage(stage.signalUrl, 'data-worker="/rivulet-sw.js"', { hasDefaults: true });
+  const tag = blankPage(stage.signalUrl, 'data-worker="/rivulet-sw.js" data-engine-start="eager"', {
+    hasDefaults: true,
+  });
   servePage(stage, "/first.html", tag);
-  servePage(
-    stage,
-    "/second.html",
-    // A visitor who was alone does not wait either.
-    `<script>localStorage.clear()</script>${tag}<img data-rivulet="/assets/image.svg" alt="">
-    <script>window.first = Promise.race([Rivulet.controlled, new Promise((resolve) => setTimeout(resolve, 0, "later"))])</script>`,
-  );
+  servePage(stage, "/second.html", `${tag}<img data-rivulet="/assets/image.svg" alt="">`);
   const { page } = await stage.open("/first.html");
   await page.waitForFunction("navigator.serviceWorker.controller");
   await controlled(page);
@@ -29,7 +25,7 @@ test("by default a page that the Service Worker controls from its start does not
   await page.waitForFunction("document.images[0].naturalWidth === 7");
   assert.deepEqual(
     await page.evaluate(
-      "Promise.all([first, document.images[0].dataset.rivuletState, Rivulet.current.state])",
+      "Promise.all([Rivulet.controlled, document.images[0].dataset.rivuletState, Rivulet.current.state])",
     ),
     [true, "done", "starting"],
   );

@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
+import { CATALOGUE } from "#sdk/platform/store/indexeddb-records.ts";
 import { blankPage, openStage, type StageOptions, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "#test/support/pages/visit.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
@@ -160,8 +161,9 @@ test("segments beyond the memory's limit are held on disk for the second viewer"
   const { stage, visit } = await openSite(t, { sizes: LONG_VIDEO, cacheControl: "no-store" });
   const first = await visit();
   await play(first, Object.keys(LONG_VIDEO));
-  assert.deepEqual([await hasWoken(first), await first.page.evaluate("caches.keys()")], [false, []]);
+  assert.equal(await hasWoken(first), false);
   await seed(first, "4.ts");
+  assert.deepEqual(await first.page.evaluate("caches.keys()"), []);
   const second = await stage.open("/bench.html");
   await waitForStats(second, ({ peers }) => peers.length === 1);
   assertRight(stage, await fetchAll(second, ["1.ts"]));
@@ -216,4 +218,29 @@ test("the manifest's URL means what it meant when the tag ran", async (t) => {
   const { page } = await stage.open("/app.html");
   await page.evaluate("history.pushState(null, '', '/hats/'); Rivulet.allow(); Rivulet.current.ready");
   assert.equal(await page.evaluate("Rivulet.current.sizeOf('/assets/a.bin')"), SIZE);
+});
+
+test("for a returning visitor who is alone, the Service Worker forgets an old deployment and yields to the site's own", async (t) => {
+  const { stage, visit } = await openSite(t, { cacheControl: "no-cache" });
+  const viewer = await visit('data-worker="/rivulet-sw.js"');
+  const { page } = viewer;
+  const hasCatalogue = () =>
+    page.evaluate(`new Promise((resolve) => (indexedDB.open("rivulet").onsuccess = ({ target: { result } }) => {
+      result.transaction("pieces").objectStore("pieces").getAllKeys().onsuccess = ({ target }) =>
+        resolve(target.result.some((key) => key.startsWith(${JSON.stringify(CATALOGUE)})));
+      result.close();
+    }))`);
+  await page.evaluate("Rivulet.current.ready");
+  await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
+  await waitFor(hasCatalogue);
+  await page.goto(`${stage.origin.url}/blank.html`);
+  await waitFor(() => page.evaluate("navigator.locks.query().then(({ held }) => held.length === 0)"));
+  await stage.deploy("a.bin", new Uint8Array(SIZE));
+  await page.goto(`${stage.origin.url}/site.html`);
+  await waitFor(async () => !(await hasCatalogue()));
+  assert.equal(await hasWoken(viewer), false);
+
+  stage.origin.files.set("/own.js", Buffer.from("onmessage = () => skipWaiting()"));
+  await page.evaluate("void navigator.serviceWorker.register('/own.js')");
+  await waitFor(() => page.evaluate("navigator.serviceWorker.controller?.scriptURL.endsWith('/own.js')"));
 });

@@ -216,10 +216,12 @@ describe("rivulet.js", () => {
   });
 
   it("says its version, and names each script of another one once", async () => {
-    for (const name of ["rivulet-core.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
+    for (const name of ["rivulet-beacon.js", "rivulet-panel.js"]) serve(cdn, `/${name}`, other(name));
     for (const name of ["rivulet-sw.js", "rivulet.js"]) serve(stage.origin, `/${name}`, other(name));
     assert.equal(
-      await open(`${tag('data-worker="/rivulet-sw.js"')}<script src="/rivulet.js"></script>`),
+      await open(
+        `${tag('data-worker="/rivulet-sw.js" data-beacon="/visits"')}<script src="/rivulet.js"></script>`,
+      ),
       "running",
     );
     await opensPanel();
@@ -227,7 +229,7 @@ describe("rivulet.js", () => {
     assert.equal(await viewer.page.evaluate("Rivulet.Rivulet.version"), VERSION);
     const lines = await waitFor(complaints, { until: ({ length }) => length >= 4 });
     assert.deepEqual(lines.map((line) => /mixes Rivulet (.*)\. Serve/.exec(line)?.[1]).sort(), [
-      `${VERSION} with rivulet-core.js of 9.9.9`,
+      `${VERSION} with rivulet-beacon.js of 9.9.9`,
       `${VERSION} with rivulet-panel.js of 9.9.9`,
       `${VERSION} with rivulet-sw.js of 9.9.9`,
       `9.9.9 with rivulet.js of ${VERSION}`,

@@ -43,14 +43,22 @@ describe("a site's Service Worker", () => {
       cacheControl: "max-age=0",
     });
     await serveWorker(stage);
-    viewer = await stage.open("/worker.html");
+    viewer = await stage.open("/worker.html", async (page) => {
+      await page.evaluateOnNewDocument(`for (const { prototype } of [MessagePort, ServiceWorker]) {
+        const { postMessage } = prototype;
+        prototype.postMessage = function (message, ...rest) {
+          window.isAlone ||= message?.company === false;
+          postMessage.call(this, message, ...rest);
+        };
+      }`);
+    });
     assert.equal(await controlled(viewer.page), true);
   });
   after(() => stage.close());
 
   /** The Service Worker takes a visitor to be alone 3 s after the page has told it that there are no peers. */
   async function waitUntilAlone(): Promise<void> {
-    await waitFor(() => viewer.page.evaluate(() => localStorage.getItem("rivulet: others out of reach")));
+    await waitFor(() => viewer.page.evaluate("window.isAlone"));
     const target = await viewer.context.waitForTarget((one) => one.type() === "service_worker");
     const serviceWorker = (await target.worker()) ?? assert.fail("There is no Service Worker.");
     for (const name of PROBES) {

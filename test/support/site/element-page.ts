@@ -2,8 +2,18 @@ import { watchElements } from "#sdk/site/elements/element-watcher.ts";
 import { elementServer } from "#sdk/site/elements/elements.ts";
 import type { AssetSource } from "#sdk/site/elements/files.ts";
 
-export const serveElements = (source: AssetSource, root: Document) =>
-  watchElements(elementServer(source), root);
+/** Returns a function that stops it. */
+export function serveElements(source: AssetSource, root: Document): () => void {
+  const { attachShadow } = Element.prototype;
+  const { serve, onEvent } = elementServer(source);
+  let isStopped = false;
+  const observer = watchElements({ serve, onEvent: (event) => isStopped || onEvent(event) }, root);
+  return () => {
+    isStopped = true;
+    observer.disconnect();
+    Element.prototype.attachShadow = attachShadow;
+  };
+}
 
 export const SVG = '<svg xmlns="http://www.w3.org/2000/svg" width="3" height="2"/>';
 

@@ -2,8 +2,8 @@ import { second } from "../base/time.ts";
 import type { TrackerStatus } from "../platform/tracker/discovery.ts";
 import { pageStorage } from "./page-storage.ts";
 
-/** What was unreachable. `tracker`: the signaling server. `peers`: every dial failed. `others`: the swarm was empty. */
-export type Party = "tracker" | "peers" | "others";
+/** What was unreachable. `tracker`: the signaling server. `peers`: every dial failed. */
+export type Party = "tracker" | "peers";
 
 /** Remembers what earlier pages of this browser failed to reach, so that the next page does not wait for it. */
 export interface Unreachable {

@@ -96,10 +96,9 @@ function start({ dataset }: HTMLScriptElement): void {
 
 /** False where the engine has work without a peer: other ways to find one, requests that wait for one, or an error to report. */
 function mayWait(options: GivenOptions, { engineStart, panel }: SiteOptions): boolean {
-  const needsEngine = options.authHeaders ?? options.superPeers ?? options.gateways ?? fixedWaitMs(options);
-  const isDebugged = panel || debugSetting(options.debug);
-  const canShare = isSecureContext && "RTCPeerConnection" in window && looksValid(options);
-  return engineStart !== "eager" && !needsEngine && !isDebugged && canShare;
+  if (engineStart === "eager" || panel || debugSetting(options.debug)) return false;
+  if (options.authHeaders || options.superPeers || options.gateways || fixedWaitMs(options)) return false;
+  return isSecureContext && "RTCPeerConnection" in window && looksValid(options);
 }
 
 function togglePanel(): Promise<void> {

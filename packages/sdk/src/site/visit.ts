@@ -115,12 +115,6 @@ export class Visit extends VisitState implements TabEnvironment {
       controller?.scriptURL === parseUrl(siteOptions.worker ?? "", this.base)?.href;
     const waiting = new WaitingPage({ options, wake, serviceWorker: isOurs ? this.controller : undefined });
     this.waiting = waiting;
-    // The site's own Service Worker needs help to replace Rivulet's.
-    if (hasRivuletName(controller))
-      void navigator.serviceWorker.ready.then((registration) => {
-        registration.addEventListener("updatefound", wake);
-        if (registration.installing ?? registration.waiting) wake();
-      });
     const loadPlugins = () => {
       for (const name of this.isWanted ? [] : scripts.built.waiting)
         scripts.load(name).then(({ start }) => {
@@ -144,10 +138,7 @@ export class Visit extends VisitState implements TabEnvironment {
   }
 
   #whenJoined(timeoutAt: number): Promise<void> {
-    return within(
-      timeoutAt - performance.now(),
-      this.site.then(({ page }) => page, Boolean),
-    );
+    return within(timeoutAt - performance.now(), this.site.catch(Boolean));
   }
 
   #count(reason: FallbackReason, bytes: number): void {

@@ -19,13 +19,12 @@ export interface ElementServer {
 
 /**
  * Finds all elements with `data-rivulet`, in the document and in shadow roots, including those that are added or get the
- * attribute later. Returns a function that stops it.
+ * attribute later.
  */
-export function watchElements({ serve, onEvent }: ElementServer, root: Document): () => void {
+export function watchElements({ serve, onEvent }: ElementServer, root: Document): MutationObserver {
   /** A picture's `source` elements are served with its `img`. */
   const served = new WeakMap<Node, Serving>();
   const found = new Set<Element | null>();
-  const stopped = new AbortController();
 
   const check = (element: Element) => {
     if (element.shadowRoot) observe(element.shadowRoot);
@@ -40,8 +39,7 @@ export function watchElements({ serve, onEvent }: ElementServer, root: Document)
   };
   const observe = (root: Document | ShadowRoot) => {
     observer.observe(root, { childList: true, subtree: true, attributeFilter: OBSERVED });
-    for (const name of EVENTS)
-      root.addEventListener(name, onEvent, { capture: true, signal: stopped.signal });
+    for (const name of EVENTS) root.addEventListener(name, onEvent, true);
     search(root);
   };
   const serveFound = () => {
@@ -71,16 +69,12 @@ export function watchElements({ serve, onEvent }: ElementServer, root: Document)
   // Observers do not report a shadow root that is attached to an element in the document.
   prototype.attachShadow = function (init) {
     const shadow = attachShadow.call(this, init);
-    if (!stopped.signal.aborted) observe(shadow);
+    observe(shadow);
     return shadow;
   };
   observe(root);
   serveFound();
-  return () => {
-    stopped.abort();
-    observer.disconnect();
-    prototype.attachShadow = attachShadow;
-  };
+  return observer;
 }
 
 /** The element itself, after the `source` elements of its picture. */

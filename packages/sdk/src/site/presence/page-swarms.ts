@@ -59,7 +59,8 @@ export class PageSwarms {
     if (service.exclude?.some((prefix) => both.some((one) => one.startsWith(prefix.replace(/\/?$/, "/")))))
       return;
     const segment = canonical(url);
-    if (TOKEN.test(title) && TOKEN.test(segment)) throw new Error("Viewers with tokens never meet.");
+    // Viewers who each have their own token never meet.
+    if (TOKEN.test(title) && TOKEN.test(segment)) throw new Error(title);
     this.#tracks.played(segment);
     for (const name of [title, new Headers(headers).has("range") ? segment : this.#tracks.nameOf(segment)])
       if (name) this.#join(await idOf(`rivulet stream swarm ${name}`));

@@ -25,15 +25,13 @@ export interface PresenceParts {
   /** By the visitor's conditions and the options. */
   limit(): SharingLimit;
   dial(): WebSocket;
+  /** Another visitor is in one of the page's swarms, or the server refuses the page and the engine can say why. */
+  wake(): void;
   /** The peer ids of this browser's other tabs, which are no reason to start an engine. */
   ownPeers(): Promise<readonly unknown[]>;
 }
 
 interface PresenceEvents {
-  /** Another visitor is in one of the page's swarms. */
-  peer: undefined;
-  /** The server refuses the page. The engine can say why. */
-  refused: undefined;
   /** Any of the getters may have changed. */
   change: undefined;
   /** The last chance to send on this socket. */
@@ -85,7 +83,7 @@ export class Presence extends Emitter<PresenceEvents> {
     this.#socket = socket;
     socket.onopen = async () =>
       this.send({ type: "hello", version: SIGNAL_VERSION, ...(await this.#parts.identity), policy: true });
-    socket.onmessage = ({ data }) => this.#receive(data).catch(() => this.emit("refused", undefined));
+    socket.onmessage = ({ data }) => this.#receive(data).catch(this.#parts.wake);
     socket.onclose = () => this.#reconnect();
     this.#expectMessage();
   }
@@ -149,9 +147,8 @@ export class Presence extends Emitter<PresenceEvents> {
     } else if (type === "peers") await this.#onPeers(message);
     else if (type === "introduce" && this.#connects) {
       if (this.queued.length < MAX_QUEUED) this.queued.push(message);
-      this.emit("peer", undefined);
-    } else if (type === "error" && message.code !== "draining" && !message.about?.to)
-      this.emit("refused", undefined);
+      this.#parts.wake();
+    } else if (type === "error" && message.code !== "draining" && !message.about?.to) this.#parts.wake();
   }
 
   async #onPeers({ content, peers, members }: PeersMessage): Promise<void> {
@@ -161,7 +158,7 @@ export class Presence extends Emitter<PresenceEvents> {
       if (own.includes(to) || !this.#connects) continue;
       // The other page may be waiting too, and then loads its engine in parallel.
       this.send({ type: "introduce", to, content, ...PROBE });
-      this.emit("peer", undefined);
+      this.#parts.wake();
     }
     this.swarms.set(content, members || 1);
     this.emit("change", undefined);

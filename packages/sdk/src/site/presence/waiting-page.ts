@@ -34,7 +34,7 @@ export class WaitingPage {
   /** Settles when all that the page has loaded so far is announced. */
   #joined: Promise<unknown>;
   #isLate = false;
-  #leaveTabs = (): void => undefined;
+  #leave!: () => void;
 
   /** @throws where the browser lacks an API, or refuses the server's URL. */
   constructor(parts: WaitingParts) {
@@ -47,18 +47,17 @@ export class WaitingPage {
       cohort: this.cohort,
       limit: () => limitOf(options),
       dial: () => new WebSocket(socketUrl(signal, String(token))),
+      wake,
       ownPeers: heldLocks,
     });
     this.presence = presence;
     this.swarms = new PageSwarms(options, (swarm) => presence.join(swarm));
-    presence.on("peer", wake);
-    presence.on("refused", wake);
     this.#enter();
-    const leave = () => {
-      presence.release()?.close();
-      this.#leaveTabs();
-    };
-    watchPageAway(leave, () => this.#enter(), this.#stopped.signal);
+    watchPageAway(
+      () => this.#leave(),
+      () => this.#enter(),
+      this.#stopped.signal,
+    );
     const useManifest = async () => {
       if (!manifest) return;
       const content = await this.swarms.useManifest(manifest);
@@ -82,19 +81,19 @@ export class WaitingPage {
   /** Settles when the server has said who is in the page's swarms. After one timeout nothing waits any more. */
   async responded(timeoutMs: number): Promise<void> {
     if (this.#isLate) return;
-    const { presence } = this;
-    await within(
-      timeoutMs,
-      this.#joined.then(() => this.#until(() => !presence.isPending)),
-    );
-    this.#isLate = presence.isPending;
+    let isLate = true;
+    const responding = this.#joined.then(async () => {
+      await this.#until(() => !this.presence.isPending);
+      isLate = false;
+    });
+    await within(timeoutMs, responding);
+    this.#isLate = isLate;
   }
 
   /** Closes the socket, unless the engine has taken it. */
   stop(): void {
     this.#stopped.abort();
-    this.presence.release()?.close();
-    this.#leaveTabs();
+    this.#leave();
   }
 
   async #until(holds: () => unknown): Promise<void> {
@@ -112,7 +111,11 @@ export class WaitingPage {
     const channel = ifAllowed(() => new BroadcastChannel(name));
     channel?.addEventListener("message", wake);
     const left = new Promise<void>((resolve) => {
-      this.#leaveTabs = () => resolve(channel?.close());
+      this.#leave = () => {
+        this.presence.release()?.close();
+        channel?.close();
+        resolve();
+      };
     });
     this.identity.then(({ peer }) => navigator.locks.request(peer, () => left)).catch(() => undefined);
     void heldLocks().then((held) => held.includes(name) && wake());

@@ -5,7 +5,7 @@ import { isMarked, marked } from "../../platform/origin/mark.ts";
 import { ifAllowed } from "../csp.ts";
 import { startedMedia } from "../started-media.ts";
 import type { Tab } from "../tabs/messages.ts";
-import type { RequestLog } from "./request-log.ts";
+import type { RequestLog, TappedRequest } from "./request-log.ts";
 import { tapRequest } from "./request-tap.ts";
 
 /** How much is kept until an engine runs. Copies of ranges leave room for the reports of what must not be seeded. */
@@ -77,17 +77,26 @@ class PageLoads {
     };
     if (document.readyState === "loading") addEventListener("DOMContentLoaded", onParsed, { once: true });
     else onParsed();
-    log.listeners.push((request) =>
-      tapRequest(request, {
-        report,
-        mayBeListed: (url) => !this.#tab || this.#tab.sizeOf(url) !== undefined,
-        onMarked: (url) => {
-          if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
-            ownRequests.shift();
+    const tap = (request: TappedRequest, isLate = false) =>
+      tapRequest(
+        request,
+        {
+          report,
+          mayBeListed: (url) => !this.#tab || this.#tab.sizeOf(url) !== undefined,
+          onMarked: (url) => {
+            if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
+              ownRequests.shift();
+          },
+          hasRoom: () => this.#queuedBytes < MAX_QUEUED_BYTES / 2,
         },
-        hasRoom: () => this.#queuedBytes < MAX_QUEUED_BYTES / 2,
-      }),
-    );
+        isLate,
+      );
+    for (const request of log.ranges.splice(0)) tap(request, true)?.catch(() => undefined);
+    const before = watchers.size > 1 ? log.listener : undefined;
+    log.listener = (request) => {
+      const sent = before?.(request);
+      return tap({ ...request, sent: sent ?? request.sent }) ?? sent;
+    };
     watchPlayers(report, isControlled);
   }
 

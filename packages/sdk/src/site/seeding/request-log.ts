@@ -1,10 +1,13 @@
+import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
 import { observeTimings, type Timing } from "../../platform/loads.ts";
+import { isMarked } from "../../platform/origin/mark.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 import { isPersonal } from "../personal.ts";
 
 const MAX_PERSONAL = 1000;
 const MAX_TIMINGS = 5000;
+const MAX_COPIED_BYTES = 12 * MIB;
 
 /** A GET request of one of the page's scripts. */
 export interface TappedRequest {
@@ -25,8 +28,21 @@ export class RequestLog {
   readonly timings: Timing[] = [];
   /** Of those, the ones that a waiting page has counted. */
   readonly counted = new Set<Timing>();
-  /** One that returns a promise replaces that of `fetch`. */
-  readonly listeners: ((request: TappedRequest) => Promise<Response> | undefined)[] = [];
+  /** Small ranges, with copies of their responses: browsers' HTTP caches do not give those back. */
+  readonly ranges: TappedRequest[] = [];
+  #copiedBytes = 0;
+  /** The engine's tabs replace it. A promise that it returns replaces that of `fetch`. */
+  listener = (request: TappedRequest): Promise<Response> | undefined => {
+    const { url, headers, sent } = request;
+    const [, first, last] = /=(\d+)-(\d+)$/.exec(headers.get("range") ?? "") ?? [];
+    if (!last || isMarked(url)) return;
+    this.#copiedBytes += Number(last) - Number(first);
+    if (this.#copiedBytes > MAX_COPIED_BYTES) return;
+    if (!("then" in sent)) return void this.ranges.push(request);
+    const copying = sent.then((response) => (response.status === 206 ? response.clone() : response));
+    this.ranges.push({ ...request, sent: copying });
+    return copying.then(() => sent);
+  };
 
   constructor() {
     observeTimings((timing) => this.timings.length < MAX_TIMINGS && this.timings.push(timing), {
@@ -59,10 +75,7 @@ export class RequestLog {
     const url = parseUrl(String(address), pageUrl())?.href;
     if (!url?.startsWith("http") || !/^get$/i.test(method)) return;
     if (isPersonal(request.headers) && this.personal.size < MAX_PERSONAL) this.personal.add(url);
-    return this.listeners.reduce(
-      (sent, listener) => listener({ ...request, url, sent }) ?? sent,
-      request.sent,
-    );
+    return this.listener({ ...request, url });
   }
 }
 

@@ -17,10 +17,14 @@ interface TapParts {
   readonly hasRoom: () => boolean;
 }
 
-/** Reports a script's request, and copies a range: browsers' HTTP caches do not give those back without risking a request. */
+/**
+ * Reports a script's request, and copies a range: browsers' HTTP caches do not give those back without risking a request.
+ * `isLate`: it was sent before the engine started.
+ */
 export function tapRequest(
   { url, headers, sent, cache }: TappedRequest,
   { report, mayBeListed, onMarked, hasRoom }: TapParts,
+  isLate = false,
 ): Promise<Response> | undefined {
   if (isMarked(url)) return void onMarked(url);
   if (isPersonal(headers)) return void report({ kind: "request", url, isPersonal: true });
@@ -48,8 +52,11 @@ export function tapRequest(
   const onChange = () => {
     if (sent.readyState !== sent.DONE) return;
     stop();
-    const lines = sent.getAllResponseHeaders().matchAll(/^(cache-control|vary): (.*)/gim);
+    const lines = sent.getAllResponseHeaders().matchAll(/^(cache-control|vary|content-range): (.*)/gim);
     const head = new Headers([...lines].map(([, name = "", value = ""]): [string, string] => [name, value]));
+    // The page may have sent another request with the same object.
+    const isSameRange = head.get("content-range")?.startsWith(`bytes ${first}-`);
+    if (isLate && !(isSameRange && sent.responseURL === url)) return;
     onResponse(sent.status, head, () => new Blob([sent.response]).arrayBuffer());
   };
   const stop = () => sent.removeEventListener("readystatechange", onChange);

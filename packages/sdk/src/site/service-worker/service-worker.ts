@@ -9,6 +9,8 @@ import { isPersonal } from "../personal.ts";
 import { readCache } from "../seeding/cache-reader.ts";
 import { sendParts, sendWhole } from "../seeding/remote-cache.ts";
 import { hasRivuletName, STAND_IN } from "../service-worker-name.ts";
+import type { Heartbeat } from "../tabs/election.ts";
+import { tabsName } from "../tabs/site-tabs.ts";
 import { Downloads } from "./downloads.ts";
 import { KeepAlive } from "./keep-alive.ts";
 import { fileRequestOf, type ListedFile } from "./listed-files.ts";
@@ -114,8 +116,8 @@ scope.addEventListener("message", (event) => {
     case "guarded":
       return players.setGuarded(pageId);
     case "waiting":
-      if (leaders.get(message.manifest)) return;
       peerHistory.record(message.manifest, false);
+      if (isStandalone) wakeForSiteWorker(message.manifest);
       return event.waitUntil(manifests.dropOutdated(message.manifest, message.content));
     case "here":
       return event.ports[0]?.postMessage("here");
@@ -182,6 +184,20 @@ async function claim(
       players.addLatePage(id, id === pageId ? media : undefined);
   for (const url of media) recordPlayer(pageId, url);
   return scope.clients.claim();
+}
+
+/** The site's own Service Worker needs an awake page to replace this one (service-worker-handover.ts). */
+function wakeForSiteWorker(manifest: string): void {
+  const registration = scope.registration as ServiceWorkerRegistration;
+  const check = () => {
+    const next = registration.installing ?? registration.waiting;
+    if (!next || hasRivuletName(next)) return;
+    const tabs = new BroadcastChannel(tabsName({ manifest }));
+    tabs.postMessage({ type: "awake?" } satisfies Heartbeat);
+    tabs.close();
+  };
+  registration.onupdatefound = check;
+  check();
 }
 
 async function sendClients(port: MessagePort | undefined): Promise<void> {

@@ -2,7 +2,7 @@ import type { GivenOptions } from "../../client/options.ts";
 import { pageUrl, parseUrl } from "../../platform/urls.ts";
 
 /** The name of the leader's lock, and of the channel of the tabs that share its engine. */
-export function tabsName({ manifest, signal = "/" }: GivenOptions): string {
+export function tabsName({ manifest, signal = "/" }: Partial<GivenOptions>): string {
   return `rivulet 2 ${parseUrl(manifest ?? signal, pageUrl())?.href}`;
 }
 
