@@ -27,6 +27,8 @@ function run(t: TestContext, id: string, connect = new MemoryHub().connect) {
     },
   });
   t.after(() => runner.stop());
+  // As when a policy file is loaded: the first subscriptions must survive it.
+  runner.turn();
   runner.start();
   return { swarms, cluster, runner, links };
 }

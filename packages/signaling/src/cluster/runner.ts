@@ -67,12 +67,13 @@ export class ClusterRunner {
     this.turn();
   }
 
-  /** Performs the cluster's effects. To be called after everything that may have caused some. */
+  /** Performs the cluster's effects. To be called after everything that may have caused some; before `start` they wait. */
   turn(): void {
     const { cluster, now } = this.#parts;
+    if (!this.#backplane) return;
     for (const effect of cluster.take()) {
       if (effect.type === "publish") this.publish(effect.channel, effect.text);
-      else this.#backplane?.[effect.type](effect.channel);
+      else this.#backplane[effect.type](effect.channel);
     }
     if (this.#flush !== undefined || this.#beats === undefined || !cluster.hasNews) return;
     this.#flush = setTimeout(() => {
