@@ -43,7 +43,7 @@ export interface Service {
   /** Its fields of every welcome. */
   readonly welcome?: Partial<WelcomeMessage>;
   /** Takes a message that has limits of its own, before the rate limits apply. Called for every message. */
-  absorb?(connection: ConnectionId, incoming: Incoming, now: number): true | undefined;
+  absorb?(connection: ConnectionId, incoming: Incoming, now: number): boolean;
   /** A message of a type that the core does not handle. */
   receive?(client: Client, message: ClientMessage): Outgoing[] | undefined;
   /** A payload from another process; see `ClusterPort.carry`. */
@@ -74,9 +74,12 @@ export interface Service {
 /** The services of one server, in the order of their registration. */
 export class Services {
   readonly all: Service[] = [];
+  /** Those with `absorb`, so that a relayed message does not visit the others. */
+  readonly absorbing: Service[] = [];
 
   add<Added extends Service>(service: Added): Added {
     this.all.push(service);
+    if (service.absorb) this.absorbing.push(service);
     return service;
   }
 

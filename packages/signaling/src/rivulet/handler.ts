@@ -50,7 +50,7 @@ export class RivuletHandler implements ProtocolHandler {
   }
 
   absorb(connection: ConnectionId, incoming: Incoming, now: number): boolean {
-    return this.#parts.services.first((service) => service.absorb?.(connection, incoming, now)) ?? false;
+    return this.#parts.services.absorbing.some((service) => service.absorb?.(connection, incoming, now));
   }
 
   receive(connection: ConnectionId, incoming: Incoming, now: number): Outgoing[] {

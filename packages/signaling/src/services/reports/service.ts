@@ -32,15 +32,15 @@ export class Reports implements Service {
   }
 
   /** Reports take nothing from the limits that announces and introductions need, unless they break their own. */
-  absorb(connection: ConnectionId, incoming: Incoming, now: number): true | undefined {
-    if (!REPORT_START.every((byte, at) => incoming.data[at] === byte)) return undefined;
+  absorb(connection: ConnectionId, incoming: Incoming, now: number): boolean {
+    if (!REPORT_START.every((byte, at) => incoming.data[at] === byte)) return false;
     const bytes = incoming.data.length;
     const session = this.#core.rivulet.sessions.get(connection);
-    if (session?.peer === undefined || !this.audience.expects(connection, bytes, now)) return undefined;
+    if (session?.peer === undefined || !this.audience.expects(connection, bytes, now)) return false;
     const read = readMessage(incoming, this.#core.options.maxMessageBytes);
     if ("message" in read && this.receive({ ...session, connection, bytes, now }, read.message)) return true;
     this.audience.count("malformed");
-    return undefined;
+    return false;
   }
 
   receive({ connection, caller, bytes, now }: Omit<Client, "peer">, report: ClientMessage): [] | undefined {
