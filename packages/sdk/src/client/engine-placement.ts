@@ -1,5 +1,6 @@
 import { MIB } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
+import { second } from "../base/time.ts";
 import type { Hasher, Transport } from "../engine/ports.ts";
 import type { CreatePeer } from "../platform/webrtc/peer-connection.ts";
 import type { CreateEngine } from "../runtime/running-engine.ts";
@@ -11,6 +12,7 @@ import type { SessionParts } from "./session-parts.ts";
 
 /** An engine in the page defers store writes, up to this size, while the page is busy and waits for bytes. */
 const MAX_HELD_BYTES = 64 * MIB;
+const WORKER_DOWNLOAD_MS = 2 * second;
 
 interface PlacementParts extends Pick<SessionParts, "options" | "environment" | "problem"> {
   readonly transport: Transport | CreatePeer;
@@ -33,10 +35,13 @@ export function placeEngine(parts: PlacementParts): EnginePlacement {
   const { store, quotaBytes, memoryBytes } = options;
   const settings = { store, quotaBytes, memoryBytes };
   const worker = new WorkerEngine({ started, createPeer: transport, store: settings, problem });
+  // An engine in the page would have to download the very script that the worker is waiting for.
+  const downloadMs = environment.workerScript && !options.engineWorker ? WORKER_DOWNLOAD_MS : 0;
+  const waitMs = downloadMs + workerTimeoutMs(options);
   // A site that did not ask for a worker has nothing to fix.
   const onUnusable = options.engineWorker ? problem : undefined;
   return {
-    ready: async () => (await worker.ready(workerTimeoutMs(options), onUnusable)) ?? inPage(parts).ready(),
+    ready: async () => (await worker.ready(waitMs, onUnusable)) ?? inPage(parts).ready(),
     close: () => worker.end(),
   };
 }
