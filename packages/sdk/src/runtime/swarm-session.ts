@@ -52,7 +52,8 @@ export class SwarmSession {
   readonly self: PeerId;
   /** Resolves at the tracker's first announce response. From then on it lists this peer to others. */
   readonly announced: Promise<void>;
-  readonly #engine: Engine;
+  /** For reading its state. */
+  readonly engine: Omit<Engine, "step">;
   readonly #runner: EngineRunner;
   readonly #connections: PeerConnections;
   readonly #signaling: Discovery;
@@ -65,7 +66,8 @@ export class SwarmSession {
     this.self = parts.self.peer;
     this.#now = now;
     this.#signaling = parts.signaling;
-    this.#engine = new Engine({ self: this.self, random, hash: parts.hash, ...(options && { options }) });
+    const engine = new Engine({ self: this.self, random, hash: parts.hash, ...(options && { options }) });
+    this.engine = engine;
     this.#connections = new PeerConnections({ transport, randomBytes, input, onChunk: () => undefined });
     const connections = this.#connections;
     // What is delivered is on disk, so nobody has to read it first.
@@ -78,7 +80,7 @@ export class SwarmSession {
       onEvent,
     });
     const perform = performBesideEngine({ input, piecesOf: () => parts.pieces, connections }, inPage);
-    this.#runner = new EngineRunner({ engine: this.#engine, perform, now });
+    this.#runner = new EngineRunner({ engine, perform, now });
     const timeoutMs = TRACKER_TIMEOUT_MS;
     const listener = trackerInputs({ input, connections, onState: onTracker, onRefused, timeoutMs });
     const announced = deferred();
@@ -102,27 +104,12 @@ export class SwarmSession {
   }
 
   peers(): PeerReport[] {
-    return this.#engine.peers(this.#now());
+    return this.engine.peers(this.#now());
   }
 
   /** Whether this peer has a piece. */
   has(content: ContentId, piece: number): boolean {
-    return this.#engine.have(content)?.has(piece) ?? false;
-  }
-
-  /** How many pieces of a content a connected peer has. */
-  pieceCountOf(peer: PeerId, content: ContentId): number {
-    return this.#engine.pieceCountOf(peer, content);
-  }
-
-  /** Whether a connected peer lacks a piece and wants it. */
-  isWanted(content: ContentId, piece: number): boolean {
-    return this.#engine.isWanted(content, piece);
-  }
-
-  /** How many connected peers have a piece. */
-  copies(content: ContentId, piece: number): number {
-    return this.#engine.copies(content, piece);
+    return this.engine.have(content)?.has(piece) ?? false;
   }
 
   get tracker(): TrackerStatus {

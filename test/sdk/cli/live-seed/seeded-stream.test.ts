@@ -21,7 +21,7 @@ test("a segment that failed is requested again, after a delay that doubles", asy
     self: peerNo(1),
     input: ({ type }: Input) => void (type === "wanted" && wantedAt.push(now)),
     peers: () => [{ peer: peerNo(2) }],
-    copies: () => 1,
+    engine: { copies: () => 1 },
   };
   const stream = new SeededStream({
     session: session as unknown as SwarmSession,

@@ -160,6 +160,6 @@ export class SeededStream {
     if (!geometry.hasResource(resource)) return false;
     const { first, count } = geometry.piecesOf(resource);
     const last = first + count - 1;
-    return session.copies(content, last) > 0 || session.isWanted(content, last);
+    return session.engine.copies(content, last) > 0 || session.engine.isWanted(content, last);
   }
 }

@@ -13,7 +13,6 @@ import { WORKER_NAME, type WorkerHello } from "../start-worker.ts";
 import { type PreparedEngine, prepareEngine } from "./local-engine.ts";
 import {
   type Batch,
-  type ContentKind,
   decodeErrors,
   encodeErrors,
   type FromWorker,
@@ -163,12 +162,12 @@ export class EngineHost {
   }
 
   /** Returns the pieces that an earlier visit stored. */
-  async load(content: ContentId, resources: ResourceColumns, kind: ContentKind): Promise<readonly number[]> {
-    const geometry = new Geometry(
-      manifestOf(resources, kind === "live"),
-      kind.startsWith("private"),
-      kind === "private-live",
-    );
+  async load(
+    content: ContentId,
+    resources: ResourceColumns,
+    kind: Pick<Geometry, "live" | "isPrivate" | "isBroadcast">,
+  ): Promise<readonly number[]> {
+    const geometry = new Geometry(manifestOf(resources, kind.live), kind.isPrivate, kind.isBroadcast);
     const { stored = [] } = (await this.#engine?.load(content, geometry)) ?? {};
     this.#known.set(content, { have: new Set(stored), first: geometry.first });
     return stored;

@@ -25,8 +25,6 @@ export type OpenStore = (
   onProblem: (error: RivuletError) => void,
 ) => Promise<PieceStore>;
 
-export type ContentKind = "fixed" | "live" | "private" | "private-live";
-
 /** A call of a method of `EngineHost`. With an `id`, the page awaits its result. */
 export interface ToWorker {
   readonly name: string;

@@ -56,8 +56,7 @@ export class WorkerContent implements RunningContent {
 
   async load(): Promise<void> {
     const { content, geometry, call } = this.#parts;
-    const { isPrivate, isBroadcast } = geometry;
-    const kind = isBroadcast ? (isPrivate ? "private-live" : "live") : isPrivate ? "private" : "fixed";
+    const kind = { live: geometry.live, isPrivate: geometry.isPrivate, isBroadcast: geometry.isBroadcast };
     this.#have = new Set(await call("load", [content, this.#newResources(), kind]));
   }
 

@@ -8,7 +8,7 @@ import type { PeerReport } from "../../engine/engine.ts";
 import type { Input, WantId } from "../../engine/io.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
-import { within } from "../../platform/timers.ts";
+import { deferred, within } from "../../platform/timers.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
@@ -63,7 +63,7 @@ export class WorkerEngine implements RunningEngine {
   readonly #calls = new PendingCalls();
   #messages: ToWorker[] = [];
   #transfer: Transferable[] = [];
-  #onPeersGone = (): void => undefined;
+  #peersGone: ReturnType<typeof deferred> | undefined;
 
   constructor(parts: WorkerEngineParts) {
     const { started, createPeer, store } = parts;
@@ -150,10 +150,8 @@ export class WorkerEngine implements RunningEngine {
     this.#listener = undefined;
     await within(LAST_WRITES_MS, this.#call("close", []).catch(Boolean));
     if (this.#peers.size === 0) return this.end();
-    const gone = new Promise<void>((resolve) => {
-      this.#onPeersGone = resolve;
-    });
-    void within(BYE_MS, gone).then(() => this.end());
+    this.#peersGone = deferred();
+    void within(BYE_MS, this.#peersGone.promise).then(() => this.end());
   }
 
   /** Ends the worker immediately. */
@@ -197,7 +195,7 @@ export class WorkerEngine implements RunningEngine {
         return this.#perform(message.effect);
       case "peers":
         if (this.#worker) this.#peers.receive(message.message);
-        if (this.#peers.size === 0) this.#onPeersGone();
+        if (this.#peers.size === 0) this.#peersGone?.resolve();
         return;
       case "ping":
         return this.#notify("pong", []);

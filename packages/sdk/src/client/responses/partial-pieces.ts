@@ -1,4 +1,5 @@
 import { MIB } from "../../base/bytes.ts";
+import { Spans } from "../../base/spans.ts";
 
 /** The oldest are dropped beyond this. */
 const MAX_BYTES = 8 * MIB;
@@ -6,7 +7,7 @@ const MAX_BYTES = 8 * MIB;
 interface PartialPiece {
   readonly bytes: Uint8Array;
   /** The filled ranges, as [start, end) in the piece. */
-  spans: readonly (readonly [number, number])[];
+  readonly spans: Spans;
 }
 
 /** Assembles pieces from the parts that several responses delivered: a page's byte ranges rarely end where pieces do. */
@@ -20,14 +21,10 @@ export class PartialPieces {
     part: { readonly bytes: Uint8Array; readonly offset: number; readonly length: number },
   ): Uint8Array | undefined {
     const { bytes, offset, length } = part;
-    const partial = this.#take(piece) ?? { bytes: new Uint8Array(length), spans: [] };
+    const partial = this.#take(piece) ?? { bytes: new Uint8Array(length), spans: new Spans() };
     partial.bytes.set(bytes, offset);
-    let [start, end] = [offset, offset + bytes.byteLength];
-    const disjoint = partial.spans.filter(([from, to]) => to < start || from > end);
-    for (const span of partial.spans)
-      if (!disjoint.includes(span)) [start, end] = [Math.min(start, span[0]), Math.max(end, span[1])];
-    if (end - start === length) return partial.bytes;
-    partial.spans = [...disjoint, [start, end]];
+    partial.spans.add(offset, offset + bytes.byteLength);
+    if (partial.spans.size === length) return partial.bytes;
     this.#pieces.set(piece, partial);
     this.#bytes += length;
     for (const oldest of this.#pieces.keys()) if (this.#bytes > MAX_BYTES) this.#take(oldest);
@@ -37,7 +34,7 @@ export class PartialPieces {
   /** The first run of bytes that a partial piece has, from byte `offset` of it on. Unverified. */
   firstRun(piece: number): { readonly offset: number; readonly bytes: Uint8Array } | undefined {
     const partial = this.#pieces.get(piece);
-    const [first] = [...(partial?.spans ?? [])].sort(([a], [b]) => a - b);
+    const first = partial?.spans.all[0];
     return partial && first && { offset: first[0], bytes: partial.bytes.subarray(...first) };
   }
 

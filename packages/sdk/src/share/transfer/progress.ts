@@ -104,7 +104,7 @@ export class ShareStatus {
 
   /** How many connected peers have the piece. */
   copies(piece: number): number {
-    return this.#swarm?.copies(this.#content, piece) ?? 0;
+    return this.#swarm?.engine.copies(this.#content, piece) ?? 0;
   }
 
   setSwarm(swarm: SwarmSession, peerFacts: PeerFacts): void {
@@ -185,7 +185,7 @@ export class ShareStatus {
     return swarm.peers().map(({ peer, ...stats }) => ({
       id: peer,
       ...stats,
-      complete: this.#completeOf(peer, swarm.pieceCountOf(peer, this.#content)),
+      complete: this.#completeOf(peer, swarm.engine.pieceCountOf(peer, this.#content)),
     }));
   }
 
