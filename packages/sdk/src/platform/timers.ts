@@ -13,13 +13,18 @@ export function sleep(ms: number): Promise<void> {
   return ms > 0 ? new Promise((resolve) => setTimeout(resolve, ms)) : Promise.resolve();
 }
 
-/** Settles with the promise, or with undefined after this time, ms, whichever comes first. */
-export async function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
+/** Settles with the promise, or after this time, ms, whichever comes first. */
+export async function within(ms: number, promise: Promise<unknown>): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), ms);
+  const late = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, ms);
   });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+  await Promise.race([promise, late]).finally(() => clearTimeout(timer));
+}
+
+/** As `within`, with the promise's result; undefined if it is late. */
+export function resultWithin<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
+  return Promise.race([promise, within(ms, promise).then(() => undefined)]);
 }
 
 interface Deferred {

@@ -8,7 +8,7 @@ import type { PeerReport } from "../../engine/engine.ts";
 import type { Input, WantId } from "../../engine/io.ts";
 import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { PendingCalls } from "../../platform/pending-calls.ts";
-import { deferred, within } from "../../platform/timers.ts";
+import { deferred, resultWithin, within } from "../../platform/timers.ts";
 import { PagePeers } from "../../platform/webrtc/handed-over.ts";
 import type { CreatePeer } from "../../platform/webrtc/peer-connection.ts";
 import type { PageEffect } from "../../runtime/engine-runner.ts";
@@ -93,7 +93,7 @@ export class WorkerEngine implements RunningEngine {
     void hello.then((received) => {
       if (received?.version !== MESSAGES_VERSION) onUnusable?.(unusable(url, received));
     });
-    if (!canRun(await within(waitMs, hello))) return void this.end();
+    if (!canRun(await resultWithin(waitMs, hello))) return void this.end();
     return (settings, listener) => {
       this.#listener = listener;
       this.#notify("create", [settings]);

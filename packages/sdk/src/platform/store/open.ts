@@ -1,7 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
-import { within } from "../timers.ts";
+import { resultWithin } from "../timers.ts";
 import { IndexedDbStore } from "./indexeddb.ts";
 import { DATABASE } from "./indexeddb-records.ts";
 import { LateStore } from "./late.ts";
@@ -37,12 +37,12 @@ export async function openStore(given: OpenStoreOptions): Promise<PieceStore> {
     return undefined;
   });
   const opened = opening.then((disk) => disk ?? memory);
-  return (await within(options.openWaitMs, opened)) ?? new LateStore(memory, opening);
+  return (await resultWithin(options.openWaitMs, opened)) ?? new LateStore(memory, opening);
 }
 
 /** Some browsers never complete a request to open a database: while another tab upgrades it, or after a crash. */
 async function openInTime(opening: Promise<IndexedDbStore>, timeoutMs: number): Promise<IndexedDbStore> {
-  const store = await within(timeoutMs, opening);
+  const store = await resultWithin(timeoutMs, opening);
   if (store) return store;
   // It may still open, and nobody would use it then.
   opening.then((late) => late.close()).catch(() => undefined);
