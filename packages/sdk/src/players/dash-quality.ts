@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import type { DashPlayer, DashQualityRendered } from "./dash-api.ts";
 import type { SegmentSource } from "./segment-source.ts";
 
@@ -9,12 +10,8 @@ export function measureDash(player: DashPlayer, source: SegmentSource): () => vo
     bitrates.set(mediaType, newRepresentation?.bandwidth ?? 0);
   };
   const measure = () => {
-    let media: HTMLMediaElement;
-    try {
-      media = player.getVideoElement() as HTMLMediaElement;
-    } catch {
-      return; // No element is attached yet.
-    }
+    const media = attempt(() => player.getVideoElement() as HTMLMediaElement);
+    if (!media) return; // No element is attached yet.
     source.measure?.(media, {
       bitrate: () => (bitrates.get("video") ?? 0) + (bitrates.get("audio") ?? 0),
       // dash.js calls `play()` only when it has buffered. Without a source `getSource` throws.

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
 import type { DashFragmentLoaded, DashPlayer, DashRequest, DashXhrLoader } from "./dash-api.ts";
@@ -25,8 +26,6 @@ export function rivuletDash(player: DashPlayer, source: SegmentSource): () => vo
   return extension.attach(source);
 }
 
-type State = { readonly name: "attached"; readonly source: SegmentSource } | { readonly name: "detached" };
-
 /** Replaces methods of a player's own loaders, and sends segments through Rivulet while it is attached. */
 class DashExtension {
   readonly #player: DashPlayer;
@@ -34,7 +33,7 @@ class DashExtension {
   readonly #loads = new Map<DashSegmentLoad, () => void>();
   /** The segments whose latest attempt went through Rivulet. */
   readonly #shared = new WeakSet<object>();
-  #state: State = { name: "detached" };
+  #attached: { readonly source: SegmentSource } | undefined;
 
   constructor(player: DashPlayer) {
     this.#player = player;
@@ -47,13 +46,13 @@ class DashExtension {
   }
 
   attach(source: SegmentSource): () => void {
-    if (this.#state.name === "attached")
+    if (this.#attached)
       throw new RivuletError(
         "bad-option",
         "This player is already attached. First call the detach function that rivuletDash() returned.",
       );
-    const attached: State = { name: "attached", source };
-    this.#state = attached;
+    const attached = { source };
+    this.#attached = attached;
     // By this event, because low-latency chunks do not pass the extended loader.
     const countBypassed = ({ request, response, error }: DashFragmentLoaded) => {
       if (!error && !this.#shared.has(request))
@@ -62,8 +61,8 @@ class DashExtension {
     this.#player.on?.("fragmentLoadingCompleted", countBypassed);
     const stopMeasuring = measureDash(this.#player, source);
     return () => {
-      if (this.#state !== attached) return;
-      this.#state = { name: "detached" };
+      if (this.#attached !== attached) return;
+      this.#attached = undefined;
       stopMeasuring();
       this.#player.off?.("fragmentLoadingCompleted", countBypassed);
       for (const [load, loadPlainly] of [...this.#loads]) {
@@ -81,16 +80,15 @@ class DashExtension {
     };
     return {
       load: (request, response) => {
-        const state = this.#state;
-        const init =
-          state.name === "attached" && isSegment(request) && this.#sharedRequest(request, state.source);
+        const source = this.#attached?.source;
+        const init = source && isSegment(request) && this.#sharedRequest(request, source);
         this.#shared[init ? "add" : "delete"](request.customData.request ?? request);
-        if (state.name === "detached" || !init) return load(request, response);
+        if (!source || !init) return load(request, response);
         const onOver = (over: DashSegmentLoad) => {
           loads.delete(over);
           this.#loads.delete(over);
         };
-        const shared = new DashSegmentLoad({ source: state.source, init, request, response, onOver });
+        const shared = new DashSegmentLoad({ source, init, request, response, onOver });
         loads.add(shared);
         this.#loads.set(shared, () => load(request, response));
         return true;
@@ -147,16 +145,9 @@ function groupOf({ customData: { request } }: DashRequest): string {
 }
 
 function streamOf(player: DashPlayer): PlayedStream {
-  const known = <Value>(get: () => Value): Value | undefined => {
-    try {
-      return get();
-    } catch {
-      return undefined;
-    }
-  };
   return playedStream(
-    known(() => player.getSource?.()),
-    known(() => player.isDynamic?.()),
+    attempt(() => player.getSource?.()),
+    attempt(() => player.isDynamic?.()),
   );
 }
 

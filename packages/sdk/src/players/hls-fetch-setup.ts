@@ -1,4 +1,5 @@
 import type { HlsConfig, LoaderContext } from "hls.js";
+import type { RequestChanges } from "./hls-request.ts";
 import { leftToPlayer } from "./segment-request.ts";
 
 /** What a request must leave as hls.js sets it: Rivulet's own requests would not repeat a change. */
@@ -10,11 +11,11 @@ const SETTINGS = {
   integrity: "",
 } as const;
 
-/** The request that a page's `fetchSetup` makes for a segment; undefined when only hls.js can send it. */
-export async function requestOf(
+/** What a page's `fetchSetup` makes of a segment's request; undefined when only hls.js can send it. */
+export async function fetchChanges(
   fetchSetup: NonNullable<HlsConfig["fetchSetup"]>,
   context: LoaderContext,
-): Promise<Request | undefined> {
+): Promise<RequestChanges | undefined> {
   const headers = new Headers(context.headers);
   if (context.rangeEnd) headers.set("Range", `bytes=${context.rangeStart ?? 0}-${context.rangeEnd - 1}`);
   const { signal } = new AbortController();
@@ -26,7 +27,8 @@ export async function requestOf(
     headers,
   });
   const isPlain = Object.entries(SETTINGS).every(([name, value]) => Reflect.get(request, name) === value);
+  const withCredentials = request.credentials === "include";
   return isPlain && request.credentials !== "omit"
-    ? request
+    ? { url: request.url, headers: new Headers(request.headers), withCredentials, isComplete: true }
     : leftToPlayer("has a fetchSetup that changes more than the URL, headers and cookies");
 }

@@ -43,19 +43,16 @@ export class HlsSegmentLoad {
     this.#progressAt = this.#startedAt + segmentBudgetMs(init.playback ?? { dueInMs: 0 });
     const { maxTimeToFirstByteMs, maxLoadTimeMs } = config.loadPolicy;
     const firstByteMs = Number.isFinite(maxTimeToFirstByteMs) && maxTimeToFirstByteMs;
-    this.#timer = setTimeout(() => this.#timeOut(), firstByteMs || maxLoadTimeMs);
+    this.#timer = setTimeout(() => this.#stop("onTimeout"), firstByteMs || maxLoadTimeMs);
     this.#run().catch((error: unknown) => this.#fail(error));
   }
 
   abort(): void {
-    if (this.#isOver) return;
-    this.#stop();
-    const { callbacks, context } = this.#options;
-    callbacks.onAbort?.(this.stats, context, this.#response);
+    this.#stop("onAbort");
   }
 
   destroy(): void {
-    if (!this.#isOver) this.#stop();
+    this.#stop();
     this.#response = null;
     this.context = null;
   }
@@ -122,20 +119,13 @@ export class HlsSegmentLoad {
       this.#firstByteAt = now;
       clearTimeout(this.#timer);
       const leftMs = this.#options.config.loadPolicy.maxLoadTimeMs - (now - this.#startedAt);
-      this.#timer = setTimeout(() => this.#timeOut(), Math.max(0, leftMs));
+      this.#timer = setTimeout(() => this.#stop("onTimeout"), Math.max(0, leftMs));
     }
     if (now < this.#progressAt) return;
     this.stats.loaded = this.#loadedBytes;
     if (this.stats.loading.first > 0) return;
     this.stats.loading.start = this.#progressAt;
     this.stats.loading.first = now;
-  }
-
-  #timeOut(): void {
-    if (this.#isOver) return;
-    this.#stop();
-    const { callbacks, context } = this.#options;
-    callbacks.onTimeout(this.stats, context, this.#response);
   }
 
   #fail(error: unknown): void {
@@ -145,11 +135,14 @@ export class HlsSegmentLoad {
     callbacks.onError(loaderError(error), context, this.#response, this.stats);
   }
 
-  #stop(): void {
+  #stop(report?: "onAbort" | "onTimeout"): void {
+    if (this.#isOver) return;
     this.stats.aborted = true;
     this.#isOver = true;
     clearTimeout(this.#timer);
     this.#cancel.abort();
+    const { callbacks, context } = this.#options;
+    if (report) callbacks[report]?.(this.stats, context, this.#response);
   }
 
   /** The load ended by itself, so its times count for the player's bandwidth estimate. */

@@ -1,14 +1,7 @@
 import type Hls from "hls.js";
-import type {
-  FragmentLoaderContext,
-  HlsConfig,
-  Loader,
-  LoaderCallbacks,
-  LoaderConfiguration,
-  LoaderStats,
-} from "hls.js";
+import type { FragmentLoaderContext, HlsConfig, Loader, LoaderStats } from "hls.js";
 import { throughRivulet } from "./hls-custom-loader.ts";
-import { requestOf } from "./hls-fetch-setup.ts";
+import { fetchChanges } from "./hls-fetch-setup.ts";
 import type { HlsSegmentLoad } from "./hls-loader.ts";
 import { onBufferingPaused } from "./hls-pauses.ts";
 import { measureHls } from "./hls-quality.ts";
@@ -96,11 +89,7 @@ function attachingController(attach: (player: Hls) => void): FpsController {
 const NO_CONTROLLER = { setStreamController: () => undefined, destroy: () => undefined };
 
 type FragmentLoader = Loader<FragmentLoaderContext>;
-type LoadArguments = readonly [
-  FragmentLoaderContext,
-  LoaderConfiguration,
-  LoaderCallbacks<FragmentLoaderContext>,
-];
+type LoadArguments = Parameters<FragmentLoader["load"]>;
 type XhrSetup = NonNullable<HlsConfig["xhrSetup"]>;
 
 /** Loads one segment through Rivulet where peers can replace the origin, and otherwise with the player's loader. */
@@ -187,15 +176,8 @@ class HlsLoader implements FragmentLoader {
   /** If `fetchSetup` throws, it does so again in hls.js's own loader, which reports it. */
   async #loadAfter(fetchSetup: NonNullable<HlsConfig["fetchSetup"]>, given: LoadArguments): Promise<void> {
     const [context] = given;
-    const request = await requestOf(fetchSetup, context).catch(() => undefined);
+    const changes = await fetchChanges(fetchSetup, context).catch(() => undefined);
     if (this.#arguments !== given) return;
-    const withCredentials = request?.credentials === "include";
-    const changes = request && {
-      url: request.url,
-      headers: new Headers(request.headers),
-      withCredentials,
-      isComplete: true,
-    };
     if (!changes || !this.#loadShared(changes)) this.#loadPlainly(...given);
   }
 
@@ -204,14 +186,8 @@ class HlsLoader implements FragmentLoader {
     if (!this.#arguments) return false;
     const [context, config, callbacks] = this.#arguments;
     const { progressive: isProgressive } = this.#config;
-    const load = {
-      source: this.#source,
-      context,
-      config,
-      callbacks,
-      stats: this.#playersLoader.stats,
-      isProgressive,
-    };
+    const { stats } = this.#playersLoader;
+    const load = { source: this.#source, context, config, callbacks, stats, isProgressive };
     this.#load =
       sendsXhr(this.#config) || isProgressive
         ? sharedLoad(load, this.#player(), changes)

@@ -5,7 +5,7 @@ import { warnInConsole } from "../platform/console.ts";
 import type { PlayedStream, SegmentSource } from "./segment-source.ts";
 
 /** The request that a player would send for a segment, with the changes that the page's settings made. */
-interface SegmentRequest {
+export interface SegmentRequest {
   readonly url: string;
   readonly headers: Headers;
   /** Cookies are sent to other sites too. */

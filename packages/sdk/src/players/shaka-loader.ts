@@ -16,15 +16,6 @@ interface ShakaLoadOptions {
   readonly headersReceived: Parameters<ShakaPlugin>[4];
 }
 
-type State =
-  | {
-      readonly name: "loading";
-      readonly resolve: (response: ShakaResponse | Promise<ShakaResponse>) => void;
-      readonly reject: (error: Error) => void;
-    }
-  | { readonly name: "handed over"; readonly to: ShakaOperation }
-  | { readonly name: "over" };
-
 /** Progress is reported in longer steps than this, ms, as by Shaka's own plugins. */
 const STEP_MS = 100;
 
@@ -34,7 +25,9 @@ export class ShakaSegmentLoad implements ShakaOperation {
   readonly #options: ShakaLoadOptions;
   readonly #cancel = new AbortController();
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
-  #state: State = { name: "over" };
+  /** Settles `promise`. Undefined when the load has ended. */
+  #settle: ((response: Promise<ShakaResponse> | ShakaResponse) => void) | undefined;
+  #handedTo: ShakaOperation | undefined;
   /** The player has received a part of the segment. */
   #isStreamed = false;
   #stepAt = performance.now();
@@ -48,17 +41,17 @@ export class ShakaSegmentLoad implements ShakaOperation {
     const { request, requestType } = options;
     const { timeout } = request.retryParameters;
     if (timeout) this.#timer = setTimeout(() => this.#stop(this.#error("TIMEOUT", requestType)), timeout);
-    this.promise = new Promise((resolve, reject) => {
-      this.#state = { name: "loading", resolve, reject };
+    this.promise = new Promise((resolve) => {
+      this.#settle = resolve;
       this.#run().then(
-        (response) => response && this.#end({ name: "over" })?.resolve(response),
+        (response) => response && this.#end(response),
         (cause: unknown) => this.#stop(this.#error("HTTP_ERROR", cause, requestType)),
       );
     });
   }
 
   abort(): Promise<void> {
-    if (this.#state.name === "handed over") return this.#state.to.abort();
+    if (this.#handedTo) return this.#handedTo.abort();
     this.#stop(this.#error("OPERATION_ABORTED", this.#options.requestType));
     return Promise.resolve();
   }
@@ -76,8 +69,8 @@ export class ShakaSegmentLoad implements ShakaOperation {
     if (this.#isOver()) return;
     if (this.#isStreamed)
       return this.#stop(this.#error("HTTP_ERROR", "Rivulet was detached.", this.#options.requestType));
-    const to = load();
-    this.#end({ name: "handed over", to })?.resolve(to.promise);
+    this.#handedTo = load();
+    this.#end(this.#handedTo.promise);
     this.#cancel.abort();
   }
 
@@ -144,21 +137,18 @@ export class ShakaSegmentLoad implements ShakaOperation {
   }
 
   #isOver(): boolean {
-    return this.#state.name !== "loading";
+    return !this.#settle;
   }
 
   #stop(error: Error): void {
-    this.#end({ name: "over" })?.reject(error);
+    if (!this.#isOver()) this.#end(Promise.reject(error));
     this.#cancel.abort();
   }
 
-  /** Returns the state that ended; undefined when the load had ended already. */
-  #end(next: Exclude<State, { readonly name: "loading" }>) {
-    const state = this.#state;
-    if (state.name !== "loading") return undefined;
-    this.#state = next;
+  #end(response: Promise<ShakaResponse> | ShakaResponse): void {
+    this.#settle?.(response);
+    this.#settle = undefined;
     clearTimeout(this.#timer);
-    return state;
   }
 
   /** The error of Shaka's own http plugins, with the same data, and always recoverable. */

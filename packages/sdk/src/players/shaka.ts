@@ -62,11 +62,6 @@ export function rivuletShaka(
     const loadPlainly = () => schemePlugin.http(...args);
     hasReached.set(request, true);
     if (!isAttached || request.method !== "GET" || request.body) return loadPlainly();
-    const bypass = () => {
-      const operation = loadPlainly();
-      operation.promise.then(({ data }) => source.bypassed?.(data.byteLength), Boolean);
-      return operation;
-    };
     const part = context?.segment?.isPartial() ? context.segment : undefined;
     // All request filters have run by now, also those that were registered after this one.
     const init = sharedRequest({
@@ -78,7 +73,11 @@ export function rivuletShaka(
       partMs: part && (part.getEndTime() - part.getStartTime()) * second,
       stream: context?.isPreload ? {} : { ...streamOf(player), ...placeOf(context) },
     });
-    if (!init) return bypass();
+    if (!init) {
+      const operation = loadPlainly();
+      operation.promise.then(({ data }) => source.bypassed?.(data.byteLength), Boolean);
+      return operation;
+    }
     const load = new ShakaSegmentLoad({
       source,
       shaka,

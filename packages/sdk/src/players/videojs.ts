@@ -3,7 +3,7 @@ import { second } from "../base/time.ts";
 import { segmentBudgetMs } from "../client/deadlines.ts";
 import { NAMED_SEGMENTS } from "../content/segment-query.ts";
 import { type LazySegmentSource, lazySource } from "./lazy-source.ts";
-import { leftToPlayer, sharedRequest } from "./segment-request.ts";
+import { leftToPlayer, type SegmentRequest, sharedRequest } from "./segment-request.ts";
 import { dueInMs, type PlayedStream, playedStream, type SegmentSource } from "./segment-source.ts";
 import type {
   Vhs,
@@ -87,11 +87,7 @@ function playingBitrate(tech: VideojsTech): number | undefined {
   )?.value?.bandwidth;
 }
 
-interface Segment {
-  readonly dueMs: number;
-  readonly stream: PlayedStream;
-  readonly partMs: number | undefined;
-}
+type Segment = Pick<SegmentRequest, "dueMs" | "stream" | "partMs">;
 
 /** The media segment that a request is for, or whose init segment. Undefined for anything else, such as a key. */
 function segmentOf(
