@@ -79,7 +79,7 @@ export class NativeHls {
   /** With `port` the Service Worker waits for a reply. Without, the request has gone to the network. */
   receive({ request: given, copy }: MediaMessage, port: MessagePort | undefined): void {
     const request = { ...given, url: withoutFragment(given.url) };
-    if (copy === "follows") return this.#markSeen(request.url);
+    if (copy === "follows") return void this.#seen?.add(request.url);
     if (copy) return this.#read(request, copy);
     if (isPlaylist(request.url) || this.#playlists.isNamed(request.url)) {
       this.#copy(request);
@@ -91,10 +91,6 @@ export class NativeHls {
     this.#record(request, false);
     // The Service Worker has restarted, or gave up on this page while it was busy.
     if (this.#isServing) this.announce();
-  }
-
-  #markSeen(url: string): void {
-    this.#seen?.add(url);
   }
 
   /** The player may have begun before the Service Worker controlled the page. */
@@ -111,7 +107,7 @@ export class NativeHls {
   /** Reads a playlist whose response the Service Worker could not read. */
   #copy(request: MediaRequest): void {
     const { url } = request;
-    this.#markSeen(url);
+    this.#seen?.add(url);
     const { state } = this.#parts.rivulet;
     if (state === "destroyed" || !this.#isWorthCopying(url)) return;
     if (state === "origin-only") {

@@ -129,7 +129,7 @@ export function playlistKey(url: string): string {
     .replace(/[?&]$/, "");
 }
 
-function setNewest<Value>(map: Map<string, Value>, key: string, value: Value, limit: number): void {
+export function setNewest<Value>(map: Map<string, Value>, key: string, value: Value, limit: number): void {
   map.delete(key);
   map.set(key, value);
   dropOldest(map, limit);

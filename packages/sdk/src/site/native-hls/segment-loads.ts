@@ -100,7 +100,8 @@ export class SegmentLoads {
     const listening = new AbortController();
     const { signal } = listening;
     const onSeeking = () => {
-      for (const [abort, durationMs] of this.#open) if (!rangeAt(element, durationMs / second)) abort.abort();
+      for (const [abort, durationMs] of this.#open)
+        if (bufferEnd(element, durationMs / second) === undefined) abort.abort();
     };
     const onEmptied = () => {
       for (const abort of this.#open.keys()) abort.abort();
@@ -122,19 +123,16 @@ function placeIn({ segments, id }: Track, url: string): Pick<Playback, "group" |
 
 /** How long the element can play on. */
 function bufferedMs(element: PlayingElement): number {
-  const range = element.seeking ? undefined : rangeAt(element, 0);
-  const seconds = range ? range.end - element.currentTime : 0;
+  const end = element.seeking ? undefined : bufferEnd(element, 0);
+  const seconds = end === undefined ? 0 : end - element.currentTime;
   return seconds < STALLED_BUFFER ? 0 : (seconds * second) / Math.max(1, element.playbackRate);
 }
 
-/** The buffered range that has the playhead, or that ends less than `beyond` seconds before it. */
-function rangeAt(
-  { buffered, currentTime }: PlayingElement,
-  beyond: number,
-): { readonly end: number } | undefined {
+/** The end of the buffered range that has the playhead, or that ends less than `beyond` seconds before it. */
+function bufferEnd({ buffered, currentTime }: PlayingElement, beyond: number): number | undefined {
   for (let at = 0; at < buffered.length; at++) {
     const end = buffered.end(at);
-    if (currentTime >= buffered.start(at) - SKIPPED_GAP && currentTime < end + beyond) return { end };
+    if (currentTime >= buffered.start(at) - SKIPPED_GAP && currentTime < end + beyond) return end;
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
-import { dropOldest } from "../../base/drop-oldest.ts";
 import { second } from "../../base/time.ts";
 import { within } from "../../platform/timers.ts";
+import { setNewest } from "./playlists.ts";
 
 /** A player forgets a URL minutes after its last use. */
 const MAX_URLS = 2000;
@@ -22,9 +22,7 @@ export class ServedUrls {
   }
 
   set(url: string, served: Served): void {
-    this.#urls.delete(url);
-    this.#urls.set(url, served);
-    dropOldest(this.#urls, MAX_URLS);
+    setNewest(this.#urls, url, served, MAX_URLS);
   }
 }
 

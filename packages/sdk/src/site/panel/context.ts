@@ -20,11 +20,13 @@ export interface PanelSource {
   ): () => void;
 }
 
+/** Read once for all parts, since the source computes its stats whenever they are read. */
+export type Snapshot = Pick<PanelSource, "stats" | "state" | "role" | "sharing">;
+
 /** One part of the panel. */
 export interface Part {
   readonly element: HTMLElement;
-  /** `now`: read once for all parts, since the source computes its stats whenever they are read. */
-  update(now: Pick<PanelSource, "stats" | "state" | "role" | "sharing">): void;
+  update(now: Snapshot): void;
 }
 
 /** Adds a listener for as long as the panel is open. */

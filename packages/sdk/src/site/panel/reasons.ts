@@ -1,6 +1,6 @@
 import { rankReasons } from "../../protocol/signaling/reason-texts.ts";
 import type { FallbackReason } from "../../protocol/signaling/report.ts";
-import type { PanelContext, PanelSource, Part } from "./context.ts";
+import type { PanelContext, Part, Snapshot } from "./context.ts";
 import { html, section, setText, swatch } from "./frame.ts";
 import { statsTable } from "./table.ts";
 
@@ -52,11 +52,7 @@ export function reasonsPart({ words, bytes, percent }: PanelContext): Part {
 }
 
 /** Undefined where there is nothing to explain, or an engine of an earlier release gives no reasons. */
-function explain({
-  state,
-  stats,
-  sharing,
-}: Pick<PanelSource, "state" | "stats" | "sharing">): Explanation | undefined {
+function explain({ state, stats, sharing }: Snapshot): Explanation | undefined {
   if (state === "origin-only") return state;
   // Under a policy that came later, the advice for the earlier bytes would not help.
   if (stats.group === "off") return sharing?.because.includes("site-group") ? "site-group" : "site-policy";

@@ -7,9 +7,7 @@ import type { Compression } from "../../platform/origin/port.ts";
 import { contentEncoding } from "../../platform/origin/responses.ts";
 import { type BodyPart, firstByteOf } from "../tabs/resumable-body.ts";
 import { after, gapEnd, type NetworkPart, networkPart, storedPart } from "./body-parts.ts";
-import type { LeaderSource } from "./leader-source.ts";
-import type { Leaders } from "./leaders.ts";
-import type { ListedFile } from "./listed-files.ts";
+import type { LeaderSource, LeaderSourceParts } from "./leader-source.ts";
 import { fetchNetwork } from "./network.ts";
 import type { NetworkLoads } from "./network-loads.ts";
 import type { Match, Validation } from "./validation.ts";
@@ -25,16 +23,13 @@ const WORTH_CANCELLING_MS = 2.5 * second;
 const WORTH_CANCELLING_BYTES = 16 * MIB;
 
 /** Repeats an attempt to get the rest of a body from the origin. */
-export type Retry = (attempt: () => Promise<BodyPart | undefined>) => Promise<BodyPart | undefined>;
+type Retry = (attempt: () => Promise<BodyPart | undefined>) => Promise<BodyPart | undefined>;
 
-interface BodySourcesParts {
+export interface BodySourcesParts extends LeaderSourceParts {
   /** For a download. A page gets the origin's failure instead. */
   readonly retry?: Retry;
-  readonly request: Request;
   /** The range that the page requested. */
   readonly range: ByteRange;
-  readonly listed: ListedFile;
-  readonly leaders: Pick<Leaders, "adopt" | "used">;
   readonly loads: Pick<NetworkLoads, "meter">;
 }
 

@@ -1,3 +1,5 @@
+import { toHex } from "../../base/bytes.ts";
+
 /** With these the browser's download manager shows progress, and resumes from the origin by itself. */
 const KEPT = ["content-type", "content-length", "accept-ranges", "etag", "last-modified"];
 
@@ -27,7 +29,5 @@ export function downloadHeaders(origin: Headers, name: string): Headers {
 
 /** RFC 8187. `encodeURIComponent` leaves quotes and parentheses, and throws for a lone surrogate. */
 function percentEncoded(text: string): string {
-  return Array.from(new TextEncoder().encode(text), (byte) => `%${byte.toString(16).padStart(2, "0")}`).join(
-    "",
-  );
+  return toHex(new TextEncoder().encode(text)).replace(/../g, "%$&");
 }

@@ -8,12 +8,9 @@ import { BodySources } from "./body-sources.ts";
 import { isSavedByBrowsers } from "./download-headers.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { LeaderSource } from "./leader-source.ts";
-import type { Leaders } from "./leaders.ts";
-import type { ListedFile } from "./listed-files.ts";
 import type { DownloadLink } from "./messages.ts";
-import type { NetworkLoads } from "./network-loads.ts";
-import { Responder } from "./responder.ts";
-import { canBeMatched, type OriginHeads, Validation } from "./validation.ts";
+import { Responder, type ResponderParts } from "./responder.ts";
+import { canBeMatched, Validation } from "./validation.ts";
 
 /** A Service Worker that the click has woken learns within this time which page leads. */
 const LEADER_WAIT_MS = second / 4;
@@ -30,15 +27,11 @@ const SAMPLE_MS = second / 2;
 /** Beyond this size the CPU or the disk may be the bottleneck, which the sample does not show. */
 const MAX_BRIEF_BYTES = 64 * MIB;
 
-export interface DownloadParts {
+export interface DownloadParts
+  extends Pick<ResponderParts, "listed" | "pageId" | "leaders" | "heads" | "loads"> {
   readonly link: DownloadLink;
-  readonly listed: ListedFile;
-  readonly pageId: string;
   /** The browser terminates the Service Worker soon after the site's last page is closed. */
   readonly isBrief: boolean;
-  readonly leaders: Leaders;
-  readonly heads: OriginHeads;
-  readonly loads: Pick<NetworkLoads, "meter">;
   readonly keepAlive: Pick<KeepAlive, "begin">;
 }
 

@@ -14,7 +14,7 @@ const OWN_TAKEN_WITHIN_MS = 2.5 * second;
 /** How often to check whether peers have a file, while waiting for the origin's headers or body. */
 export const CHECK_PEERS_EVERY_MS = second / 10;
 
-interface LeaderSourceParts {
+export interface LeaderSourceParts {
   readonly request: Request;
   /** The page that sent the request. */
   readonly pageId: string;

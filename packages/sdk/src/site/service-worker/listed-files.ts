@@ -58,19 +58,8 @@ export class KnownManifests {
       const entry = byUrl.get(url);
       if (!entry) continue;
       const [listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes] = entry;
-      const isOptedIn = this.#optedIn.has(key);
-      return {
-        url: key,
-        listedUrl,
-        sizeBytes,
-        pieceBytes,
-        mediaType,
-        root,
-        hashes,
-        manifest,
-        publishedAt,
-        isOptedIn,
-      };
+      const file = { listedUrl, sizeBytes, pieceBytes, mediaType, root, hashes };
+      return { ...file, url: key, manifest, publishedAt, isOptedIn: this.#optedIn.has(key) };
     }
     return undefined;
   }

@@ -1,5 +1,6 @@
 import type { ListedFiles } from "../../client/manifest/listed-files.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
+import type { ByteRange } from "../../client/responses/response.ts";
 import type { Load } from "../../platform/loads.ts";
 import type { CacheQuery } from "../seeding/cache-reader.ts";
 import type { RemoteFetchReply, RemoteFetchRequest } from "../tabs/messages.ts";
@@ -146,13 +147,7 @@ export type ServiceWorkerMessage =
   | RemoteFetchRequest
   | { readonly type: "serving"; readonly version?: string }
   | { readonly type: "look-up"; readonly url: string }
-  | {
-      readonly type: "available?";
-      readonly id: number;
-      readonly url: string;
-      readonly start: number;
-      readonly end: number;
-    }
+  | ({ readonly type: "available?"; readonly id: number; readonly url: string } & ByteRange)
   /** These bytes, from byte `offset` on, were given to a page as the network brought them. */
   | {
       readonly type: "adopt";
@@ -164,13 +159,7 @@ export type ServiceWorkerMessage =
     }
   | { readonly type: "loaded"; readonly load: Load }
   /** Bytes [start, end) were given to a page from the store. */
-  | {
-      readonly type: "used";
-      readonly url: string;
-      readonly start: number;
-      readonly end: number;
-      readonly from: "store";
-    };
+  | ({ readonly type: "used"; readonly url: string; readonly from: "store" } & ByteRange);
 
 /** To the Service Worker, over the leader's port. */
 export type PageMessage =

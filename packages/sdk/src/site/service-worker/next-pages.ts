@@ -1,3 +1,4 @@
+import { dropOldest } from "../../base/drop-oldest.ts";
 import { NEXT_PAGES } from "../../platform/store/indexeddb-records.ts";
 import { keyOf } from "../../platform/urls.ts";
 import type { KnownManifests } from "./listed-files.ts";
@@ -14,12 +15,9 @@ const MAX_EARLY_REQUESTS = 24;
  * round trip at every level of a page's imports. So all are validated when the navigation starts, while its HTML loads.
  */
 export class NextPages {
-  readonly records = new PersistentMap<readonly string[]>(NEXT_PAGES, (pages) => {
-    for (const page of pages.keys()) {
-      if (pages.size <= MAX_PAGES) return;
-      pages.delete(page);
-    }
-  });
+  readonly records = new PersistentMap<readonly string[]>(NEXT_PAGES, (pages) =>
+    dropOldest(pages, MAX_PAGES),
+  );
   readonly #manifests: Pick<KnownManifests, "find">;
   readonly #heads: OriginHeads;
 

@@ -19,19 +19,7 @@ export class PersistentMap<Value> {
   constructor(key: string, prune: (values: Map<string, Value>) => Promise<void> | void) {
     this.#key = key;
     this.#prune = prune;
-    this.loaded = readRecords(key)
-      .then(
-        (records) => {
-          if (records.size > 0) this.#mayStore = true;
-          for (const [name, value] of records)
-            if (!this.#values.has(name)) this.#values.set(name, value as Value);
-        },
-        // Storage is forbidden here.
-        () => undefined,
-      )
-      .then(() => {
-        this.#isLoaded = true;
-      });
+    this.loaded = this.#load();
   }
 
   get isLoaded(): boolean {
@@ -60,6 +48,15 @@ export class PersistentMap<Value> {
     this.#values.delete(name);
     this.#values.set(name, value);
     this.#save();
+  }
+
+  async #load(): Promise<void> {
+    // Storage may be forbidden here.
+    for (const [name, value] of await readRecords(this.#key).catch(() => [])) {
+      this.#mayStore = true;
+      if (!this.#values.has(name)) this.#values.set(name, value as Value);
+    }
+    this.#isLoaded = true;
   }
 
   #save(): void {

@@ -7,14 +7,12 @@ import { type ByteRange, planResponse } from "../../client/responses/response.ts
 import { within } from "../../platform/timers.ts";
 import { isPrivate } from "../personal.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../tabs/resumable-body.ts";
-import { BodySources, type Retry } from "./body-sources.ts";
+import { BodySources, type BodySourcesParts } from "./body-sources.ts";
 import { copiedBody } from "./copied-body.ts";
 import type { KeepAlive } from "./keep-alive.ts";
 import { CHECK_PEERS_EVERY_MS, LeaderSource } from "./leader-source.ts";
-import type { Leaders } from "./leaders.ts";
 import type { ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import type { NetworkLoads } from "./network-loads.ts";
 import type { PlayerStart } from "./player-starts.ts";
 import { canBeMatched, headersOf, mayBeStale, type OriginHeads, Validation } from "./validation.ts";
 
@@ -38,6 +36,17 @@ const NEEDS_TYPE = new Set(["style", "script"]);
 
 type Outcome = Response | { readonly error: unknown };
 
+export interface ResponderParts extends BodySourcesParts {
+  readonly heads: OriginHeads;
+  readonly keepAlive: Pick<KeepAlive, "begin" | "passedThrough">;
+  /** The request is that of a `<video>` or `<audio>`. */
+  readonly isPlayer: boolean;
+  /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
+  readonly isDownload?: boolean;
+  /** For a player's range of a file with large pieces. */
+  readonly start?: PlayerStart | undefined;
+}
+
 interface PageResponse {
   readonly response: Response;
   /** True when the Service Worker constructed the response, false when it is the network's own. */
@@ -50,64 +59,35 @@ interface PageResponse {
  * the page gets a synthetic response with the origin's headers and a body from `BodySources`.
  */
 export class Responder {
-  readonly #request: Request;
+  readonly #parts: ResponderParts;
   /** What the response has: the requested range, or a player's beginning of it. */
   #range: ByteRange;
   #isBeginning = false;
-  readonly #start: PlayerStart | undefined;
+  readonly #request: Request;
   readonly #listed: ListedFile;
-  readonly #leaders: Leaders;
-  readonly #heads: OriginHeads;
-  readonly #keepAlive: Pick<KeepAlive, "begin" | "passedThrough">;
-  readonly #isPlayer: boolean;
-  readonly #isDownload: boolean;
-  readonly #playback: Playback | undefined;
   readonly #validation: Validation;
   readonly #leader: LeaderSource;
   readonly #sources: BodySources;
 
-  constructor(parts: {
-    readonly request: Request;
-    /** The page that sent the request. */
-    readonly pageId: string;
-    readonly range: ByteRange;
-    readonly listed: ListedFile;
-    readonly leaders: Leaders;
-    readonly heads: OriginHeads;
-    readonly loads: Pick<NetworkLoads, "meter">;
-    readonly keepAlive: Pick<KeepAlive, "begin" | "passedThrough">;
-    /** The request is that of a `<video>` or `<audio>`. */
-    readonly isPlayer: boolean;
-    /** The browser can resume a download of its own, so a response is not made synthetic just to seed it. */
-    readonly isDownload?: boolean;
-    readonly retry?: Retry;
-    /** For a player's range of a file with large pieces. */
-    readonly start?: PlayerStart | undefined;
-  }) {
+  constructor(parts: ResponderParts) {
+    this.#parts = parts;
     this.#request = parts.request;
     this.#range = parts.range;
     this.#listed = parts.listed;
-    this.#leaders = parts.leaders;
-    this.#heads = parts.heads;
-    this.#keepAlive = parts.keepAlive;
-    this.#isPlayer = parts.isPlayer;
-    this.#isDownload = parts.isDownload ?? false;
-    this.#start = parts.start;
-    if (parts.isPlayer && parts.range.start > 0 && !parts.start?.isPlaying(parts.range))
-      this.#playback = SEEK;
+    const isSeek = parts.isPlayer && parts.range.start > 0 && !parts.start?.isPlaying(parts.range);
     this.#validation = new Validation(parts.request, parts.listed, parts.heads);
-    this.#leader = new LeaderSource(parts, this.#playback);
+    this.#leader = new LeaderSource(parts, isSeek ? SEEK : undefined);
     this.#sources = new BodySources(parts, this.#leader, this.#validation);
   }
 
   async get(): Promise<PageResponse> {
     const response = await this.#respond();
-    this.#start?.responded(this.#range);
+    this.#parts.start?.responded(this.#range);
     return response;
   }
 
   async #respond(): Promise<PageResponse> {
-    const known = this.#heads.get(this.#listed);
+    const known = this.#parts.heads.get(this.#listed);
     if (!known && !this.#isWorthProbing) return this.#fromNetwork();
     if (!known && this.#listed.isOptedIn) await within(ELEMENT_WAIT_MS, this.#leader.ready());
     if (!known && !this.#leader.hasPeers) return this.#fromNetwork();
@@ -115,7 +95,7 @@ export class Responder {
     if (this.#isSmallRange && !(await this.#sources.canDoWithoutOrigin(this.#range)))
       return this.#fromNetwork();
     const isStored = await this.#sources.isStored(this.#range);
-    const start = this.#start;
+    const { start } = this.#parts;
     if (
       start &&
       !isStored &&
@@ -127,14 +107,14 @@ export class Responder {
     const isAvailable = isStored || (await this.#leader.availability(this.#range)) !== "none";
     if (!isAvailable && !this.#mayShareDownload) return this.#fromNetwork();
     const validation = this.#validation;
-    const isPlaying = this.#isPlayer && this.#range.start > 0;
+    const isPlaying = this.#parts.isPlayer && this.#range.start > 0;
     return this.#fromPeers(known ? validation.revalidate(known, isPlaying) : validation.probe(), isAvailable);
   }
 
   get #isSmallRange(): boolean {
     const { start, end } = this.#range;
     const isSmall = end - start < Math.min(2 * this.#listed.pieceBytes, this.#listed.sizeBytes);
-    return isSmall && !this.#isPlayer && !this.#leader.waitsForPeers;
+    return isSmall && !this.#parts.isPlayer && !this.#leader.waitsForPeers;
   }
 
   /** Whether a few bytes from the origin can show that the rest need not come from there. */
@@ -154,12 +134,12 @@ export class Responder {
   async #fromPeers(validating: Promise<Headers | Response>, isAvailable: boolean): Promise<PageResponse> {
     const validated = validating.catch(failure);
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
-    const isLikely = isAvailable && (this.#heads.lastWasListed || this.#listed.isOptedIn);
+    const isLikely = isAvailable && (this.#parts.heads.lastWasListed || this.#listed.isOptedIn);
     const isEarly =
       !isPrecompressed(this.#listed.listedUrl) && (isLikely || (await isSlow(validated, SLOW_PROBE_MS)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;
     const outcome = await validated;
-    this.#heads.lastWasListed = outcome instanceof Headers;
+    this.#parts.heads.lastWasListed = outcome instanceof Headers;
     if (!(outcome instanceof Headers)) return this.#fromOutcome(outcome, early);
     const first = await (early ?? this.#sources.fromStoreOrLeader(this.#range));
     return first ? this.#synthesise(first, outcome) : this.#fromResponse(await fetchNetwork(this.#request));
@@ -176,7 +156,7 @@ export class Responder {
       });
     while (this.#isWorthProbing && !hasResponded) {
       if (this.#leader.hasPeers) await within(CHECK_PEERS_EVERY_MS, fetching);
-      else await Promise.race([fetching, this.#leaders.changed]);
+      else await Promise.race([fetching, this.#parts.leaders.changed]);
       if (hasResponded || !this.#leader.hasPeers) continue;
       if ((await Promise.race([fetching, this.#leader.hasAll(this.#range)])) !== true || hasResponded)
         continue;
@@ -198,7 +178,7 @@ export class Responder {
   /** Sends the page's request to the network. */
   #fetchUntil(signal: AbortSignal | null): Promise<Response> {
     const request = this.#request;
-    if (!this.#isPlayer || !request.headers.has("range")) return fetchNetwork(request, { signal });
+    if (!this.#parts.isPlayer || !request.headers.has("range")) return fetchNetwork(request, { signal });
     // `fetch` with a signal copies the request, and the copy of an element's request has no Range header.
     const { url, credentials, referrer, referrerPolicy } = request;
     const headers = new Headers(request.headers);
@@ -229,7 +209,7 @@ export class Responder {
 
   /** The headers of a response that the origin has not confirmed; undefined where there must be none. */
   get #headersWithoutOrigin(): Headers | undefined {
-    const known = this.#heads.get(this.#listed);
+    const known = this.#parts.heads.get(this.#listed);
     if (known && !mayBeStale(known)) return undefined;
     if (known && headersOf(known).has("content-type")) return headersOf(known);
     const isUsable = this.#listed.mediaType || !NEEDS_TYPE.has(this.#request.destination);
@@ -243,7 +223,7 @@ export class Responder {
     const { status, headers } = response;
     // Errors are not recorded, as they may be transient.
     if (match === "other" && status < 400)
-      this.#heads.record(this.#listed, headers, { isListed: false, isCached: false });
+      this.#parts.heads.record(this.#listed, headers, { isListed: false, isCached: false });
     const mayBeCached = !/no-store/i.test(headers.get("cache-control") ?? "");
     const isExpected =
       status === (this.#request.headers.has("range") ? 206 : 200) &&
@@ -253,21 +233,21 @@ export class Responder {
     if (!isExpected || match === "other") return this.#passThrough(response);
     const isKept = mayBeCached && this.#listed.sizeBytes < LARGE_FILE_BYTES;
     // A file that is not certain to be the listed one is adopted later, if the browser's cache has it (http-cache.ts).
-    if (match !== "listed" && (isKept || (this.#isDownload && (mayBeCached || match === "unknown"))))
+    if (match !== "listed" && (isKept || (this.#parts.isDownload && (mayBeCached || match === "unknown"))))
       return this.#passThrough(response);
     if (match === "unknown")
-      return status === 200 && !this.#isPlayer ? this.#copy(response) : this.#passThrough(response);
+      return status === 200 && !this.#parts.isPlayer ? this.#copy(response) : this.#passThrough(response);
     const first = this.#sources.fromResponse(response, this.#range, match);
     return this.#synthesise(first, headers, () => {
       const proved = first.match();
       if (proved === "unknown" && match !== "listed") return;
       const isCached = proved === "listed" && isKept && status === 200;
-      this.#heads.record(this.#listed, headers, { isListed: proved !== "other", isCached });
+      this.#parts.heads.record(this.#listed, headers, { isListed: proved !== "other", isCached });
     });
   }
 
   #passThrough(response: Response): PageResponse {
-    this.#keepAlive.passedThrough(this.#range.end - this.#range.start);
+    this.#parts.keepAlive.passedThrough(this.#range.end - this.#range.start);
     return { response, isSynthetic: false };
   }
 
@@ -276,8 +256,8 @@ export class Responder {
     if (!response.body || isPrivate(response.headers)) return this.#passThrough(response);
     const { manifest, listedUrl: url } = this.#listed;
     const body = copiedBody(response.body, {
-      onBytes: (offset, bytes) => this.#leaders.adopt(manifest, { url, offset, bytes }),
-      onEnd: this.#keepAlive.begin(),
+      onBytes: (offset, bytes) => this.#parts.leaders.adopt(manifest, { url, offset, bytes }),
+      onEnd: this.#parts.keepAlive.begin(),
     });
     return { response: new Response(body, response), isSynthetic: true };
   }
@@ -290,7 +270,7 @@ export class Responder {
     headers.set("content-length", String(end - start));
     headers.delete("content-range");
     if (isPart) headers.set("content-range", `bytes ${start}-${end - 1}/${this.#listed.sizeBytes}`);
-    const ended = this.#keepAlive.begin();
+    const ended = this.#parts.keepAlive.begin();
     const body = resumableBody({
       first,
       range: this.#range,

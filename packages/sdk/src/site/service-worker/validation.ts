@@ -43,7 +43,7 @@ export class Validation {
     if (confirmed) return confirmed;
     const headers = headersOf(known);
     // Earlier releases took compressed files for listed ones.
-    if (isCompressed(headers)) return this.probe();
+    if (contentEncoding(headers)) return this.probe();
     if (isFresh(known) || (isPlaying && headers.has("content-type"))) return headers;
     const [etag, modified] = [headers.get("etag"), headers.get("last-modified")];
     if (!etag && !modified) return this.probe();
@@ -130,10 +130,11 @@ export function compareResponse(
   if (isPrivate(headers) && !isOptedIn) return "other";
   const isPart = status === 206;
   // Browsers request parts without compression. An origin that compresses them all the same stores the file compressed.
-  if (isPart && isCompressed(headers)) return "other";
+  if (isPart && contentEncoding(headers)) return "other";
+  // The Content-Length of a compressed response is that of its compressed form.
   const length = isPart
     ? /\/(\d+)$/.exec(headers.get("content-range") ?? "")?.[1]
-    : !isCompressed(headers) && headers.get("content-length");
+    : !contentEncoding(headers) && headers.get("content-length");
   if (!length) return "unknown";
   if (Number(length) !== sizeBytes) return "other";
   const isProved =
@@ -143,11 +144,6 @@ export function compareResponse(
     LENGTH_PROVES.test(headers.get("content-type") ?? mediaType ?? "") ||
     Date.parse(headers.get("last-modified") ?? "") <= publishedAt;
   return isProved ? "listed" : "same-length";
-}
-
-/** Whether the file was compressed for the transfer. Its Content-Length is that of the compressed form then. */
-function isCompressed(headers: Headers): boolean {
-  return contentEncoding(headers) !== undefined;
 }
 
 /** Beyond this the oldest are dropped. */

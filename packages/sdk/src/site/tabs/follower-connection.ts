@@ -7,18 +7,7 @@ import type { FollowerMessage, LeaderMessage } from "./messages.ts";
 import { RemoteFetchServer } from "./remote-fetch.ts";
 
 interface FollowerConnectionParts {
-  readonly engine: Pick<
-    Rivulet,
-    | "fetchListed"
-    | "on"
-    | "search"
-    | "needManifest"
-    | "prefetchFor"
-    | "keep"
-    | "bypassed"
-    | "pausePrefetch"
-    | "measured"
-  >;
+  readonly engine: Rivulet;
   readonly manifests: AddedManifests;
   readonly onLoads: (loads: readonly Load[]) => void;
   readonly onGone: () => void;
@@ -28,7 +17,7 @@ interface FollowerConnectionParts {
 export class FollowerConnection {
   readonly #channel: BroadcastChannel;
   readonly #server: RemoteFetchServer;
-  readonly #engine: Pick<Rivulet, "fetchListed" | "on" | "prefetchFor">;
+  readonly #engine: Rivulet;
   /** Removes the listener of each event that the follower listens to. */
   readonly #stops = new Map<keyof RivuletEvents, () => void>();
 

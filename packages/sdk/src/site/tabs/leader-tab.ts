@@ -1,24 +1,12 @@
 import { type RivuletError, toPlain } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import type { RivuletEvents } from "../../client/events.ts";
-import type { Wishes } from "../../client/next-page/wishes.ts";
-import type { SearchOptions } from "../../client/options.ts";
-import type { RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
 import type { Rivulet } from "../../client/rivulet.ts";
 import type { Load } from "../../platform/loads.ts";
 import { sleep, within } from "../../platform/timers.ts";
-import type { SearchHit } from "../../protocol/network-frame.ts";
 import { AddedManifests } from "./added-manifests.ts";
 import { FollowerConnection } from "./follower-connection.ts";
-import type {
-  BroadcastMessage,
-  Emit,
-  LeaderMessage,
-  LeaderStatus,
-  ManifestCall,
-  Tab,
-  UnsavedPiece,
-} from "./messages.ts";
+import type { BroadcastMessage, Emit, LeaderMessage, LeaderStatus, Tab, UnsavedPiece } from "./messages.ts";
 import { RemoteFetchServer } from "./remote-fetch.ts";
 
 /** How often followers get the engine's status, if it changed. The interval doubles while it does not. */
@@ -49,9 +37,7 @@ export class LeaderTab implements Tab {
   readonly engine: Rivulet;
   /** Gets what the browser loaded itself, in any tab. */
   onLoad: ((load: Load) => void) | undefined;
-  readonly #channel: BroadcastChannel | undefined;
-  readonly #emit: Emit;
-  readonly #onOutdated: () => void;
+  readonly #parts: LeaderParts;
   readonly #manifests: AddedManifests;
   readonly #followers = new Map<string, FollowerConnection>();
   readonly #eventNames = new Set<keyof RivuletEvents>();
@@ -65,9 +51,7 @@ export class LeaderTab implements Tab {
   constructor(parts: LeaderParts) {
     this.engine = parts.engine;
     this.#manifests = new AddedManifests(parts.engine);
-    this.#emit = parts.emit;
-    this.#onOutdated = parts.onOutdated;
-    this.#channel = parts.room;
+    this.#parts = parts;
     const sendListed = () => {
       if (this.#followers.size > 0) this.#sendToAll(this.#listed);
     };
@@ -79,8 +63,8 @@ export class LeaderTab implements Tab {
     });
     this.#adopt(parts.unsaved);
     void this.started.then(() => this.#sendStatus());
-    if (!this.#channel) return;
-    this.#channel.onmessage = ({ data }: MessageEvent<BroadcastMessage>) => {
+    if (!parts.room) return;
+    parts.room.onmessage = ({ data }: MessageEvent<BroadcastMessage>) => {
       if (data.type === "hello") void this.#welcome(data.tab);
       // The previous leader sent this before it gave up the lock, but it may arrive later.
       else if (data.type === "leaving") this.#adopt(data.unsaved);
@@ -110,41 +94,15 @@ export class LeaderTab implements Tab {
     return this.engine.sharing;
   }
 
-  sizeOf(url: string): number | undefined {
-    return this.engine.sizeOf(url);
-  }
-
-  needManifest(): void {
-    this.engine.needManifest();
-  }
-
-  callManifests(name: ManifestCall, url: string): Promise<void> {
-    return this.#manifests.call(this, name, url);
-  }
-
-  fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined> {
-    return this.engine.fetchListed(url, init);
-  }
-
-  search(words: string, options?: SearchOptions): Promise<SearchHit[]> {
-    return this.engine.search(words, options);
-  }
-
-  prefetch(wishes: Wishes): void {
-    this.engine.prefetchFor(this, wishes);
-  }
-
-  keep(url: string, bytes: Uint8Array, details: SegmentDetails): Promise<void> {
-    return this.engine.keep(url, bytes, details);
-  }
-
-  pausePrefetch(playlist: string | undefined): void {
-    this.engine.pausePrefetch(playlist);
-  }
-
-  bypassed(bytes: number): void {
-    this.engine.bypassed(bytes);
-  }
+  readonly sizeOf: Tab["sizeOf"] = (url) => this.engine.sizeOf(url);
+  readonly needManifest: Tab["needManifest"] = () => this.engine.needManifest();
+  readonly callManifests: Tab["callManifests"] = (name, url) => this.#manifests.call(this, name, url);
+  readonly fetchListed: Tab["fetchListed"] = (url, init) => this.engine.fetchListed(url, init);
+  readonly search: Tab["search"] = (words, options) => this.engine.search(words, options);
+  readonly prefetch: Tab["prefetch"] = (wishes) => this.engine.prefetchFor(this, wishes);
+  readonly keep: Tab["keep"] = (url, bytes, details) => this.engine.keep(url, bytes, details);
+  readonly pausePrefetch: Tab["pausePrefetch"] = (playlist) => this.engine.pausePrefetch(playlist);
+  readonly bypassed: Tab["bypassed"] = (bytes) => this.engine.bypassed(bytes);
 
   report(loads: readonly Load[]): void {
     for (const load of loads) this.onLoad?.(load);
@@ -153,7 +111,7 @@ export class LeaderTab implements Tab {
   listen(name: keyof RivuletEvents): void {
     if (this.#eventNames.has(name)) return;
     this.#eventNames.add(name);
-    this.engine.on(name, (event) => this.#emit(name, event));
+    this.engine.on(name, (event) => this.#parts.emit(name, event));
   }
 
   /**
@@ -189,7 +147,7 @@ export class LeaderTab implements Tab {
       this.#checkedAt = now;
       this.#checked = within(
         CURRENT_TIMEOUT_MS,
-        this.engine.isCurrent().then((isCurrent) => isCurrent || this.#onOutdated()),
+        this.engine.isCurrent().then((isCurrent) => isCurrent || this.#parts.onOutdated()),
       );
     }
     await this.#checked;
@@ -202,7 +160,7 @@ export class LeaderTab implements Tab {
   }
 
   #connect(tab: string): FollowerConnection {
-    const follower: FollowerConnection = new FollowerConnection(`${this.#channel?.name}/${tab}`, {
+    const follower: FollowerConnection = new FollowerConnection(`${this.#parts.room?.name}/${tab}`, {
       engine: this.engine,
       manifests: this.#manifests,
       onLoads: (loads) => this.report(loads),
@@ -254,6 +212,6 @@ export class LeaderTab implements Tab {
   }
 
   #broadcast(message: BroadcastMessage): void {
-    this.#channel?.postMessage(message);
+    this.#parts.room?.postMessage(message);
   }
 }

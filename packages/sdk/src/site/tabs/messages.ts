@@ -1,42 +1,37 @@
-import type { PlainError, RivuletError } from "../../base/errors.ts";
+import type { PlainError } from "../../base/errors.ts";
 import type { RivuletEvents } from "../../client/events.ts";
-import type { RivuletState } from "../../client/lifecycle.ts";
 import type { UrlRules } from "../../client/manifest/url-map.ts";
 import type { Wishes } from "../../client/next-page/wishes.ts";
 import type { SearchOptions } from "../../client/options.ts";
-import type { Line, Playback, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
+import type { Playback, RivuletRequestInit, SegmentDetails } from "../../client/playback.ts";
 import type { QualityStats } from "../../client/quality/quality-stats.ts";
-import type { Sharing } from "../../client/sharing.ts";
-import type { RivuletStats } from "../../client/statistics.ts";
+import type { Rivulet } from "../../client/rivulet.ts";
 import type { Load } from "../../platform/loads.ts";
 import type { SearchHit } from "../../protocol/network-frame.ts";
 import type { Heartbeat } from "./election.ts";
 
+/** What a tab has as a `Rivulet` does. */
+type EngineApi = Pick<
+  Rivulet,
+  "state" | "error" | "line" | "sizeOf" | "needManifest" | "search" | "bypassed" | "pausePrefetch"
+>;
+
 /** This tab as its page uses it: the leader, which has the engine, or a follower, which fetches through the leader. */
-export interface Tab {
+export interface Tab extends EngineApi {
   readonly role: "leader" | "follower";
-  readonly state: RivuletState["state"];
-  readonly error: RivuletError | undefined;
   /** Undefined before there are any. */
-  readonly stats: RivuletStats | undefined;
-  readonly line: Line | undefined;
-  readonly sharing: Sharing | undefined;
+  readonly stats: Rivulet["stats"] | undefined;
+  readonly sharing: Rivulet["sharing"] | undefined;
   /** Settles when `state` is no longer `starting`. Never rejects. */
   readonly started: Promise<void>;
-  sizeOf(url: string): number | undefined;
-  /** As that of `Rivulet`. */
-  needManifest(): void;
   /** Undefined for what only the origin can serve. */
   fetchListed(url: string, init: RivuletRequestInit): Promise<Response | undefined>;
-  search(words: string, options?: SearchOptions): Promise<SearchHit[]>;
   /** As that method of `Rivulet`, for an absolute URL. */
   callManifests(name: ManifestCall, url: string): Promise<void>;
   /** Replaces what this tab wants prefetched. */
   prefetch(wishes: Wishes): void;
-  /** As those of `Rivulet`. */
+  /** As that of `Rivulet`. */
   keep(url: string, bytes: Uint8Array, details: SegmentDetails): unknown;
-  bypassed(bytes: number): void;
-  pausePrefetch(playlist: string | undefined): void;
   /** Tells the leader what the browser loaded itself. */
   report(loads: readonly Load[]): void;
   /** Events of this name are emitted from now on. */
@@ -114,19 +109,12 @@ export type LeaderMessage =
       readonly isSplit?: true | undefined;
     }
   | { readonly type: "called"; readonly id: number; readonly error: PlainError | undefined }
-  | { readonly type: "found"; readonly id: number; readonly found: Found }
+  | { readonly type: "found"; readonly id: number; readonly found: SearchHit[] | PlainError }
   | { readonly type: "event"; readonly name: keyof RivuletEvents; readonly event: unknown };
 
-/** The result of a search, or its error. */
-export type Found = SearchHit[] | PlainError;
-
 /** The state of the leader's engine. */
-export interface LeaderStatus {
-  readonly state: RivuletState["state"];
+export interface LeaderStatus extends Pick<Rivulet, "state" | "stats" | "line" | "sharing"> {
   readonly error: PlainError | undefined;
-  readonly stats: RivuletStats;
-  readonly line: Line | undefined;
-  readonly sharing: Sharing;
 }
 
 /*
@@ -177,8 +165,7 @@ export type RemoteFetchReply =
       readonly headers: readonly (readonly [string, string])[];
     }
   | { readonly type: "bytes"; readonly id: number; readonly bytes: Uint8Array }
-  | { readonly type: "end"; readonly id: number }
-  | { readonly type: "refused"; readonly id: number }
+  | { readonly type: "end" | "refused"; readonly id: number }
   | { readonly type: "failed"; readonly id: number; readonly message: string };
 
 /** Sends messages to another script of the site. */

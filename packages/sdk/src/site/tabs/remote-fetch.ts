@@ -1,7 +1,7 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import type { CallerInit } from "../../client/http.ts";
-import type { Playback } from "../../client/playback.ts";
-import type { Login, MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
+import type { MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
+import type { BodyPart } from "./resumable-body.ts";
 
 /** The flow-control window: how much of a response may be in flight or unread. */
 const WINDOW_BYTES = 2 * MIB;
@@ -17,15 +17,13 @@ const LEADER_SILENT = new Error("The leader tab stopped responding.");
 /** The leader replies `taken` to this, which shows that it is awake, and nothing else. */
 const ARE_YOU_AWAKE = { type: "ask", id: 0, url: "", range: null, room: 0 } as const;
 
-/** The leader's response to a request. */
-export interface RemoteResponse {
+/** The leader's response to a request. `read` throws when the leader is gone, or its engine failed. */
+export interface RemoteResponse extends BodyPart {
   readonly status: number;
   readonly headers: Headers;
-  /** The next bytes; undefined at the end. Throws when the leader is gone, or its engine failed. */
-  read(): Promise<Uint8Array | undefined>;
-  cancel(): void;
 }
 
+type Ask = Extract<RemoteFetchRequest, { type: "ask" }>;
 type Head = Extract<RemoteFetchReply, { type: "head" }>;
 
 /** A request in flight. */
@@ -67,13 +65,7 @@ export class RemoteFetchClient {
    * acknowledgement the leader may wait for peers as long as it is awake, which is checked every `takenWithinMs`.
    */
   async fetch(
-    request: {
-      readonly url: string;
-      readonly range: string | null;
-      readonly playback?: Playback | undefined;
-      readonly login?: Login | undefined;
-      readonly isRest?: boolean | undefined;
-    },
+    request: Omit<Ask, "type" | "id" | "room">,
     takenWithinMs: number,
   ): Promise<RemoteResponse | "gone" | undefined> {
     const id = this.#nextId++;
@@ -243,7 +235,7 @@ export class RemoteFetchServer {
     }
   }
 
-  async #respond(request: Extract<RemoteFetchRequest, { type: "ask" }>): Promise<void> {
+  async #respond(request: Ask): Promise<void> {
     const { id, url, range, playback, login, isRest, room } = request;
     const abort = new AbortController();
     const { signal } = abort;
