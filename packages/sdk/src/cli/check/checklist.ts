@@ -99,15 +99,12 @@ export interface Check<Value> {
   optional(): Promise<Value | undefined>;
 }
 
-type Outcome<Value> = { readonly finding: Finding } & (
-  | { readonly hasValue: true; readonly value: Value }
-  | { readonly hasValue: false }
-);
+type Outcome = { readonly finding: Finding; readonly hasValue: boolean; readonly value?: unknown };
 
 /** Runs checks concurrently, each as soon as it has what it needs, and reports them in order. */
 export class Checklist {
   readonly #skip: readonly CheckId[];
-  readonly #outcomes = new Map<CheckId, Promise<Outcome<unknown>>>();
+  readonly #outcomes = new Map<CheckId, Promise<Outcome>>();
 
   constructor(skip: readonly CheckId[]) {
     this.#skip = skip;
@@ -116,7 +113,7 @@ export class Checklist {
   add<Value>(id: CheckId, run: () => Promise<Found<Value>>): Check<Value>;
   add(id: CheckId, run: () => Promise<Finding>): Check<undefined>;
   add(id: CheckId, run: () => Promise<Finding & { readonly value?: unknown }>): Check<unknown> {
-    const outcome = (async (): Promise<Outcome<unknown>> => {
+    const outcome = (async (): Promise<Outcome> => {
       try {
         if (this.#skip.includes(id)) stop(skipped(`Turned off by --skip ${id}.`));
         const { value, ...finding } = await run();
@@ -132,13 +129,12 @@ export class Checklist {
     this.#outcomes.set(id, outcome);
     return {
       need: async () => {
-        const found = await outcome;
-        if (found.hasValue) return found.value;
-        const { finding } = found;
+        const { finding, hasValue, value } = await outcome;
+        if (hasValue) return value;
         if (finding.status === "failed") return stop(blockedBy(id));
         return stop(finding.status === "skipped" ? finding : skipped(`It needs the result of ${id}.`));
       },
-      optional: () => outcome.then((found) => (found.hasValue ? found.value : undefined)),
+      optional: () => outcome.then(({ value }) => value),
     };
   }
 

@@ -15,7 +15,7 @@ import { TurnAllocation, type TurnServer, turnServersOf } from "../../platform/n
 import { abortable } from "../../platform/timers.ts";
 import { iceServersOf, natProbeUrls } from "../../platform/tracker/ice-servers.ts";
 import { isNarrower, outOfReach, type Scope, scopeOf } from "./addresses.ts";
-import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import type { Admission } from "./signaling.ts";
 import type { Setup } from "./tag.ts";
 
@@ -158,15 +158,12 @@ function bind(
 /** Its value has the URLs that work. */
 export async function checkTurn(setup: Setup, admission: Admission): Promise<Found<readonly IceUrl[]>> {
   const servers = iceUrls(setup, admission, /^turns?:/i);
-  if (servers.length === 0)
-    stop(
-      setup.options.iceTransportPolicy === "relay"
-        ? failed(
-            "The page connects through TURN only, and there is no TURN server.",
-            "Set --turn-urls and --turn-secret-file.",
-          )
-        : skipped("No TURN server: visitors who reach no peer use the origin."),
+  if (servers.length === 0 && setup.options.iceTransportPolicy === "relay")
+    fail(
+      "The page connects through TURN only, and there is no TURN server.",
+      "Set --turn-urls and --turn-secret-file.",
     );
+  if (servers.length === 0) stop(skipped("No TURN server: visitors who reach no peer use the origin."));
   const findings = await Promise.all(servers.map((server) => tryTurn(server, setup)));
   const finding = anyOf(findings);
   if (finding.status === "failed") stop(finding);

@@ -3,7 +3,7 @@ import { MIB } from "../../base/bytes.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { SRI_ALGORITHMS, sriHash } from "../csp-policy.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
-import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import type { Setup } from "./tag.ts";
 import type { VisitorRequest } from "./visitor.ts";
@@ -33,8 +33,7 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
   if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The page bundles Rivulet."));
   const main = await loadTag(setup, tag);
   const text = main.body.toString();
-  if (!text.includes("RivuletError"))
-    stop(failed(`${main.url} is not rivulet.js.`, "Correct the tag's src."));
+  if (!text.includes("RivuletError")) fail(`${main.url} is not rivulet.js.`, "Correct the tag's src.");
   const version = versionOf(main);
   const hasSri = Boolean(attributeOf(tag, "integrity"));
 
@@ -105,7 +104,7 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
 export function urlIn({ base }: Setup, text: string): URL {
   const url = parseUrl(text, base);
   if (url && /^https?:$/.test(url.protocol)) return url;
-  return stop(failed(`"${text}" is not an HTTP URL.`, "Correct the tag."));
+  return fail(`"${text}" is not an HTTP URL.`, "Correct the tag.");
 }
 
 /** Loads the script of a `<script src>` by that element's rules. */
@@ -127,16 +126,14 @@ async function loadTag(setup: Setup, tag: Element): Promise<HttpResponse> {
     !response.headers.has("cross-origin-resource-policy");
   if (isOpaque && (strongest || isEmbargoed)) {
     const why = strongest ? "integrity" : "the page's Cross-Origin-Embedder-Policy";
-    stop(failed(`With ${why}, browsers block ${url} unless it uses CORS.`, "Add crossorigin to its tag."));
+    fail(`With ${why}, browsers block ${url} unless it uses CORS.`, "Add crossorigin to its tag.");
   }
   const actual = strongest && sriHash(strongest, response.body);
   const plain = (hash: string) => hash.replace(/[+-]/g, "-").replace(/\//g, "_").replace(/=/g, "");
   if (actual && !hashes.some((hash) => plain(hash) === plain(actual)))
-    stop(
-      failed(
-        `${url} does not match its tag's integrity, so browsers block it.`,
-        `Deploy the script unmodified. If it is the right one, set integrity="${actual}".`,
-      ),
+    fail(
+      `${url} does not match its tag's integrity, so browsers block it.`,
+      `Deploy the script unmodified. If it is the right one, set integrity="${actual}".`,
     );
   return response;
 }
@@ -153,7 +150,7 @@ export async function loadScript(
     const fix = request.isTag
       ? "Deploy the scripts there, or correct the tag's URLs: `rivulet prepare --base PATH`."
       : `Deploy ${request.what} there, from node_modules/@rivulet/sdk/dist.`;
-    stop(failed(`${url} returned ${got}.`, fix, request.isTag ? missingFolder(url) : undefined));
+    fail(`${url} returned ${got}.`, fix, request.isTag ? missingFolder(url) : undefined);
   }
   const type = mediaTypeIn(response);
   const isSniffed =
@@ -161,11 +158,9 @@ export async function loadScript(
     !/nosniff/i.test(response.headers.get("x-content-type-options") ?? "") &&
     !/^(audio\/|image\/|video\/|text\/csv)/.test(type);
   if (!JAVASCRIPT.test(type) && !isSniffed)
-    stop(
-      failed(
-        `${url} has ${type ? `the Content-Type ${type}` : "no Content-Type"}, so browsers do not run it.`,
-        "Serve .js files as text/javascript.",
-      ),
+    fail(
+      `${url} has ${type ? `the Content-Type ${type}` : "no Content-Type"}, so browsers do not run it.`,
+      "Serve .js files as text/javascript.",
     );
   return response;
 }

@@ -9,7 +9,7 @@ import {
 } from "../../client/script-attributes.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
 import { isRivuletTag } from "../prepare/prepare-page.ts";
-import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, skipped, warning, worstOf } from "./checklist.ts";
 import type { Page } from "./page.ts";
 
 /** The options of the command line, which replace the tag's. */
@@ -37,18 +37,14 @@ export function checkTag(page: Page, overrides: Overrides): Found<Setup> {
   const configured = tags.filter((one) => Object.keys(datasetOf(one)).some((name) => name !== "engine"));
   const tag = configured.find(hasServer) ?? configured[0] ?? tags[0];
   const hasTagOptions = configured.length > 0;
-  if (!hasTagOptions && overrides.signal === undefined)
-    stop(
-      tag
-        ? failed(
-            "The tag has no data-signal.",
-            "Add it. If your code calls new Rivulet(), pass --signal URL.",
-          )
-        : failed(
-            "The page's HTML has no Rivulet script tag.",
-            "Run `rivulet prepare` and deploy its output. If the page imports the module or adds the tag by script, pass --signal URL.",
-          ),
+  if (!hasTagOptions && overrides.signal === undefined) {
+    if (tag)
+      fail("The tag has no data-signal.", "Add it. If your code calls new Rivulet(), pass --signal URL.");
+    fail(
+      "The page's HTML has no Rivulet script tag.",
+      "Run `rivulet prepare` and deploy its output. If the page imports the module or adds the tag by script, pass --signal URL.",
     );
+  }
 
   const findings: (Finding | false)[] = [];
   const dataset = tag ? datasetOf(tag) : {};

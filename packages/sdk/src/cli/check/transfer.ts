@@ -67,6 +67,7 @@ interface Transfer {
 async function transfer({ seeder, receiver, relays, webRtc, timeoutMs }: Transfer): Promise<Finding> {
   const { SimplePeerTransport } = await import("../../platform/webrtc/transport.ts");
   const isRelayed = relays.length > 0;
+  const path = isRelayed ? "through TURN" : "directly";
   const transport = new SimplePeerTransport({
     iceServers: () => [...relays],
     iceTransportPolicy: isRelayed ? "relay" : "all",
@@ -112,12 +113,7 @@ async function transfer({ seeder, receiver, relays, webRtc, timeoutMs }: Transfe
             if (own === seeder) connection.send(piece);
             else if (!equalBytes(syncSha256(frame), hash))
               resolve(failed("The piece arrived with another hash."));
-            else
-              resolve(
-                ok(
-                  `Two peers met through the server, and one verified a piece sent ${isRelayed ? "through TURN" : "directly"}.`,
-                ),
-              );
+            else resolve(ok(`Two peers met through the server, and one verified a piece sent ${path}.`));
           },
           onWritable: () => {},
           onClose: () => resolve(whyStuck()),

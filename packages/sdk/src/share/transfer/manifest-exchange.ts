@@ -192,11 +192,8 @@ class HashExchange {
   }
 
   #stateOf(peer: ExchangePeer): HashPeer {
-    let state = this.#peers.get(peer);
-    if (!state) {
-      state = { askedFrom: undefined, sentTo: 0, sentLosses: 0, weAskedFrom: 0 };
-      this.#peers.set(peer, state);
-    }
+    const state = this.#peers.get(peer) ?? { askedFrom: undefined, sentTo: 0, sentLosses: 0, weAskedFrom: 0 };
+    this.#peers.set(peer, state);
     return state;
   }
 

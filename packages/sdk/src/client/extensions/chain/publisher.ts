@@ -31,8 +31,7 @@ const FETCH_MS = 5 * second;
 export class Publisher {
   readonly head: Head;
   readonly #source: Source;
-  readonly #stream: string;
-  readonly #folder: string | undefined;
+  readonly #named: ChainField & LiveStream;
   readonly #key: CryptoKey;
 
   /** Undefined when the manifest names no chain, or the browser lacks Ed25519. */
@@ -49,20 +48,19 @@ export class Publisher {
   private constructor(source: Source, named: ChainField & LiveStream, key: CryptoKey) {
     this.head = { chain: chainId(named.key), number: named.number, hash: named.hash, time: named.time };
     this.#source = source;
-    this.#stream = named.stream;
-    this.#folder = named.folder;
+    this.#named = named;
     this.#key = key;
   }
 
   async check(bytes: Uint8Array): Promise<SignedEntry | "wrong"> {
     try {
-      const signed = new Uint8Array(signedBytes(this.#stream, bytes.subarray(0, -SIGNATURE_BYTES)));
+      const signed = new Uint8Array(signedBytes(this.#named.stream, bytes.subarray(0, -SIGNATURE_BYTES)));
       const [isSigned, hash] = await Promise.all([
         crypto.subtle.verify("Ed25519", this.#key, bytes.slice(-SIGNATURE_BYTES), signed),
         this.#source.hasher(signed),
       ]);
       if (!isSigned) return "wrong";
-      const entry = readChainEntry(this.#stream, bytes);
+      const entry = readChainEntry(this.#named.stream, bytes);
       return {
         ...entry,
         chain: this.head.chain,
@@ -92,8 +90,8 @@ export class Publisher {
       const query = attempt > 0 ? `?fresh=${attempt}${search.replace("?", "&")}` : search;
       // Load balancers find the process that follows a stream by the whole URL. `Accept` needs no preflight, and
       // `no-store` keeps entries and manifest apart in the browser's cache.
-      const response = await (this.#folder
-        ? fetch(new URL(this.#folder + name + query, url).href, { signal })
+      const response = await (this.#named.folder
+        ? fetch(new URL(this.#named.folder + name + query, url).href, { signal })
         : fetch(url, { signal, cache: "no-store", headers: { accept: `${LINKS_TYPE}; after=${name}` } }));
       const tail = await tailOf(response);
       if (!tail) return undefined;

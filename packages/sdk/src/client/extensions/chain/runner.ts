@@ -119,10 +119,8 @@ export class ChainRunner {
       if (this.#publisher && isOld && head?.chain !== this.#publisher.head.chain) return;
       this.#publisher = publisher ?? this.#publisher;
       if (this.#follower || !head) return this.#step({ type: "manifest", head });
-      this.#follower = new Follower(
-        { self, head, rank: this.#parts.rank ?? this.#draw() },
-        environment.now(),
-      );
+      const rank = this.#parts.rank ?? 1 + environment.random.below(2 ** 32 - 1);
+      this.#follower = new Follower({ self, head, rank }, environment.now());
       for (const { peer } of this.#session.stats.peers) this.#step({ type: "met", peer: peer as PeerId });
     });
   }
@@ -155,17 +153,12 @@ export class ChainRunner {
     const isOpen = () => this.#connections.get(peer) === connection;
     this.#checks = this.#checks.then(async () => {
       if (!isOpen()) return;
-      const entry =
-        message.kind === "head" && message.entry
-          ? await this.#check(connection, message, message.entry)
-          : undefined;
+      const checked =
+        message.kind === "head"
+          ? { ...message, entry: message.entry && (await this.#check(connection, message, message.entry)) }
+          : message;
       connection.waitingBytes -= data.length + KIB;
-      if (isOpen())
-        this.#step({
-          type: "message",
-          peer,
-          message: message.kind === "head" ? { ...message, entry } : message,
-        });
+      if (isOpen()) this.#step({ type: "message", peer, message: checked });
     });
   }
 
@@ -246,9 +239,5 @@ export class ChainRunner {
     this.#needs.delete(id);
     this.#results.set(need.sought, undefined);
     void sleep(afterMs).then(need.resolve);
-  }
-
-  #draw(): number {
-    return 1 + this.#parts.environment.random.below(2 ** 32 - 1);
   }
 }

@@ -5,6 +5,7 @@ import { base58btc, base58flickr } from "multiformats/bases/base58";
 import { base64, base64url, base64urlpad } from "multiformats/bases/base64";
 import { CID } from "multiformats/cid";
 import { create as createDigest } from "multiformats/hashes/digest";
+import { attempt } from "../../../base/attempt.ts";
 import { HASH_BYTES } from "../../../content/limits.ts";
 import type { Resource } from "../../../content/manifest.ts";
 import { canVerify, IDENTITY, SHA2_256 } from "./multihash.ts";
@@ -24,11 +25,7 @@ const MAX_CID_LENGTH = 300;
 export function parseCid(text: string): CID | undefined {
   const prefixed = text.startsWith("Qm") ? base58btc.prefix + text : text;
   const base = BASES.find(({ prefix }) => prefixed.startsWith(prefix));
-  try {
-    return base && text.length <= MAX_CID_LENGTH ? CID.decode(base.decode(prefixed)) : undefined;
-  } catch {
-    return undefined;
-  }
+  return base && text.length <= MAX_CID_LENGTH ? attempt(() => CID.decode(base.decode(prefixed))) : undefined;
 }
 
 /** Why the block of a CID cannot be read; continues a sentence that begins with the CID. */

@@ -79,6 +79,7 @@ export interface BlockRequest {
 
 /** The requests for one block at one gateway. */
 interface Attempts {
+  readonly gateway: string;
   /** The index in `ROUNDS`. A response that asks to wait does not count. */
   round: number;
   backoffs: number;
@@ -115,18 +116,14 @@ export class Gateways {
 
   async #requestInTurn(cid: CID, { signal, isPiece }: BlockRequest): Promise<Uint8Array> {
     const failures = new Map<string, Failure>();
-    const attempts = new Map(
-      [...this.#order].map((gateway): [string, Attempts] => [
-        gateway,
-        { round: 0, backoffs: 0, notBefore: 0 },
-      ]),
-    );
+    const attempts = Array.from(this.#order, (gateway) => ({ gateway, round: 0, backoffs: 0, notBefore: 0 }));
     const deadline = Date.now() + MAX_WAIT_MS;
     for (;;) {
       if (signal?.aborted) throw new RivuletError("aborted", "The fetch was aborted.");
       const next = this.#next(attempts, deadline);
       if (!next) throw this.#noneReturned(cid, failures);
-      const { gateway, own, silenceMs, at } = next;
+      const { own, silenceMs, at } = next;
+      const { gateway } = own;
       if (at > Date.now()) {
         await pause(at - Date.now(), signal);
         continue;
@@ -146,15 +143,15 @@ export class Gateways {
 
   /** The gateway that can be asked first; of several, the one in the earliest round. */
   #next(
-    attempts: ReadonlyMap<string, Attempts>,
+    attempts: readonly Attempts[],
     deadline: number,
-  ): { gateway: string; own: Attempts; silenceMs: number; at: number } | undefined {
+  ): { own: Attempts; silenceMs: number; at: number } | undefined {
     const now = Date.now();
-    const candidates = [...attempts].flatMap(([gateway, own]) => {
+    const candidates = attempts.flatMap((own) => {
       const round = ROUNDS[own.round];
-      const heldUntil = this.#holds.get(gateway)?.until ?? 0;
+      const heldUntil = this.#holds.get(own.gateway)?.until ?? 0;
       if (!round || heldUntil > deadline) return [];
-      return { gateway, own, silenceMs: round.silenceMs, at: Math.max(now, own.notBefore, heldUntil) };
+      return { own, silenceMs: round.silenceMs, at: Math.max(now, own.notBefore, heldUntil) };
     });
     return candidates.sort((a, b) => a.at - b.at || a.own.round - b.own.round)[0];
   }

@@ -8,12 +8,13 @@ import { matchesPieceHash } from "../../../content/piece-hash.ts";
 import { webCryptoSha256 } from "../../../platform/crypto.ts";
 import type { Origin } from "../../../platform/origin/port.ts";
 import { abortable } from "../../../platform/timers.ts";
+import type { ManifestIndex } from "../../manifest/manifest-index.ts";
 import { type ByteRange, planResponse, respond, unsatisfiable } from "../../responses/response.ts";
 import { checkAddress, spellingsOf } from "./address.ts";
 import { Blocks } from "./blocks.ts";
 import { leafCid } from "./cid.ts";
 import { readFile } from "./file-reader.ts";
-import { BLOCK_MISSING, checkGateways, Gateways } from "./gateways.ts";
+import { BLOCK_MISSING, checkGateways, type GatewayParts, Gateways } from "./gateways.ts";
 import { manifestOf } from "./listing.ts";
 import { lookAhead } from "./look-ahead.ts";
 import { resolve } from "./resolve.ts";
@@ -30,12 +31,6 @@ const KEPT_MANIFESTS = 4;
 /** Each piece is a request of its own, so the next ones are prefetched. */
 const CONCURRENT_PIECES = 3;
 
-/** The part of a manifest in use that an origin needs. */
-interface Listed {
-  find(url: string): number | undefined;
-  resource(index: number): Resource;
-}
-
 /** What a page gets from its gateways: a CID's manifest, pieces for the engine, and files without the engine. */
 export class Ipfs {
   readonly #blocks: Blocks;
@@ -48,10 +43,7 @@ export class Ipfs {
   /** @throws RivuletError `bad-option`, `insecure-context`. */
   constructor(
     gateways: unknown,
-    page: {
-      readonly pageUrl: string;
-      readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
-    },
+    page: { readonly pageUrl: string; readonly fetch?: GatewayParts["fetch"] },
     problem: (error: RivuletError) => void,
   ) {
     const urls = checkGateways(gateways, "`gateways` (data-gateways)", page.pageUrl);
@@ -75,13 +67,11 @@ export class Ipfs {
     }
   };
 
-  /** The other URLs of a manifest's base. `url`: that of the manifest. */
-  spellings(base: string, url: string): string[] {
-    return spellingsOf(base, url);
-  }
+  /** The other URLs of a manifest's base. */
+  readonly spellings = spellingsOf;
 
   /** The gateways as the origin of what a manifest lists. */
-  origin(manifest: Listed): Origin {
+  origin(manifest: Pick<ManifestIndex, "find" | "resource">): Origin {
     return {
       fetch: async ({ url, start, end, signal, onAnswer, onBytes }) => {
         const index = manifest.find(url);

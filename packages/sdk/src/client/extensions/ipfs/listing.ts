@@ -1,4 +1,5 @@
 import type { CID } from "multiformats/cid";
+import { attempt } from "../../../base/attempt.ts";
 import { toHex } from "../../../base/bytes.ts";
 import { RivuletError } from "../../../base/errors.ts";
 import { mediaTypeOf } from "../../../base/http.ts";
@@ -217,10 +218,6 @@ const NAMES = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** A name as a path segment. Undefined for one that is not UTF-8, or that a seeder must not open on its disk. */
 function safeSegment(name: Uint8Array): string | undefined {
-  try {
-    const text = NAMES.decode(name);
-    return /^\.{0,2}$|[/\\\0]/.test(text) ? undefined : encodePath([text]);
-  } catch {
-    return undefined;
-  }
+  const text = attempt(() => NAMES.decode(name));
+  return text === undefined || /^\.{0,2}$|[/\\\0]/.test(text) ? undefined : encodePath([text]);
 }

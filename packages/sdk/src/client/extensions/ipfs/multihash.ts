@@ -2,17 +2,7 @@ import { blake2b, blake2s } from "@noble/hashes/blake2";
 import { blake3 } from "@noble/hashes/blake3";
 import { sha1 } from "@noble/hashes/legacy";
 import { sha512 } from "@noble/hashes/sha2";
-import {
-  keccak_224,
-  keccak_256,
-  keccak_384,
-  keccak_512,
-  sha3_224,
-  sha3_256,
-  sha3_384,
-  sha3_512,
-  shake256,
-} from "@noble/hashes/sha3";
+import * as sha3 from "@noble/hashes/sha3";
 import type { CID } from "multiformats/cid";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { Hasher } from "../../../engine/ports.ts";
@@ -42,15 +32,15 @@ const HASH_FUNCTIONS = new Map<number, HashFunction>([
   [0x11, fixed(sha1)],
   [SHA2_256, (block, _, sha256) => sha256(block)],
   [0x13, fixed(sha512)],
-  [0x14, fixed(sha3_512)],
-  [0x15, fixed(sha3_384)],
-  [0x16, fixed(sha3_256)],
-  [0x17, fixed(sha3_224)],
-  [0x19, (block, dkLen) => shake256(block, { dkLen })],
-  [0x1a, fixed(keccak_224)],
-  [0x1b, fixed(keccak_256)],
-  [0x1c, fixed(keccak_384)],
-  [0x1d, fixed(keccak_512)],
+  [0x14, fixed(sha3.sha3_512)],
+  [0x15, fixed(sha3.sha3_384)],
+  [0x16, fixed(sha3.sha3_256)],
+  [0x17, fixed(sha3.sha3_224)],
+  [0x19, (block, dkLen) => sha3.shake256(block, { dkLen })],
+  [0x1a, fixed(sha3.keccak_224)],
+  [0x1b, fixed(sha3.keccak_256)],
+  [0x1c, fixed(sha3.keccak_384)],
+  [0x1d, fixed(sha3.keccak_512)],
   [0x1e, (block, dkLen) => blake3(block, { dkLen })],
   [0x56, async (block, _, sha256) => sha256(await sha256(block))],
 ]);

@@ -57,7 +57,6 @@ export class CombinedTracker implements Tracker {
   readonly #knownBy = new Map<PeerId, Channel>();
   readonly #announces = new Map<ContentId, Announce>();
   readonly #serverHeard = deferred();
-  readonly #now: () => number;
   readonly #policyKnown = deferred();
   readonly #unwatchPolicy: (() => void) | undefined;
   /** Undefined once the policy is known, or no longer waited for. */
@@ -67,7 +66,6 @@ export class CombinedTracker implements Tracker {
   constructor(parts: CombinedTrackerParts, events: TrackerEvents) {
     this.#parts = parts;
     this.#events = events;
-    this.#now = parts.now;
     this.#states = { server: parts.server ? "connecting" : "down", overlay: "connecting" };
     this.#server = parts.server?.(this.#listen("server"));
     if (!parts.isRelayed || !parts.server) this.#serverHeard.resolve();
@@ -185,7 +183,7 @@ export class CombinedTracker implements Tracker {
     announce.room -= added.length;
     // A server that is slower than a dial and a lookup is not worth waiting for.
     if (added.length === 0 && this.#states.server !== "connecting") return;
-    const dueInMs = announce.dueAt ? announce.dueAt - this.#now() : intervalMs;
+    const dueInMs = announce.dueAt ? announce.dueAt - this.#parts.now() : intervalMs;
     this.#events.onPeers(content, added, dueInMs, announce.members);
   }
 
@@ -208,7 +206,7 @@ export class CombinedTracker implements Tracker {
         this.#followPolicy();
         for (const { peer } of candidates) keep(this.#knownBy, peer, channel);
         const announce = this.#announces.get(content);
-        if (announce) [announce.dueAt, announce.members] = [this.#now() + intervalMs, members];
+        if (announce) [announce.dueAt, announce.members] = [this.#parts.now() + intervalMs, members];
         events.onPeers(content, candidates, intervalMs, members);
       },
       onIntroduction: (message) => {

@@ -230,10 +230,8 @@ export class OverlayTracker implements Tracker {
   }
 
   async #receive({ router }: OverlayNode, frame: Routed<"carry">): Promise<void> {
-    const {
-      dial,
-      path: [nodeId],
-    } = frame;
+    const { dial } = frame;
+    const [nodeId] = frame.path;
     const known = this.#dials.get(dial);
     if (frame.signal.byteLength === 0 || !nodeId) return known && this.#giveUp(dial, known);
     for (const [content, { derived }] of this.#announced) {
