@@ -1,4 +1,4 @@
-// npm run sim -- SCENARIO [--seed N] [--peers N] [--pairs PERCENT] [--out DIR]: runs a scenario of test/simulator/scenarios.
+// npm run sim -- SCENARIO, or npm run sim -- ablation: see test/simulator/README.md.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { root } from "./root.mjs";
@@ -36,17 +36,23 @@ async function simulate() {
 /** Bundles to plain JavaScript: tsx wraps each function to keep its name, which would take 50 % longer. */
 async function bundle() {
   const { build } = await import("esbuild");
+  const isAblation = process.argv[2] === "ablation";
+  const plugins = [packagesOutside];
+  if (isAblation || process.argv.some((word) => word.startsWith("--without"))) {
+    const { tsImport } = await import("tsx/esm/api");
+    plugins.push((await tsImport("../test/simulator/ablation/instrument.ts", import.meta.url)).ruleSwitches);
+  }
   const outfile = join(root, "node_modules/.cache/rivulet/sim.mjs");
   await build({
     absWorkingDir: root,
-    entryPoints: ["test/simulator/tool/main.ts"],
+    entryPoints: [`test/simulator/${isAblation ? "ablation" : "tool"}/main.ts`],
     outfile,
     bundle: true,
     platform: "node",
     format: "esm",
     target: "node20",
     conditions: ["rivulet-source"],
-    plugins: [packagesOutside],
+    plugins,
     sourcemap: "inline",
     logLevel: "error",
   });

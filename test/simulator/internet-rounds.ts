@@ -1,7 +1,7 @@
 import { second } from "#sdk/base/time.ts";
 import { FileDeadlines } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
-import { type Conditions, internet, type ProfileName } from "./internet.ts";
+import { type Changes, internet, type ProfileName } from "./internet.ts";
 import { MBIT, seeder, visitor } from "./scenarios.ts";
 import { simContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
@@ -13,8 +13,6 @@ import type { World } from "./world.ts";
 
 /* The rounds of `npm run bench -- internet`, in virtual time. */
 
-type Changes = Partial<Conditions> & { readonly seed?: number };
-
 const DOWNLOAD_BYTES = 20_000_000;
 const IMAGES = 12;
 const IMAGE_BYTES = 300_000;
@@ -25,7 +23,7 @@ const LADDER = { bytesPerSecond: [(SEGMENT_BYTES * second) / SEGMENT_MS], segmen
 const VIEWERS = 4;
 
 /** Of the bytes that peers sent, the share that was not used. */
-function wasted({ hosts }: World): number {
+export function wasted({ hosts }: World): number {
   const received = hosts.reduce((sum, host) => sum + host.peerBytes, 0);
   return received && 1 - hosts.reduce((sum, host) => sum + host.usefulPeerBytes, 0) / received;
 }
@@ -62,7 +60,12 @@ export function pageRound(
     Array.from({ length: IMAGES }, (_, n) => n + 1),
     IMAGES * IMAGE_BYTES,
   );
-  return { images, download: load([0], DOWNLOAD_BYTES), wasted: wasted(world) };
+  return {
+    images,
+    download: load([0], DOWNLOAD_BYTES),
+    wasted: wasted(world),
+    requests: world.origin.requests,
+  };
 }
 
 /** What one peer gets of another over 20 Mbit/s, from the first byte on, for 12 s at most. */

@@ -39,17 +39,16 @@ export function home(name: ProfileName, changes: Partial<Conditions> = {}): Link
   return { ...link(upMbit, downMbit, peerRoundTripMs / 4), packets: { queueMs, loss: loss / 2 } };
 }
 
+export type Changes = Partial<Conditions> & { readonly seed?: number; readonly checked?: boolean };
+
 /** A world in which every host has this profile's home link. */
-export function internet(
-  name: ProfileName,
-  { seed = 1, ...changes }: Partial<Conditions> & { readonly seed?: number } = {},
-): World {
+export function internet(name: ProfileName, { seed = 1, checked = true, ...changes }: Changes = {}): World {
   const { peerRoundTripMs, originRoundTripMs } = { ...CONDITIONS[name], ...changes };
   return new World({
     seed,
     host: { link: home(name, changes) },
     origin: { roundTripMs: originRoundTripMs },
     tracker: { latencyMs: originRoundTripMs / 2, connectMs: WEBSOCKET_ROUND_TRIPS * originRoundTripMs },
-    options: { iceMs: CHANNEL_ROUND_TRIPS * peerRoundTripMs },
+    options: { iceMs: CHANNEL_ROUND_TRIPS * peerRoundTripMs, checked },
   });
 }

@@ -11,7 +11,7 @@ import { runWorld } from "./jobs.ts";
 import { mean, measure } from "./measure.ts";
 import { Show } from "./show.ts";
 import { internetViewer } from "./viewers.ts";
-import { type WorldName, worldOf } from "./worlds.ts";
+import { type WorldName, withSlowLinks, worldOf } from "./worlds.ts";
 
 const SMALL = {
   world: "internet",
@@ -110,15 +110,7 @@ fullTest("viewers with uplinks of 0.3 to 1.8 Mbit/s play low-latency parts witho
     viewers: 100,
     measuredMs: 4 * second,
   });
-  const uplinks = [37_500, 50_000, 75_000, 110_000, 150_000, 220_000];
-  const visits = world.visits.map((visit, at) => {
-    const up = uplinks[(at / 4) % uplinks.length];
-    const { host } = visit.viewer;
-    if (up === undefined || !host.link) return visit;
-    const link = { ...host.link, upBytesPerSecond: up, downBytesPerSecond: 4.9 * up };
-    return { ...visit, viewer: { ...visit.viewer, host: { ...host, link } } };
-  });
-  assert.equal(measure(new Show({ ...world, visits }), world.span).stalls, 0);
+  assert.equal(measure(new Show(withSlowLinks(world)), world.span).stalls, 0);
 });
 
 fullTest("a steady live audience dials and announces as often as docs/scale.md assumes", (t) => {

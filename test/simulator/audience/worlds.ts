@@ -91,6 +91,19 @@ function internetWorld({ pairs = PAIRS_BY_NAT, ...audience }: WorldName): Audien
   };
 }
 
+/** Gives every fourth viewer an uplink of 0.3 to 1.8 Mbit/s. */
+export function withSlowLinks(world: AudienceWorld): AudienceWorld {
+  const uplinks = [37_500, 50_000, 75_000, 110_000, 150_000, 220_000];
+  const visits = world.visits.map((visit, at) => {
+    const up = uplinks[(at / 4) % uplinks.length];
+    const { host } = visit.viewer;
+    if (up === undefined || !host.link) return visit;
+    const link = { ...host.link, upBytesPerSecond: up, downBytesPerSecond: 4.9 * up };
+    return { ...visit, viewer: { ...visit.viewer, host: { ...host, link } } };
+  });
+  return { ...world, visits };
+}
+
 export const SITE_VIEWERS = 150;
 export const STREAM_BYTES_PER_SECOND = LADDER.bytesPerSecond.at(-1) as number;
 

@@ -54,7 +54,7 @@ export function crowdWorlds(
   };
 }
 
-function crowdWorld(
+export function crowdWorld(
   { seed, peers, bytes }: { readonly seed: number; readonly peers: number; readonly bytes: number },
   meet: boolean,
   progress: Progress,

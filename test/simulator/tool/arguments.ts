@@ -1,4 +1,5 @@
 import { parseArgs } from "node:util";
+import { rulesNamed } from "../ablation/rules.ts";
 import { PAIRS_BY_NAT } from "../audience/worlds.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -8,6 +9,8 @@ export interface Arguments {
   readonly seed: number;
   readonly peers: number;
   readonly pairs: number | undefined;
+  /** The rules to switch off. */
+  readonly without: readonly string[];
   /** Where the chart goes. */
   readonly folder: string;
 }
@@ -25,6 +28,7 @@ export function readArguments(
         seed: { type: "string" },
         peers: { type: "string" },
         pairs: { type: "string" },
+        without: { type: "string" },
         out: { type: "string" },
       },
     });
@@ -39,13 +43,14 @@ export function readArguments(
     const pairs = values.pairs === undefined ? undefined : integer("pairs", values.pairs, 0) / 100;
     if (pairs !== undefined && pairs > PAIRS_BY_NAT)
       return { problem: `--pairs must be at most ${100 * PAIRS_BY_NAT}: the NATs let no more connect.` };
-    return { scenario, seed, peers, pairs, folder: values.out ?? "sim-results" };
+    const without = values.without === undefined ? [] : rulesNamed(values.without).map((rule) => rule.name);
+    return { scenario, seed, peers, pairs, without, folder: values.out ?? "sim-results" };
   } catch (error) {
     return { problem: error instanceof Error ? error.message : `${error}` };
   }
 }
 
-function integer(option: string, text: string, min: number): number {
+export function integer(option: string, text: string, min: number): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= min) return value;
   throw new Error(`--${option} must be an integer of at least ${min}, not ${text}.`);

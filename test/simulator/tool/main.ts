@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMainThread } from "node:worker_threads";
 import { second } from "#sdk/base/time.ts";
+import { switchOff } from "../ablation/switches.ts";
 import { serveWorlds } from "../audience/jobs.ts";
 import { SCENARIOS } from "../scenarios/all.ts";
 import { type Arguments, readArguments } from "./arguments.ts";
@@ -15,13 +16,16 @@ else if ("problem" in options) {
   if (options.problem) console.error(options.problem);
   const list = SCENARIOS.map(({ name, about }) => `  ${name.padEnd(15)} ${about}`).join("\n");
   console.log(
-    `npm run sim -- SCENARIO [--seed N] [--peers N] [--pairs PERCENT] [--out DIR], where SCENARIO is one of:\n${list}`,
+    `npm run sim -- SCENARIO [--seed N] [--peers N] [--pairs PERCENT] [--without RULES] [--out DIR], where SCENARIO is one of:\n${list}`,
   );
+  console.log("npm run sim -- ablation tries the engine without each of its tuning rules.");
   process.exitCode = 2;
 } else await simulate(options);
 
-async function simulate({ scenario, seed, peers, pairs, folder }: Arguments): Promise<void> {
+async function simulate({ scenario, seed, peers, pairs, without, folder }: Arguments): Promise<void> {
   console.log(`${scenario.name}: ${scenario.about}; ${peers} peers, seed ${seed}`);
+  if (without.length > 0) console.log(`Without ${without.join(", ")}`);
+  switchOff(without);
   const shown = shownProgress(process.stderr);
   const startedAt = performance.now();
   const result = await scenario.run({ seed, peers, pairs, progress: shown.progress });

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { compare } from "./compare.ts";
+import { instrument } from "./instrument.ts";
+import { RULES, rulesNamed } from "./rules.ts";
+import { fired, ruleSwitch, switchOff } from "./switches.ts";
+
+const ENGINE = new URL("../../../packages/sdk/src/engine/", import.meta.url);
+
+test("the engine has the code of each listed rule exactly once", () => {
+  for (const file of new Set(RULES.map((rule) => rule.file))) {
+    const rules = RULES.filter((rule) => rule.file === file);
+    const source = instrument(readFileSync(new URL(file, ENGINE), "utf8"), rules);
+    assert.equal(source.split("ruleSwitch(").length - 1, rules.length);
+  }
+  assert.throws(() => instrument("", RULES), /0 times/);
+});
+
+test("a rule that is switched off has its other value, and fires only where the two differ", () => {
+  const rule = { name: "cap", file: "", code: "+ «Math.min(n, 5)»", without: "n", trials: [] };
+  const run = new Function("ruleSwitch", "n", instrument("return 1 + Math.min(n, 5)", [rule]));
+  switchOff(["cap"]);
+  assert.equal(run(ruleSwitch, 9), 10);
+  switchOff([]);
+  assert.deepEqual([run(ruleSwitch, 2), fired.size], [3, 0]);
+  assert.deepEqual([run(ruleSwitch, 9), fired.size], [6, 1]);
+});
+
+test("rules are named singly or by their strategy", () => {
+  assert.deepEqual(rulesNamed("endgame"), rulesNamed("PiecePicker.endgame"));
+  assert.ok(rulesNamed("Choker").length > 1);
+  assert.throws(() => rulesNamed("endgame,endgam"), /Unknown rule endgam\./);
+});
+
+test("a steady loss counts although seeds differ more, and noise, a gain or a tiny loss does not", () => {
+  const runs = (values: number[]) => values.map((ms) => ({ ms }));
+  const helps = (...without: number[]) => Number(compare(runs([100, 200, 300]), runs(without))[0]?.score) > 1;
+  assert.ok(helps(110, 212, 308));
+  assert.ok(!helps(140, 180, 310) && !helps(90, 190, 290) && !helps(101, 201, 301));
+});

@@ -1,0 +1,433 @@
+import type { TrialName } from "./trials.ts";
+
+/** A tuning rule of the engine, and how to switch it off. */
+export interface Rule {
+  readonly name: string;
+  /** Relative to `packages/sdk/src/engine/`. */
+  readonly file: string;
+  /** A unique excerpt of the file. The rule is the expression between « and ». */
+  readonly code: string;
+  /** That expression's value without the rule. Both are evaluated, so this one must have no side effects. */
+  readonly without: string;
+  /** The trials that exercise it, cheapest first. None if it is for behaviour that they do not model. */
+  readonly trials: readonly TrialName[];
+}
+
+type Row = readonly [file: string, code: string, without: string, ...trials: TrialName[]];
+
+const STRATEGIES: Record<string, Record<string, Row>> = {
+  PiecePicker: {
+    "rarest-first": ["transfer/picker.ts", "started ? «availability» + tie : tie", "0", "kraken", "riders"],
+    "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page", "crowd"],
+    "live-rarest-first": [
+      "transfer/picker.ts",
+      '«kind === "prefetch" && live»',
+      "false",
+      "live",
+      "live-audience",
+    ],
+    "live-random-ties": ["transfer/picker.ts", "(«live» ? tie : 0)", "false", "live", "live-audience"],
+    "stalling-piece-first": [
+      "transfer/picker.ts",
+      "«one.latestAt - now < STALLING_MS»",
+      "false",
+      "vod",
+      "live",
+      "vod-audience",
+    ],
+    "random-first": [
+      "transfer/peer-plan.ts",
+      "«pieces.have.count >= RANDOM_FIRST_PIECES»",
+      "true",
+      "kraken",
+      "riders",
+      "crowd",
+    ],
+    "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "crowd"],
+    "share-urgent-pieces": ["transfer/peer-plan.ts", "«shared.has(piece)»", "false", "page", "vod", "live"],
+    "fastest-peer-first": [
+      "transfer/peer-plan.ts",
+      "«b.bytesPerSecond - a.bytesPerSecond»",
+      "0",
+      "mixed-seeders",
+      "vod",
+      "crowd",
+    ],
+    endgame: [
+      "transfer/peer-plan.ts",
+      "if («freeSlots > 0») requests.push",
+      "false",
+      "mixed-seeders",
+      "live",
+      "churn",
+    ],
+    "early-endgame": [
+      "transfer/peer-plan.ts",
+      "«latestAt - now > EARLY_ENDGAME_MS»",
+      "true",
+      "mixed-seeders",
+      "vod",
+      "live",
+      "crowd",
+    ],
+    "skip-late-peers": [
+      "transfer/peer-plan.ts",
+      "return «peerMs > Math.max(originMs, latestAt - originLeadMs(transfer, window) - context.now)»",
+      "false",
+      "page",
+      "lossy-page",
+      "vod",
+    ],
+    "pause-prefetch": [
+      "transfer/peer-plan.ts",
+      "«transfer.wants.playing && origin.count > 0»",
+      "false",
+      "vod",
+      "live",
+      "vod-audience",
+    ],
+    "growing-read-ahead": ["transfer/wants.ts", "«Math.min(windowBytes, open)»", "windowBytes", "crowd"],
+    "rerank-rejected": [
+      "transfer/pieces.ts",
+      "«download?.senders.size === 0 && !download.pending»",
+      "false",
+      "kraken",
+    ],
+    "keep-late-chunks": [
+      "handlers/downloads.ts",
+      "«transfer.wants.coversOrPrefetches(piece)»",
+      "false",
+      "mixed-seeders",
+      "live",
+      "riders",
+    ],
+    "super-seeding": ["handlers/suggestions.ts", "«served.length < 2»", "true", "kraken", "riders"],
+    "suggest-to-forwarders": ["handlers/suggestions.ts", "«state.freeRiders.trusts(peer)»", "true", "riders"],
+    "resuggest-unforwarded": [
+      "handlers/suggestions.ts",
+      "«trusted.length === 0 || isTrusted(peer)»",
+      "true",
+      "riders",
+    ],
+    "repeat-suggestions": [
+      "handlers/suggestions.ts",
+      "«now >= state.requestedAt + SPARE_AFTER_MS || served.some(({ freeRider }) => freeRider)»",
+      "false",
+      "kraken",
+      "riders",
+    ],
+    "skip-congested-peers": [
+      "handlers/suggestions.ts",
+      "«peer.congested && now > peer.lastReadAt + GONE_AFTER_MS»",
+      "false",
+    ],
+    "first-suggestion": [
+      "transfer/suggestion-picker.ts",
+      "«!this.#hasHadSuggestion.has(one.peer)»",
+      "false",
+      "kraken",
+      "riders",
+    ],
+    "remember-declined": [
+      "transfer/suggestion-picker.ts",
+      '«one?.lacks(piece) && suggestion.state === "open"»',
+      "false",
+      "kraken",
+      "riders",
+    ],
+  },
+  OriginFallback: {
+    "measured-lead": [
+      "transfer/origin-needs.ts",
+      "«Math.max(options.originLeadMs, responseMs)»",
+      "options.originLeadMs",
+      "vod",
+      "live",
+      "crowd",
+    ],
+    "wait-for-late-peer": [
+      "transfer/origin-needs.ts",
+      "«one.window.isMeasured && unclaimed.has(one.window)»",
+      "false",
+      "page",
+      "lossy-page",
+    ],
+    "wait-for-faster-peer": [
+      "transfer/origin-needs.ts",
+      "«expectedAt <= originAt»",
+      "false",
+      "page",
+      "lossy-page",
+      "vod",
+      "live",
+    ],
+    "skip-hopeless-wait": [
+      "transfer/origin-needs.ts",
+      "«!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)»",
+      "false",
+      "page",
+      "lossy-page",
+    ],
+    "cancel-duplicate": [
+      "transfer/origin-needs.ts",
+      "«sources.yields(piece)»",
+      "false",
+      "together",
+      "live",
+      "crowd",
+    ],
+    "coalesce-ranges": [
+      "transfer/origin-needs.ts",
+      "«(late || one.window.isMeasured) && soon»",
+      "false",
+      "page",
+      "few-visitors",
+      "crowd",
+    ],
+    "wait-for-pending-fetcher": [
+      "transfer/origin-needs.ts",
+      "«sources.expects(one.piece) && !wants.playing»",
+      "false",
+      "few-visitors",
+      "crowd",
+    ],
+    "staggered-backups": [
+      "transfer/origin-needs.ts",
+      "dueAt - «backupLeadMs»",
+      "0",
+      "few-visitors",
+      "together",
+      "crowd",
+    ],
+    "idle-takeover": [
+      "transfer/origin-needs.ts",
+      "(«idleSince» ??",
+      "undefined",
+      "few-visitors",
+      "together",
+      "crowd",
+    ],
+    "stalled-takeover": [
+      "transfer/origin-needs.ts",
+      "«this.#stuckSince.get(piece)» ?? Number",
+      "undefined",
+      "few-visitors",
+      "together",
+      "crowd",
+    ],
+    "short-ranges": [
+      "transfer/origin-plan.ts",
+      "«window.isMeasured» ? sharedRunBytes",
+      "false",
+      "page",
+      "lossy-page",
+    ],
+    "break-even-ranges": ["transfer/origin-plan.ts", "«now > since + PEERS_START_MS»", "false", "lossy-page"],
+    "single-live-block": [
+      "transfer/origin-plan.ts",
+      "«geometry.isBroadcast && wants.playing && !wants.alone && dueAt > context.now»",
+      "false",
+      "live",
+      "live-audience",
+    ],
+    "finish-short-rest": ["transfer/origin-plan.ts", "«hasShortRest(input, fetch)»", "false"],
+    "long-ranges-when-far": ["transfer/origin-plan.ts", "«responseMs > FAR_ORIGIN_MS»", "false"],
+    "expected-segments": [
+      "transfer/piece-sources.ts",
+      "«this.#isExpected(piece)»",
+      "false",
+      "live",
+      "live-audience",
+    ],
+    "origin-fetchers": ["handlers/planning.ts", "«!state.options.gossip || wants.playing»", "true", "crowd"],
+    "slow-fetcher-opt-out": ["handlers/gossip.ts", "«isSlow && isFull»", "false", "crowd"],
+    "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "crowd"],
+    "roster-deltas": ["handlers/gossip.ts", "«roster.fresh»", "false", "crowd"],
+    "expire-lost-fetchers": ["swarm/origin-fetchers.ts", "if («!member») return", "true", "few-visitors"],
+    "relays-first": [
+      "handlers/segments.ts",
+      "firstByteMs - «leadMs»",
+      "0",
+      "live",
+      "live-audience",
+      "low-latency",
+    ],
+  },
+  RequestWindow: {
+    "request-pacing": [
+      "peers/request-window.ts",
+      "if («this.#bytesPerSecond > 0»)",
+      "false",
+      "channel",
+      "page",
+      "vod",
+    ],
+    "fast-growth": ["peers/request-window.ts", "«GROWTH_BYTES - 2 * this.#queuedBytes»", "0", "channel"],
+    "small-chunks": [
+      "peers/request-window.ts",
+      "return «Math.min(bytes, chunkBytes)»",
+      "chunkBytes",
+      "channel",
+      "vod",
+    ],
+    "burst-allowance": ["peers/request-window.ts", "«gapMs <= BURST_GAP_MS»", "false"],
+    "stripe-minimum": ["peers/request-window.ts", "«this.stripes > 0»", "false"],
+    "allow-for-origin-bursts": ["handlers/planning.ts", "«isShared» ? BEHIND", "false", "page", "lossy-page"],
+    "retry-only-source": ["handlers/planning.ts", "«peer.pipeline.snubbed» && peer.remote", "false"],
+    "busy-pause": ["peers/request-pipeline.ts", "«now < this.#pausedUntil»", "false", "kraken"],
+    "busy-limit": [
+      "peers/request-pipeline.ts",
+      "«Math.max(1, this.#requests.size)»",
+      "this.#queueLimit",
+      "kraken",
+    ],
+    "patient-snub": [
+      "peers/request-pipeline.ts",
+      "«Math.max(snubAfterMs, SNUB_GAPS * this.#gapMs)»",
+      "snubAfterMs",
+      "mixed-seeders",
+      "live",
+      "riders",
+    ],
+    "forgive-sleepers": ["peers/request-pipeline.ts", "«!this.#mayForgive»", "true"],
+  },
+  UplinkPacer: {
+    "upload-pacing": ["peers/uplink.ts", "if («this.#isUnpaced») return Number", "true"],
+    "busy-page": ["peers/uplink.ts", "«this.#lateMs > LATE_MS»", "false"],
+    "single-chunk-queue": ["peers/uplink.ts", "«bytes - floor <= ONE_CHUNK_BYTES»", "false"],
+    "outlast-slow-start": ["peers/uplink.ts", "«this.#starting && gained»", "false"],
+    "fast-recovery": ["peers/uplink.ts", "«this.#isFirstQueue || fell»", "false"],
+    "spare-slow-link": ["handlers/video.ts", "«slowLink.isSlow(downlink, now)»", "false", "slow-viewers"],
+    "spare-link-for-parts": [
+      "handlers/video.ts",
+      "«slowLink.isTooSlowForParts(partBytes)»",
+      "false",
+      "low-latency",
+    ],
+    "playback-first": [
+      "handlers/uploads.ts",
+      "«isPlaybackAtRisk(state)»",
+      "false",
+      "slow-viewers",
+      "low-latency",
+    ],
+  },
+  Choker: {
+    hysteresis: ["peers/choker.ts", "«served» ? HYSTERESIS", "false", "riders", "crowd"],
+    "favour-newcomers": ["peers/choker.ts", "«newcomer» ? NEWCOMER", "false", "riders", "crowd"],
+    "non-reciprocating-last": ["peers/peer.ts", "«this.choked && this.sentInterest»", "false", "riders"],
+    "furthest-behind-first": [
+      "peers/upload-queue.ts",
+      "«AHEAD_WEIGHT * piecesAhead»",
+      "0",
+      "kraken",
+      "riders",
+    ],
+    "upload-rarest-first": [
+      "handlers/uploads.ts",
+      "«state.contents.get(content)?.transfer.availability.of(piece) ?? 0»",
+      "0",
+      "kraken",
+      "riders",
+    ],
+    "load-shedding": ["handlers/uploads.ts", "«waiting <= 2»", "true", "kraken"],
+    "yield-between-requests": ["handlers/uploads.ts", "«yieldsUntil > now»", "false", "riders"],
+    "free-rider-pause": ["handlers/uploads.ts", "«servedAt + CONTRIBUTOR_PAUSE_MS - now»", "0", "riders"],
+    "track-forwarding": ["handlers/uploads.ts", "if («isOnly» &&", "false", "riders"],
+    "extra-slots-for-idle": [
+      "handlers/uploads.ts",
+      "options.uploadSlots + «idle»",
+      "0",
+      "riders",
+      "crowd",
+      "vod-audience",
+    ],
+  },
+  DialPolicy: {
+    "dial-ramp": ["handlers/contents.ts", "dialRamp: «origin» ?", "true", "kraken", "riders"],
+    "seeders-first": [
+      "swarm/membership.ts",
+      "«Number(mayServe(b)) - Number(mayServe(a))»",
+      "0",
+      "kraken",
+      "churn",
+      "vod-audience",
+    ],
+    "reserved-slots": [
+      "swarm/membership.ts",
+      "«Math.floor(maxConnections * RESERVED_SHARE)»",
+      "0",
+      "kraken",
+      "crowd",
+    ],
+    "quick-redial": ["swarm/membership.ts", "«lost» ? FIRST_BACKOFF_MS", "false"],
+    "seek-sources": [
+      "handlers/signaling.ts",
+      "if («open.viewing») dialSources",
+      "undefined",
+      "vod-audience",
+      "live-audience",
+    ],
+    "few-random-peers": [
+      "handlers/signaling.ts",
+      "«Math.min(target, RANDOM_SLOTS)»",
+      "target",
+      "vod-audience",
+      "live-audience",
+    ],
+    "evict-only-idle": [
+      "handlers/signaling.ts",
+      "«!isIdle(redundant, state.now)»",
+      "false",
+      "vod-audience",
+      "live-audience",
+    ],
+    "eager-search": [
+      "handlers/tracker.ts",
+      "«sourceCount(state) === 0»",
+      "false",
+      "vod-audience",
+      "live-audience",
+    ],
+    "drop-unused-peers": [
+      "handlers/video.ts",
+      "if («peer») disconnect",
+      "undefined",
+      "vod-audience",
+      "live-audience",
+    ],
+    "forget-sources-on-switch": [
+      "handlers/video.ts",
+      "«open.playing?.track !== playing.track»",
+      "false",
+      "vod-audience",
+      "live-audience",
+    ],
+    "first-segment-first": [
+      "handlers/segments.ts",
+      "maxConnections && «hasLateSegment(open, now)»",
+      "false",
+      "slow-viewers",
+      "vod-audience",
+    ],
+  },
+};
+
+export const RULES: readonly Rule[] = Object.entries(STRATEGIES).flatMap(([strategy, rows]) =>
+  Object.entries(rows).map(([name, [file, code, without, ...trials]]) => ({
+    name: `${strategy}.${name}`,
+    file,
+    code,
+    without,
+    trials,
+  })),
+);
+
+/** The rules of a comma-separated list of strategies and rules. A rule's strategy may be left out. */
+export function rulesNamed(list: string): Rule[] {
+  return list.split(",").flatMap((word) => {
+    const found = RULES.filter(({ name }) => name === word || name.split(".").includes(word));
+    if (found.length === 0) throw new Error(`Unknown rule ${word}. See test/simulator/ablation/rules.ts.`);
+    return found;
+  });
+}
