@@ -239,10 +239,10 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live",
       "live-audience",
     ],
-    "origin-fetchers": ["handlers/planning.ts", "«!state.options.gossip || wants.playing»", "true", "crowd"],
+    "origin-fetchers": ["handlers/planning.ts", "«withOrigin && !transfer.wants.playing»", "false", "crowd"],
     "slow-fetcher-opt-out": ["handlers/gossip.ts", "«isSlow && isFull»", "false", "crowd"],
     "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "crowd"],
-    "roster-deltas": ["handlers/gossip.ts", "«roster.fresh»", "false", "crowd"],
+    "roster-deltas": ["handlers/gossip.ts", "«open.fetchers?.fresh»", "false", "crowd"],
     "expire-lost-fetchers": ["swarm/origin-fetchers.ts", "if («!member») return", "true", "few-visitors"],
     "relays-first": [
       "handlers/segments.ts",

@@ -216,7 +216,7 @@ export class Engine {
 
   /** The known origin fetchers of a content, highest rank first. */
   roster(content: ContentId, now: number): readonly PeerId[] {
-    return this.#state.roster.members(content, now);
+    return this.#state.contents.get(content)?.fetchers?.members(now) ?? [];
   }
 }
 

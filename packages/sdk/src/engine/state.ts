@@ -25,7 +25,7 @@ import type { DialRamp } from "./swarm/dial-ramp.ts";
 import { FileSwarms } from "./swarm/file-swarms.ts";
 import { Gossip } from "./swarm/gossip.ts";
 import { Membership, Routes } from "./swarm/membership.ts";
-import { OriginRoster } from "./swarm/origin-fetchers.ts";
+import type { OriginFetchers } from "./swarm/origin-fetchers.ts";
 import type { Viewing } from "./swarm/viewing.ts";
 import type { SuggestionPicker } from "./transfer/suggestion-picker.ts";
 import type { ContentTransfer } from "./transfer/transfer.ts";
@@ -50,7 +50,6 @@ export interface EngineState {
   /** The contents that each peer's token allows; see the option `guarded`. */
   readonly admitted: Map<PeerId, ReadonlySet<ContentId>>;
   readonly routes: Routes;
-  readonly roster: OriginRoster;
   readonly gossip: Gossip;
   readonly announcer: Announcer;
   /** Undefined without `hash`. */
@@ -144,6 +143,8 @@ export interface OpenContent {
   readonly files: LocalFiles | undefined;
   /** False if it has no origin. */
   readonly origin: boolean;
+  /** Undefined for a private content, and without the option `gossip`. */
+  readonly fetchers: OriginFetchers | undefined;
   /** We have opted out of being an origin fetcher, because other peers are better suited. */
   optedOut: boolean;
   /** Undefined with an origin: pieces then have deadlines, and origin assignment needs all peers immediately. */
@@ -218,7 +219,6 @@ export function initialState(parts: EngineParts): EngineState {
     membership: new Membership({ self, options, random }),
     admitted: new Map(),
     routes: new Routes(),
-    roster: new OriginRoster(self),
     gossip: new Gossip(options),
     announcer: new Announcer({ timeoutMs: options.announceTimeoutMs }),
     fileSwarms: hash && new FileSwarms(hash, options.smallResourceBytes),

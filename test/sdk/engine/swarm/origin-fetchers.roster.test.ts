@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PeerId } from "#sdk/base/ids.ts";
-import {
-  OriginFetchers,
-  OriginRoster,
-  ROSTER_EXPIRY_MS,
-  rosterRank,
-} from "#sdk/engine/swarm/origin-fetchers.ts";
+import { OriginFetchers, ROSTER_EXPIRY_MS, rosterRank } from "#sdk/engine/swarm/origin-fetchers.ts";
 import { CONTENT, peerNo } from "../../../support/engine/stage.ts";
 
 const { content } = CONTENT;
@@ -55,14 +50,13 @@ test("a member expires twelve seconds after its last heartbeat, and we are a mem
 });
 
 test("ages grow with each hop, so that an entry that travels in circles expires", () => {
-  const [here, there] = [new OriginRoster(SELF), new OriginRoster(A)];
-  for (const roster of [here, there]) roster.add(content);
-  here.receive(content, [{ peer: RANKED[0] as PeerId, age: 1 }], B, 0);
+  const [here, there] = [fetchers(), new OriginFetchers({ content, self: A })];
+  here.receive([{ peer: RANKED[0] as PeerId, age: 1 }], B, 0);
   for (let now = 0; now < 40_000; now += 1000) {
-    there.receive(content, here.entries(content, A, now, false), SELF, now);
-    here.receive(content, there.entries(content, SELF, now, false), A, now);
+    there.receive(here.toGossip(A, now, false), SELF, now);
+    here.receive(there.toGossip(SELF, now, false), A, now);
   }
-  assert.deepEqual([here.members(content, 40_000), there.members(content, 40_000)], [[], []]);
+  assert.deepEqual([here.members(40_000), there.members(40_000)], [[], []]);
 });
 
 test("a member whose connection ended expires sooner, unless others have seen it since", () => {
@@ -82,16 +76,15 @@ test("a member whose connection ended expires sooner, unless others have seen it
 });
 
 test("a withdrawal overrides older reports, and only a peer itself can withdraw", () => {
-  const roster = new OriginRoster(SELF);
-  roster.add(content);
-  roster.receive(content, [{ peer: A, age: 0 }], B, 0);
-  roster.receive(content, [{ peer: A, age: 255 }], B, 100);
-  assert.deepEqual(roster.members(content, 100), [A]);
-  roster.receive(content, [{ peer: A, age: 255 }], A, 200);
-  roster.receive(content, [{ peer: A, age: 2 }], B, 300);
-  assert.deepEqual(roster.members(content, 300), []);
-  roster.receive(content, [{ peer: A, age: 0 }], B, 400);
-  assert.deepEqual(roster.members(content, 400), [A]);
+  const roster = fetchers();
+  roster.receive([{ peer: A, age: 0 }], B, 0);
+  roster.receive([{ peer: A, age: 255 }], B, 100);
+  assert.deepEqual(roster.members(100), [A]);
+  roster.receive([{ peer: A, age: 255 }], A, 200);
+  roster.receive([{ peer: A, age: 2 }], B, 300);
+  assert.deepEqual(roster.members(300), []);
+  roster.receive([{ peer: A, age: 0 }], B, 400);
+  assert.deepEqual(roster.members(400), [A]);
 });
 
 test("invented members of high rank from one neighbour get at most half of the active set", () => {

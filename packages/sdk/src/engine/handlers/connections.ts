@@ -93,12 +93,15 @@ export function onDisconnected(state: EngineState, id: PeerId, why: string): voi
   state.rechoke = true;
   state.suggestSoon = true;
   if (!peer) return;
-  state.roster.lost(id, left, state.now);
   state.peers.delete(id);
   state.waiting.delete(peer);
   for (const { content, have } of peer.remotes)
     state.contents.get(content)?.transfer.availability.changeAll(have, -1);
-  for (const { transfer } of state.contents.values()) transfer.cancelRequests(id);
+  for (const { transfer, fetchers } of state.contents.values()) {
+    transfer.cancelRequests(id);
+    if (left) fetchers?.withdraw(id, state.now);
+    else fetchers?.lost(id, state.now);
+  }
   report(state, { type: "peer-disconnected", peer: id, reason: why });
   if (lost && state.now < state.awakeUntil) {
     for (const { content, have } of peer.remotes)

@@ -3,6 +3,7 @@ import type { Input } from "../io.ts";
 import { LocalFiles } from "../peers/local-files.ts";
 import type { EngineState } from "../state.ts";
 import { DialRamp } from "../swarm/dial-ramp.ts";
+import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import { RarestFirst } from "../transfer/picker.ts";
 import { ContentTransfer } from "../transfer/transfer.ts";
 import { closeContent, matchNewFiles, sendProofs, shareContents } from "./sharing.ts";
@@ -25,12 +26,14 @@ export function onContentAdded(
   const transfer = new ContentTransfer({ content, geometry, have, options: state.options, picker });
   const has = (piece: number) => transfer.pieces.have.has(piece);
   const hasFiles = !geometry.isIdOnly && (!geometry.live || state.options.seedsLive);
+  const gossips = state.options.gossip && !geometry.isPrivate;
   state.contents.set(content, {
     transfer,
     files: hasFiles
       ? new LocalFiles(geometry, () => (state.uploadAllowed ? transfer.pieces.have : undefined))
       : undefined,
     origin,
+    fetchers: gossips ? new OriginFetchers({ content, self: state.self }) : undefined,
     optedOut: false,
     dialRamp: origin ? undefined : new DialRamp(),
     meetingSwarms: idOnly?.meetingSwarms ?? [],
@@ -52,7 +55,6 @@ export function onContentAdded(
   if (geometry.isPrivate) findStored(state, transfer, geometry.first);
   else {
     state.announcer.add(content, state.now);
-    state.roster.add(content);
     if (hasFiles && host) state.fileSwarms?.add(content, { host, geometry, has });
   }
   for (const peer of state.peers.values()) {
@@ -98,7 +100,6 @@ export function onContentRemoved(state: EngineState, content: ContentId): void {
   state.relayed.forget(content);
   state.membership.forget(content);
   state.gossip.forget(content);
-  state.roster.remove(content);
   state.fileSwarms?.remove(content);
   if (!open.transfer.geometry.isPrivate) state.effects.push({ type: "leave", content });
   if (open.viewing) endViewing(state, open);

@@ -5,7 +5,7 @@ import type { RosterEntry, RosterFrame } from "../../protocol/frames/roster.ts";
 import { MAX_EXCHANGED_PEERS } from "../../protocol/limits.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
-import { OriginFetchers } from "../swarm/origin-fetchers.ts";
+import { OriginFetchers, WITHDRAWN } from "../swarm/origin-fetchers.ts";
 import type { ContentTransfer } from "../transfer/transfer.ts";
 import { strike } from "./connections.ts";
 
@@ -21,9 +21,11 @@ export function sendGossip(state: EngineState): number {
   let hasFetchers = false;
   for (const [content, open] of state.contents) {
     updateMembership(state, content, open);
-    hasFetchers ||= state.roster.members(content, now).length > 0;
+    hasFetchers ||= !!open.fetchers?.members(now).length;
+    if (open.fetchers?.fresh && gossip.deltaAt === Number.POSITIVE_INFINITY)
+      gossip.deltaAt = Math.max(now + DELTA_DELAY_MS, gossip.deltaSentAt + DELTA_EVERY_MS);
   }
-  sendRosters(state);
+  if (now >= Math.min(gossip.rosterAt, gossip.deltaAt)) sendRosters(state);
   return hasFetchers && state.peers.size > 0
     ? Math.min(exchangeAt, gossip.rosterAt, gossip.deltaAt)
     : exchangeAt;
@@ -89,26 +91,29 @@ export function onPeers(state: EngineState, peer: Peer, frame: PeersFrame): void
 
 /** Joins a content's origin fetchers, refreshes our entry, or withdraws it. */
 function updateMembership(state: EngineState, content: ContentId, open: OpenContent): void {
-  const { gossip, now, roster } = state;
-  const { transfer } = open;
+  const { gossip, now, self } = state;
+  const { transfer, fetchers } = open;
+  if (!fetchers) return;
   const isDue = now >= gossip.rosterAt;
   if (isDue) open.optedOut = shouldOptOut(state, open);
   const isAble = state.uploadAllowed && !transfer.complete;
   // Without a file to fetch, or after opting out, we let our entry expire, so that all peers drop it at the same time.
   if (isAble && transfer.wants.size > 0 && !transfer.wants.playing) {
-    if ((isDue || !roster.enlisted(content)) && !open.optedOut) roster.enlist(content, now);
-  } else if (!isAble && roster.enlisted(content) && roster.withdraw(content, now))
-    sendRoster(state, content, () => roster.withdrawal());
+    if ((isDue || !fetchers.has(self)) && !open.optedOut) fetchers.enlist(now);
+  } else if (!isAble && fetchers.has(self)) {
+    fetchers.withdraw(self, now);
+    sendRoster(state, content, () => [{ peer: self, age: WITHDRAWN }]);
+  }
 }
 
 /** An origin fetcher must be able to upload a block in this time, if enough others can. */
 const BLOCK_UPLOAD_MS = 1.5 * second;
 
 /** True if other peers are better suited as origin fetchers. */
-function shouldOptOut(state: EngineState, { transfer }: OpenContent): boolean {
-  const { uplink, options, roster, now } = state;
+function shouldOptOut(state: EngineState, { transfer, fetchers }: OpenContent): boolean {
+  const { uplink, options, now } = state;
   const isSlow = uplink.allowance * BLOCK_UPLOAD_MS < options.assignmentBlockBytes * second;
-  const isFull = roster.members(transfer.content, now).length >= OriginFetchers.size;
+  const isFull = fetchers?.members(now).length === OriginFetchers.size;
   return (isSlow && isFull) || lags(state, transfer);
 }
 
@@ -144,18 +149,17 @@ const DELTA_EVERY_MS = 1 * second;
 
 /** Sends the whole roster every few seconds, and new members sooner. */
 function sendRosters(state: EngineState): void {
-  const { gossip, now, roster, options } = state;
-  if (now >= gossip.rosterAt || now >= gossip.deltaAt) {
-    const isWhole = now >= gossip.rosterAt;
-    for (const content of state.contents.keys())
-      sendRoster(state, content, (to) => roster.entries(content, to, now, !isWhole));
-    roster.markSent();
-    // Jitter, so that peers that started together spread out.
-    if (isWhole) gossip.rosterAt = now + options.rosterEveryMs * (0.75 + state.random.next() / 2);
-    gossip.deltaSentAt = now;
-    gossip.deltaAt = Number.POSITIVE_INFINITY;
-  } else if (gossip.deltaAt === Number.POSITIVE_INFINITY && roster.fresh)
-    gossip.deltaAt = Math.max(now + DELTA_DELAY_MS, gossip.deltaSentAt + DELTA_EVERY_MS);
+  const { gossip, now, options } = state;
+  const isWhole = now >= gossip.rosterAt;
+  for (const [content, { fetchers }] of state.contents) {
+    if (!fetchers) continue;
+    sendRoster(state, content, (to) => fetchers.toGossip(to, now, !isWhole));
+    fetchers.sent();
+  }
+  // Jitter, so that peers that started together spread out.
+  if (isWhole) gossip.rosterAt = now + options.rosterEveryMs * (0.75 + state.random.next() / 2);
+  gossip.deltaSentAt = now;
+  gossip.deltaAt = Number.POSITIVE_INFINITY;
 }
 
 function sendRoster(state: EngineState, content: ContentId, entriesFor: (to: PeerId) => RosterEntry[]): void {
@@ -172,6 +176,5 @@ export function onRoster(state: EngineState, peer: Peer, frame: RosterFrame): vo
   // A congested connection delivers rosters in bursts. Those over the limit are ignored; only a flood is an offence.
   const allowed = state.gossip.of(peer.id, state.now).mayRoster(state.now);
   if (allowed === "flood") return strike(state, peer, "exceeded the gossip rate limit");
-  if (allowed === "yes" && state.options.gossip)
-    state.roster.receive(content, frame.entries, peer.id, state.now);
+  if (allowed === "yes") state.contents.get(content)?.fetchers?.receive(frame.entries, peer.id, state.now);
 }

@@ -27,7 +27,6 @@ export function sampleCompression(
   transfer: ContentTransfer,
   { piece, bytes, wireBytes }: Record<"piece" | "bytes" | "wireBytes", number>,
 ): void {
-  if (!transfer.geometry.has(piece)) return;
   const resource = transfer.geometry.resourceOf(piece);
   const { gzipSamples } = transfer.origin.status(resource);
   const before = gzipSamples.bytes;

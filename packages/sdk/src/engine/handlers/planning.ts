@@ -1,9 +1,7 @@
-import type { ContentId, PeerId } from "../../base/ids.ts";
+import type { ContentId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import type { Bitfield } from "../../content/bitfield.ts";
-import type { Resource } from "../../content/manifest.ts";
 import { inRun } from "../../protocol/piece-run.ts";
-import { lacks, type Peer, type PeerContent } from "../peers/peer.ts";
+import { lacks, type Peer } from "../peers/peer.ts";
 import { type EngineState, newId, type OpenContent, send } from "../state.ts";
 import { OriginFetchers } from "../swarm/origin-fetchers.ts";
 import type { ChunkRequest } from "../transfer/peer-plan.ts";
@@ -39,7 +37,8 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     self: state.self,
     suppliers,
     maxFetchers: OriginFetchers.size,
-    fetchers: withOrigin ? fetchersOf(state, transfer) : [],
+    // An origin fetcher may play another rendition, or not reach our position for an hour.
+    fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
     hasOrigin: open.origin,
     originSpeed: state.originSpeed,
     otherContents: usedByOthers(state, content),
@@ -135,12 +134,6 @@ export function deliver(state: EngineState, { transfer }: OpenContent): void {
   }
 }
 
-/** The origin fetchers that take part in this content's origin assignment. */
-function fetchersOf(state: EngineState, { content, wants }: ContentTransfer): readonly PeerId[] {
-  // An origin fetcher may play another rendition, or not reach our position for an hour.
-  return !state.options.gossip || wants.playing ? [] : state.roster.members(content, state.now);
-}
-
 const NO_DISCOVERY = {
   pendingPeers: [],
   isDiscovering: false,
@@ -203,91 +196,29 @@ function suppliersOf(state: EngineState, transfer: ContentTransfer): Supplier[] 
   for (const peer of state.peers.values()) {
     const remote = peer.remote(transfer.content);
     if (!remote || !transfer.geometry.fits(remote.have)) continue;
-    const isRanked = transfer.geometry.isPrivate || !peer.isBridged(transfer.content);
-    suppliers.push(
-      new ConnectedSupplier({ peer, remote, isRanked, now, backupAfterMs: options.backupAfterMs }),
-    );
+    const { pipeline } = peer;
+    const { content, have, suggested, fetching } = remote;
+    const serving = !pipeline.snubbed && !peer.choked && peer.handle(content) !== undefined;
+    // A peer that chokes us would not forward its pieces. A new one may not have unchoked us yet.
+    const isReliable = serving || now < peer.connectedAt + INTEREST_TIMEOUT_MS;
+    // Its origin requests count only while they make progress.
+    const isFetching = isReliable && fetching !== undefined && fetching.at > now - options.backupAfterMs;
+    suppliers.push({
+      peer: peer.id,
+      have,
+      serving,
+      responsive: !pipeline.snubbed,
+      isRanked: transfer.geometry.isPrivate || !peer.isBridged(content),
+      freeSlots: serving ? pipeline.freeSlots(now) : 0,
+      chunkBytes: pipeline.chunkBytes,
+      usesGzip: peer.usesGzip,
+      bytesPerSecond: pipeline.meter.rate(now),
+      suggested,
+      chunkBytesOf: (file) => pipeline.chunkBytesOf(file),
+      deliveryMs: (bytes) => pipeline.deliveryMs(bytes, now),
+      wants: (piece) => isReliable && lacks(remote, piece),
+      fetches: (piece) => isFetching && !have.has(piece) && fetching.runs.some((run) => inRun(run, piece)),
+    });
   }
   return suppliers;
-}
-
-class ConnectedSupplier implements Supplier {
-  readonly serving: boolean;
-  readonly freeSlots: number;
-  readonly isRanked: boolean;
-  readonly #peer: Peer;
-  readonly #remote: PeerContent;
-  readonly #now: number;
-  /** A peer's origin request counts only if it has made progress since this time. */
-  readonly #fetchingSince: number;
-  #bytesPerSecond: number | undefined;
-
-  constructor(parts: {
-    readonly peer: Peer;
-    readonly remote: PeerContent;
-    readonly isRanked: boolean;
-    readonly now: number;
-    readonly backupAfterMs: number;
-  }) {
-    const { peer, remote, now } = parts;
-    this.#peer = peer;
-    this.#remote = remote;
-    this.#now = now;
-    this.#fetchingSince = now - parts.backupAfterMs;
-    this.serving = this.responsive && !peer.choked && peer.handle(remote.content) !== undefined;
-    this.isRanked = parts.isRanked;
-    this.freeSlots = this.serving ? peer.pipeline.freeSlots(now) : 0;
-  }
-
-  get peer(): PeerId {
-    return this.#peer.id;
-  }
-
-  get have(): Bitfield {
-    return this.#remote.have;
-  }
-
-  get responsive(): boolean {
-    return !this.#peer.pipeline.snubbed;
-  }
-
-  get suggested(): ReadonlySet<number> | undefined {
-    return this.#remote.suggested;
-  }
-
-  get bytesPerSecond(): number {
-    this.#bytesPerSecond ??= this.#peer.pipeline.meter.rate(this.#now);
-    return this.#bytesPerSecond;
-  }
-
-  chunkBytesOf(file: Resource): number {
-    return this.#peer.pipeline.chunkBytesOf(file);
-  }
-
-  get usesGzip(): boolean {
-    return this.#peer.usesGzip;
-  }
-
-  get chunkBytes(): number {
-    return this.#peer.pipeline.chunkBytes;
-  }
-
-  deliveryMs(bytes: number): number {
-    return this.#peer.pipeline.deliveryMs(bytes, this.#now);
-  }
-
-  wants(piece: number): boolean {
-    return this.#isReliable && lacks(this.#remote, piece);
-  }
-
-  fetches(piece: number): boolean {
-    const { have, fetching } = this.#remote;
-    if (!this.#isReliable || !fetching || fetching.at <= this.#fetchingSince || have.has(piece)) return false;
-    return fetching.runs.some((run) => inRun(run, piece));
-  }
-
-  /** A peer that chokes us would not forward its pieces. A new one may not have unchoked us yet. */
-  get #isReliable(): boolean {
-    return this.serving || this.#now < this.#peer.connectedAt + INTEREST_TIMEOUT_MS;
-  }
 }

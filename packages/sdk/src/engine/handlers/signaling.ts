@@ -6,7 +6,7 @@ import type { Input, SignalingMessage } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { claimsIn, fromBytes, isAnswer, isOffer, REFUSE, toBytes, withClaims } from "../signals.ts";
 import { contentOfSwarm, type EngineState, type OpenContent, report, send, swarmsOf } from "../state.ts";
-import { NEWCOMER_DEGREE, type Route } from "../swarm/membership.ts";
+import { NEWCOMER_DEGREE } from "../swarm/membership.ts";
 import { disconnect, strike } from "./connections.ts";
 import { dialFileSwarms, refusesFilePeer } from "./file-swarms.ts";
 import { isInSwarm, meetingTimeoutAt } from "./meeting.ts";
@@ -123,7 +123,7 @@ function dialMeetingSwarms(state: EngineState, open: OpenContent): void {
     if (!swarm || dials(swarm) >= share) return;
     const target = open.viewing?.hasMatches ? RANDOM_SLOTS : targetFor(state, swarm);
     const isFull = state.peers.size >= options.maxConnections;
-    if (isFull && target > state.peers.size && membership.hasCandidate(swarm, now)) evictPeer(state);
+    if (isFull && target > state.peers.size && membership.dialable(swarm, now).length > 0) evictPeer(state);
     const [peer] = membership.dial(swarm, now, Math.min(target, options.maxConnections), 1);
     if (!peer) swarms.shift();
     else {
@@ -140,7 +140,7 @@ export function onSignal(state: EngineState, input: Extract<Input, { type: "sign
   if (!route) {
     const via = state.membership.signalingRelay(content, id);
     if (via === "nobody") return refuseForUnreachable(state, input);
-    route = via ? { by: "neighbour", via } : { by: "tracker" };
+    route = { via };
     state.routes.set(id, dial, route);
     state.membership.dialsVia(id, via);
   }
@@ -148,7 +148,7 @@ export function onSignal(state: EngineState, input: Extract<Input, { type: "sign
   const plays = state.membership.role(id) === "source";
   const degree = plays ? sourceCount(state) : isMainSwarm ? degreeFor(state, content) : state.peers.size;
   const signal = withClaims(input.signal, { degree, near: state.membership.isNear(id), plays });
-  if (route.by === "tracker") {
+  if (!route.via) {
     state.effects.push({ type: "introduce", to: id, content, dial, signal });
     return;
   }
@@ -169,13 +169,13 @@ function refuseForUnreachable(
 
 /** The tracker relayed a signal from another peer. */
 export function onIntroduced(state: EngineState, input: Extract<Input, { type: "introduced" }>): void {
-  receiveSignal(state, input.from, input, { by: "tracker" });
+  receiveSignal(state, input.from, input);
 }
 
 /** A neighbour asks us to relay a signal, or relays one to us. */
 export function onIntroduce(state: EngineState, peer: Peer, frame: IntroduceFrame): void {
   const { content } = peer.byHandle(frame.handle);
-  const allowed = state.gossip.mayIntroduce(peer.id, frame.signal.byteLength, state.now);
+  const allowed = state.gossip.of(peer.id, state.now).mayIntroduce(frame.signal.byteLength, state.now);
   if (allowed === "flood") return strike(state, peer, "exceeded the signaling rate limit");
   if (allowed === "no") return;
   // A relay can claim any id, and with it another peer's admission.
@@ -189,7 +189,7 @@ export function onIntroduce(state: EngineState, peer: Peer, frame: IntroduceFram
     if (isOffer(signal)) refuse(state, peer, frame);
     return;
   }
-  receiveSignal(state, from, { content, dial: frame.dial, signal }, { by: "neighbour", via: peer.id });
+  receiveSignal(state, from, { content, dial: frame.dial, signal }, peer.id);
 }
 
 /**
@@ -204,16 +204,7 @@ function relay(state: EngineState, peer: Peer, frame: IntroduceFrame): void {
   const hasOpened = target?.remote(content) && !target.isBridged(content);
   if (!target?.hasHello || target === peer || handle === undefined || !hasOpened)
     return refuse(state, peer, frame);
-  const { dial, signal } = frame;
-  send(state, target.id, {
-    type: "introduce",
-    handle,
-    request: 0,
-    way: "from",
-    peer: peer.id,
-    dial,
-    signal,
-  });
+  send(state, target.id, { ...frame, handle, request: 0, way: "from", peer: peer.id });
 }
 
 /** Responds to a relayed signal with a refusal, on behalf of the peer that the frame names. */
@@ -229,21 +220,16 @@ function receiveSignal(
   state: EngineState,
   from: PeerId,
   { content, dial, signal }: SignalingMessage,
-  route: Route,
+  via?: PeerId,
 ): void {
-  if (isOffer(signal)) state.routes.set(from, dial, route, claimsIn(signal));
-  else if (!isSameRoute(state.routes.get(from, dial), route)) return;
+  if (isOffer(signal)) state.routes.set(from, dial, { via, ...claimsIn(signal) });
+  // A signal is ignored unless it takes its dial's route, so that no other neighbour can interfere.
+  else if (state.routes.get(from, dial)?.via !== via) return;
   if (isAnswer(signal)) {
     state.probe.answered(state.now);
     state.replan = true;
   }
   state.effects.push({ type: "introduced", from, content, dial, signal });
-}
-
-/** A signal is ignored unless it takes its dial's route, so that no other neighbour can interfere. */
-function isSameRoute(known: Route | undefined, route: Route): boolean {
-  if (!known || known.by === "tracker") return route.by === "tracker";
-  return route.by === "neighbour" && route.via === known.via;
 }
 
 /** Glare, where two peers dial each other simultaneously, shows within this time. */
@@ -253,12 +239,12 @@ const CROSSING_MS = 5 * second;
 export function onOffered(state: EngineState, input: Extract<Input, { type: "offered" }>): void {
   const { peer: id, content, dial } = input;
   const route = dial && state.routes.get(id, dial);
-  const via = route?.by === "neighbour" ? route.via : undefined;
+  const via = route?.via;
   const peer = state.peers.get(id);
   // Unless this is glare, the peer has lost the connection that we still consider open.
   if (peer && !via && state.now >= peer.connectedAt + CROSSING_MS)
     disconnect(state, peer, "silent", "the peer reconnected");
-  const offer = { peer: id, content, via, ...(dial && state.routes.claims(id, dial)) };
+  const offer = { peer: id, content, ...route };
   const viewing = contentOfSwarm(state, content)?.viewing;
   if (viewing && offer.plays && !via) viewing.hasMatches = true;
   const isRefused = startupEndsAt(state) !== undefined || refusesFilePeer(state, offer);

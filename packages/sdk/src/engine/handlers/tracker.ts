@@ -71,36 +71,24 @@ export function announceDue(state: EngineState): void {
       viewing ? CANDIDATES_PER_SOURCE * missingSources(state) : 0,
     );
     const wantedPeers = Math.min(options.announceWant, 2 * lacking);
-    if (state.meetingSwarms.has(content)) {
-      state.effects.push({
-        type: "announce",
-        content,
-        want: wantedPeers,
-        complete: false,
-        free,
-        file: true,
-        isMeeting: true,
-        ...aloneInGroup(state),
-        ...(playing && { playing }),
-      });
-    }
     const open = state.contents.get(content);
+    const isMeeting = state.meetingSwarms.has(content);
+    if (!open && !isMeeting) continue;
+    const common = {
+      type: "announce",
+      content,
+      free,
+      ...aloneInGroup(state),
+      ...(playing && { playing }),
+    } as const;
+    if (isMeeting)
+      state.effects.push({ ...common, want: wantedPeers, complete: false, file: true, isMeeting });
     if (!open) continue;
     const { complete, coverage } = open.transfer.pieces.have;
     const want = complete ? 0 : wantedPeers;
     if (open.dialRamp) open.dialRamp.wantedPeers = want;
     // A peer that does not upload must not be listed as a seeder.
-    const seeder = complete && uploadAllowed;
-    state.effects.push({
-      type: "announce",
-      content,
-      want,
-      complete: seeder,
-      have: coverage,
-      free,
-      ...aloneInGroup(state),
-      ...(playing && { playing }),
-    });
+    state.effects.push({ ...common, want, complete: complete && uploadAllowed, have: coverage });
   }
   for (const id of due) announceFileSwarm(state, id);
 }

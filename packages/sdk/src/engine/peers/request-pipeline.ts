@@ -1,3 +1,4 @@
+import { dropOldest } from "../../base/drop-oldest.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { RateMeter } from "../../base/rates.ts";
 import type { Resource } from "../../content/manifest.ts";
@@ -177,14 +178,11 @@ export class RequestPipeline {
     for (const [request, flight] of this.#requests) {
       if (!chosen(flight.chunk)) continue;
       requests.push(request);
+      this.#requests.delete(request);
       this.#pendingBytes -= flight.wireBytes;
       this.#withdrawn.set(request, flight);
     }
-    for (const request of requests) this.#requests.delete(request);
-    for (const request of this.#withdrawn.keys()) {
-      if (this.#withdrawn.size <= WITHDRAWN_LIMIT) break;
-      this.#withdrawn.delete(request);
-    }
+    dropOldest(this.#withdrawn, WITHDRAWN_LIMIT);
     return requests;
   }
 

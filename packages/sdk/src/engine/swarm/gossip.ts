@@ -38,10 +38,6 @@ export class Gossip {
     return this.#neighbours.get(peer)?.degree ?? 0;
   }
 
-  mayIntroduce(peer: PeerId, bytes: number, now: number): RateLimitResult {
-    return this.of(peer, now).mayIntroduce(bytes, now);
-  }
-
   /** True if a connection may be evicted for a newcomer now. */
   mayEvict(now: number): boolean {
     if (now < this.#evictedAt + EVICT_EVERY_MS) return false;

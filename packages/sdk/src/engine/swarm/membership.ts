@@ -108,9 +108,7 @@ export class Membership {
   dial(content: ContentId, now: number, target = this.#options.targetConnections, count = target): PeerId[] {
     const freeSlots = Math.min(count, target - this.usedSlots, this.#options.maxDials - this.#dials.size);
     if (freeSlots <= 0 || !this.mayHaveCandidates(content, now)) return [];
-    const able = [...(this.#candidates.get(content)?.values() ?? [])].filter((known) =>
-      this.#reachable(known, now),
-    );
+    const able = this.dialable(content, now);
     if (able.length === 0) this.#nobodyUntil.set(content, this.#nextBackoffEnd(content, now));
     const byWorth = shuffle(able, this.#random).sort((a, b) => Number(mayServe(b)) - Number(mayServe(a)));
     const near = byWorth.filter((known) => known.near).slice(0, this.#freeNearSlots(target));
@@ -129,8 +127,7 @@ export class Membership {
 
   /** The candidates that `dialSource` chooses from. */
   sources(content: ContentId, now: number): Candidate[] {
-    const all = [...(this.#candidates.get(content)?.values() ?? [])];
-    return all.filter((known) => known.plays && this.#reachable(known, now));
+    return this.dialable(content, now).filter(({ plays }) => plays);
   }
 
   /** Our dials to sources that began after this time. */
@@ -157,9 +154,9 @@ export class Membership {
     return peer;
   }
 
-  /** True if `dial` would find somebody, given a free slot. */
-  hasCandidate(content: ContentId, now: number): boolean {
-    return [...(this.#candidates.get(content)?.values() ?? [])].some((known) => this.#reachable(known, now));
+  /** The candidates that `dial` chooses from. */
+  dialable(content: ContentId, now: number): Candidate[] {
+    return [...(this.#candidates.get(content)?.values() ?? [])].filter((one) => this.#reachable(one, now));
   }
 
   /** False while it is known that `dial` would find nobody. */
@@ -413,12 +410,9 @@ class PassiveView {
     const own = via
       ? [...this.#known.values()].filter(({ tracked, vias }) => !tracked && vias.size === 1 && vias.has(via))
       : [];
-    const full = this.#known.size >= this.#limit;
-    if (own.length >= Math.floor(this.#limit / 3)) return this.#replace(own);
-    if (full) this.#replace([...this.#known.values()]);
-  }
-
-  #replace(some: readonly Known[]): void {
+    const hasItsShare = own.length >= Math.floor(this.#limit / 3);
+    if (!hasItsShare && this.#known.size < this.#limit) return;
+    const some = hasItsShare ? own : [...this.#known.values()];
     const victim = some[this.#random.below(some.length)];
     if (victim) this.#known.delete(victim.peer);
   }
@@ -443,39 +437,31 @@ export class BanList {
   }
 
   has(name: string, now: number): boolean {
-    const until = this.#until.get(name);
-    if (until === undefined) return false;
-    if (until > now) return true;
-    this.#until.delete(name);
-    return false;
+    return this.until(name) > now;
   }
 }
 
-/** The route of a dial's signals: through the tracker or through a neighbour. */
-export type Route = { readonly by: "tracker" } | { readonly by: "neighbour"; readonly via: PeerId };
+/** The route of a dial's signals, and its offer's claims. */
+interface Route extends OfferClaims {
+  /** The neighbour that relays them; undefined for the tracker. */
+  readonly via: PeerId | undefined;
+}
 
 const MAX_ROUTES = 256;
 
 /**
- * The route of each dial, and its offer's claims. Keys are peer and dial id, so that nobody can redirect another peer's
- * dial. The list is bounded: a dropped entry costs one dial.
+ * The route of each dial. Keys are peer and dial id, so that nobody can redirect another peer's dial. The list is
+ * bounded: a dropped entry costs one dial.
  */
 export class Routes {
-  readonly #routes = new Map<string, { readonly route: Route; readonly claims: OfferClaims | undefined }>();
+  readonly #routes = new Map<string, Route>();
 
   /** Sets the route, unless the dial has one: its later signals take the same. */
-  set(peer: PeerId, dial: DialId, route: Route, claims?: OfferClaims): void {
-    const key = peer + dial;
-    if (this.#routes.has(key)) return;
-    this.#routes.set(key, { route, claims });
-    dropOldest(this.#routes, MAX_ROUTES);
+  set(peer: PeerId, dial: DialId, route: Route): void {
+    if (!this.get(peer, dial)) dropOldest(this.#routes.set(peer + dial, route), MAX_ROUTES);
   }
 
   get(peer: PeerId, dial: DialId): Route | undefined {
-    return this.#routes.get(peer + dial)?.route;
-  }
-
-  claims(peer: PeerId, dial: DialId): OfferClaims | undefined {
-    return this.#routes.get(peer + dial)?.claims;
+    return this.#routes.get(peer + dial);
   }
 }

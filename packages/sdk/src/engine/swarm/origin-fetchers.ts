@@ -8,86 +8,7 @@ import { MAX_ROSTER_ENTRIES } from "../../protocol/limits.ts";
 /** The unit of `age` in a roster frame, ms. */
 const AGE_UNIT_MS = 250;
 /** The age with which a peer withdraws. */
-const WITHDRAWN = 255;
-
-/** The origin fetchers of all contents, and their encoding in `roster` frames. It never sends anything. */
-export class OriginRoster {
-  readonly #self: PeerId;
-  readonly #fetcherSets = new Map<ContentId, OriginFetchers>();
-
-  constructor(self: PeerId) {
-    this.#self = self;
-  }
-
-  add(content: ContentId): void {
-    this.#fetcherSets.set(content, new OriginFetchers({ content, self: this.#self }));
-  }
-
-  remove(content: ContentId): void {
-    this.#fetcherSets.delete(content);
-  }
-
-  /** See `OriginFetchers.members`. This peer is among them when it is enlisted. */
-  members(content: ContentId, now: number): readonly PeerId[] {
-    return this.#fetcherSets.get(content)?.members(now) ?? [];
-  }
-
-  enlist(content: ContentId, now: number): void {
-    this.#fetcherSets.get(content)?.enlist(now);
-  }
-
-  enlisted(content: ContentId): boolean {
-    return this.#fetcherSets.get(content)?.has(this.#self) ?? false;
-  }
-
-  /** Removes this peer. True when it was enlisted: then the neighbours have to be sent `withdrawal`. */
-  withdraw(content: ContentId, now: number): boolean {
-    return this.#fetcherSets.get(content)?.withdraw(this.#self, now) ?? false;
-  }
-
-  withdrawal(): RosterEntry[] {
-    return [{ peer: this.#self, age: WITHDRAWN }];
-  }
-
-  /** A neighbour sent a roster. */
-  receive(content: ContentId, entries: readonly RosterEntry[], from: PeerId, now: number): void {
-    const fetchers = this.#fetcherSets.get(content);
-    for (const { peer, age } of entries) {
-      if (age < WITHDRAWN) fetchers?.seen(peer, now - age * AGE_UNIT_MS, from, now);
-      // A peer can withdraw only itself.
-      else if (peer === from) fetchers?.withdraw(peer, now);
-    }
-  }
-
-  /** A connection ended. `left`: the peer said that it is leaving. */
-  lost(peer: PeerId, left: boolean, now: number): void {
-    for (const fetchers of this.#fetcherSets.values()) {
-      if (left) fetchers.withdraw(peer, now);
-      else fetchers.lost(peer, now);
-    }
-  }
-
-  /** What to send to a neighbour: all members or, with `freshOnly`, the new ones. */
-  entries(content: ContentId, to: PeerId, now: number, freshOnly: boolean): RosterEntry[] {
-    const entries = this.#fetcherSets.get(content)?.toGossip(to, now, freshOnly) ?? [];
-    return entries.map(({ peer, aliveAt }) => ({
-      peer,
-      // Each hop adds one, so that an entry in a gossip loop still expires.
-      age: Math.min(WITHDRAWN - 1, Math.ceil((now - aliveAt) / AGE_UNIT_MS) + (peer === this.#self ? 0 : 1)),
-    }));
-  }
-
-  /** True if any content has new members that were not gossiped yet. */
-  get fresh(): boolean {
-    for (const fetchers of this.#fetcherSets.values()) if (fetchers.fresh) return true;
-    return false;
-  }
-
-  /** All new members were sent to the neighbours. */
-  markSent(): void {
-    for (const fetchers of this.#fetcherSets.values()) fetchers.sent();
-  }
-}
+export const WITHDRAWN = 255;
 
 interface Member {
   readonly peer: PeerId;
@@ -169,6 +90,15 @@ export class OriginFetchers {
     }
   }
 
+  /** A neighbour sent a roster. */
+  receive(entries: readonly RosterEntry[], from: PeerId, now: number): void {
+    for (const { peer, age } of entries) {
+      if (age < WITHDRAWN) this.seen(peer, now - age * AGE_UNIT_MS, from, now);
+      // A peer can withdraw only itself.
+      else if (peer === from) this.withdraw(peer, now);
+    }
+  }
+
   /** A neighbour reports that a member was alive at `aliveAt`. */
   seen(peer: PeerId, aliveAt: number, from: PeerId, now: number): void {
     if (peer === this.#self || aliveAt <= now - ROSTER_EXPIRY_MS) return;
@@ -185,12 +115,12 @@ export class OriginFetchers {
     this.#members.set(peer, { ...before, ...times, reporters });
   }
 
-  /** A peer has withdrawn itself. True if it was a member. */
-  withdraw(peer: PeerId, now: number): boolean {
+  /** A peer has withdrawn itself. */
+  withdraw(peer: PeerId, now: number): void {
     this.#withdrawn.delete(peer);
     this.#withdrawn.set(peer, now);
     dropOldest(this.#withdrawn, MAX_WITHDRAWN);
-    return this.#remove(peer);
+    this.#remove(peer);
   }
 
   /** Our connection to a peer ended. The peer may be gone, or only the connection. */
@@ -204,16 +134,17 @@ export class OriginFetchers {
   }
 
   /** The members to send to a neighbour; with `freshOnly` the new ones that it did not report itself. */
-  toGossip(
-    to: PeerId,
-    now: number,
-    freshOnly: boolean,
-  ): { readonly peer: PeerId; readonly aliveAt: number }[] {
+  toGossip(to: PeerId, now: number, freshOnly: boolean): RosterEntry[] {
     this.#expire(now);
-    return [...this.#members.values()].filter(
+    const members = [...this.#members.values()].filter(
       ({ peer, lostAt, reporters, fresh }) =>
         peer !== to && lostAt === undefined && (!freshOnly || (fresh && !reporters.includes(to))),
     );
+    return members.map(({ peer, aliveAt }) => ({
+      peer,
+      // Each hop adds one, so that an entry in a gossip loop still expires.
+      age: Math.min(WITHDRAWN - 1, Math.ceil((now - aliveAt) / AGE_UNIT_MS) + (peer === this.#self ? 0 : 1)),
+    }));
   }
 
   /** All new members were sent to the neighbours. */
@@ -268,10 +199,8 @@ export class OriginFetchers {
     this.#checkAt = until;
   }
 
-  #remove(peer: PeerId): boolean {
-    if (!this.#members.delete(peer)) return false;
-    this.#order = undefined;
-    return true;
+  #remove(peer: PeerId): void {
+    if (this.#members.delete(peer)) this.#order = undefined;
   }
 }
 

@@ -55,6 +55,11 @@ export function originLeadMs({ options, origin }: TransferState, window?: DueWin
   return Math.min(MAX_LEAD_MS, Math.max(options.originLeadMs, responseMs));
 }
 
+/** See the option `smallResourceBytes`. */
+export function isSmall({ geometry, options }: TransferState, piece: number): boolean {
+  return geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
+}
+
 export function originNeeds(input: OriginPlanInput): OriginNeeds {
   const { transfer, context, sources } = input;
   const { geometry, origin, options, pieces, wants } = transfer;
@@ -73,9 +78,9 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       ? { ...one, discoveryTimeoutAt }
       : one,
   );
-  const isSmall = (piece: number) =>
-    geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
-  const dueSources = due.map(({ piece }) => (isSmall(piece) ? "origin-only" : sources.sourceOf(piece)));
+  const dueSources = due.map(({ piece }) =>
+    isSmall(transfer, piece) ? "origin-only" : sources.sourceOf(piece),
+  );
   const times = fallbackTimes(
     geometry,
     due,
@@ -131,9 +136,9 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     } else if (retryAt > now) {
       wakeAt = Math.min(wakeAt, retryAt);
     } else if (source === "origin-only" || requestAt <= now) {
-      needs.set(piece, isSmall(piece) || heads.has(piece) ? "immediate" : "queued");
+      needs.set(piece, isSmall(transfer, piece) || heads.has(piece) ? "immediate" : "queued");
       if (source === "peer-assigned") takenOver.add(piece);
-      hasOwnBlocks ||= (source === "origin-only" || source === "undiscovered") && !isSmall(piece);
+      hasOwnBlocks ||= (source === "origin-only" || source === "undiscovered") && !isSmall(transfer, piece);
     } else {
       if (source === "peer-assigned" || source === "undiscovered") others.push(one);
       if ((late || one.window.isMeasured) && soon && source !== "undiscovered" && source !== "downloading")

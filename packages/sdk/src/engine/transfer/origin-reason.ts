@@ -1,6 +1,6 @@
 import type { OriginReason } from "../io.ts";
 import type { DuePiece } from "./deadlines.ts";
-import type { OriginPlanInput } from "./origin-needs.ts";
+import { isSmall, type OriginPlanInput } from "./origin-needs.ts";
 
 /** Why a range that starts with this piece is requested from the origin. Only the stats and the debug log read it. */
 export function originReason(
@@ -8,8 +8,7 @@ export function originReason(
   { piece, window }: Pick<DuePiece, "piece" | "window">,
 ): OriginReason {
   const { transfer, context, sources } = input;
-  const { geometry, options } = transfer;
-  if (geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes) return "small";
+  if (isSmall(transfer, piece)) return "small";
   switch (sources.sourceOf(piece)) {
     case "origin-only":
       return context.suppliers.length === 0 ? "no-peers" : "not-on-peers";

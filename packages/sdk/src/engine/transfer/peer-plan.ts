@@ -4,7 +4,7 @@ import type { Geometry } from "../../content/geometry.ts";
 import { inRun, type PieceRun } from "../../protocol/piece-run.ts";
 import { compressionRatio, tailOnPeers } from "./compressed-origin.ts";
 import type { DuePiece } from "./deadlines.ts";
-import { COALESCE_MS, MAX_LEAD_MS, originLeadMs } from "./origin-needs.ts";
+import { COALESCE_MS, isSmall, MAX_LEAD_MS, originLeadMs } from "./origin-needs.ts";
 import type { PlanContext, Supplier, TransferState } from "./piece-sources.ts";
 
 /** A chunk to request from a peer. */
@@ -245,13 +245,13 @@ class UnrequestedPieces {
   /** True if the origin would send the piece before a peer that needs `peerMs`, which would waste the peer's upload. */
   #isLeftToOrigin({ piece, dueAt, latestAt, window }: DuePiece, at: number, peerMs: number): boolean {
     const { transfer, context } = this.#input;
-    const { geometry, options, origin } = transfer;
+    const { geometry, origin } = transfer;
     const resource = geometry.resourceOf(piece);
     // Prefetching would slow a segment that has fallen back, and lower the bandwidth that its player measures.
     if (window.kind === "prefetch") return transfer.wants.playing && origin.count > 0;
     if (!context.hasOrigin) return false;
     if (origin.status(resource).retryAt > context.now) return false;
-    if (geometry.resource(resource).sizeBytes <= options.smallResourceBytes) return true;
+    if (isSmall(transfer, piece)) return true;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined)
