@@ -87,7 +87,7 @@ function fourViewers(run: typeof vodRound, seed: number): Costs {
 function mixedSeeders(seed: number): Costs {
   const world = new World({ seed, options: { checked: false } });
   const content = { ...simContent(1, [4_000_000]), origin: false };
-  for (const upMbit of [10, 0.2, 0.05]) seeder(world, content, { link: link(upMbit, 50) });
+  for (const upMbit of [10, 0.5, 0.02 * 2 ** (seed % 5)]) seeder(world, content, { link: link(upMbit, 50) });
   world.run(second);
   visitor(world, content, { deadline: DOWNLOAD });
   world.settle(minute);
