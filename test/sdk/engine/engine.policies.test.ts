@@ -27,10 +27,9 @@ function order(
   picker: RarestFirst,
   pieces: readonly DuePiece[],
   availability: (piece: number) => number,
-  started = true,
 ): number[] {
   const rank = (one: DuePiece) =>
-    picker.rank(one, { availability: availability(one.piece), started, live: false, now: 0 });
+    picker.rank(one, { availability: availability(one.piece), live: false, now: 0 });
   return [...pieces].sort((a, b) => rank(a) - rank(b)).map(({ piece }) => piece);
 }
 
@@ -44,14 +43,6 @@ test("each peer has its own order for equally rare pieces", () => {
   const pieces = Array.from({ length: 50 }, (_, piece) => due(piece, 60_000));
   const orders = [1, 2].map((salt) => order(new RarestFirst(salt), pieces, () => 1));
   assert.notDeepEqual(orders[0], orders[1]);
-});
-
-test("the first pieces are random, except those that are due", () => {
-  const pieces = Array.from({ length: 50 }, (_, piece) => due(piece, piece === 49 ? 1000 : 60_000));
-  const started = order(new RarestFirst(3), pieces, (piece) => piece);
-  const first = order(new RarestFirst(3), pieces, (piece) => piece, false);
-  assert.deepEqual([started[0], started[1], first[0]], [49, 0, 49]);
-  assert.notDeepEqual(first, started);
 });
 
 test("each of many peers is assigned about equally many blocks, and each block has one", () => {
@@ -85,7 +76,6 @@ function interested(n: number, gives = 0, rest: Partial<InterestedPeer> = {}): I
     uploadBytesPerSecond: 0,
     connectedAt: 0,
     served: false,
-    newcomer: false,
     freeRider: false,
     nonReciprocating: false,
     ...rest,
@@ -279,27 +269,4 @@ test("a served peer that requests nothing does not keep a slot from one that wai
   stage.wait(5000);
   assert.equal(unchoked(2), 1);
   assert.equal(sent(stage.effects, "choke").length, 0);
-});
-
-test("newcomers are three times as likely to get the optimistic slot", () => {
-  const choker = new TitForTat({ optimisticEveryMs: 1000, random: seededRandom(5) });
-  const all = Array.from({ length: 12 }, (_, n) => interested(n, 0, { newcomer: n < 6 }));
-  let newcomers = 0;
-  for (let round = 0; round < 2000; round++) {
-    const [peer] = choker.choose(all, 1, round * 1000);
-    if ((peer as string) < peerNo(6)) newcomers++;
-  }
-  assert.ok(newcomers > 1350 && newcomers < 1600, `${newcomers}`);
-});
-
-test("a served peer keeps its slot unless another one gives clearly more", () => {
-  // The last slot is optimistic, so any peer may get it.
-  const kept = (rival: number) =>
-    Array.from({ length: 8 }, (_, seed) =>
-      new TitForTat({ optimisticEveryMs: 1000, random: seededRandom(seed) })
-        .choose([interested(1, 1000, { served: true }), interested(2, rival), interested(3)], 2, 0)
-        .has(peerNo(1)),
-    );
-  assert.ok(kept(1200).every(Boolean));
-  assert.ok(!kept(1300).every(Boolean));
 });

@@ -28,9 +28,9 @@ test("a rule that is switched off has its other value, and fires only where the 
 });
 
 test("rules are named singly or by their strategy", () => {
-  assert.deepEqual(rulesNamed("endgame"), rulesNamed("PiecePicker.endgame"));
+  assert.deepEqual(rulesNamed("rarest-first"), rulesNamed("PiecePicker.rarest-first"));
   assert.ok(rulesNamed("Choker").length > 1);
-  assert.throws(() => rulesNamed("endgame,endgam"), /Unknown rule endgam\./);
+  assert.throws(() => rulesNamed("rarest-first,rarest"), /Unknown rule rarest\./);
 });
 
 test("a steady loss counts although seeds differ more, and noise, a gain or a tiny loss does not", () => {

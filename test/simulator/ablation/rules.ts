@@ -17,7 +17,7 @@ type Row = readonly [file: string, code: string, without: string, ...trials: Tri
 
 const STRATEGIES: Record<string, Record<string, Row>> = {
   PiecePicker: {
-    "rarest-first": ["transfer/picker.ts", "started ? «availability» + tie : tie", "0", "kraken", "riders"],
+    "rarest-first": ["transfer/picker.ts", '"file") return «availability» + tie', "0", "kraken", "riders"],
     "urgent-first": ["transfer/picker.ts", "«one.dueAt - now < URGENT_MS»", "false", "page", "crowd"],
     "live-rarest-first": [
       "transfer/picker.ts",
@@ -35,39 +35,22 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live",
       "vod-audience",
     ],
-    "random-first": [
+    "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "long-crowd"],
+    "share-urgent-pieces": [
       "transfer/peer-plan.ts",
-      "«pieces.have.count >= RANDOM_FIRST_PIECES»",
-      "true",
-      "kraken",
-      "riders",
-      "crowd",
+      "«shared.has(piece)»",
+      "false",
+      "mixed-seeders",
+      "page",
+      "vod",
+      "live",
     ],
-    "window-front": ["transfer/peer-plan.ts", "(«windowed» ? FRONT_SHARE", "false", "crowd"],
-    "share-urgent-pieces": ["transfer/peer-plan.ts", "«shared.has(piece)»", "false", "page", "vod", "live"],
     "fastest-peer-first": [
       "transfer/peer-plan.ts",
       "«b.bytesPerSecond - a.bytesPerSecond»",
       "0",
       "mixed-seeders",
       "vod",
-      "crowd",
-    ],
-    endgame: [
-      "transfer/peer-plan.ts",
-      "if («freeSlots > 0») requests.push",
-      "false",
-      "mixed-seeders",
-      "live",
-      "churn",
-    ],
-    "early-endgame": [
-      "transfer/peer-plan.ts",
-      "«latestAt - now > EARLY_ENDGAME_MS»",
-      "true",
-      "mixed-seeders",
-      "vod",
-      "live",
       "crowd",
     ],
     "skip-late-peers": [
@@ -102,12 +85,17 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "riders",
     ],
     "super-seeding": ["handlers/suggestions.ts", "«served.length < 2»", "true", "kraken", "riders"],
-    "suggest-to-forwarders": ["handlers/suggestions.ts", "«state.freeRiders.trusts(peer)»", "true", "riders"],
+    "suggest-to-forwarders": [
+      "handlers/suggestions.ts",
+      "«state.freeRiders.trusts(peer)»",
+      "true",
+      "long-riders",
+    ],
     "resuggest-unforwarded": [
       "handlers/suggestions.ts",
       "«trusted.length === 0 || isTrusted(peer)»",
       "true",
-      "riders",
+      "long-riders",
     ],
     "repeat-suggestions": [
       "handlers/suggestions.ts",
@@ -199,14 +187,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "together",
       "crowd",
     ],
-    "idle-takeover": [
-      "transfer/origin-needs.ts",
-      "(«idleSince» ??",
-      "undefined",
-      "few-visitors",
-      "together",
-      "crowd",
-    ],
+    "idle-takeover": ["transfer/origin-needs.ts", "(«idleSince» ??", "undefined", "long-crowd"],
     "stalled-takeover": [
       "transfer/origin-needs.ts",
       "«this.#stuckSince.get(piece)» ?? Number",
@@ -240,8 +221,8 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live-audience",
     ],
     "origin-fetchers": ["handlers/planning.ts", "«withOrigin && !transfer.wants.playing»", "false", "crowd"],
-    "slow-fetcher-opt-out": ["handlers/gossip.ts", "«isSlow && isFull»", "false", "crowd"],
-    "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "crowd"],
+    "slow-fetcher-opt-out": ["handlers/gossip.ts", "«isSlow && isFull»", "false"],
+    "lagging-fetcher-opt-out": ["handlers/gossip.ts", "«lags(state, transfer)»", "false", "long-crowd"],
     "roster-deltas": ["handlers/gossip.ts", "«open.fetchers?.fresh»", "false", "crowd"],
     "expire-lost-fetchers": ["swarm/origin-fetchers.ts", "if («!member») return", "true", "few-visitors"],
     "relays-first": [
@@ -313,8 +294,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
   },
   Choker: {
-    hysteresis: ["peers/choker.ts", "«served» ? HYSTERESIS", "false", "riders", "crowd"],
-    "favour-newcomers": ["peers/choker.ts", "«newcomer» ? NEWCOMER", "false", "riders", "crowd"],
     "non-reciprocating-last": ["peers/peer.ts", "«this.choked && this.sentInterest»", "false", "riders"],
     "furthest-behind-first": [
       "peers/upload-queue.ts",
@@ -332,8 +311,13 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "load-shedding": ["handlers/uploads.ts", "«waiting <= 2»", "true", "kraken"],
     "yield-between-requests": ["handlers/uploads.ts", "«yieldsUntil > now»", "false", "riders"],
-    "free-rider-pause": ["handlers/uploads.ts", "«servedAt + CONTRIBUTOR_PAUSE_MS - now»", "0", "riders"],
-    "track-forwarding": ["handlers/uploads.ts", "if («isOnly» &&", "false", "riders"],
+    "free-rider-pause": [
+      "handlers/uploads.ts",
+      "«servedAt + CONTRIBUTOR_PAUSE_MS - now»",
+      "0",
+      "long-riders",
+    ],
+    "track-forwarding": ["handlers/uploads.ts", "if («isOnly» &&", "false", "long-riders"],
     "extra-slots-for-idle": [
       "handlers/uploads.ts",
       "options.uploadSlots + «idle»",

@@ -82,8 +82,6 @@ export interface EngineOptions {
   readonly maxPipeline: number;
   /** Target queueing delay on the path from a peer; see `RequestWindow`. */
   readonly queueTargetMs: number;
-  /** In the endgame, a chunk that has been pending this long is also requested from a faster peer. */
-  readonly endgameAfterMs: number;
   /** A peer with pending requests that sends no chunk for this long is snubbed: its requests go to others. */
   readonly snubAfterMs: number;
   /** After this long without a pending request, we also request pieces that a seeder did not suggest. */
@@ -186,7 +184,6 @@ export const ENGINE_DEFAULTS: EngineOptions = {
   minPipeline: 2,
   maxPipeline: 64,
   queueTargetMs: 8,
-  endgameAfterMs: 1 * second,
   snubAfterMs: 3 * second,
   idleAfterMs: second / 2,
   busyPauseMs: 0,

@@ -40,7 +40,7 @@ test("the chunks of a piece cover it exactly", () => {
 
 test("a piece is taken while another chosen peer sends it or is expected to", () => {
   const download = new Download(3 * CHUNK, CHUNK);
-  download.request(0, A, 1);
+  download.request(0, A);
   const everybody = () => true;
   assert.equal(download.takenByAnother(A, everybody), false);
   assert.equal(download.takenByAnother(B, everybody), true);
@@ -63,14 +63,14 @@ test("when two peers have sent a chunk each, either may send the rest", () => {
 
 test("a download knows which peers have pending requests", () => {
   const download = new Download(3 * CHUNK, CHUNK);
-  download.request(0, A, 1);
-  download.request(1, A, 1);
-  download.request(1, B, 2);
+  download.request(0, A);
+  download.request(1, A);
+  download.request(2, B);
   download.receive(0, chunk, A);
   assert.ok(download.hasRequestsTo(A) && download.hasRequestsTo(B) && download.pending);
   download.cancelRequests(A);
   assert.ok(!download.hasRequestsTo(A) && download.pending);
-  download.cancelRequest(1, B);
+  download.cancelRequest(2, B);
   assert.ok(!download.pending);
 });
 
@@ -123,7 +123,7 @@ test("a lost piece is missing, and its source is forgotten", () => {
 
 test("a piece counts as begun from its first request until it is missing again", () => {
   const all = pieces();
-  for (const piece of [0, 1, 2, 3]) all.begin(piece, CHUNK).request(0, A, 0);
+  for (const piece of [0, 1, 2, 3]) all.begin(piece, CHUNK).request(0, A);
   all.receive(1, 0, chunk, A);
   for (const piece of [0, 1]) all.refused(piece, 0, A);
   for (const piece of [2, 3]) all.beginVerification(piece, new Set([A]));

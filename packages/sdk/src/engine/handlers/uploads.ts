@@ -272,7 +272,6 @@ function assignSlots(state: EngineState, isRound: boolean): void {
     uploadBytesPerSecond: peer.sent.rate(now),
     connectedAt: peer.connectedAt,
     served: !peer.choking,
-    newcomer: peer.sent.total < options.newcomerBytes,
     freeRider: peer.freeRider,
     nonReciprocating: peer.nonReciprocating,
   }));

@@ -16,18 +16,11 @@ export interface InterestedPeer {
   readonly connectedAt: number;
   /** It is unchoked now. */
   readonly served: boolean;
-  /** It has received next to nothing from us so far. */
-  readonly newcomer: boolean;
   /** It downloads but does not upload. */
   readonly freeRider: boolean;
   /** It chokes us, and has never sent us data. */
   readonly nonReciprocating: boolean;
 }
-
-/** A newcomer has nothing to upload yet, so it is this many times more likely to get the optimistic unchoke (BEP 3). */
-const NEWCOMER_WEIGHT = 3;
-/** An unchoked peer keeps its slot until another uploads this many times as much: each change interrupts uploads. */
-const HYSTERESIS = 1.25;
 
 /**
  * Tit for tat (Cohen 2003, BEP 3): all slots but one go to the peers that upload most to us. The last is the rotating
@@ -47,12 +40,11 @@ export class TitForTat implements Choker {
   choose(interested: readonly InterestedPeer[], slots: number, now: number): ReadonlySet<PeerId> {
     if (interested.length <= slots) return new Set(interested.map(({ peer }) => peer));
     if (slots <= 0) return new Set();
-    const weight = ({ served }: InterestedPeer) => (served ? HYSTERESIS : 1);
     const ranked = [...interested].sort(
       (a, b) =>
         Number(a.freeRider) - Number(b.freeRider) ||
         Number(a.nonReciprocating) - Number(b.nonReciprocating) ||
-        b.downloadBytesPerSecond * weight(b) - a.downloadBytesPerSecond * weight(a) ||
+        b.downloadBytesPerSecond - a.downloadBytesPerSecond ||
         b.uploadBytesPerSecond - a.uploadBytesPerSecond ||
         Number(b.served) - Number(a.served) ||
         a.connectedAt - b.connectedAt,
@@ -69,10 +61,8 @@ export class TitForTat implements Choker {
     if (kept && now - kept.since < this.#optimisticEveryMs && eligible.some(({ peer }) => peer === kept.peer))
       return kept.peer;
     const others = eligible.filter(({ peer }) => peer !== kept?.peer);
-    const pool = (others.length > 0 ? others : eligible).flatMap(({ peer, newcomer }) =>
-      Array.from({ length: newcomer ? NEWCOMER_WEIGHT : 1 }, () => peer),
-    );
-    const peer = pool[this.#random.below(pool.length)] as PeerId;
+    const pool = others.length > 0 ? others : eligible;
+    const { peer } = pool[this.#random.below(pool.length)] as InterestedPeer;
     this.#optimistic = { peer, since: now };
     return peer;
   }

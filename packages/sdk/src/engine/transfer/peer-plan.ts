@@ -29,8 +29,7 @@ interface PeerPlanInput {
 
 /**
  * Chooses which chunks to request from which peers, and marks them as requested. Each piece comes from one peer, so
- * that a corrupt piece identifies its sender. The exceptions: several peers share an urgent piece, and in the endgame
- * an overdue chunk is also requested from a second peer.
+ * that a corrupt piece identifies its sender. The exception: several peers share an urgent piece.
  */
 export function planPeers(input: PeerPlanInput): ChunkRequest[] {
   const { transfer, due } = input;
@@ -39,9 +38,8 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
   const ready = suppliers.filter((supplier) => supplier.serving && supplier.freeSlots > 0);
   if (ready.length === 0 || due.length === 0) return [];
   const requests: ChunkRequest[] = [];
-  const serving = (peer: PeerId) => suppliers.find((one) => one.peer === peer && one.serving);
+  const serving = (peer: PeerId) => suppliers.some((one) => one.peer === peer && one.serving);
   const unrequested = new UnrequestedPieces(input);
-  const endgame = new Endgame(input, serving);
   const unfinished: number[] = [];
   pieces.downloads.forEach((download, piece) => {
     if (download.open) unfinished.push(piece);
@@ -59,8 +57,8 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
       const chunkBytes = supplier.chunkBytesOf(geometry.resource(geometry.resourceOf(piece)));
       const download = pieces.begin(piece, chunkBytes);
       for (let chunk = 0; chunk < download.chunkCount && freeSlots > 0; chunk++) {
-        if (download.has(chunk) || download.requests(chunk).length > 0) continue;
-        download.request(chunk, supplier.peer, now);
+        if (download.has(chunk) || download.isRequested(chunk)) continue;
+        download.request(chunk, supplier.peer);
         requests.push({ peer: supplier.peer, piece, chunk });
         // A faster peer may have started the piece with larger chunks.
         freeSlots -= Math.ceil(download.chunkLength(chunk) / chunkBytes);
@@ -71,8 +69,7 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
       const download = pieces.download(piece);
       if (!download?.open || !supplier.have.has(piece)) continue;
       // A piece whose sender no longer serves us is free for others.
-      if (shared.has(piece) || !download.takenByAnother(supplier.peer, (other) => !!serving(other)))
-        requestChunks(piece);
+      if (shared.has(piece) || !download.takenByAnother(supplier.peer, serving)) requestChunks(piece);
     }
     while (freeSlots > 0) {
       const piece = unrequested.best(supplier, (supplier.freeSlots - freeSlots) * supplier.chunkBytes);
@@ -80,13 +77,10 @@ export function planPeers(input: PeerPlanInput): ChunkRequest[] {
       requestChunks(piece);
       if (pieces.download(piece)?.open) unfinished.push(piece);
     }
-    if (freeSlots > 0) requests.push(...endgame.requests(supplier, freeSlots));
   }
   return requests;
 }
 
-/** Until we have this many pieces we have nothing to upload, so we pick at random (libtorrent: 4). */
-const RANDOM_FIRST_PIECES = 4;
 /** At the front of a window, availability has only this weight, so that the front arrives sooner. */
 const FRONT_SHARE = 1 / 4;
 /** How many of its next pieces are reserved for a running origin request, unless it stalls. */
@@ -203,18 +197,12 @@ class UnrequestedPieces {
   /** `at` is the piece's position in the due list. */
   #rank(one: DuePiece, at: number): number {
     const { transfer, context, due, windowed } = this.#input;
-    const { geometry, pieces, picker, availability } = transfer;
+    const { geometry, picker, availability } = transfer;
     const { piece } = one;
     if (this.#originNext(piece) !== undefined) return COVERED_RANK - piece;
     // A window that ends before its want advances only when its front arrives.
     const weighted = availability.of(piece) * (windowed ? FRONT_SHARE + at / due.length : 1);
-    const started = pieces.have.count >= RANDOM_FIRST_PIECES;
-    return picker.rank(one, {
-      availability: weighted,
-      started,
-      live: geometry.isBroadcast,
-      now: context.now,
-    });
+    return picker.rank(one, { availability: weighted, live: geometry.isBroadcast, now: context.now });
   }
 
   /** The next piece of the origin request that includes this piece; undefined if there is none. */
@@ -259,59 +247,5 @@ class UnrequestedPieces {
     // Peers may take pieces that are not due soon; the origin request is then cancelled there.
     const canWait = dueAt - COALESCE_MS > context.now && piece >= next + ORIGIN_RESERVED_PIECES;
     return !canWait && peerMs + COVERED_MARGIN_MS > originMs;
-  }
-}
-
-/** The second peer must be this many times faster than the first, or the chunk would only arrive twice. */
-const ENDGAME_SPEEDUP = 2;
-/** A chunk of a piece that is due this soon is requested from a second peer even before the endgame. */
-const EARLY_ENDGAME_MS = 2 * second;
-
-/**
- * Requests overdue chunks from a second peer. That wastes bytes if both respond, so it happens only when every due
- * piece is requested (BEP 3, and libtorrent's strict mode), or when the piece would otherwise fall back to the origin.
- */
-class Endgame {
-  readonly #input: PeerPlanInput;
-  readonly #serving: (peer: PeerId) => Supplier | undefined;
-  #isAllRequested: boolean | undefined;
-
-  constructor(input: PeerPlanInput, serving: (peer: PeerId) => Supplier | undefined) {
-    this.#input = input;
-    this.#serving = serving;
-  }
-
-  /** The chunks to request from this peer, at most `freeSlots`. */
-  requests(supplier: Supplier, freeSlots: number): ChunkRequest[] {
-    const { transfer, due, context } = this.#input;
-    const { pieces, options } = transfer;
-    const { now } = context;
-    const requests: ChunkRequest[] = [];
-    for (const { piece, latestAt, window } of due) {
-      if (window.kind === "prefetch" || (latestAt - now > EARLY_ENDGAME_MS && !this.#allRequested)) break;
-      const download = pieces.download(piece);
-      if (!download || pieces.needsSingleSender(piece) || !supplier.have.has(piece)) continue;
-      for (let chunk = 0; chunk < download.chunkCount; chunk++) {
-        const pending = download.requests(chunk);
-        const [first] = pending;
-        if (download.has(chunk) || pending.length !== 1 || !first) continue;
-        if (first.peer === supplier.peer || now - first.at < options.endgameAfterMs) continue;
-        const rate = this.#serving(first.peer)?.bytesPerSecond ?? 0;
-        if (supplier.bytesPerSecond < ENDGAME_SPEEDUP * rate) continue;
-        if (requests.length >= freeSlots) return requests;
-        download.request(chunk, supplier.peer, now);
-        requests.push({ peer: supplier.peer, piece, chunk });
-      }
-    }
-    return requests;
-  }
-
-  /** True if every due piece is in flight. Computed once per plan. */
-  get #allRequested(): boolean {
-    const { pieces, origin } = this.#input.transfer;
-    this.#isAllRequested ??= this.#input.due.every(
-      ({ piece }) => pieces.download(piece)?.pending || !pieces.missing(piece) || origin.covering(piece),
-    );
-    return this.#isAllRequested;
   }
 }

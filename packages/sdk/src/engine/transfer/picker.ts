@@ -14,8 +14,6 @@ export interface Picker {
 interface RankContext {
   /** How many peers have the piece. */
   readonly availability: number;
-  /** False while we have hardly any pieces to upload. */
-  readonly started: boolean;
   /** Other viewers want the same pieces at the same time. */
   readonly live: boolean;
   readonly now: number;
@@ -30,8 +28,7 @@ const URGENT_RANK = -1e9;
 /**
  * Rarest first, as far as deadlines allow: urgent pieces go by deadline, and the rest by availability, so that no piece
  * dies out (Cohen 2003). Each peer breaks ties differently, so that neighbours start with different pieces and can
- * exchange them. The first few pieces are random (BEP 3): a rare one would arrive slowly, and until then we could
- * upload nothing.
+ * exchange them.
  */
 export class RarestFirst implements Picker {
   readonly #salt: number;
@@ -43,14 +40,14 @@ export class RarestFirst implements Picker {
     this.#runPieces = runPieces;
   }
 
-  rank(one: DuePiece, { availability, started, live, now }: RankContext): number {
+  rank(one: DuePiece, { availability, live, now }: RankContext): number {
     const { kind, endsAt, stream } = one.window;
     if (stream?.hasTail) return URGENT_RANK + tailFirstAt(one, stream, now) - now;
     if (kind === "file" && this.urgent(one, now)) return URGENT_RANK + one.dueAt - now;
     // The high bits of a product are the well-mixed ones.
     const mixed = Math.imul(Math.floor(one.piece / this.#runPieces) ^ this.#salt, 0x9e3779b1);
     const tie = ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;
-    if (kind === "file") return started ? availability + tie : tie;
+    if (kind === "file") return availability + tie;
     // A live segment's first holder has to upload each piece only once if its neighbours take different ones.
     if (kind === "prefetch" && live) return availability + tie;
     // A player needs the whole segment, so only a piece that would stall its request goes by its own deadline.

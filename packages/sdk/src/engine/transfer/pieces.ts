@@ -199,14 +199,6 @@ export interface Verification {
   readonly bytes: number;
 }
 
-/** A chunk request without a response yet. */
-interface PendingRequest {
-  readonly peer: PeerId;
-  readonly at: number;
-}
-
-const NO_REQUESTS: readonly PendingRequest[] = [];
-
 /** A piece that is being downloaded from peers: its chunks, and the requests for them. */
 export class Download {
   readonly length: number;
@@ -217,13 +209,12 @@ export class Download {
   expectedAt = Number.POSITIVE_INFINITY;
   readonly #chunkBytes: number;
   readonly #chunks: (Payload | undefined)[] = [];
-  readonly #requests: (readonly PendingRequest[])[] = [];
+  /** The peer of each pending request, by chunk. */
+  readonly #requests = new Map<number, PeerId>();
   /** Chunks that have not arrived. */
   #left: number;
   /** Chunks that have neither arrived nor been requested. */
   #open: number;
-  /** Pending requests. */
-  #pendingCount = 0;
 
   constructor(length: number, chunkBytes: number) {
     this.length = length;
@@ -265,26 +256,21 @@ export class Download {
     return this.#chunks[chunk] !== undefined;
   }
 
-  /** The pending requests for a chunk. */
-  requests(chunk: number): readonly PendingRequest[] {
-    return this.#requests[chunk] ?? NO_REQUESTS;
+  isRequested(chunk: number): boolean {
+    return this.#requests.has(chunk);
   }
 
-  request(chunk: number, peer: PeerId, at: number): void {
-    const pending = this.requests(chunk);
-    if (pending.length === 0) this.#open--;
-    this.#pendingCount++;
-    this.#requests[chunk] = [...pending, { peer, at }];
+  /** Only for a chunk that has neither arrived nor been requested. */
+  request(chunk: number, peer: PeerId): void {
+    this.#open--;
+    this.#requests.set(chunk, peer);
   }
 
   /** The peer will not respond to the request. */
   cancelRequest(chunk: number, peer: PeerId): void {
-    const pending = this.#requests[chunk];
-    if (!pending || pending.length === 0) return;
-    const left = pending.filter((one) => one.peer !== peer);
-    this.#pendingCount -= pending.length - left.length;
-    if (left.length === 0 && !this.has(chunk)) this.#open++;
-    this.#requests[chunk] = left;
+    if (this.#requests.get(chunk) !== peer) return;
+    this.#requests.delete(chunk);
+    if (!this.has(chunk)) this.#open++;
   }
 
   cancelRequests(peer: PeerId): void {
@@ -295,7 +281,7 @@ export class Download {
   receive(chunk: number, data: Payload, from: PeerId): boolean {
     if (chunk < 0 || chunk >= this.chunkCount || this.has(chunk)) return false;
     if (data.byteLength !== this.chunkLength(chunk)) return false;
-    if (this.requests(chunk).length === 0) this.#open--;
+    if (!this.isRequested(chunk)) this.#open--;
     this.#chunks[chunk] = data;
     this.#left--;
     this.senders.add(from);
@@ -305,12 +291,12 @@ export class Download {
 
   /** True while any peer is expected to send a chunk. */
   get pending(): boolean {
-    return this.#pendingCount > 0;
+    return this.#requests.size > 0;
   }
 
   /** True while this peer is expected to send a chunk. */
   hasRequestsTo(peer: PeerId): boolean {
-    return this.pending && this.#requests.some((requests) => requests.some((one) => one.peer === peer));
+    return [...this.#requests.values()].includes(peer);
   }
 
   /** True while there are chunks that have neither arrived nor been requested. */
@@ -324,9 +310,6 @@ export class Download {
    */
   takenByAnother(peer: PeerId, chosen: (other: PeerId) => boolean): boolean {
     if (!this.senders.has(peer)) for (const sender of this.senders) if (chosen(sender)) return true;
-    return (
-      this.pending &&
-      this.#requests.some((requests) => requests.some((one) => one.peer !== peer && chosen(one.peer)))
-    );
+    return [...this.#requests.values()].some((other) => other !== peer && chosen(other));
   }
 }
