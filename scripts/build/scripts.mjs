@@ -41,6 +41,13 @@ const esm = (name, entry, ...plugins) => ({
 const classic = (entries, ...plugins) =>
   Object.entries(entries).map(([name, entry]) => ({ name: `${name}.js`, entry, format: "iife", plugins }));
 const without = (filter) => replacing(filter, "site/no-extensions.ts");
+const core = (name, needs) =>
+  esm(
+    name,
+    "site/core-script.ts",
+    without(/\/(extensions\/index|engine-worker\/bundled|page-quality)\.ts$/),
+    onlyPlugins(needs),
+  );
 
 export async function buildScripts(outDir) {
   await mkdir(outDir, { recursive: true });
@@ -49,12 +56,8 @@ export async function buildScripts(outDir) {
     // `rivulet-engine.js` has these too.
     write([
       esm("site", "site/site-script.ts"),
-      esm(
-        "core",
-        "site/core-script.ts",
-        without(/\/(extensions\/index|engine-worker\/bundled)\.ts$/),
-        onlyPlugins([]),
-      ),
+      core("core", []),
+      core("core-video", ["player"]),
       esm("worker", "site/worker-script.ts"),
       ...pluginScripts(),
     ]),

@@ -15,8 +15,10 @@ const folder = join(root, "packages/sdk/dist");
 const EXTENSIONS = ["chain", "ipfs", "network"];
 const BUDGETS = {
   "core worker": 112_000,
-  "core worker plugins-player": 120_000,
-  "site plugins-always plugins-manifest": 40_000,
+  "core-video worker": 120_000,
+  site: 28_000,
+  "plugins-always": 9_500,
+  "plugins-manifest": 7_700,
   engine: 160_000,
   sw: 19_000,
   videojs: 4_500,

@@ -30,7 +30,7 @@ export class PluginHost {
   /** Undefined when there is nothing to wait for. Never rejects. */
   load(need: PluginNeed): Promise<void> | undefined {
     const { environment, problem } = this.#context;
-    if (Object.keys(registry).length === 0 && !this.#loading.has(need)) {
+    if (!this.#loading.has(need)) {
       const adding = environment.plugins?.(need).then(({ plugins }) => this.#add(plugins));
       this.#loading.set(
         need,

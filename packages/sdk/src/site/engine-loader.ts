@@ -35,13 +35,14 @@ export async function loadEngine(
   };
   if (!early) preload("worker");
   for (const need of needsAtStart(options)) preload(`plugins-${need}`);
-  if (visit.hasPlayer) preload("plugins-player");
+  const hasPlayerPlugins = visit.core === "core-video";
+  if (visit.hasPlayer && !hasPlayerPlugins) preload("plugins-player");
   if (options.superPeers?.length) preload("network");
   if (isIpfs(manifest)) preload("ipfs");
   else if (manifest) scripts.add({ rel: "preload", as: "fetch", crossOrigin: "anonymous", href: manifest });
   const dialled = waiting ? undefined : dialEarly(options);
   const dialledAt = performance.now();
-  const core = await scripts.load("core").finally(() => setTimeout(endEarly, UNUSED_WORKER_MS));
+  const core = await scripts.load(visit.core).finally(() => setTimeout(endEarly, UNUSED_WORKER_MS));
   const identity = await waiting?.identity;
 
   return () => {
@@ -52,7 +53,8 @@ export async function loadEngine(
       cohort: waiting?.cohort,
       account,
       extension: (name) => scripts.load(name),
-      plugins: (need) => scripts.load(`plugins-${need}`),
+      plugins: async (need) =>
+        need === "player" && hasPlayerPlugins ? { plugins: {} } : scripts.load(`plugins-${need}`),
       workerScript: () => scripts.load("worker"),
       worker: () => {
         const started = early ?? start();

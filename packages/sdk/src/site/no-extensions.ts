@@ -8,3 +8,6 @@ export const loadExtension: LoadExtension = async () => {
 
 /** Replaces `client/engine-worker/bundled.ts` in `rivulet-core.js`, likewise. */
 export { loadExtension as loadWorkerScript };
+
+/** Replaces `client/quality/page-quality.ts` there: `rivulet-site.js` measures. */
+export const pageQuality = (): undefined => undefined;

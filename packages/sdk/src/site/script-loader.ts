@@ -12,6 +12,8 @@ interface Modules extends Extensions, Record<`plugins-${PluginNeed}`, typeof imp
   /** See `loadSite`: that script imports this file's types. */
   readonly site: unknown;
   readonly core: typeof import("./core-script.ts");
+  /** With the plugins for a player, which share much of their code with it. */
+  readonly "core-video": Modules["core"];
   readonly worker: typeof import("./worker-script.ts");
   readonly beacon: typeof import("./beacon-script.ts");
   readonly native: typeof import("./native-hls/index.ts");

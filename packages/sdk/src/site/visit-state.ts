@@ -47,6 +47,7 @@ export class VisitState {
   /** The instance's listeners, and its end. */
   page!: PageParts;
   hasPlayer = false;
+  core: "core" | "core-video" = "core";
   /** The engine is loading, or will be after a player's first frame. */
   isWanted = false;
   /** When the engine began to load, by `performance.now()`; 0 before that. */

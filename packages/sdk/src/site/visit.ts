@@ -25,7 +25,8 @@ export class Visit extends VisitState implements TabEnvironment {
   /** Settles once the page is awake. */
   readonly site: Promise<Site> = this.#woken.promise.then(async () => {
     const loading = loadSite(this.scripts);
-    this.scripts.add(this.scripts.linkTo("core"));
+    if (this.hasPlayer) this.core = "core-video";
+    this.scripts.add(this.scripts.linkTo(this.core));
     const { Site } = await loading;
     if (!Site) throw new RivuletError("unsupported-browser", "Serve all scripts from one release.");
     return new Site(this);

@@ -23,7 +23,16 @@ const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
 
 /** What pages load in place of `rivulet-engine.js`. */
-const PARTS = ["site", "core", "worker", "plugins-always", "plugins-manifest", "plugins-player"];
+const PARTS = [
+  "site",
+  "core",
+  "core-video",
+  "worker",
+  "plugins-always",
+  "plugins-manifest",
+  "plugins-player",
+  "plugins-live",
+];
 
 export const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
 
