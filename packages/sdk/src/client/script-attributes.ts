@@ -64,7 +64,7 @@ export function readScriptTag(dataset: DOMStringMap, warn: Warn = warnInConsole)
   for (const [name, text = ""] of Object.entries(dataset)) {
     const read = OPTION_READERS.get(name);
     if (read) options[name === "ice" ? "iceServers" : name] = read(text, warn);
-    else if (!SITE_NAMES.includes(name)) {
+    else if (!SITE_NAMES.includes(name) && !name.startsWith("rivulet")) {
       const nearest = nearestName(name, LONG_NAMES);
       if (!nearest) continue;
       const error = new RivuletError(

@@ -1,8 +1,19 @@
+import { dropOldest } from "../base/drop-oldest.ts";
 import { isInstance } from "../base/realms.ts";
 import { normalizePath } from "../content/url-path.ts";
 
 /** Normalizes a URL for use as a key: without its fragment, and without a player's CMCD query parameter. */
 export function keyOf(url: string): string {
+  const key = recentKeys.get(url) ?? normalized(url);
+  dropOldest(recentKeys.set(url, key), MAX_RECENT_KEYS);
+  return key;
+}
+
+/** A page looks each of its URLs up dozens of times, and parsing is the costly part. */
+const recentKeys = new Map<string, string>();
+const MAX_RECENT_KEYS = 128;
+
+function normalized(url: string): string {
   // Not `origin`, which is the same for all CIDs.
   const { protocol, host, pathname, search } = new URL(url);
   // CMCD (CTA-5004), with the `?` or `&` before it, unless more follows.

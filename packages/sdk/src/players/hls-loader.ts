@@ -3,6 +3,7 @@ import type { ErrorCode, RivuletError } from "../base/errors.ts";
 import { segmentBudgetMs } from "../client/deadlines.ts";
 import { bodyOf, lengthOf, ownCopy } from "../client/http.ts";
 import type { RivuletRequestInit } from "../client/playback.ts";
+import type { OnCopy, SegmentInit } from "../client/streams/segment-copy.ts";
 import { loadTimes, type SegmentSource } from "./segment-source.ts";
 
 export interface HlsLoadOptions {
@@ -16,6 +17,8 @@ export interface HlsLoadOptions {
   readonly stats: LoaderStats;
   /** The player accepts a segment in steps. hls.js before 1.6 asks for progress even when it does not. */
   readonly isProgressive: boolean;
+  /** Hands the segment to hls.js's own loader, in a page without an engine. */
+  readonly fallback?: ((url: string, init: RivuletRequestInit, onCopy: OnCopy) => void) | undefined;
 }
 
 /** One attempt to load a segment for hls.js through Rivulet. hls.js retries failures, by its `fragLoadPolicy`. */
@@ -68,7 +71,18 @@ export class HlsSegmentLoad {
 
   async #run(): Promise<void> {
     const { source, url, init, context, config, callbacks, isProgressive } = this.#options;
-    const response = await source.fetch(url, { ...init, signal: this.#cancel.signal });
+    const fallback: SegmentInit["fallback"] = (...request) => {
+      clearTimeout(this.#timer);
+      // hls.js takes a loader whose stats have a start for a used one.
+      this.stats.loading.start = 0;
+      if (!this.#isOver) this.#options.fallback?.(...request);
+      return new Promise(() => undefined);
+    };
+    const response = await source.fetch(url, {
+      ...init,
+      signal: this.#cancel.signal,
+      ...(this.#options.fallback && { fallback }),
+    });
     if (this.#isOver) return;
     this.#response = response;
     if (!response.ok) {

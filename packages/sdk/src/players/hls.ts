@@ -1,8 +1,9 @@
 import type Hls from "hls.js";
 import type { FragmentLoaderContext, HlsConfig, Loader, LoaderStats } from "hls.js";
+import { copying } from "./hls-copy.ts";
 import { throughRivulet } from "./hls-custom-loader.ts";
 import { fetchChanges } from "./hls-fetch-setup.ts";
-import type { HlsSegmentLoad } from "./hls-loader.ts";
+import type { HlsLoadOptions, HlsSegmentLoad } from "./hls-loader.ts";
 import { onBufferingPaused } from "./hls-pauses.ts";
 import { measureHls } from "./hls-quality.ts";
 import { never, plainChanges, type RequestChanges, sharedLoad, streamOf } from "./hls-request.ts";
@@ -187,7 +188,20 @@ class HlsLoader implements FragmentLoader {
     const [context, config, callbacks] = this.#arguments;
     const { progressive: isProgressive } = this.#config;
     const { stats } = this.#playersLoader;
-    const load = { source: this.#source, context, config, callbacks, stats, isProgressive };
+    const fallback: HlsLoadOptions["fallback"] = (url, init, onCopy) => {
+      this.#load = undefined;
+      this.#playersLoader.load({ ...context, url }, config, copying(callbacks, init, onCopy));
+    };
+    const load = {
+      // After `xhrSetup` that loader has begun already.
+      fallback: !changes && sendsXhr(this.#config) ? fallback : undefined,
+      source: this.#source,
+      context,
+      config,
+      callbacks,
+      stats,
+      isProgressive,
+    };
     this.#load =
       sendsXhr(this.#config) || isProgressive
         ? sharedLoad(load, this.#player(), changes)

@@ -9,7 +9,7 @@ import type { Line, RivuletRequestInit, SegmentDetails } from "../client/playbac
 import { checkMeasured, type PlayerState } from "../client/quality/measured-media.ts";
 import type { Sharing } from "../client/sharing.ts";
 import type { RivuletStats } from "../client/statistics.ts";
-import { fetchAndCopy } from "../client/streams/segment-copy.ts";
+import { fetchAndCopy, type SegmentInit } from "../client/streams/segment-copy.ts";
 import { warnInConsole } from "../platform/console.ts";
 import { marked } from "../platform/origin/mark.ts";
 import { abortable } from "../platform/timers.ts";
@@ -106,7 +106,9 @@ export class SharedRivulet {
     const mayWait = await abortable(environment.waitFor(url, isSegment ? init : {}), signal ?? undefined);
     if (this.#joined) return this.#joined.fetch(request ?? url, init, { since, mayWait, send, keeper: this });
     return isSegment
-      ? fetchAndCopy(marked(url), init, (bytes, details) => environment.hold(url, bytes, details))
+      ? ((init as SegmentInit).fallback ?? fetchAndCopy)(marked(url), init, (bytes, details) =>
+          environment.hold(url, bytes, details),
+        )
       : send();
   }
 

@@ -7,7 +7,6 @@ import { DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 import { deferred, within } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import type { FallbackReason } from "../protocol/signaling/report.ts";
-import { ifAllowed } from "./csp.ts";
 import { WaitingPage } from "./presence/waiting-page.ts";
 import type { ScriptLoader } from "./script-loader.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
@@ -41,7 +40,8 @@ export class Visit extends VisitState implements TabEnvironment {
   start(mayWait: boolean): void {
     this.hasConsent = true;
     if (this.isWanted || this.page.signal.aborted) this.wake();
-    else if (!mayWait || !ifAllowed(() => this.#wait())) this.#wakeAfterFirstFrame();
+    else if (mayWait) this.#wait();
+    else this.#wakeAfterFirstFrame();
   }
 
   wake(): void {
@@ -108,7 +108,7 @@ export class Visit extends VisitState implements TabEnvironment {
     return this.siteOptions.engineStart === "lazy" || (this.hasPlayer && this.waiting !== undefined);
   }
 
-  #wait(): WaitingPage {
+  #wait(): void {
     const { options, controller = null, scripts, siteOptions } = this;
     const wake = () => this.#wakeAfterFirstFrame();
     const isOurs =
@@ -116,21 +116,24 @@ export class Visit extends VisitState implements TabEnvironment {
       controller?.scriptURL === parseUrl(siteOptions.worker ?? "", this.base)?.href;
     const waiting = new WaitingPage({ options, wake, serviceWorker: isOurs ? this.controller : undefined });
     this.waiting = waiting;
-    const loadPlugins = () => {
+    const loadPlugins = async () => {
+      await this.#firstFrame();
       for (const name of this.isWanted ? [] : scripts.built.waiting)
         scripts.load(name).then(({ start }) => {
           if (!this.isWanted && !this.page.signal.aborted) this.plugins.push(start(this, waiting));
         }, wake);
     };
-    if (document.readyState === "complete") loadPlugins();
+    if (document.readyState === "complete") void loadPlugins();
     else addEventListener("load", loadPlugins);
-    return waiting;
   }
 
   #wakeAfterFirstFrame(): void {
     this.isWanted = true;
-    if (this.#isLazy) void within(LAZY_START_MS, this.#ahead.promise).then(() => this.wake());
-    else this.wake();
+    void this.#firstFrame().then(() => this.wake());
+  }
+
+  async #firstFrame(): Promise<void> {
+    if (this.#isLazy) await within(LAZY_START_MS, this.#ahead.promise);
   }
 
   async #wantsEngine(timeoutMs: number): Promise<boolean> {

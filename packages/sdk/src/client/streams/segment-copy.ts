@@ -1,14 +1,17 @@
-import type { RivuletRequestInit, SegmentDetails, SegmentTiming } from "../playback.ts";
+import type { RivuletRequestInit, SegmentDetails } from "../playback.ts";
+
+export type OnCopy = (bytes: Uint8Array, details: SegmentDetails) => unknown;
+
+export interface SegmentInit extends RivuletRequestInit {
+  /** In place of `fetchAndCopy`: a player's own loader takes less of the main thread than a stream does. */
+  readonly fallback?: typeof fetchAndCopy | undefined;
+}
 
 /**
  * Sends a player's request while no Rivulet is loaded, and copies the segment for one that may come. Whether peers may have
  * it is decided then, by `details.request`.
  */
-export async function fetchAndCopy(
-  url: string,
-  init: RivuletRequestInit,
-  onCopy: (bytes: Uint8Array, details: SegmentDetails & { readonly timing: SegmentTiming }) => unknown,
-): Promise<Response> {
+export async function fetchAndCopy(url: string, init: RivuletRequestInit, onCopy: OnCopy): Promise<Response> {
   const { playback, credentials } = init;
   const requestedAt = performance.now();
   const response = await fetch(url, init);

@@ -34,9 +34,8 @@ export class WaitingPage {
   /** Settles when all that the page has loaded so far is announced. */
   #joined: Promise<unknown>;
   #isLate = false;
-  #leave!: () => void;
+  #leave = (): void => undefined;
 
-  /** @throws where the browser lacks an API, or refuses the server's URL. */
   constructor(parts: WaitingParts) {
     this.#parts = parts;
     const { options, serviceWorker, wake } = parts;
@@ -52,13 +51,16 @@ export class WaitingPage {
     });
     this.presence = presence;
     this.swarms = new PageSwarms(options, (swarm) => presence.join(swarm));
-    this.#enter();
     watchPageAway(
       () => this.#leave(),
       () => this.#enter(),
       this.#stopped.signal,
     );
-    const useManifest = async () => {
+    const start = async () => {
+      // In a later task, so that a player's first request is not held up.
+      await this.identity;
+      if (this.#stopped.signal.aborted) return;
+      this.#enter();
       if (!manifest) return;
       const content = await this.swarms.useManifest(manifest);
       this.#stopped.signal.onabort = observeTimings(({ name }) => this.swarms.lists(name), {
@@ -66,7 +68,7 @@ export class WaitingPage {
       });
       serviceWorker?.postMessage({ rivulet: "waiting", manifest, content } satisfies ToServiceWorker);
     };
-    this.#joined = useManifest().catch(wake);
+    this.#joined = start().catch(wake);
   }
 
   /** A player requests a segment. */
