@@ -19,7 +19,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
   [/^\?\.(trustedTypes|createPolicy) in platform\/trusted-url/, "called with ?."],
   [/^\?\.(rangeStart|rangeEnd|audioTracks) in players\//, "members of hls.js's objects, not of the browser"],
   [
-    /^PerformanceResourceTiming\.\w+Size in (site\/(script|http-cache)|client\/bandwidth-history)/,
+    /^PerformanceResourceTiming\.\w+Size in (site\/(site|http-cache)|client\/bandwidth-history)/,
     "only compared: undefined is not above 0",
   ],
   [
@@ -54,7 +54,7 @@ const GUARDED: readonly (readonly [use: RegExp, reason: string])[] = [
     "only compared with failed; the ICE state and a timeout end the connection too",
   ],
   [/^RTCIceCandidate\.address in platform\/webrtc\/simple-peer/, "without it a refused candidate is ignored"],
-  [/^\?\.(deliveryType|responseStatus) in site\/seeding\/loads/, "undefined counts as unknown"],
+  [/^\?\.(deliveryType|responseStatus) in platform\/loads/, "undefined counts as unknown"],
   [/^Window\.requestIdleCallback in site\/link-watcher/, "called with ?."],
   [/^(Navigator\.userActivation|UserActivation\.hasBeenActive) in client\/quality\//, "read with ?."],
   [/^\?\.(activationStart|prerendering) in client\/quality\//, "undefined: the page is not prerendered"],

@@ -24,7 +24,7 @@ test("each attribute of the page is read", () => {
     [{ consent: "required" }, { consent: "required" }],
     [{ consent: "given" }, {}],
     [{ engineStart: "lazy" }, { engineStart: "lazy" }],
-    [{ engineStart: "eager" }, {}],
+    [{ engineStart: "eager" }, { engineStart: "eager" }],
     [{ panel: "" }, { panel: true }],
     [{ beacon: "/visits" }, { beacon: "/visits" }],
     [{ beacon: "https://metrics.example/visits" }, { beacon: "https://metrics.example/visits" }],

@@ -72,7 +72,7 @@ export class PagePeers {
   }
 
   #connect(link: number, initiator: boolean, isFirstTry: boolean): void {
-    const peer = this.#createPeer(initiator, isFirstTry);
+    const peer = this.#createPeer(initiator, isFirstTry) as SimplePeer.Instance;
     this.#peers.set(link, peer);
     const handOver = () => {
       const channel = channelOf(peer);

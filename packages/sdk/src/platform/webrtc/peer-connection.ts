@@ -1,4 +1,3 @@
-import type { Instance } from "simple-peer";
 import { KIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
@@ -33,17 +32,17 @@ export interface PeerLink extends Partial<Internals> {
   on(event: "signal", listener: (signal: object) => void): unknown;
   on(event: "data" | "error", listener: (value: unknown) => void): unknown;
   on(event: "connect" | "close", listener: () => void): unknown;
-  signal(signal: Parameters<Instance["signal"]>[0]): void;
+  signal(signal: object | string): void;
   send(frame: Uint8Array): void;
   destroy(error?: Error): unknown;
 }
 
 /** Creates the WebRTC side of a connection, which stays in the page wherever the engine runs. */
-export type CreatePeer<Peer = Instance> = (initiator: boolean, isFirstTry: boolean) => Peer;
+export type CreatePeer = (initiator: boolean, isFirstTry: boolean) => PeerLink;
 
 /** The `connect` of a transport. It never throws, and no event comes before it has returned. */
 export function connector(
-  createPeer: CreatePeer<PeerLink>,
+  createPeer: CreatePeer,
   limits: ConnectionLimits = DEFAULT_LIMITS,
 ): (...options: Parameters<Transport["connect"]>) => SimplePeerConnection {
   return ({ peer, initiator, isFirstTry = false, events }) =>
@@ -128,7 +127,7 @@ export class SimplePeerConnection implements Connection {
     try {
       const read = readPeerSignal(signal);
       // simple-peer's types require a candidate of the browser's class, its code does not.
-      if (this.#accepts(read)) this.#simplePeer.signal(read as Parameters<Instance["signal"]>[0]);
+      if (this.#accepts(read)) this.#simplePeer.signal(read);
     } catch (error) {
       this.#simplePeer.destroy(asRivuletError(error));
     }

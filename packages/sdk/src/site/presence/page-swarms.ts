@@ -44,11 +44,14 @@ export class PageSwarms {
     offered: ManifestServiceInfo | undefined,
   ): Promise<void> {
     const playlist = playback?.playlist ?? new URL(".", url).href;
-    const both = [playlist, url];
-    const service = both.some((one) => offered?.origins.includes(new URL(one).origin)) ? offered : undefined;
+    const service = [playlist, url].some((one) => offered?.origins.includes(new URL(one).origin))
+      ? offered
+      : undefined;
     const { title, canonical } = canonicalNames(playlist, service, this.#options);
     this.title = title;
     if (this.lists(url) || this.#options.streamDiscovery === false) return;
+    // An excluded title must not be announced, and the engine has the rules.
+    if (this.#options.exclude) throw new Error(title);
     if (!service) {
       const beside = new URL(`rivulet.json${new URL(playlist).search}`, playlist).href;
       const loading = this.#besidePlaylists.get(beside) ?? this.#load(beside);
@@ -56,9 +59,15 @@ export class PageSwarms {
       const [lists] = await loading;
       return void lists(url);
     }
-    if (service.exclude?.some((prefix) => both.some((one) => one.startsWith(prefix.replace(/\/?$/, "/")))))
-      return;
     const segment = canonical(url);
+    if (
+      service.exclude?.some((prefix) =>
+        [title, segment].some((one) =>
+          `${one.split("?")[0]}/`.startsWith(canonical(prefix).replace(/\/?$/, "/")),
+        ),
+      )
+    )
+      return;
     // Viewers who each have their own token never meet.
     if (TOKEN.test(title) && TOKEN.test(segment)) throw new Error(title);
     this.#tracks.played(segment);
