@@ -84,7 +84,9 @@ export function get(page: Page, url: string, init: RequestInit = {}): Promise<Go
   );
 }
 
-export function roleOf(page: Page): Promise<"leader" | "follower" | undefined> {
+export async function roleOf(page: Page): Promise<"leader" | "follower" | undefined> {
+  // A tab has a role once `rivulet-site.js` has loaded.
+  await page.waitForFunction("Rivulet.current.role", { polling: 20 });
   return page.evaluate(() => (window as unknown as PageWindow).Rivulet.current.role);
 }
 

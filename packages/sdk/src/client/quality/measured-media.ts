@@ -70,7 +70,7 @@ export class MeasuredMedia {
   /** Takes over a start that began before the element was measured. */
   continue({ player = {}, sinceMs, playingMs }: EarlyStart): void {
     this.player = player;
-    if (sinceMs !== undefined) this.#meter.began(sinceMs, playingMs);
+    this.#meter.began(sinceMs, playingMs);
   }
 
   update(event?: string): void {

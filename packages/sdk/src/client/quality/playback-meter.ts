@@ -76,12 +76,11 @@ export class PlaybackMeter {
     return ["starting", "playing", "stalled"].includes(this.#phase.name);
   }
 
-  /** The start began before the first update, and may have ended. */
-  began(sinceMs: number, playingMs: number | undefined): void {
+  /** See `EarlyStart`. That knows better than `hasPlayed`: Chromium takes the time before a video's first timestamp for played. */
+  began(sinceMs: number | undefined, playingMs: number | undefined): void {
     this.#earlierMs = sinceMs;
-    if (playingMs === undefined) return;
-    this.#count({ starts: 1, startMs: playingMs - sinceMs });
-    this.#phase = EXCUSED;
+    this.#phase = playingMs ? EXCUSED : UNSTARTED;
+    if (sinceMs && playingMs) this.#count({ starts: 1, startMs: playingMs - sinceMs });
   }
 
   update(state: MediaState): void {
