@@ -7,6 +7,7 @@ import { gzipSync } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
 import { CATALOGUE } from "#sdk/platform/store/indexeddb-records.ts";
+import { fullTest } from "#test/support/full.ts";
 import { blankPage, openStage, type StageOptions, type Viewer } from "#test/support/pages/stage.ts";
 import { assertRight, fetchAll, stats, waitForStats } from "#test/support/pages/visit.ts";
 import type { TestOrigin } from "#test/support/test-origin.ts";
@@ -121,7 +122,7 @@ test("a viewer who is alone plays with hls.js within the budget", async (t) => {
     viewer.page.evaluate("video.currentTime > 0 && video.buffered.end(0) > video.duration - 1"),
   );
   assertBudget(t, stage.origin, BUDGETS.hls);
-  await viewer.page.evaluate("Rivulet.current.ready");
+  await seed(viewer, "stream-4.ts");
   assert.equal((await stats(viewer)).quality?.starts, 1);
 });
 
@@ -157,7 +158,7 @@ test("the offer of a page with an engine wakes the first visitor, who serves wha
 
 const LONG_VIDEO = { "1.ts": SIZE, "2.ts": 12 * MIB, "3.ts": 12 * MIB - SIZE, "4.ts": SIZE };
 
-test("segments beyond the memory's limit are held on disk for the second viewer", async (t) => {
+fullTest("segments beyond the memory's limit are held on disk for the second viewer", async (t) => {
   const { stage, visit } = await openSite(t, { sizes: LONG_VIDEO, cacheControl: "no-store" });
   const first = await visit();
   await play(first, Object.keys(LONG_VIDEO));
@@ -220,27 +221,30 @@ test("the manifest's URL means what it meant when the tag ran", async (t) => {
   assert.equal(await page.evaluate("Rivulet.current.sizeOf('/assets/a.bin')"), SIZE);
 });
 
-test("for a returning visitor who is alone, the Service Worker forgets an old deployment and yields to the site's own", async (t) => {
-  const { stage, visit } = await openSite(t, { cacheControl: "no-cache" });
-  const viewer = await visit('data-worker="/rivulet-sw.js"');
-  const { page } = viewer;
-  const hasCatalogue = () =>
-    page.evaluate(`new Promise((resolve) => (indexedDB.open("rivulet").onsuccess = ({ target: { result } }) => {
+fullTest(
+  "for a returning visitor who is alone, the Service Worker forgets an old deployment and yields to the site's own",
+  async (t) => {
+    const { stage, visit } = await openSite(t, { cacheControl: "no-cache" });
+    const viewer = await visit('data-worker="/rivulet-sw.js"');
+    const { page } = viewer;
+    const hasCatalogue = () =>
+      page.evaluate(`new Promise((resolve) => (indexedDB.open("rivulet").onsuccess = ({ target: { result } }) => {
       result.transaction("pieces").objectStore("pieces").getAllKeys().onsuccess = ({ target }) =>
         resolve(target.result.some((key) => key.startsWith(${JSON.stringify(CATALOGUE)})));
       result.close();
     }))`);
-  await page.evaluate("Rivulet.current.ready");
-  await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
-  await waitFor(hasCatalogue);
-  await page.goto(`${stage.origin.url}/blank.html`);
-  await waitFor(() => page.evaluate("navigator.locks.query().then(({ held }) => held.length === 0)"));
-  await stage.deploy("a.bin", new Uint8Array(SIZE));
-  await page.goto(`${stage.origin.url}/site.html`);
-  await waitFor(async () => !(await hasCatalogue()));
-  assert.equal(await hasWoken(viewer), false);
+    await page.evaluate("Rivulet.current.ready");
+    await waitFor(() => page.evaluate("navigator.serviceWorker.controller !== null"));
+    await waitFor(hasCatalogue);
+    await page.goto(`${stage.origin.url}/blank.html`);
+    await waitFor(() => page.evaluate("navigator.locks.query().then(({ held }) => held.length === 0)"));
+    await stage.deploy("a.bin", new Uint8Array(SIZE));
+    await page.goto(`${stage.origin.url}/site.html`);
+    await waitFor(async () => !(await hasCatalogue()));
+    assert.equal(await hasWoken(viewer), false);
 
-  stage.origin.files.set("/own.js", Buffer.from("onmessage = () => skipWaiting()"));
-  await page.evaluate("void navigator.serviceWorker.register('/own.js')");
-  await waitFor(() => page.evaluate("navigator.serviceWorker.controller?.scriptURL.endsWith('/own.js')"));
-});
+    stage.origin.files.set("/own.js", Buffer.from("onmessage = () => skipWaiting()"));
+    await page.evaluate("void navigator.serviceWorker.register('/own.js')");
+    await waitFor(() => page.evaluate("navigator.serviceWorker.controller?.scriptURL.endsWith('/own.js')"));
+  },
+);

@@ -198,9 +198,12 @@ export class OpenManifest {
   }
 
   /** Counts and seeds a segment from the origin. Resolves when it is verified, with false if it is not listed. */
-  async keep({ url, bytes, offset = 0, isCounted }: LoadedSegment): Promise<boolean> {
+  async keep(segment: LoadedSegment): Promise<boolean> {
+    const { url, bytes, offset = 0, isCounted } = segment;
     const resource = this.manifest.findMedia(url);
     if (resource === undefined) return false;
+    const range = segment.offset === undefined ? null : `bytes=${offset}-${offset + bytes.byteLength - 1}`;
+    this.live?.served(resource, range);
     if (!isCounted) {
       this.statistics.bypassed(resource, { plainBytes: bytes.byteLength, wireBytes: bytes.byteLength });
     }

@@ -31,6 +31,8 @@ export interface ManifestChain {
 
 /** Keeps a live or volatile manifest up to date. */
 export interface LiveListing {
+  /** The player has this segment, so another request for its name may mean a later one. */
+  served(index: number, range: string | null): void;
   /** Once its script has loaded, it is tried before the manifest is reloaded. */
   chain: ManifestChain | undefined;
   /** The resource that a URL names in this manifest, or in one that comes before `until`. */

@@ -289,3 +289,10 @@ for (const [header, cache] of [
     await play(1);
     assert.equal((asked[1] ?? assert.fail()).cache, cache);
   });
+
+test("a name that the player loaded before the engine ran may be a new segment by its next request", async (t) => {
+  const { live, list, play } = await looking(t);
+  live.served(0, null);
+  await list(0, 1, 5);
+  assert.equal((await play(0))[1], 1);
+});

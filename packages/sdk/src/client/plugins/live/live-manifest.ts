@@ -88,8 +88,12 @@ export class LiveManifest implements LiveListing {
     const index = isTrusted ? known : await this.#search(request, known, until);
     if (index === undefined) return undefined;
     this.#lastRequest = { index, at: this.#parts.now() };
-    dropOldest(this.#requests.add(`${index} ${range}`), KEPT_REQUESTS);
+    this.served(index, range);
     return index;
+  }
+
+  served(index: number, range: string | null): void {
+    dropOldest(this.#requests.add(`${index} ${range}`), KEPT_REQUESTS);
   }
 
   /**
