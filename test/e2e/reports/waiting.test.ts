@@ -32,3 +32,22 @@ test("a page without an engine reports its files and segments as `alone`, and it
   });
   assert.deepEqual([originDecodedBytes, viewers, (await stats(viewer)).originBytes], [123_000, 1, 123_000]);
 });
+
+test("an engine seeds what the tab's earlier pages loaded alone, except with a login", async (t) => {
+  const stage = await openStage({
+    sizes: { "paid.bin": 20_000, "a.bin": 30_000 },
+    cacheControl: "max-age=600",
+  });
+  t.after(() => stage.close());
+  stage.origin.files.set("/site.html", Buffer.from(blankPage(stage.signalUrl, "", { hasDefaults: true })));
+  const viewer = await stage.open("/site.html");
+  const { page } = viewer;
+  for (const request of ['"/assets/paid.bin", { headers: { authorization: "secret" } }', '"/assets/a.bin"'])
+    await page.evaluate(`fetch(${request}).then((response) => response.blob()).then(Boolean)`);
+  await waitFor(async () => (await stats(viewer)).originBytes === 50_000);
+  await page.goto(`${stage.origin.url}/site.html?next`);
+  await page.evaluate(
+    "Rivulet.current.on('piece', ({ path }) => (window.first ??= path)); Rivulet.current.ready",
+  );
+  assert.equal(await waitFor(() => page.evaluate("window.first")), "a.bin");
+});

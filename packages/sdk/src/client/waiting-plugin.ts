@@ -5,6 +5,7 @@ import type { SitePolicy } from "../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../protocol/signaling/report.ts";
 import type { Account } from "./account.ts";
 import type { RivuletEvents } from "./events.ts";
+import type { GivenOptions } from "./options.ts";
 import type { KeptDetails } from "./playback.ts";
 import type { EarlyMedia } from "./quality/early-media.ts";
 import type { QualityReader } from "./quality/page-quality.ts";
@@ -19,12 +20,17 @@ export interface WaitingPlugin {
 
 /** The part of `VisitState` that plugins may use. */
 export interface WaitingVisit {
+  readonly options: GivenOptions;
   readonly account: Account;
   readonly media: EarlyMedia;
   readonly stats: RivuletStats;
   readonly isWanted: boolean;
   readonly page: { readonly emitter: Emitter<RivuletEvents> };
-  readonly requests: { readonly timings: readonly Timing[]; readonly counted: Set<Timing> };
+  readonly requests: {
+    readonly timings: readonly Timing[];
+    readonly counted: Set<Timing>;
+    readonly personal: ReadonlySet<string>;
+  };
   readonly held: { readonly latest: readonly { url: string; sizeBytes: number; details: KeptDetails }[] };
   quality: Pick<QualityReader, "measure">;
   onHeld: (() => void) | undefined;
@@ -37,6 +43,7 @@ export interface WaitingPresence {
   readonly policy: SitePolicy;
   readonly group: VisitGroup;
   readonly swarms: ReadonlyMap<unknown, number>;
+  readonly seeds: boolean;
   readonly isPending: boolean;
   send(message: ClientMessage): void;
   on(name: "change" | "closing", listener: () => void): () => void;

@@ -1,4 +1,5 @@
 import { second } from "../base/time.ts";
+import { takeEarlierLoads } from "../client/earlier-loads.ts";
 import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
 import { ifAllowed } from "./csp.ts";
@@ -23,6 +24,7 @@ export async function forget(): Promise<void> {
       .map((registration) => registration.unregister()),
   );
   for (const entry of STORED_ENTRIES) pageStorage.write(entry, undefined);
+  takeEarlierLoads();
   // Where storage is forbidden there is nothing to remove.
   await clearAll().catch(() => undefined);
 }

@@ -1,5 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
+import { takeEarlierLoads } from "../../client/earlier-loads.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
 import { isMarked, marked } from "../../platform/origin/mark.ts";
 import { ifAllowed } from "../csp.ts";
@@ -68,6 +69,16 @@ class PageLoads {
       ...(performance.getEntriesByType("resource") as PerformanceResourceTiming[]),
     ]);
     earlier.forEach(onTiming);
+    for (const [url, decodedBytes] of takeEarlierLoads())
+      report({
+        kind: "response",
+        url,
+        status: 200,
+        encodedBytes: 0,
+        decodedBytes,
+        wireBytes: 0,
+        destination: "document",
+      });
     observeTimings(onTiming, { buffered: false });
     const onParsed = () => {
       // An iframe's document is among its parent's resources.

@@ -1,5 +1,7 @@
-import { loadOf } from "../../../platform/loads.ts";
+import { loadOf, type Timing } from "../../../platform/loads.ts";
+import { isPageEnding } from "../../../platform/page-lifecycle.ts";
 import type { FallbackReason } from "../../../protocol/signaling/report.ts";
+import { addEarlierLoads } from "../../earlier-loads.ts";
 import { pageQuality } from "../../quality/page-quality.ts";
 import { QualityLog } from "../../quality/quality-log.ts";
 import { Reporter } from "../../reporter.ts";
@@ -61,6 +63,17 @@ export const start: StartWaiting = (visit, { presence, swarms }) => {
     reporter.welcomed({ everyMs, isOpen: true, send: (report) => presence.send(report) });
   };
   const onClosing = () => {
+    count();
+    const { counted, personal } = visit.requests;
+    const loaded: readonly Pick<Timing, "name" | "decodedBodySize">[] = [
+      ...performance.getEntriesByType("navigation"),
+      ...counted,
+    ];
+    if (isPageEnding() && presence.seeds && visit.options.store !== "memory")
+      addEarlierLoads(
+        loaded.map(({ name, decodedBodySize = 0 }) => [name, decodedBodySize]),
+        personal,
+      );
     reporter?.close();
     reporter = undefined;
   };
