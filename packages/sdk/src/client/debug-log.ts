@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { RivuletError } from "../base/errors.ts";
 import { warnInConsole } from "../platform/console.ts";
 
@@ -42,9 +43,5 @@ export class DebugLog {
 }
 
 export function debugSetting(option: unknown): string {
-  try {
-    return String(option || localStorage.getItem(STORAGE_KEY) || "");
-  } catch {
-    return "";
-  }
+  return String(option || attempt(() => localStorage.getItem(STORAGE_KEY)) || "");
 }

@@ -1,3 +1,5 @@
+import { attempt } from "../base/attempt.ts";
+
 /** What a page leaves for the next one, as strings. Undefined: there is none, and `write` removes it. */
 export interface PageStorage {
   read(entry: StoredEntry): string | undefined;
@@ -21,19 +23,9 @@ export type StoredEntry = (typeof STORED_ENTRIES)[number];
 
 /** Kept in `localStorage`. Where that is forbidden or full, each page starts as the visitor's first one does. */
 export const pageStorage: PageStorage = {
-  read(entry) {
-    try {
-      return localStorage.getItem(`rivulet: ${entry}`) ?? undefined;
-    } catch {
-      return undefined;
-    }
-  },
+  read: (entry) => attempt(() => localStorage.getItem(`rivulet: ${entry}`)) ?? undefined,
   write(entry, value) {
-    try {
-      if (value === undefined) localStorage.removeItem(`rivulet: ${entry}`);
-      else localStorage.setItem(`rivulet: ${entry}`, value);
-    } catch {
-      // It holds for this page only.
-    }
+    const key = `rivulet: ${entry}`;
+    attempt(() => (value === undefined ? localStorage.removeItem(key) : localStorage.setItem(key, value)));
   },
 };

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { dropOldest } from "../base/drop-oldest.ts";
 import { isInstance } from "../base/realms.ts";
 import { normalizePath } from "../content/url-path.ts";
@@ -33,11 +34,7 @@ export function resolveUrl(url: string | URL, base: string): URL {
 
 /** Undefined for an invalid URL. */
 export function parseUrl(text: string, base: string): URL | undefined {
-  try {
-    return resolveUrl(text, base);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => resolveUrl(text, base));
 }
 
 /**

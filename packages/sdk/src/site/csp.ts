@@ -45,12 +45,3 @@ export async function mayFetchSite({ href, origin }: Location): Promise<boolean>
   removeEventListener("securitypolicyviolation", onViolation);
   return isAllowed;
 }
-
-/** A browser API, or undefined where reading it throws, as some do in frames with an opaque origin. */
-export function ifAllowed<T>(get: () => T): T | undefined {
-  try {
-    return get();
-  } catch {
-    return undefined;
-  }
-}

@@ -1,8 +1,8 @@
+import { attempt } from "../base/attempt.ts";
 import { second } from "../base/time.ts";
 import { takeEarlierLoads } from "../client/earlier-loads.ts";
 import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
-import { ifAllowed } from "./csp.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 import { callServiceWorker } from "./service-worker-registration.ts";
 
@@ -14,10 +14,10 @@ const FORGET_TIMEOUT_MS = second / 5;
  * Service Workers that are Rivulet's alone. Other tabs continue until they are closed.
  */
 export async function forget(): Promise<void> {
-  const controller = ifAllowed(() => navigator.serviceWorker?.controller);
+  const controller = attempt(() => navigator.serviceWorker?.controller);
   // Otherwise the Service Worker would store again what it has in memory.
   if (controller) await callServiceWorker(controller, { rivulet: "forget" }, FORGET_TIMEOUT_MS);
-  const registrations = (await ifAllowed(() => navigator.serviceWorker)?.getRegistrations()) ?? [];
+  const registrations = (await attempt(() => navigator.serviceWorker)?.getRegistrations()) ?? [];
   await Promise.all(
     registrations
       .filter(({ active }) => hasRivuletName(active))

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { fixedWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
 import { pageQuality, type QualityReader } from "../client/quality/page-quality.ts";
@@ -5,7 +6,6 @@ import { warnInConsole } from "../platform/console.ts";
 import { DEFAULT_MEMORY_BYTES, DEFAULT_QUOTA_BYTES } from "../platform/store/limits.ts";
 import { deferred } from "../platform/timers.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
-import { ifAllowed } from "./csp.ts";
 import { elementServer } from "./elements/elements.ts";
 import { loadEngine } from "./engine-loader.ts";
 import { adoptFromHttpCache } from "./http-cache.ts";
@@ -63,7 +63,7 @@ export class Site {
       get pageUrl() {
         return pageUrl();
       },
-      locks: ifAllowed(() => navigator.locks),
+      locks: attempt(() => navigator.locks),
       startedAt: visit.wokenAt,
       quality,
       watchLinks: this.#linkWatcher(),
@@ -132,7 +132,7 @@ export class Site {
   async #startServiceWorker(current: SharedRivulet): Promise<boolean> {
     const { options, siteOptions, scripts, base } = this.#visit;
     const { worker = "off" } = siteOptions;
-    const container = ifAllowed(() => navigator.serviceWorker);
+    const container = attempt(() => navigator.serviceWorker);
     if (worker === "off" || !container) return false;
     watchNativeHls(container, scripts, {
       rivulet: current,

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { Account } from "../client/account.ts";
 import type { GivenOptions } from "../client/options.ts";
 import { EarlyMedia } from "../client/quality/early-media.ts";
@@ -7,7 +8,6 @@ import { type RivuletStats, statsOf } from "../client/statistics.ts";
 import type { WaitingPlugin } from "../client/waiting-plugin.ts";
 import { pageUrl, parseUrl } from "../platform/urls.ts";
 import type { Beacon } from "./beacon.ts";
-import { ifAllowed } from "./csp.ts";
 import type { ElementServer } from "./elements/element-watcher.ts";
 import { HeldSegments } from "./presence/held-segments.ts";
 import type { WaitingPage } from "./presence/waiting-page.ts";
@@ -30,7 +30,7 @@ export class VisitState {
   readonly siteOptions: SiteOptions;
   readonly base = pageUrl();
   /** A Service Worker that has seen all requests of this page. */
-  readonly controller = ifAllowed(() => navigator.serviceWorker.controller) ?? undefined;
+  readonly controller = attempt(() => navigator.serviceWorker.controller) ?? undefined;
   readonly requests: RequestLog;
   readonly held = new HeldSegments();
   readonly media = new EarlyMedia();

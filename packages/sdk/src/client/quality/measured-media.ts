@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { PlaybackMeter } from "./playback-meter.ts";
 import type { QualityStats } from "./quality-stats.ts";
@@ -134,9 +135,5 @@ export class MeasuredMedia {
 
 /** Players throw while they have no source, and after they were destroyed. */
 function ask<Value>(get: (() => Value) | undefined): Value | undefined {
-  try {
-    return get?.();
-  } catch {
-    return undefined;
-  }
+  return get && attempt(get);
 }

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { CohortAssignment } from "../../client/cohort.ts";
 import { mayStore } from "../../client/may-store.ts";
 import type { GivenOptions } from "../../client/options.ts";
@@ -8,7 +9,6 @@ import { createIdentity, sha256 } from "../../platform/crypto.ts";
 import { observeTimings } from "../../platform/loads.ts";
 import { within } from "../../platform/timers.ts";
 import { socketUrl } from "../../platform/tracker/connection.ts";
-import { ifAllowed } from "../csp.ts";
 import type { ToServiceWorker } from "../service-worker/messages.ts";
 import { tabsName, watchPageAway } from "../tabs/site-tabs.ts";
 import { PageSwarms } from "./page-swarms.ts";
@@ -110,7 +110,7 @@ export class WaitingPage {
     const { options, wake } = this.#parts;
     const name = tabsName(options);
     this.presence.connect();
-    const channel = ifAllowed(() => new BroadcastChannel(name));
+    const channel = attempt(() => new BroadcastChannel(name));
     channel?.addEventListener("message", wake);
     const left = new Promise<void>((resolve) => {
       this.#leave = () => {
@@ -125,7 +125,7 @@ export class WaitingPage {
 }
 
 async function heldLocks(): Promise<unknown[]> {
-  const locks = await ifAllowed(() => navigator.locks.query().catch(() => undefined));
+  const locks = await attempt(() => navigator.locks.query().catch(() => undefined));
   return locks?.held?.map(({ name }) => name) ?? [];
 }
 

@@ -1,9 +1,9 @@
+import { attempt } from "../../base/attempt.ts";
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
 import { takeEarlierLoads } from "../../client/earlier-loads.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
 import { isMarked, marked } from "../../platform/origin/mark.ts";
-import { ifAllowed } from "../csp.ts";
 import { startedMedia } from "../started-media.ts";
 import type { Tab } from "../tabs/messages.ts";
 import type { RequestLog, TappedRequest } from "./request-log.ts";
@@ -168,7 +168,7 @@ function watchPlayers(report: (load: Load) => void, isControlled: () => boolean)
   const onControlled = () => {
     for (const url of startedMedia()) urls.add(url);
   };
-  ifAllowed(() => navigator.serviceWorker)?.addEventListener("controllerchange", onControlled, {
+  attempt(() => navigator.serviceWorker)?.addEventListener("controllerchange", onControlled, {
     once: true,
   });
 }

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { asRivuletError, type RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
 import { later, setupWaitMs, startTimeoutMs } from "../../client/deadlines.ts";
@@ -6,7 +7,6 @@ import type { RivuletRequestInit } from "../../client/playback.ts";
 import type { QualityReader } from "../../client/quality/page-quality.ts";
 import { abortable, deferred, within } from "../../platform/timers.ts";
 import { keyOf } from "../../platform/urls.ts";
-import { ifAllowed } from "../csp.ts";
 import type { PageLinks } from "../link-watcher.ts";
 import { LeaderElection, type Locks } from "./election.ts";
 import { FollowerTab } from "./follower-tab.ts";
@@ -85,7 +85,7 @@ export class TabRole {
     // A guarded tab leads itself: another tab's engine has another token, or would give the video to anybody.
     const locks = options.authHeaders ? undefined : environment.locks;
     const name = tabsName(options);
-    const channel = locks && ifAllowed(() => new BroadcastChannel(name));
+    const channel = locks && attempt(() => new BroadcastChannel(name));
     this.#channel = channel;
     const follower =
       channel &&
