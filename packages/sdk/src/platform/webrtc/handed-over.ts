@@ -55,7 +55,7 @@ export class PagePeers {
     const peer = this.#peers.get(link);
     if (message.type === "destroy") return this.#destroy(link);
     try {
-      peer?.signal(message.signal);
+      peer?.signal(message.signal as SimplePeer.SignalData);
     } catch (error) {
       peer?.destroy(error as Error);
     }
