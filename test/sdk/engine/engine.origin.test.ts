@@ -77,7 +77,7 @@ test("a peer that connects during a long origin request takes over a long rest, 
   assert.deepEqual([100, 400].map(isCancelled), [false, true]);
 });
 
-test("dialled peers that do not answer are waited for a second; then we fetch our share of the blocks first", () => {
+test("dialled peers that do not answer are waited for a second", () => {
   const stage = new Stage({ originLeadMs: 100 });
   stage.input({ type: "tracker", tracker: { state: "up" } });
   stage.add();
@@ -89,19 +89,9 @@ test("dialled peers that do not answer are waited for a second; then we fetch ou
   );
   assert.equal(of(stage.wait(999), "fetch-origin").length, 0);
   stage.wait(2);
-  const ours = of(stage.effects, "fetch-origin");
-  assert.ok(ours.length === 1 && (ours[0]?.count ?? 20) < 20, "the other block will be assigned to the peer");
-  stage.input({
-    type: "origin-piece",
-    fetch: ours[0]?.fetch ?? 0,
-    piece: ours[0]?.first ?? 0,
-    data: { byteLength: CHUNK },
-  });
-  stage.wait(100);
   assert.equal(
     of(stage.effects, "fetch-origin").reduce((sum, { count }) => sum + count, 0),
     20,
-    "we have nothing else to fetch",
   );
 });
 
@@ -172,25 +162,6 @@ test("if no connection succeeds, only the first want waits for one", () => {
   stage.wait(60_000);
   stage.input({ type: "candidates", content: two.content, candidates, intervalMs: 60_000 });
   assert.equal(want(2), 0);
-});
-
-test("two peers that dial each other share the origin's blocks before they are connected", () => {
-  const big = simContent(6, [16 * MIB]);
-  const [mine, theirs] = [A, B].map((self) => {
-    const stage = new Stage({ maxOriginFetches: 1 }, self);
-    stage.input({ type: "tracker", tracker: { state: "up" } });
-    stage.add(big);
-    stage.want({ content: big.content, end: 16 * MIB }, { firstByteMs: 2000, minBytesPerSecond: 1000 });
-    const candidates = [{ peer: self === A ? B : A, complete: false }];
-    stage.input({ type: "candidates", content: big.content, candidates, intervalMs: 60_000 });
-    stage.wait(1000);
-    return [...fetchAll(stage, big, 32)];
-  }) as [number[], number[]];
-  assert.deepEqual([mine.length, theirs.length], [32, 32]);
-  assert.deepEqual(
-    mine.filter((piece) => theirs.includes(piece)),
-    [],
-  );
 });
 
 test("with a first-byte deadline of 0 the first piece comes from the origin immediately, even if a peer has it", () => {
@@ -276,45 +247,6 @@ for (const known of ["before they begin", "only after both have begun"]) {
     assert.ok(mine.size >= 48 && theirs.size >= 48, `${mine.size}`);
   });
 }
-
-test("a stalled page takes over the missing block from the assigned peer, and fetches all of it", () => {
-  const big = simContent(6, [16 * MIB]);
-  const blockOf = (fetch: { first: number } | undefined) => Math.floor((fetch?.first ?? 0) / 16);
-  // One of the two is assigned the first block; we are the other one.
-  const stages = [A, B].map((self) => {
-    const stage = new Stage({}, self);
-    const other = self === A ? B : A;
-    stage.add(big);
-    const have = Array.from({ length: 64 }, (_, piece) => piece + 192);
-    stage.meet(other, { content: big, have, wants: true });
-    stage.want({ content: big.content, end: 16 * MIB }, { firstByteMs: 60_000, minBytesPerSecond: 1000 });
-    return { stage, other };
-  });
-  const ours = stages.find(({ stage }) => of(stage.effects, "fetch-origin").every((one) => blockOf(one) > 0));
-  assert.ok(ours, "only one of two is assigned");
-  const { stage, other } = ours;
-  const block = () => of(stage.effects, "fetch-origin").find((one) => one.first === 0);
-  let [answered, waited] = [0, 0];
-  for (; !block() && waited < 20_000; waited += 100) {
-    // Now and then the peer sends a piece of the last quarter.
-    const request = sent(stage.effects, "request", other)[answered];
-    if (request && waited % 300 === 0) {
-      answered++;
-      stage.answers(other, request);
-      stage.verifies(request.piece, big);
-    }
-    stage.wait(100);
-  }
-  assert.ok(waited >= 2500 && waited <= 3500, `after ${waited} ms`);
-  const fetch = block();
-  assert.equal(fetch?.count, 16);
-  for (let piece = 0; piece < 15; piece++) {
-    stage.input({ type: "origin-piece", fetch: fetch?.fetch ?? 0, piece, data: { byteLength: CHUNK } });
-    stage.verifies(piece, big);
-    stage.wait(200);
-  }
-  assert.ok(!of(stage.effects, "cancel-origin").some((one) => one.fetch === fetch?.fetch));
-});
 
 /** Plays the origin until nothing more is fetched, or `most` pieces were sent; returns those pieces. */
 function fetchAll(stage: Stage, big: SimContent, most = Number.POSITIVE_INFINITY): Set<number> {

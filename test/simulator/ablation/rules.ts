@@ -172,13 +172,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "few-visitors",
       "crowd",
     ],
-    "wait-for-pending-fetcher": [
-      "transfer/origin-needs.ts",
-      "«sources.expects(one.piece) && !wants.playing»",
-      "false",
-      "few-visitors",
-      "crowd",
-    ],
     "staggered-backups": [
       "transfer/origin-needs.ts",
       "dueAt - «backupLeadMs»",
@@ -188,14 +181,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "crowd",
     ],
     "idle-takeover": ["transfer/origin-needs.ts", "(«idleSince» ??", "undefined", "long-crowd"],
-    "stalled-takeover": [
-      "transfer/origin-needs.ts",
-      "«this.#stuckSince.get(piece)» ?? Number",
-      "undefined",
-      "few-visitors",
-      "together",
-      "crowd",
-    ],
     "short-ranges": [
       "transfer/origin-plan.ts",
       "«window.isMeasured» ? sharedRunBytes",
@@ -204,13 +189,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "lossy-page",
     ],
     "break-even-ranges": ["transfer/origin-plan.ts", "«now > since + PEERS_START_MS»", "false", "lossy-page"],
-    "single-live-block": [
-      "transfer/origin-plan.ts",
-      "«geometry.isBroadcast && wants.playing && !wants.alone && dueAt > context.now»",
-      "false",
-      "live",
-      "live-audience",
-    ],
     "finish-short-rest": ["transfer/origin-plan.ts", "«hasShortRest(input, fetch)»", "false"],
     "long-ranges-when-far": ["transfer/origin-plan.ts", "«responseMs > FAR_ORIGIN_MS»", "false"],
     "expected-segments": [
@@ -278,7 +256,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "single-chunk-queue": ["peers/uplink.ts", "«bytes - floor <= ONE_CHUNK_BYTES»", "false"],
     "outlast-slow-start": ["peers/uplink.ts", "«this.#starting && gained»", "false"],
     "fast-recovery": ["peers/uplink.ts", "«this.#isFirstQueue || fell»", "false"],
-    "spare-slow-link": ["handlers/video.ts", "«slowLink.isSlow(downlink, now)»", "false", "slow-viewers"],
     "spare-link-for-parts": [
       "handlers/video.ts",
       "«slowLink.isTooSlowForParts(partBytes)»",

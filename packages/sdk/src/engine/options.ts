@@ -139,7 +139,7 @@ export interface EngineOptions {
   /** Origin assignment divides resources into blocks of this size, so that range requests are few and long. */
   readonly assignmentBlockBytes: number;
   /**
-   * An idle or stalled peer takes over blocks that are assigned to others: the first backup after this time, the second
+   * An idle peer takes over blocks that are assigned to others: the first backup after this time, the second
    * after twice this time, and so on.
    */
   readonly backupAfterMs: number;

@@ -13,24 +13,13 @@ function uploaded(bytesPerSecond: number, queuedBytes = 30_000): SlowLink {
   return link;
 }
 
-test("a link is slow if both its directions are, and is tried again after two minutes", () => {
-  const link = uploaded(50_000);
-  assert.equal(link.isSlow(250_000, 2000), true);
-  assert.equal(link.isSlow(250_000, 2000 + minute), true);
-  assert.equal(link.isSlow(250_000, 2000 + 2 * minute), false);
-});
-
-test("an overloaded origin, slow receivers or little demand do not make a link slow", () => {
-  assert.equal(uploaded(5_000_000).isSlow(100_000, 2000), false);
-  assert.equal(uploaded(50_000).isSlow(5_000_000, 2000), false);
-  assert.equal(uploaded(50_000, 0).isSlow(100_000, 2000), false);
-});
-
-test("a link that was fast a moment ago is not slow", () => {
-  const link = uploaded(50_000);
-  assert.equal(link.isSlow(700_000, 2000), false);
-  for (let now = 2100; now <= 4000; now += 100) link.queued(30_000, now);
-  assert.equal(link.isSlow(250_000, 4000), false);
+test("a link that was fast within the last two minutes is not too slow for parts", () => {
+  const link = new SlowLink();
+  link.update(700_000, 0);
+  link.update(250_000, minute);
+  assert.equal(link.isTooSlowForParts(100_000), false);
+  link.update(250_000, 2 * minute);
+  assert.equal(link.isTooSlowForParts(100_000), true);
 });
 
 test("uploads are backed up only on an uplink that they can fill", () => {

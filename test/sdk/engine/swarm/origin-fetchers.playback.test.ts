@@ -8,7 +8,7 @@ import { of, peerNo, Stage } from "../../../support/engine/stage.ts";
 
 const A = peerNo(1);
 const PIECES = 64;
-const BLOCK = 16;
+const _BLOCK = 16;
 const NUMBERS = Array.from({ length: 12 }, (_, n) => n + 1);
 
 function video(number: number): SimContent {
@@ -76,23 +76,4 @@ test("when two peers fetch a live segment simultaneously exactly one continues, 
     assert.deepEqual(stopped.sort(), [0, 1], `pair ${pair}`);
   }
   assert.ok(pairs > 3, `${pairs} pairs of non-fetchers`);
-});
-
-test("a live viewer with peers fetches one block at a time; without peers, late, or for a file it fetches more", () => {
-  const requested = (options: { alone?: boolean; firstByteMs?: number; playing?: boolean }) => {
-    const { alone = false, firstByteMs = 60_000, playing = true } = options;
-    const content = live(7);
-    const stage = new Stage();
-    stage.input({ type: "tracker", tracker: { state: "down" } });
-    stage.add(content);
-    if (!alone) stage.meet(A, { content });
-    const fetches = of(
-      stage.want({ content: content.content, end: 4 * MIB, playing }, { firstByteMs }),
-      "fetch-origin",
-    );
-    return fetches.reduce((sum, { count }) => sum + count, 0);
-  };
-  assert.equal(requested({}), BLOCK);
-  for (const more of [{ alone: true }, { firstByteMs: 0 }, { playing: false }])
-    assert.ok(requested(more) > BLOCK, JSON.stringify(more));
 });

@@ -60,7 +60,8 @@ function reviewLink(state: EngineState, downlink: number, partBytes: number | un
   const { slowLink, siteGroup, now } = state;
   // A site group's traffic does not cross the link to the origin.
   const needsRoom = partBytes !== undefined && siteGroup.name === undefined;
-  spareLink(state, slowLink.isSlow(downlink, now) || (needsRoom && slowLink.isTooSlowForParts(partBytes)));
+  slowLink.update(downlink, now);
+  spareLink(state, needsRoom && slowLink.isTooSlowForParts(partBytes));
 }
 
 function spareLink(state: EngineState, isSlow: boolean): void {

@@ -1,21 +1,18 @@
 import { minute, second } from "../../base/time.ts";
 
-const SLOW_DOWNLINK_BYTES_PER_SECOND = 500_000;
 /** Home and mobile links of this speed have an uplink of about 1 Mbit/s. */
 const PARTS_DOWNLINK_BYTES_PER_SECOND = 625_000;
 /** The bandwidth estimate counts every response as 50 ms or more, so small parts make any link look slow. */
 const QUICK_PART_MS = 60;
-const SLOW_UPLINK_BYTES_PER_SECOND = 125_000;
 /** Above this, uploads drain before they delay anything. */
 const FAST_UPLINK_BYTES_PER_SECOND = 1_000_000;
 /** The drain rate counts once the send buffers were backed up for this long. Older samples then weigh half. */
 const SAMPLE_MS = 1 * second;
-const PAUSE_MS = 2 * minute;
+const PEAK_MS = 2 * minute;
 
 /**
  * Detects a link that has no capacity to spare beside a video: uploads would fill its uplink, and delay the
- * acknowledgements of the viewer's own downloads. Both directions must be slow. A slow origin alone is what peers are
- * for, and slow uploads alone may be the fault of their receivers.
+ * acknowledgements of the viewer's own downloads.
  */
 export class SlowLink {
   #queuedBytes = 0;
@@ -24,7 +21,6 @@ export class SlowLink {
   #backlogMs = 0;
   /** The best recent estimate: one that packet loss holds down varies, and a slow link's does not. */
   #peak = { downlink: 0, at: 0 };
-  #slowUntil = Number.NEGATIVE_INFINITY;
 
   sent(bytes: number): void {
     if (this.#queuedBytes > 0) this.#queuedBytes += bytes;
@@ -58,18 +54,11 @@ export class SlowLink {
     return (this.#drainedBytes * second) / this.#backlogMs;
   }
 
-  /** `downlink`: the player's bandwidth estimate, bytes per second. */
-  isSlow(downlink: number, now: number): boolean {
-    if (downlink >= this.#peak.downlink || now >= this.#peak.at + PAUSE_MS)
-      this.#peak = { downlink, at: now };
-    if (this.#backlogMs >= SAMPLE_MS) {
-      const isSlow =
-        this.#peak.downlink < SLOW_DOWNLINK_BYTES_PER_SECOND && this.#uplink < SLOW_UPLINK_BYTES_PER_SECOND;
-      const kept = isSlow ? 0 : SAMPLE_MS / 2 / this.#backlogMs;
-      this.#drainedBytes *= kept;
-      this.#backlogMs *= kept;
-      if (isSlow) [this.#slowUntil, this.#queuedBytes] = [now + PAUSE_MS, 0];
-    }
-    return now < this.#slowUntil;
+  /** Call with each segment. `downlink`: the player's bandwidth estimate, bytes per second. */
+  update(downlink: number, now: number): void {
+    if (downlink >= this.#peak.downlink || now >= this.#peak.at + PEAK_MS) this.#peak = { downlink, at: now };
+    if (this.#backlogMs < SAMPLE_MS) return;
+    this.#drainedBytes *= SAMPLE_MS / 2 / this.#backlogMs;
+    this.#backlogMs = SAMPLE_MS / 2;
   }
 }

@@ -1,6 +1,4 @@
 import { second } from "../../base/time.ts";
-import type { Geometry } from "../../content/geometry.ts";
-import type { EngineOptions } from "../options.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
 import {
   type ExpectedSource,
@@ -9,7 +7,6 @@ import {
   type PlanContext,
   type TransferState,
 } from "./piece-sources.ts";
-import type { Wants } from "./wants.ts";
 
 /* Origin fallback: finds the pieces that no peer can send, or that would otherwise miss their deadline. */
 
@@ -94,9 +91,6 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
   /** When a piece would arrive if it were requested from the origin now. */
   const originAt =
     now + (context.originSpeed?.responseMs ?? 0) + origin.deliveryMs(origin.pendingBytes, context);
-  /** Pieces that are assigned to other peers, connected or not yet. */
-  const others: DuePiece[] = [];
-  let hasOwnBlocks = false;
   let wakeAt = Number.POSITIVE_INFINITY;
   let aheadBytes = 0;
   const peerRate = sources.bytesPerSecond;
@@ -138,9 +132,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     } else if (source === "origin-only" || requestAt <= now) {
       needs.set(piece, isSmall(transfer, piece) || heads.has(piece) ? "immediate" : "queued");
       if (source === "peer-assigned") takenOver.add(piece);
-      hasOwnBlocks ||= (source === "origin-only" || source === "undiscovered") && !isSmall(transfer, piece);
     } else {
-      if (source === "peer-assigned" || source === "undiscovered") others.push(one);
       if ((late || one.window.isMeasured) && soon && source !== "undiscovered" && source !== "downloading")
         needs.set(piece, "coalesced");
       // The peer that is fetching it may have stalled by then.
@@ -152,17 +144,6 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     }
     aheadBytes += length;
   }
-  if (others.length === 0) return { needs, takenOver, withPeerSource, cancellable, wakeAt };
-  const originBusy = origin.count + context.otherContents.originFetches >= options.maxOriginFetches;
-  const takeOver = new TakeOver({ geometry, options, sources, heads, hasOwnBlocks, originBusy });
-  for (const one of others) {
-    const at = takeOver.time(one) - leadMs;
-    if (at > now) wakeAt = Math.min(wakeAt, at);
-    else {
-      needs.set(one.piece, heads.has(one.piece) ? "immediate" : "queued");
-      if (sources.rank(one.piece) > 0) takenOver.add(one.piece);
-    }
-  }
   return { needs, takenOver, withPeerSource, cancellable, wakeAt };
 }
 
@@ -170,7 +151,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
 const BACKUP_LEAD_MS = 2 * second;
 
 /**
- * Until when a piece waits for peers, before the origin's lead is subtracted. For connected or pending peers that is
+ * Until when a piece waits for peers, before the origin's lead is subtracted. For connected peers that is
  * its deadline; for undiscovered ones, at most the discovery timeout. If it is assigned to another peer, the backups
  * take over in rank order: the first well before the deadline, and each further one after half of the remaining time.
  * Idle backups take over sooner.
@@ -179,66 +160,10 @@ function waitUntil(
   { transfer, sources, idleSince }: OriginPlanInput,
   { one, dueAt, source }: { one: DuePiece; dueAt: number; source: ExpectedSource },
 ): number {
-  const { wants, options } = transfer;
-  if (source === "undiscovered")
-    return sources.expects(one.piece) && !wants.playing ? dueAt : Math.min(dueAt, one.discoveryTimeoutAt);
+  if (source === "undiscovered") return Math.min(dueAt, one.discoveryTimeoutAt);
   if (source !== "peer-assigned") return dueAt;
   const rank = sources.rank(one.piece);
   const backupLeadMs = Math.min(BACKUP_LEAD_MS, (dueAt - one.window.since) / 2) / 2 ** (rank - 1);
-  const idleUntil = (idleSince ?? Number.POSITIVE_INFINITY) + rank * options.backupAfterMs;
+  const idleUntil = (idleSince ?? Number.POSITIVE_INFINITY) + rank * transfer.options.backupAfterMs;
   return Math.min(dueAt - backupLeadMs, idleUntil);
-}
-
-/** If one file stalls while the page's others progress, it waits this many times longer before a takeover. */
-const SINGLE_STALL_FACTOR = 4;
-
-/**
- * Decides when to take over, ahead of their deadline, pieces that are assigned to other peers: by rank, once the page
- * is stalled on them. A peer fetches its own blocks first, so that the swarm gains two blocks instead of one block
- * twice.
- */
-export class TakeOver {
-  readonly #sources: Pick<PieceSources, "rank">;
-  readonly #hasOwnBlocks: boolean;
-  readonly #backupAfterMs: number;
-  /** For each piece of a block that a want is stalled on: since when. */
-  readonly #stuckSince = new Map<number, number>();
-  /** When any want last made progress. */
-  readonly #pageProgressAt: number;
-
-  constructor(parts: {
-    readonly geometry: Geometry;
-    readonly options: EngineOptions;
-    readonly sources: Pick<PieceSources, "rank">;
-    readonly heads: ReturnType<Wants["heads"]>;
-    /** We have pieces to fetch that are not assigned to another peer. */
-    readonly hasOwnBlocks: boolean;
-    /** No further origin request can start now, so a takeover gains nothing. */
-    readonly originBusy: boolean;
-  }) {
-    const { geometry, options, heads } = parts;
-    this.#sources = parts.sources;
-    this.#hasOwnBlocks = parts.hasOwnBlocks;
-    this.#backupAfterMs = options.backupAfterMs;
-    this.#pageProgressAt = Math.max(...heads.values());
-    if (parts.originBusy) return;
-    for (const [head, since] of heads) {
-      // Not the length of the head piece itself: the last piece of a resource may have a single byte.
-      const { pieceBytes } = geometry.resource(geometry.resourceOf(head));
-      const end = head + Math.max(1, options.assignmentBlockBytes / pieceBytes);
-      for (let piece = head; piece < end; piece++)
-        this.#stuckSince.set(piece, Math.min(since, this.#stuckSince.get(piece) ?? since));
-    }
-  }
-
-  /** When to take the piece over; `Infinity` if not before its deadline. */
-  time({ piece, discoveryTimeoutAt }: Pick<DuePiece, "piece" | "discoveryTimeoutAt">): number {
-    const rank = this.#sources.rank(piece);
-    // It may be assigned to a peer that is not connected yet.
-    if (rank === 0) return this.#hasOwnBlocks ? Number.POSITIVE_INFINITY : discoveryTimeoutAt;
-    const since = this.#stuckSince.get(piece) ?? Number.POSITIVE_INFINITY;
-    const waitMs = rank * this.#backupAfterMs;
-    const alone = this.#hasOwnBlocks ? Number.POSITIVE_INFINITY : since + waitMs * SINGLE_STALL_FACTOR;
-    return Math.min(Math.max(since, this.#pageProgressAt) + waitMs, alone);
-  }
 }

@@ -173,7 +173,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }
   const isShort = ({ resource, first, limit }: OriginFetch) => limit - first <= runPieces(transfer, resource);
   let freeSlots =
     options.maxOriginFetches - origin.active.filter(isShort).length - context.otherContents.originFetches;
-  for (const { piece, dueAt, window } of due) {
+  for (const { piece, window } of due) {
     const need = needs.get(piece);
     if (need === undefined || need === "coalesced" || taken.has(piece)) continue;
     const { resource } = geometry.locate(piece);
@@ -198,14 +198,11 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }
     let first = piece;
     let end = piece;
     let bytes = 0;
-    // Other live viewers are about to fetch the next blocks, so leave those to them unless playback is waiting.
-    const blocks =
-      geometry.isBroadcast && wants.playing && !wants.alone && dueAt > context.now ? 1 : RUN_BLOCKS;
     while (
       end <= last &&
       needs.has(end) &&
       !taken.has(end) &&
-      bytes < blocks * options.assignmentBlockBytes
+      bytes < RUN_BLOCKS * options.assignmentBlockBytes
     ) {
       // The last piece of a resource is not worth a request of its own.
       if (withPeerSource.has(end) && bytes >= maxSharedBytes && end < last) break;
@@ -214,8 +211,7 @@ function originRuns(input: OriginPlanInput, { needs, takenOver, withPeerSource }
     // Without useful peers, one request fetches the remainder. Under a fixed deadline, peers may still connect in time.
     const mayGetHelp = !window.isMeasured && context.pendingPeers.length > 0;
     // A long range also repeats stored pieces, which could make it larger than the compressed file.
-    const isLong =
-      blocks > 1 && !withPeerSource.has(end - 1) && !mayGetHelp && !isWantedCompressed(transfer, resource);
+    const isLong = !withPeerSource.has(end - 1) && !mayGetHelp && !isWantedCompressed(transfer, resource);
     const span = { from: end, limit: wants.requestEnd(piece), isRunning: false };
     let limit = isLong && !taken.has(end) ? endWithoutPeers(input, span) : end;
     while (end < Math.min(limit, first + runPieces(transfer, resource))) bytes += geometry.length(end++);

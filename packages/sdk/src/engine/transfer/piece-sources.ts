@@ -139,11 +139,6 @@ export class PieceSources {
     return this.#responsive.length === 0 ? 0 : this.#assignment.rank(piece);
   }
 
-  /** True if a pending peer will outrank us for the piece. */
-  expects(piece: number): boolean {
-    return this.#context.pendingPeers.length > 0 && this.#assignment.expects(piece);
-  }
-
   /** True if a peer that is fetching the same piece outranks us, so that we should cancel. */
   yields(piece: number): boolean {
     return this.#assignment.outranked(piece);
@@ -196,8 +191,6 @@ class OriginAssignment {
   readonly #connectedFetchers: readonly { readonly supplier: Supplier; readonly identity: number }[];
   /** The identities of the origin fetchers that we are not connected to. */
   readonly #unconnectedFetchers: readonly number[];
-  /** The identities of pending peers. */
-  readonly #pendingPeers: readonly number[];
   /** Cache by block: the connected peers that outrank us, and the number of unconnected ones. */
   readonly #blocks = new Map<
     number,
@@ -221,7 +214,6 @@ class OriginAssignment {
     for (const { peer } of context.suppliers) members.delete(peer);
     members.delete(self);
     this.#unconnectedFetchers = Array.from(members, (peer) => this.#identityOf(peer));
-    this.#pendingPeers = context.pendingPeers.map((peer) => this.#identityOf(peer));
   }
 
   /** How many peers outrank us. */
@@ -230,13 +222,6 @@ class OriginAssignment {
     let rank = unconnected;
     for (const supplier of connected) if (supplier.wants(piece)) rank++;
     return rank;
-  }
-
-  /** True if a pending peer will outrank us. */
-  expects(piece: number): boolean {
-    const block = this.#blockOf(piece);
-    const own = assignmentWeight(this.#identity, block);
-    return this.#pendingPeers.some((identity) => assignmentWeight(identity, block) > own);
   }
 
   /** True if a connected peer that is fetching the piece outranks us, whether or not it is an origin fetcher. */
