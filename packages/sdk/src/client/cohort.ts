@@ -30,18 +30,11 @@ export class CohortAssignment {
   /** The same on all pages of a visitor. */
   #isInShare(percent: number): boolean {
     if (percent === 0 || percent === 100) return percent === 100;
-    this.#rollout ??= this.#storedRollout() ?? this.#drawRollout();
+    this.#rollout ??= Number(this.#storage?.read("rollout lot") || undefined);
+    if (!(this.#rollout >= 0 && this.#rollout < ROLLOUT_LOTS)) {
+      this.#rollout = Math.floor(this.#random.next() * ROLLOUT_LOTS);
+      this.#storage?.write("rollout lot", String(this.#rollout));
+    }
     return (100 * (this.#rollout + 0.5)) / ROLLOUT_LOTS < percent;
-  }
-
-  #storedRollout(): number | undefined {
-    const lot = Number.parseInt(this.#storage?.read("rollout lot") ?? "", 10);
-    return lot >= 0 && lot < ROLLOUT_LOTS ? lot : undefined;
-  }
-
-  #drawRollout(): number {
-    const lot = Math.floor(this.#random.next() * ROLLOUT_LOTS);
-    this.#storage?.write("rollout lot", String(lot));
-    return lot;
   }
 }

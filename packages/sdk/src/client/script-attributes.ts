@@ -136,37 +136,19 @@ export interface SiteOptions {
   readonly prefetch?: string;
 }
 
-interface SiteReader {
-  /** The option's value; undefined for a value that is the default, false for a wrong one. */
-  readonly read: (text: string) => string | boolean | undefined;
-  /** What the attribute must be, for the error message. */
-  readonly expected: string;
-}
-
-const SITE_READERS: Readonly<Record<keyof SiteOptions, SiteReader>> = {
-  worker: {
-    read: (text) => /^(off|\.{0,2}\/[^/].*)$/s.test(text) && text,
-    expected: 'the path of rivulet-sw.js, such as "/rivulet-sw.js", or "off"',
-  },
-  consent: {
-    read: (text) => (text === "given" ? undefined : text === "required" && text),
-    expected: '"required" or "given"',
-  },
-  engineStart: {
-    read: (text) => (text === "eager" || text === "lazy") && text,
-    expected: '"lazy" or "eager"',
-  },
+/** The valid values of each, and their description for the error message. */
+const SITE_VALUES: Readonly<Record<keyof SiteOptions, readonly [valid: RegExp, expected?: string]>> = {
+  worker: [/^(off$|\.{0,2}\/[^/])/, 'the path of rivulet-sw.js, such as "/rivulet-sw.js", or "off"'],
+  consent: [/^(required|given)$/, '"required" or "given"'],
+  engineStart: [/^(lazy|eager)$/, '"lazy" or "eager"'],
   // Other scripts use this name too, so no value is refused. What names no listed file has no effect.
-  prefetch: { read: (text) => text || undefined, expected: "URLs or globs" },
-  panel: { read: (text) => text === "", expected: "empty or absent" },
-  beacon: {
-    read: (text) => /^(https?:\/\/|\.{0,2}\/)[^/]/.test(text) && text,
-    expected: 'a URL, such as "/visits" or "https://metrics.example/visits"',
-  },
+  prefetch: [/^/],
+  panel: [/^$/, "empty or absent"],
+  beacon: [/^(https?:\/\/|\.{0,2}\/)[^/]/, 'a URL, such as "/visits" or "https://metrics.example/visits"'],
 };
 
 /** The names of the site's attributes in `dataset`. */
-export const SITE_NAMES: readonly string[] = Object.keys(SITE_READERS);
+export const SITE_NAMES: readonly string[] = Object.keys(SITE_VALUES);
 
 /** The names of all attributes in `dataset`. */
 export const ATTRIBUTE_NAMES: readonly string[] = [...OPTION_READERS.keys(), ...SITE_NAMES];
@@ -180,15 +162,12 @@ const LONG_NAMES = ATTRIBUTE_NAMES.filter((name) => name.length > 3);
  */
 export function readSiteTag(dataset: DOMStringMap): SiteOptions {
   const options: Record<string, unknown> = {};
-  for (const [name, { read, expected }] of Object.entries(SITE_READERS)) {
+  for (const [name, [valid, expected]] of Object.entries(SITE_VALUES)) {
     const text = dataset[name];
-    const value = text === undefined ? undefined : read(text);
-    if (value === false)
-      throw new RivuletError(
-        "bad-option",
-        `${attributeName(name)} must be ${expected}, not ${JSON.stringify(text)}.`,
-      );
-    if (value !== undefined) options[name] = value;
+    if (text === undefined || (name === "consent" && text === "given")) continue;
+    if (!valid.test(text))
+      throw new RivuletError("bad-option", `${attributeName(name)} must be ${expected}, not "${text}".`);
+    if (text || name === "panel") options[name] = text || true;
   }
   return options;
 }

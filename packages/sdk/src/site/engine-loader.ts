@@ -33,7 +33,6 @@ export async function loadEngine(
     early?.worker?.terminate();
     early = undefined;
   };
-  if (!early) preload("worker");
   for (const need of needsAtStart(options)) preload(`plugins-${need}`);
   const hasPlayerPlugins = visit.core === "core-video";
   if (visit.hasPlayer && !hasPlayerPlugins) preload("plugins-player");
@@ -43,14 +42,14 @@ export async function loadEngine(
   const dialled = waiting ? undefined : dialEarly(options);
   const dialledAt = performance.now();
   const core = await scripts.load(visit.core).finally(() => setTimeout(endEarly, UNUSED_WORKER_MS));
-  const identity = await waiting?.identity;
+  const identity = await waiting?.presence.identity;
 
   return () => {
     const socket = waiting ? takeOver(waiting.presence) : dialled;
     const { account, stats } = visit;
     const own: Partial<Environment> = {
       identity: socket && identity,
-      cohort: waiting?.cohort,
+      cohort: waiting?.presence.cohort,
       account,
       extension: (name) => scripts.load(name),
       plugins: async (need) =>

@@ -41,11 +41,9 @@ const rivuletGlobal: RivuletGlobal = {
   current: undefined,
   get controlled() {
     visit?.wake();
-    return (
-      visit?.site.then(
-        (site) => site.controlled,
-        () => false,
-      ) ?? Promise.resolve(false)
+    return Promise.resolve(visit?.site).then(
+      (site) => site?.controlled ?? false,
+      () => false,
     );
   },
   allow: () => allow(),

@@ -1,5 +1,5 @@
 /** Whether a Service Worker is Rivulet's by the name of its script. */
-export function hasRivuletName(worker: Pick<ServiceWorker, "scriptURL"> | null): boolean {
+export function hasRivuletName(worker: Pick<ServiceWorker, "scriptURL"> | null | undefined): boolean {
   return /\/rivulet-sw[^/]*$/.test(worker?.scriptURL ?? "");
 }
 

@@ -21,31 +21,31 @@ let requests: RequestLog | undefined;
 
 /**
  * What `rivulet.js` has begun for one instance, and the scripts that it loads continue. After a deployment those may be of a
- * later release, so these members keep their names.
+ * later release, so these members keep their names. `declare` keeps a field without an initial value out of the script.
  */
 export class VisitState {
-  readonly scripts: ScriptLoader;
+  declare readonly scripts: ScriptLoader;
   /** With an absolute `manifest`: the page may have another address when that is loaded. */
-  readonly options: GivenOptions;
-  readonly siteOptions: SiteOptions;
+  declare readonly options: GivenOptions;
+  declare readonly siteOptions: SiteOptions;
   readonly base = pageUrl();
   /** A Service Worker that has seen all requests of this page. */
   readonly controller = attempt(() => navigator.serviceWorker.controller) ?? undefined;
-  readonly requests: RequestLog;
+  declare readonly requests: RequestLog;
   readonly held = new HeldSegments();
   readonly media = new EarlyMedia();
   readonly plugins: WaitingPlugin[] = [];
   account = new Account();
   quality: Pick<QualityReader, "measure"> = this.media;
   /** Set for the script tag's instance, which also serves the page's elements and its Service Worker. */
-  current: SharedRivulet | undefined;
-  elements: ElementServer | undefined;
-  beacon: Beacon | undefined;
-  waiting: WaitingPage | undefined;
+  declare current: SharedRivulet | undefined;
+  declare elements: ElementServer | undefined;
+  declare beacon: Beacon | undefined;
+  declare waiting: WaitingPage | undefined;
   /** Called after a segment was held. */
-  onHeld: (() => void) | undefined;
+  declare onHeld: (() => void) | undefined;
   /** The instance's listeners, and its end. */
-  page!: PageParts;
+  declare page: PageParts;
   hasPlayer = false;
   core: "core" | "core-video" = "core";
   /** The engine is loading, or will be after a player's first frame. */

@@ -25,7 +25,8 @@ export class Visit extends VisitState implements TabEnvironment {
   readonly site: Promise<Site> = this.#woken.promise.then(async () => {
     const loading = loadSite(this.scripts);
     if (this.hasPlayer) this.core = "core-video";
-    this.scripts.add(this.scripts.linkTo(this.core));
+    // The engine worker then finds its script in the HTTP cache, a round trip sooner.
+    for (const name of [this.core, "worker"] as const) this.scripts.add(this.scripts.linkTo(name));
     const { Site } = await loading;
     if (!Site) throw new RivuletError("unsupported-browser", "Serve all scripts from one release.");
     return new Site(this);
@@ -109,12 +110,12 @@ export class Visit extends VisitState implements TabEnvironment {
   }
 
   #wait(): void {
-    const { options, controller = null, scripts, siteOptions } = this;
+    const { options, controller, scripts, siteOptions } = this;
     const wake = () => this.#wakeAfterFirstFrame();
     const isOurs =
       hasRivuletName(controller) ||
       controller?.scriptURL === parseUrl(siteOptions.worker ?? "", this.base)?.href;
-    const waiting = new WaitingPage({ options, wake, serviceWorker: isOurs ? this.controller : undefined });
+    const waiting = new WaitingPage(options, wake, isOurs ? controller : undefined);
     this.waiting = waiting;
     const loadPlugins = async () => {
       await this.#firstFrame();

@@ -1,9 +1,14 @@
+import { attempt } from "../../base/attempt.ts";
 import { Emitter } from "../../base/emitter.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { minute, second } from "../../base/time.ts";
-import type { CohortAssignment } from "../../client/cohort.ts";
-import type { SharingLimit } from "../../platform/conditions.ts";
-import type { Identity } from "../../platform/crypto.ts";
+import { CohortAssignment } from "../../client/cohort.ts";
+import { mayStore } from "../../client/may-store.ts";
+import type { GivenOptions } from "../../client/options.ts";
+import { pageStorage } from "../../client/page-storage.ts";
+import { isMetered, type NavigatorLike, type SharingLimit } from "../../platform/conditions.ts";
+import { createIdentity, randomBytes, sha256 } from "../../platform/crypto.ts";
+import { socketUrl } from "../../platform/tracker/connection.ts";
 import type { ClientMessage, ServerMessage, WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { type IntroducedMessage, PROBE } from "../../protocol/signaling/introduce.ts";
 import { SIGNAL_VERSION } from "../../protocol/signaling/limits.ts";
@@ -18,18 +23,6 @@ const MAX_QUEUED = 256;
 const ANNOUNCE_EVERY_MS = minute;
 const MIN_RECONNECT_MS = second / 2;
 const MAX_RECONNECT_MS = 20 * second;
-
-export interface PresenceParts {
-  readonly identity: Promise<Identity>;
-  readonly cohort: CohortAssignment;
-  /** By the visitor's conditions and the options. */
-  limit(): SharingLimit;
-  dial(): WebSocket;
-  /** Another visitor is in one of the page's swarms, or the server refuses the page and the engine can say why. */
-  wake(): void;
-  /** The peer ids of this browser's other tabs, which are no reason to start an engine. */
-  ownPeers(): Promise<readonly unknown[]>;
-}
 
 interface PresenceEvents {
   /** Any of the getters may have changed. */
@@ -47,25 +40,31 @@ export class Presence extends Emitter<PresenceEvents> {
   /** Undefined while the server is not connected. */
   welcome: WelcomeMessage | undefined;
   state: "connecting" | "up" | "down" | "off" = "connecting";
-  readonly #parts: PresenceParts;
   policy = OPEN_POLICY;
+  readonly identity = createIdentity(sha256, randomBytes);
+  readonly cohort: CohortAssignment;
+  readonly #options: GivenOptions;
+  readonly #wake: () => void;
   #socket: WebSocket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #reconnectMs = MIN_RECONNECT_MS;
   #isAlive = false;
 
-  constructor(parts: PresenceParts) {
+  /** `wake`: another visitor is in one of the page's swarms, or the server refuses the page and the engine can say why. */
+  constructor(options: GivenOptions, wake: () => void) {
     super();
-    this.#parts = parts;
+    this.#options = options;
+    this.#wake = wake;
+    this.cohort = new CohortAssignment({ next: Math.random }, mayStore(options) ? pageStorage : undefined);
   }
 
   get group(): VisitGroup {
-    return this.#parts.cohort.groupUnder(this.policy);
+    return this.cohort.groupUnder(this.policy);
   }
 
   /** Whether the page would upload to a peer. */
   get seeds(): boolean {
-    return this.#connects && this.policy.uploads && this.#parts.limit() === "none";
+    return this.#connects && this.policy.uploads && limitOf(this.#options) === "none";
   }
 
   /** The server has not said yet who is in the page's swarms. */
@@ -78,12 +77,12 @@ export class Presence extends Emitter<PresenceEvents> {
 
   connect(): void {
     this.release()?.close();
-    if (this.#parts.limit() === "no-peers") return this.#setState("off");
-    const socket = this.#parts.dial();
+    if (limitOf(this.#options) === "no-peers") return this.#setState("off");
+    const socket = new WebSocket(socketUrl(this.#options.signal ?? "", this.#options.token as string));
     this.#socket = socket;
     socket.onopen = async () =>
-      this.send({ type: "hello", version: SIGNAL_VERSION, ...(await this.#parts.identity), policy: true });
-    socket.onmessage = ({ data }) => this.#receive(data).catch(this.#parts.wake);
+      this.send({ type: "hello", version: SIGNAL_VERSION, ...(await this.identity), policy: true });
+    socket.onmessage = ({ data }) => this.#receive(data).catch(this.#wake);
     socket.onclose = () => this.#reconnect();
     this.#expectMessage();
   }
@@ -147,18 +146,19 @@ export class Presence extends Emitter<PresenceEvents> {
     } else if (type === "peers") await this.#onPeers(message);
     else if (type === "introduce" && this.#connects) {
       if (this.queued.length < MAX_QUEUED) this.queued.push(message);
-      this.#parts.wake();
-    } else if (type === "error" && message.code !== "draining" && !message.about?.to) this.#parts.wake();
+      this.#wake();
+    } else if (type === "error" && message.code !== "draining" && !message.about?.to) this.#wake();
   }
 
   async #onPeers({ content, peers, members }: PeersMessage): Promise<void> {
-    const own = await this.#parts.ownPeers();
+    // This browser's other tabs are no reason to start an engine.
+    const own = await heldLocks();
     if (!this.swarms.has(content)) return;
     for (const { peer: to } of peers) {
       if (own.includes(to) || !this.#connects) continue;
       // The other page may be waiting too, and then loads its engine in parallel.
       this.send({ type: "introduce", to, content, ...PROBE });
-      this.#parts.wake();
+      this.#wake();
     }
     this.swarms.set(content, members || 1);
     this.emit("change", undefined);
@@ -186,4 +186,22 @@ export class Presence extends Emitter<PresenceEvents> {
     this.state = state;
     this.emit("change", undefined);
   }
+}
+
+export async function heldLocks(): Promise<unknown[]> {
+  const locks = await attempt(() => navigator.locks.query().catch(() => undefined));
+  return locks?.held?.map(({ name }) => name) ?? [];
+}
+
+/** As the engine's `Conditions`, without the battery. */
+function limitOf(options: GivenOptions): SharingLimit {
+  const { globalPrivacyControl = "no-peers", saveData = "no-uploads", metered = "no-uploads" } = options;
+  const device = navigator as NavigatorLike;
+  const limits = [
+    device.globalPrivacyControl && globalPrivacyControl,
+    device.connection?.saveData && saveData,
+    isMetered(device) && metered,
+    options.upload === false && "no-uploads",
+  ];
+  return (["no-peers", "no-uploads"] as const).find((limit) => limits.includes(limit)) ?? "none";
 }
