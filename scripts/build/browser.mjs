@@ -40,13 +40,19 @@ export function browserOptions() {
 }
 
 /**
+ * Chromium then compiles a script's functions in the background while it downloads, instead of each on the main thread at its
+ * first call (https://v8.dev/blog/explicit-compile-hints).
+ */
+const COMPILE_HINT = "//# allFunctionsCalledOnLoad\n";
+
+/**
  * Bundles one of the scripts that many pages load, as small as the tools make it: swc inlines what is used once, which
  * esbuild does not. That takes 5 % off the engine's script, compressed.
- * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, plugins?: object[] }} options
- * `define`: constants of the source, as JavaScript.
+ * @param {{ name: string, entry: string, format: "iife" | "esm", define?: Record<string, string>, plugins?: object[], isEager?: boolean }} options
+ * `define`: constants of the source, as JavaScript. `isEager`: see `COMPILE_HINT`.
  * @returns {Promise<{ code: string, map: string }>}
  */
-export async function bundleSmall({ name, entry, format, define = {}, plugins = [] }) {
+export async function bundleSmall({ name, entry, format, define = {}, plugins = [], isEager = false }) {
   const browser = browserOptions();
   const { outputFiles } = await build({
     ...browser,
@@ -72,7 +78,7 @@ export async function bundleSmall({ name, entry, format, define = {}, plugins = 
       target: "es2022",
       // Sequences save bytes, but fewer than they cost gzip.
       minify: {
-        compress: { passes: 3, toplevel: true, sequences: false },
+        compress: { passes: 3, inline: 1, toplevel: true, sequences: false },
         mangle: { toplevel: true },
         format: { comments: { regex: "webpackIgnore|@vite-ignore" } },
       },
@@ -80,7 +86,10 @@ export async function bundleSmall({ name, entry, format, define = {}, plugins = 
   });
   // A site may join the script with its own, which must not become strict. Equally long, so that the map stays right.
   const joinable = code.replace(/^"use strict";\(\(\)=>\{/, ';(_=>{"use strict";');
-  return { code: `${joinable}\n//# sourceMappingURL=${name}.map\n`, map };
+  return {
+    code: `${isEager ? COMPILE_HINT : ""}${joinable}\n//# sourceMappingURL=${name}.map\n`,
+    map: isEager ? map.replace('"mappings":"', "$&;") : map,
+  };
 }
 
 /**

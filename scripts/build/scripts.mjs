@@ -94,8 +94,11 @@ function hashesOf(scripts) {
   return Object.fromEntries(scripts.map(({ name, hash }) => [name.replace(/^rivulet-|\.js$/g, ""), hash]));
 }
 
+/** The scripts of which much runs on the main thread as soon as they have loaded. */
+const EAGER = /^rivulet(\.js|-(waiting|site|core|plugins))/;
+
 async function writeSmall(outDir, options) {
-  const { code, map } = await bundleSmall(options);
+  const { code, map } = await bundleSmall({ ...options, isEager: EAGER.test(options.name) });
   const file = join(outDir, options.name);
   await Promise.all([writeFile(file, code), writeFile(`${file}.map`, map)]);
   return { name: options.name, hash: sha256(code, "base64"), file: relative(root, file), parts: [file] };

@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Page } from "puppeteer-core";
 import { MIB } from "#sdk/base/bytes.ts";
+import { MAX_MANIFEST_BYTES } from "#sdk/content/limits.ts";
 import { CATALOGUE } from "#sdk/platform/store/indexeddb-records.ts";
 import { fullTest } from "#test/support/full.ts";
 import { blankPage, openStage, type StageOptions, type Viewer } from "#test/support/pages/stage.ts";
@@ -220,6 +221,15 @@ test("an owner who is alone is told of a mistyped value and of a missing manifes
   stage.origin.files.delete("/rivulet.json");
   const missing = await visit();
   await waitFor(() => /manifest-unreachable/.test(missing.console.join()));
+});
+
+fullTest("an owner who is alone is told of a manifest that is too large", async (t) => {
+  const { stage, visit } = await openSite(t);
+  const padded = Buffer.alloc(MAX_MANIFEST_BYTES + 1, " ");
+  padded.write('{ "resources": [] }');
+  stage.origin.files.set("/rivulet.json", padded);
+  const viewer = await visit();
+  await waitFor(() => /manifest-too-large/.test(viewer.console.join()));
 });
 
 test("the manifest's URL means what it meant when the tag ran", async (t) => {

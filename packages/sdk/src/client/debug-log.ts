@@ -16,7 +16,7 @@ export class DebugLog {
 
   /** `setting`: namespaces, separated by commas, or `*` for all. Without one, `localStorage` decides. */
   constructor(setting: unknown, now: () => number) {
-    const given: string[] = debugSetting(setting).match(/[^\s,]+/g) ?? [];
+    const given: string[] = String(debugSetting(setting) ?? "").match(/[^\s,]+/g) ?? [];
     this.#enabled = new Set(given.includes("*") ? NAMESPACES : given);
     this.#now = now;
     // No fatal error: other scripts on the page may use the attribute `data-debug` too.
@@ -42,6 +42,6 @@ export class DebugLog {
   }
 }
 
-export function debugSetting(option: unknown): string {
-  return String(option || attempt(() => localStorage.getItem(STORAGE_KEY)) || "");
+export function debugSetting(option: unknown): unknown {
+  return option || attempt(() => localStorage.getItem(STORAGE_KEY));
 }

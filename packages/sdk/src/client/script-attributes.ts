@@ -33,25 +33,23 @@ const FIRST_READERS: Readonly<Record<string, Reader>> = {
 const FIRST_NAMES = [...Object.keys(FIRST_READERS), "worker", "consent", "panel", "beacon"];
 
 /** How each attribute becomes an option, by its name in `dataset`. Wrong values are found when the options are checked. */
-const OPTION_READERS = new Map(
-  Object.entries<Reader>({
-    ...FIRST_READERS,
-    maxSlowdown: number,
-    prefetchBytes: number,
-    authHeaders: addresses,
-    mirrors: addresses,
-    ignoreQuery: addresses,
-    superPeers: addresses,
-    gateways: addresses,
-    // A regular expression may have commas, and a URL's path has no spaces.
-    ignorePath: (text) => text.match(/\S+/g) ?? [],
-    searchable: (text) => text === "" || flag(text),
-    fileSwarms: flag,
-    streamDiscovery: flag,
-    debug: (text) => text || "*",
-    engineWorker: (text) => text !== "off" && text,
-  }),
-);
+const OPTION_READERS: Readonly<Record<string, Reader>> = {
+  ...FIRST_READERS,
+  maxSlowdown: number,
+  prefetchBytes: number,
+  authHeaders: addresses,
+  mirrors: addresses,
+  ignoreQuery: addresses,
+  superPeers: addresses,
+  gateways: addresses,
+  // A regular expression may have commas, and a URL's path has no spaces.
+  ignorePath: (text) => text.match(/\S+/g) ?? [],
+  searchable: (text) => text === "" || flag(text),
+  fileSwarms: flag,
+  streamDiscovery: flag,
+  debug: (text) => text || "*",
+  engineWorker: (text) => text !== "off" && text,
+};
 
 /**
  * Reads an instance's options from `<script src="rivulet.js" data-signal="…" data-manifest="…">`. `readSiteTag` reads the
@@ -62,7 +60,7 @@ const OPTION_READERS = new Map(
 export function readScriptTag(dataset: DOMStringMap, warn: Warn = warnInConsole): GivenOptions {
   const options: Record<string, unknown> = {};
   for (const [name, text = ""] of Object.entries(dataset)) {
-    const read = OPTION_READERS.get(name);
+    const read = Object.hasOwn(OPTION_READERS, name) && OPTION_READERS[name];
     if (read) options[name === "ice" ? "iceServers" : name] = read(text, warn);
     else if (!SITE_NAMES.includes(name) && !name.startsWith("rivulet")) {
       const nearest = nearestName(name, LONG_NAMES);
@@ -117,7 +115,7 @@ function iceServers(text: string, warn: Warn): RTCIceServer[] {
       "data-ice takes STUN servers only. TURN servers need credentials: configure them on the signaling server (--turn-urls).";
     warn(new RivuletError("bad-option", message));
   }
-  return usable.length > 0 ? [{ urls: usable }] : [];
+  return usable.length ? [{ urls: usable }] : [];
 }
 
 /** Attributes that set up the site rather than an instance. */
@@ -151,7 +149,7 @@ const SITE_VALUES: Readonly<Record<keyof SiteOptions, readonly [valid: RegExp, e
 export const SITE_NAMES: readonly string[] = Object.keys(SITE_VALUES);
 
 /** The names of all attributes in `dataset`. */
-export const ATTRIBUTE_NAMES: readonly string[] = [...OPTION_READERS.keys(), ...SITE_NAMES];
+export const ATTRIBUTE_NAMES: readonly string[] = Object.keys({ ...OPTION_READERS, ...SITE_VALUES });
 
 /** Typos are detected in long names only: `data-id` and `data-site` of other scripts are close to `data-ice`. */
 const LONG_NAMES = ATTRIBUTE_NAMES.filter((name) => name.length > 3);

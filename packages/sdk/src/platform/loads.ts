@@ -87,12 +87,11 @@ export function loadOf(timing: Timing, url = timing.name): ResponseLoad {
 /** Calls `onTiming` for each request of this page or worker that ends, also once the browser's buffer of them is full. */
 export function observeTimings(
   onTiming: (timing: Timing) => void,
-  { buffered }: { readonly buffered: boolean },
+  options: { readonly buffered: boolean },
 ): () => void {
-  if (typeof PerformanceObserver === "undefined") return () => undefined;
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) onTiming(entry as PerformanceResourceTiming);
   });
-  observer.observe({ type: "resource", buffered });
+  observer.observe({ type: "resource", ...options });
   return () => observer.disconnect();
 }

@@ -55,14 +55,13 @@ const rivuletGlobal: RivuletGlobal = {
 };
 
 // A page that only wants the class uses a tag without attributes.
-const hasAttributes = tag !== undefined && Object.keys(tag.dataset).some((name) => name !== "engine");
+const hasAttributes = tag && Object.keys(tag.dataset).some((name) => name !== "engine");
 const existing = (window as { readonly Rivulet?: Partial<RivuletGlobal> }).Rivulet;
 if (existing?.RivuletError) warnOfOtherVersion("rivulet.js", existing.version);
 if (!existing?.current) {
   Object.assign(window, { Rivulet: rivuletGlobal });
   if (hasAttributes) start(tag);
-  else if (document.readyState === "loading")
-    document.addEventListener("DOMContentLoaded", serveWithoutInstance);
+  else if (document.readyState === "loading") addEventListener("DOMContentLoaded", serveWithoutInstance);
   else serveWithoutInstance();
 } else if (hasAttributes)
   warnInConsole("rivulet.js is on this page twice: only the first script tag is used.");

@@ -8,7 +8,7 @@ import { type ElementServer, partsOf, type Serving } from "./element-watcher.ts"
  * come from the origin. Other elements wait briefly to learn whether there is one. `visit`: undefined without an instance.
  */
 export function earlyElements(visit?: Visit): ElementServer {
-  const timeoutAt = performance.now() + elementTimeoutMs({ patienceMs: fixedWaitMs(visit?.options ?? {}) });
+  const timeoutAt = performance.now() + elementTimeoutMs({ patienceMs: visit && fixedWaitMs(visit.options) });
   return {
     serve(element) {
       const { baseURI } = element;

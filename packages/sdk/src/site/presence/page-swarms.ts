@@ -4,6 +4,7 @@ import type { GivenOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
 import { canonicalNames, TOKEN } from "../../client/streams/canonical-names.ts";
 import { TrackNames } from "../../client/streams/tracks.ts";
+import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import type { Manifest } from "../../content/manifest.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { sha256 } from "../../platform/crypto.ts";
@@ -15,7 +16,7 @@ type Listing = (url: string) => boolean;
 
 /**
  * Finds the swarms that the engine would join for this page. Manifests are not validated here, since no byte is taken by
- * them. Where one is missing or malformed, a method rejects, and the engine can say why.
+ * them. Where one is missing, too large or malformed, a method rejects, and the engine can say why.
  */
 export class PageSwarms {
   /** By the page's own manifest. */
@@ -30,12 +31,6 @@ export class PageSwarms {
   constructor(options: GivenOptions, join: (swarm: ContentId) => void) {
     this.#options = options;
     this.#join = join;
-  }
-
-  async useManifest(url: string): Promise<ContentId> {
-    const [lists, content] = await this.#load(url);
-    this.lists = lists;
-    return content;
   }
 
   async played(
@@ -54,7 +49,7 @@ export class PageSwarms {
     if (this.#options.exclude) throw new Error(title);
     if (!service) {
       const beside = new URL(`rivulet.json${new URL(playlist).search}`, playlist).href;
-      const loading = this.#besidePlaylists.get(beside) ?? this.#load(beside);
+      const loading = this.#besidePlaylists.get(beside) ?? this.load(beside);
       this.#besidePlaylists.set(beside, loading);
       const [lists] = await loading;
       return void lists(url);
@@ -75,9 +70,11 @@ export class PageSwarms {
       if (name) this.#join(await idOf(`rivulet stream swarm ${name}`));
   }
 
-  async #load(url: string): Promise<[Listing, ContentId]> {
+  /** Joins the swarm of a manifest. */
+  async load(url: string): Promise<[Listing, ContentId]> {
     const response = await fetch(marked(url));
     const bytes = new Uint8Array(await response.arrayBuffer());
+    if (bytes.length > MAX_MANIFEST_BYTES) throw new Error(url);
     const { base = ".", live, parts = [], resources }: Manifest = JSON.parse(new TextDecoder().decode(bytes));
     const folder = new URL(".", new URL(base, response.url)).href;
     const paths = new Set(resources.map(({ path }) => path));

@@ -16,6 +16,7 @@ import type { PeersMessage } from "../../protocol/signaling/peers.ts";
 import { OPEN_POLICY } from "../../protocol/signaling/policy.ts";
 import type { VisitGroup } from "../../protocol/signaling/report.ts";
 
+const OPEN: typeof WebSocket.OPEN = 1;
 const WANTED_PEERS = 16;
 const MAX_SWARMS = 24;
 const MAX_QUEUED = 256;
@@ -111,7 +112,7 @@ export class Presence extends Emitter<PresenceEvents> {
   }
 
   send(message: ClientMessage): void {
-    if (this.#socket?.readyState === WebSocket.OPEN) this.#socket.send(JSON.stringify(message));
+    if (this.#socket?.readyState === OPEN) this.#socket.send(JSON.stringify(message));
   }
 
   get #connects(): boolean {

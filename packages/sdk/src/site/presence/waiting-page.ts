@@ -40,10 +40,9 @@ export class WaitingPage {
       if (this.#stopped.signal.aborted) return;
       this.#enter(tabsName(options));
       if (!manifest) return;
-      const content = await this.swarms.useManifest(manifest);
-      this.#stopped.signal.onabort = observeTimings(({ name }) => this.swarms.lists(name), {
-        buffered: true,
-      });
+      const [lists, content] = await this.swarms.load(manifest);
+      this.swarms.lists = lists;
+      this.#stopped.signal.onabort = observeTimings(({ name }) => lists(name), { buffered: true });
       serviceWorker?.postMessage({ rivulet: "waiting", manifest, content } satisfies ToServiceWorker);
     };
     this.#joined = start().catch(wake);
@@ -87,7 +86,7 @@ export class WaitingPage {
   #enter(name: string): void {
     this.presence.connect();
     const channel = attempt(() => new BroadcastChannel(name));
-    channel?.addEventListener("message", this.#wake);
+    if (channel) channel.onmessage = this.#wake;
     const left = new Promise<void>((resolve) => {
       this.#leave = () => {
         this.presence.release()?.close();
