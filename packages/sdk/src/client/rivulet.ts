@@ -58,6 +58,7 @@ export class Rivulet {
   readonly #waiting = new WaitingSegments();
   readonly #wishes = new Map<object, Wishes>();
   #ipfs: Ipfs | undefined;
+  #lastUrl: string | undefined;
   readonly #statsChanged = emitStats(this.#emitter, () =>
     this.#session?.ledger.wouldGuess === false ? this.stats : undefined,
   );
@@ -234,7 +235,7 @@ export class Rivulet {
   /** The listed size of a resource in bytes; undefined when the manifest does not list it. */
   sizeOf(url: string): number | undefined {
     this.needManifest();
-    const { href } = parseUrl(url, this.#environment.pageUrl) ?? {};
+    const href = this.#absolute(url);
     if (href === undefined) return undefined;
     void this.#session?.manifests.need(href);
     const sizeBytes = this.#session?.manifests.listing(href)?.sizeOf(href);
@@ -290,7 +291,7 @@ export class Rivulet {
    * Never rejects.
    */
   async keep(url: string, bytes: Uint8Array, details: SegmentDetails = {}): Promise<void> {
-    const { href } = parseUrl(url, this.#environment.pageUrl) ?? {};
+    const href = this.#absolute(url);
     if (href && this.authHeaders) this.#logins.noteEarlier(href, details.request, this.authHeaders);
     if (this.state === "starting" && !(await this.#waiting.hold(this.ready)))
       return this.#countUnlisted(bytes.byteLength, "too-early");
@@ -390,16 +391,22 @@ export class Rivulet {
     return this.#session?.manifests.get(this.#lifecycle.options?.manifest ?? "");
   }
 
+  /** Undefined for what is no URL. Seeding one file makes a dozen calls in a row, and parsing is their costly part. */
+  #absolute(url: string): string | undefined {
+    if (url !== this.#lastUrl) this.#lastUrl = parseUrl(url, this.#environment.pageUrl)?.href;
+    return this.#lastUrl;
+  }
+
   /** Calls `use` with the manifest that lists a URL, and with the absolute URL. */
   #listed<Result>(url: string, use: (open: OpenManifest, href: string) => Result): Result | undefined {
-    const { href } = parseUrl(url, this.#environment.pageUrl) ?? {};
+    const href = this.#absolute(url);
     const open = href && this.#session?.manifests.listing(href);
     return open ? use(open, href) : undefined;
   }
 
   /** See `Manifests.need`. */
   #whenListed(url: string): Promise<unknown> | undefined {
-    const { href } = parseUrl(url, this.#environment.pageUrl) ?? {};
+    const href = this.#absolute(url);
     return href === undefined ? undefined : this.#session?.manifests.need(href);
   }
 

@@ -3,8 +3,8 @@ import { second } from "../base/time.ts";
 import { takeEarlierLoads } from "../client/earlier-loads.ts";
 import { pageStorage, STORED_ENTRIES } from "../client/page-storage.ts";
 import { clearAll } from "../platform/store/listed-files.ts";
+import { callServiceWorker } from "./service-worker-call.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
-import { callServiceWorker } from "./service-worker-registration.ts";
 
 /** Service Workers of earlier releases do not reply to `forget`. */
 const FORGET_TIMEOUT_MS = second / 5;

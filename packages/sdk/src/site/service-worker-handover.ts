@@ -1,7 +1,7 @@
-import { second } from "../base/time.ts";
+import { minute, second } from "../base/time.ts";
 import { sleep } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
-import type { ToServiceWorker } from "./service-worker/messages.ts";
+import { callServiceWorker } from "./service-worker-call.ts";
 import { hasRivuletName, STAND_IN } from "./service-worker-name.ts";
 
 /*
@@ -30,7 +30,8 @@ export function handOverToSiteServiceWorker(handover: Handover): void {
 async function handOver({ container, registration, onSiteWorker }: Handover): Promise<void> {
   const worker = registration.installing ?? registration.waiting;
   if (!worker || hasRivuletName(worker)) return;
-  if (worker.state === "installing") await stateChange(worker);
+  if (worker.state === "installing")
+    await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
   const own = registration.active;
   if (worker.state === "redundant" || !own || !hasRivuletName(own)) return;
   onSiteWorker(worker.scriptURL);
@@ -43,24 +44,12 @@ async function handOver({ container, registration, onSiteWorker }: Handover): Pr
   const loadedAs = performance.getEntriesByType("navigation").map(({ name }) => name.replace(/#.*/s, ""));
   // No scope is narrower than the registration's and has its root page.
   if (loadedAs.includes(registration.scope)) return;
-  const urls = [...loadedAs, ...(await clientsOf(own))].map((url) => url.replace(/#.*/s, ""));
+  const clients = await callServiceWorker<string[]>(own, { rivulet: "clients" }, minute);
+  const urls = [...loadedAs, ...(clients ?? [])].map((url) => url.replace(/#.*/s, ""));
   const scopes = new Set(urls.filter((url) => url.startsWith(registration.scope)));
   scopes.delete(registration.scope);
   // A stand-in is Rivulet's Service Worker in a narrower scope. It claims the clients there, and unregisters itself.
   const standIn = new URL(own.scriptURL);
   standIn.searchParams.set(STAND_IN, "");
   await Promise.all(Array.from(scopes, (scope) => container.register(trustedUrl(standIn), { scope })));
-}
-
-/** The URLs of the pages and Web Workers that a Service Worker controls. */
-function clientsOf(worker: ServiceWorker): Promise<readonly string[]> {
-  const { port1, port2 } = new MessageChannel();
-  worker.postMessage({ rivulet: "clients" } satisfies ToServiceWorker, [port2]);
-  return new Promise((resolve) => {
-    port1.onmessage = ({ data }) => resolve(data);
-  });
-}
-
-function stateChange(worker: ServiceWorker): Promise<unknown> {
-  return new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
 }

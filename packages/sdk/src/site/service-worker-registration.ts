@@ -5,6 +5,7 @@ import { within } from "../platform/timers.ts";
 import { trustedUrl } from "../platform/trusted-url.ts";
 import { loadUnderCsp } from "./csp.ts";
 import type { ToServiceWorker } from "./service-worker/messages.ts";
+import { callServiceWorker } from "./service-worker-call.ts";
 import { handOverToSiteServiceWorker } from "./service-worker-handover.ts";
 import { hasRivuletName } from "./service-worker-name.ts";
 
@@ -130,24 +131,4 @@ async function includesRivulet(worker: ServiceWorker, url: string): Promise<bool
   // One that `data-worker` does not name is unlikely to import Rivulet, and elements with `data-rivulet` wait for this.
   const timeoutMs = worker.scriptURL === url ? REPLY_TIMEOUT_MS : REPLY_TIMEOUT_MS / 4;
   return (await callServiceWorker(worker, { rivulet: "here" }, timeoutMs)) !== undefined;
-}
-
-/** Sends a message with a port for the reply. Resolves with the reply, or with undefined after the timeout. */
-export async function callServiceWorker(
-  worker: Pick<ServiceWorker, "postMessage"> | null,
-  message: ToServiceWorker,
-  timeoutMs: number,
-): Promise<unknown> {
-  const { port1, port2 } = new MessageChannel();
-  let reply: unknown;
-  const replied = new Promise<void>((resolve) => {
-    port1.onmessage = ({ data }) => {
-      reply = data;
-      resolve();
-    };
-  });
-  worker?.postMessage(message, [port2]);
-  await within(timeoutMs, replied);
-  port1.close();
-  return reply;
 }

@@ -91,6 +91,28 @@ test("the Service Worker reads no further than the page has asked, and stops wit
   assert.equal((await all(worker(sendParts).read())).length, 4);
 });
 
+for (const [chunks, messages] of [
+  [3, 1],
+  [9, 3],
+] as const)
+  test(`a cached file of ${chunks} chunks reaches the page in ${messages} messages`, async (t) => {
+    const sent = Array.from({ length: chunks }, (_, at) => new Uint8Array(MIB / 16).fill(at));
+    const unread = [...sent];
+    const body = new ReadableStream({ pull: (to) => (unread[0] ? to.enqueue(unread.shift()) : to.close()) });
+    t.mock.method(globalThis, "fetch", async () => new Response(body));
+    let posted = { callCount: () => 0 };
+    const postMessage = ({ inBatches }: { inBatches: boolean }, ports: unknown) => {
+      const [port] = ports as [MessagePort];
+      posted = t.mock.method(port, "postMessage").mock;
+      void sendParts(readCache({ url }), port, inBatches);
+    };
+    const file = Buffer.alloc((chunks * MIB) / 16);
+    for (const part of await all(readThrough({ postMessage }, { url })))
+      if (part.type === "bytes") file.set(part.bytes, part.offset);
+    assert.ok(file.equals(Buffer.concat(sent)));
+    assert.equal(posted.callCount(), messages);
+  });
+
 test("earlier releases exchange the whole file, unless it is private", async () => {
   const [, whole] = await all(worker(sendWhole).read());
   assert.deepEqual(whole, { type: "bytes", offset: 0, bytes: Uint8Array.of(7, 7, 7) });

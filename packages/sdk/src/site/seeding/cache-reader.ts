@@ -1,8 +1,9 @@
-import { MIB } from "../../base/bytes.ts";
+import { concatBytes, MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
+import { bodyOf } from "../../client/http.ts";
 import { observeTimings, type Timing } from "../../platform/loads.ts";
 import { marked } from "../../platform/origin/mark.ts";
-import { deferred, within } from "../../platform/timers.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { isPrivate } from "../personal.ts";
 import { fetchNetwork } from "../service-worker/network.ts";
 import { firstByteOf } from "../tabs/resumable-body.ts";
@@ -30,6 +31,8 @@ export type CachedPart =
   /** A whole file was read; this is its size as the origin sent it. */
   | { readonly type: "end"; readonly encodedBytes: number };
 
+/** Only the last `bytes` of a read has fewer. */
+export const PART_BYTES = MIB / 4;
 const RANGE_BYTES = 1 * MIB;
 const TIMING_TIMEOUT_MS = 2 * second;
 
@@ -45,22 +48,26 @@ export async function* readCache(query: CacheQuery, isPersonal = false): AsyncGe
 async function* readWhole({ url, accept }: CacheQuery, isPersonal: boolean): AsyncGenerator<CachedPart> {
   const read = new CacheRead(url);
   try {
-    const { status, headers, body } = await read.fetch("only-if-cached", accept ? { accept } : {});
+    const response = await read.fetch("only-if-cached", accept ? { accept } : {});
+    const { status, headers } = response;
     // Firefox returns a player's response as it was stored.
     if (status !== 200 && status !== 206) return;
     yield headOf(headers, isPersonal);
-    const reader = body?.getReader();
     const start = firstByteOf(headers);
-    let offset = start;
-    for (let bytes = (await reader?.read())?.value; bytes; bytes = (await reader?.read())?.value) {
-      const { byteLength } = bytes;
-      yield { type: "bytes", offset, bytes };
-      offset += byteLength;
+    const chunks: Uint8Array[] = [];
+    let [offset, end] = [start, start];
+    for await (const chunk of bodyOf(response)) {
+      chunks.push(chunk);
+      end += chunk.byteLength;
+      if (end - offset < PART_BYTES) continue;
+      yield { type: "bytes", offset, bytes: concatBytes(chunks.splice(0)) };
+      offset = end;
     }
+    if (end > offset) yield { type: "bytes", offset, bytes: concatBytes(chunks) };
     const encodedBytes = headers.has("content-encoding")
       ? Number(headers.get("content-length")) || (await read.timing())?.encodedBodySize
       : undefined;
-    yield { type: "end", encodedBytes: encodedBytes || offset - start };
+    yield { type: "end", encodedBytes: encodedBytes || end - start };
   } finally {
     read.close();
   }
@@ -112,19 +119,15 @@ function headOf(headers: Headers, isPersonal: boolean): CachedPart {
 class CacheRead {
   readonly #url: string;
   readonly #abort = new AbortController();
-  readonly #timed = deferred();
-  readonly #stopObserving: () => void;
-  #timing: Timing | undefined;
+  readonly #timing: Promise<Timing>;
 
   constructor(url: string) {
     this.#url = marked(url);
     const since = performance.now();
-    const onTiming = (timing: Timing) => {
-      if (timing.name !== this.#url || timing.startTime < since) return;
-      this.#timing = timing;
-      this.#timed.resolve();
-    };
-    this.#stopObserving = observeTimings(onTiming, { buffered: false });
+    this.#timing = new Promise((resolve) => {
+      const onTiming = (one: Timing) => one.name === this.#url && one.startTime >= since && resolve(one);
+      this.#abort.signal.onabort = observeTimings(onTiming, { buffered: false });
+    });
   }
 
   fetch(cache: RequestCache, headers: Record<string, string>): Promise<Response> {
@@ -132,13 +135,11 @@ class CacheRead {
   }
 
   /** Once the body has been read. */
-  async timing(): Promise<Timing | undefined> {
-    await within(TIMING_TIMEOUT_MS, this.#timed.promise);
-    return this.#timing;
+  timing(): Promise<Timing | undefined> {
+    return resultWithin(TIMING_TIMEOUT_MS, this.#timing);
   }
 
   close(): void {
-    this.#stopObserving();
     this.#abort.abort();
   }
 }

@@ -15,6 +15,8 @@ const MAX_QUEUED_BYTES = 24 * MIB;
 const REPORT_BYTES = 1024;
 /** Aborted requests may never get a Resource Timing entry. */
 const MAX_OWN_REQUESTS = 500;
+/** No manifest lists a URL with the build's query, and looking for a similar one takes time. */
+const OWN_SCRIPT = /\/rivulet-[\w-]+\.js\?\w+$/;
 
 /** An instance's role among the tabs. */
 interface Role {
@@ -58,6 +60,7 @@ class PageLoads {
     // WebKit's Resource Timing drops the fragment that marks the engine's requests, so those in flight are noted.
     const ownRequests: string[] = [];
     const onTiming = (timing: Timing) => {
+      if (OWN_SCRIPT.test(timing.name)) return;
       const own = timing.initiatorType === "fetch" ? ownRequests.indexOf(marked(timing.name)) : -1;
       const [name] = own < 0 ? [] : ownRequests.splice(own, 1);
       report({ ...loadOf(timing, name), mayBeRevalidated, ...(log.counted.has(timing) && { wireBytes: 0 }) });

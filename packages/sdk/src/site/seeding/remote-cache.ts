@@ -1,11 +1,12 @@
 import { second } from "../../base/time.ts";
-import { within } from "../../platform/timers.ts";
-import type { CachedPart, CacheQuery } from "./cache-reader.ts";
+import { nextMessage } from "../service-worker-call.ts";
+import { type CachedPart, type CacheQuery, PART_BYTES } from "./cache-reader.ts";
 
 /*
  * A page reads the HTTP cache through the Service Worker, because its own miss would log an error to its console. Over the
  * port of the message `read`, the Service Worker sends one `CachedPart` at first and one for each `true` from the page, then
- * null. The page sends `false` when it wants no more.
+ * null. The page sends `false` when it wants no more. With `inBatches` each message is an array of those, so that a small
+ * file costs the page one task.
  */
 
 /** Chromium lets a read wait while the file is being downloaded, and the earliest Service Workers never reply. */
@@ -18,17 +19,22 @@ export async function* readThrough(
   query: CacheQuery,
 ): AsyncGenerator<CachedPart> {
   const { port1: port, port2 } = new MessageChannel();
-  worker.postMessage({ rivulet: "read", ...query, inParts: true }, [port2]);
+  worker.postMessage({ rivulet: "read", ...query, inParts: true, inBatches: true }, [port2]);
   try {
     for (;;) {
-      const reply = await nextMessage<CachedPart | ArrayBuffer | null>(port, REPLY_TIMEOUT_MS);
+      const reply = await nextMessage<CachedPart | (CachedPart | null)[] | ArrayBuffer | null>(
+        port,
+        REPLY_TIMEOUT_MS,
+      );
       // A Service Worker of an earlier release sends the whole file.
       if (reply instanceof ArrayBuffer) {
         yield { type: "head", isPrivate: false, date: 0, ageMs: 0 };
         return yield { type: "bytes", offset: 0, bytes: new Uint8Array(reply) };
       }
-      if (!reply) return;
-      yield reply;
+      for (const part of [reply].flat()) {
+        if (!part) return;
+        yield part;
+      }
       port.postMessage(true);
     }
   } finally {
@@ -37,12 +43,19 @@ export async function* readThrough(
   }
 }
 
-export async function sendParts(parts: AsyncIterable<CachedPart>, port: MessagePort): Promise<void> {
+export async function sendParts(
+  parts: AsyncIterable<CachedPart>,
+  port: MessagePort,
+  inBatches = false,
+): Promise<void> {
+  const batch: CachedPart[] = [];
   for await (const part of parts) {
-    port.postMessage(part);
+    batch.push(part);
+    if (inBatches && (part.type !== "bytes" || part.bytes.byteLength < PART_BYTES)) continue;
+    port.postMessage(inBatches ? batch.splice(0) : batch.pop());
     if (!(await nextMessage<boolean>(port, PULL_TIMEOUT_MS))) break;
   }
-  port.postMessage(null);
+  port.postMessage(inBatches ? [...batch, null] : null);
   port.close();
 }
 
@@ -55,16 +68,4 @@ export async function sendWhole(parts: AsyncIterable<CachedPart>, port: MessageP
   }
   const whole = chunks.length > 0 ? await new Blob(chunks).arrayBuffer() : null;
   port.postMessage(whole, whole ? [whole] : []);
-}
-
-async function nextMessage<Data>(port: MessagePort, timeoutMs: number): Promise<Data | undefined> {
-  let data: Data | undefined;
-  const received = new Promise<void>((resolve) => {
-    port.onmessage = (event: MessageEvent<Data>) => {
-      data = event.data;
-      resolve();
-    };
-  });
-  await within(timeoutMs, received);
-  return data;
 }

@@ -81,8 +81,8 @@ export type ToServiceWorker =
   | { readonly rivulet: "had"; readonly urls: readonly string[]; readonly isCached: boolean }
   /** `page`: its URL; undefined for files that the site's owner named. */
   | { readonly rivulet: "prefetched"; readonly page: string | undefined; readonly urls: readonly string[] }
-  /** The replies are described in seeding/remote-cache.ts. Earlier releases do not send `inParts`. */
-  | ({ readonly rivulet: "read"; readonly inParts?: boolean } & CacheQuery)
+  /** The replies are described in seeding/remote-cache.ts. Earlier releases do not send these flags. */
+  | ({ readonly rivulet: "read"; readonly inParts?: boolean; readonly inBatches?: boolean } & CacheQuery)
   /** The site's owner vouches that these files are as listed. */
   | { readonly rivulet: "mark"; readonly urls: readonly string[] }
   | { readonly rivulet: "download"; readonly link: DownloadLink }

@@ -233,7 +233,8 @@ async function readCached(
   port: MessagePort | undefined,
 ): Promise<void> {
   await loaded;
-  if (port) await (query.inParts ? sendParts : sendWhole)(readCache(query, personal.has(query.url)), port);
+  const parts = readCache(query, personal.has(query.url));
+  if (port) await (query.inParts ? sendParts(parts, port, query.inBatches) : sendWhole(parts, port));
 }
 
 /** A new page with the script tag leads by then, or follows a page that does. */

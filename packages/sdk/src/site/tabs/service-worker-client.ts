@@ -12,12 +12,9 @@ import type {
   ToPage,
   ToServiceWorker,
 } from "../service-worker/messages.ts";
+import { callServiceWorker } from "../service-worker-call.ts";
 import { hasRivuletName } from "../service-worker-name.ts";
-import {
-  callServiceWorker,
-  registerServiceWorker,
-  type ServiceWorkerOptions,
-} from "../service-worker-registration.ts";
+import { registerServiceWorker, type ServiceWorkerOptions } from "../service-worker-registration.ts";
 import type { SharedRivulet } from "../shared-rivulet.ts";
 import type { LeaderTab } from "./leader-tab.ts";
 import type { RemoteFetchServer } from "./remote-fetch.ts";

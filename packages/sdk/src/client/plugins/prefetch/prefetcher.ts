@@ -123,7 +123,9 @@ export class Prefetcher {
     if (!tab || !isFromPeer) return this.#hold();
     tab.spentBytes += bytes;
     this.#parts.ledger.prefetched(listedUrl, bytes);
-    if (file?.missingBytes() === 0) this.replan();
+    // Another file leads to no further ones, so the next check reports it in time.
+    const awaited = isScanned(listedUrl) ? [file] : [...this.#fetching.values()].map(([, , one]) => one);
+    if (awaited.every((one) => one?.missingBytes() === 0)) this.replan();
   }
 
   /** Call when a peer has connected or left. */
