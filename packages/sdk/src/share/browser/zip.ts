@@ -28,14 +28,8 @@ const BATCH_FILES = 256;
  * it can be read as long as they can.
  * @throws RivuletError `file-unreadable`, `worker-unavailable`.
  */
-export async function zipFile({
-  name,
-  files,
-  folders = [],
-  modes = new Map(),
-  file,
-  worker,
-}: ZipOptions): Promise<File> {
+export async function zipFile(options: ZipOptions): Promise<File> {
+  const { name, files, folders = [], modes = new Map(), file, worker } = options;
   const parts: BlobPart[] = [];
   const entries: ZipEntry[] = [];
   let offset = 0;
@@ -123,11 +117,8 @@ const MAX_32 = 0xffffffff;
 /** The header in front of a file's bytes. */
 export function fileHeader(entry: ZipEntry): Uint8Array<ArrayBuffer> {
   const { sizeBytes, name } = entry;
-  const extra = new ZipRecord().bytes(timestamp(entry));
-  if (sizeBytes >= MAX_32) extra.u16(1).u16(16).u64(sizeBytes).u64(sizeBytes);
-  const record = new ZipRecord().u32(0x04034b50);
-  addCommonFields(record, entry, extra.length);
-  return record.bytes(name).bytes(extra.done()).done();
+  const extra = extraFields(entry, sizeBytes >= MAX_32 ? [sizeBytes, sizeBytes] : []);
+  return record(u32(0x04034b50), commonFields(entry, extra.length), name, extra);
 }
 
 /** The directory, which begins at `offset`, behind the last file. */
@@ -135,40 +126,22 @@ export function directory(entries: readonly ZipEntry[], offset: number): Uint8Ar
   const headers = entries.map(directoryHeader);
   const length = headers.reduce((sum, { byteLength }) => sum + byteLength, 0);
   const count = entries.length;
-  const end = new ZipRecord();
   if (count >= MAX_16 || length >= MAX_32 || offset >= MAX_32) {
-    end
-      .u32(0x06064b50)
-      .u64(44)
-      .u16(UNIX | VERSION)
-      .u16(VERSION)
-      .u32(0)
-      .u32(0);
-    end.u64(count).u64(count).u64(length).u64(offset);
-    end
-      .u32(0x07064b50)
-      .u32(0)
-      .u64(offset + length)
-      .u32(1);
+    const head = record(u32(0x06064b50), u64(44), u16(UNIX | VERSION, VERSION), u32(0, 0));
+    const locator = record(u32(0x07064b50, 0), u64(offset + length), u32(1));
+    headers.push(record(head, u64(count, count, length, offset), locator));
   }
   const shortCount = Math.min(count, MAX_16);
-  end.u32(0x06054b50).u16(0).u16(0).u16(shortCount).u16(shortCount);
-  end.u32(Math.min(length, MAX_32)).u32(Math.min(offset, MAX_32)).u16(0);
-  return [...headers, end.done()];
+  const range = u32(Math.min(length, MAX_32), Math.min(offset, MAX_32));
+  return [...headers, record(u32(0x06054b50), u16(0, 0, shortCount, shortCount), range, u16(0))];
 }
 
 function directoryHeader(entry: ZipEntry): Uint8Array<ArrayBuffer> {
   const { sizeBytes, offset, name } = entry;
-  const extra = new ZipRecord().bytes(timestamp(entry));
-  const isLong = sizeBytes >= MAX_32;
-  const isFar = offset >= MAX_32;
-  if (isLong || isFar) extra.u16(1).u16((isLong ? 16 : 0) + (isFar ? 8 : 0));
-  if (isLong) extra.u64(sizeBytes).u64(sizeBytes);
-  if (isFar) extra.u64(offset);
-  const record = new ZipRecord().u32(0x02014b50).u16(UNIX | VERSION);
-  addCommonFields(record, entry, extra.length);
-  record.u16(0).u16(0).u16(0).u32(attributes(entry)).u32(Math.min(offset, MAX_32));
-  return record.bytes(name).bytes(extra.done()).done();
+  const long = [sizeBytes, sizeBytes, offset].filter((value) => value >= MAX_32);
+  const extra = extraFields(entry, long);
+  const head = record(u32(0x02014b50), u16(UNIX | VERSION), commonFields(entry, extra.length));
+  return record(head, u16(0, 0, 0), u32(attributes(entry), Math.min(offset, MAX_32)), name, extra);
 }
 
 /** `unzip` applies no umask, so the sender's mode only takes permissions away, and only from others than the owner. */
@@ -176,25 +149,17 @@ function attributes({ kind, mode = 0o777 }: ZipEntry): number {
   return (MODES[kind] & ~((~mode & 0o077) << 16)) >>> 0;
 }
 
-function addCommonFields(
-  record: ZipRecord,
-  { sizeBytes, crc, modifiedAt, name }: ZipEntry,
-  extraBytes: number,
-): void {
+function commonFields({ sizeBytes, crc, modifiedAt, name }: ZipEntry, extraBytes: number): Uint8Array {
   const { date, time } = dosTime(modifiedAt);
   const size = Math.min(sizeBytes, MAX_32);
-  record.u16(VERSION).u16(UTF8_NAME).u16(0).u16(time).u16(date);
-  record.u32(crc).u32(size).u32(size).u16(name.byteLength).u16(extraBytes);
+  return record(u16(VERSION, UTF8_NAME, 0, time, date), u32(crc, size, size), u16(name.length, extraBytes));
 }
 
-/** The "extended timestamp" of Info-ZIP's proginfo/extrafld.txt: seconds since 1970, which have no time zone. */
-function timestamp({ modifiedAt }: ZipEntry): Uint8Array {
-  return new ZipRecord()
-    .u16(0x5455)
-    .u16(5)
-    .bytes(Uint8Array.of(1))
-    .u32(Math.floor(modifiedAt / 1000))
-    .done();
+/** @param long the numbers for the ZIP64 field */
+function extraFields({ modifiedAt }: ZipEntry, long: readonly number[]): Uint8Array {
+  // The "extended timestamp" of Info-ZIP's proginfo/extrafld.txt: seconds since 1970, which have no time zone.
+  const timestamp = record(u16(0x5455, 5), [1], u32(Math.floor(modifiedAt / 1000)));
+  return long.length === 0 ? timestamp : record(timestamp, u16(1, 8 * long.length), u64(...long));
 }
 
 /** Local time, from 1980 to 2107. */
@@ -208,37 +173,16 @@ function dosTime(modifiedAt: number): { readonly date: number; readonly time: nu
   };
 }
 
-/** Collects little-endian numbers and bytes. */
-class ZipRecord {
-  readonly #bytes: number[] = [];
+function record(...fields: readonly Iterable<number>[]): Uint8Array<ArrayBuffer> {
+  const bytes: number[] = [];
+  for (const field of fields) bytes.push(...field);
+  return new Uint8Array(bytes);
+}
 
-  get length(): number {
-    return this.#bytes.length;
-  }
+const u16 = (...values: number[]) => littleEndian(values, 2);
+const u32 = (...values: number[]) => littleEndian(values, 4);
+const u64 = (...values: number[]) => littleEndian(values, 8);
 
-  u16(value: number): this {
-    return this.#number(value, 2);
-  }
-
-  u32(value: number): this {
-    return this.#number(value, 4);
-  }
-
-  u64(value: number): this {
-    return this.#number(value, 8);
-  }
-
-  bytes(bytes: Uint8Array): this {
-    for (const byte of bytes) this.#bytes.push(byte);
-    return this;
-  }
-
-  done(): Uint8Array<ArrayBuffer> {
-    return Uint8Array.from(this.#bytes);
-  }
-
-  #number(value: number, length: number): this {
-    for (let at = 0; at < length; at++) this.#bytes.push(Math.floor(value / 256 ** at) % 256);
-    return this;
-  }
+function* littleEndian(values: readonly number[], length: number): Iterable<number> {
+  for (const value of values) for (let at = 0; at < length; at++) yield Math.floor(value / 256 ** at) % 256;
 }
