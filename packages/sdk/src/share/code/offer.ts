@@ -1,5 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
-import type { TrackerTarget } from "../../platform/tracker/connection.ts";
+import { deferred } from "../../platform/timers.ts";
 import {
   CodeConnection,
   type CodePlatform,
@@ -8,7 +8,7 @@ import {
   dataOf,
   interrupted,
 } from "./code-connection.ts";
-import { type Code, randomWords, writeCode } from "./code-text.ts";
+import { randomWords, writeCode } from "./code-text.ts";
 import { giveLink, padLink } from "./exchange.ts";
 
 /** A one-time code for a share's link. */
@@ -38,7 +38,7 @@ export async function offerLink(
 ): Promise<ShareCode> {
   const padded = padLink(link);
   const target = await codeTarget(server, platform);
-  const connection = new CodeConnection(target, platform);
+  let connection = new CodeConnection(target, platform);
   connection.send({ type: "code-open" });
   const opened = await connection.response();
   if (opened.type !== "code-opened") {
@@ -47,82 +47,43 @@ export async function offerLink(
   }
   const code = { number: opened.number, words: randomWords(platform.randomBytes) };
   const expiresAt = platform.epochNow() + Math.min(opened.expiresInMs, MAX_LIFETIME_MS);
-  const offer = new Offer({ code, expiresAt, target, platform }, connection);
-  const done = offer.serve(padded);
-  // Callers need not wait for it.
-  done.catch(() => {});
-  const cancel = (): void => offer.end(new RivuletError("aborted", "The code was cancelled."));
-  return { code: writeCode(code), expiresAt, done, cancel };
-}
-
-interface OfferParts {
-  readonly code: Code;
-  readonly expiresAt: number;
-  readonly target: TrackerTarget;
-  readonly platform: CodePlatform;
-}
-
-/** Takes one guess before the code expires, and no second. The server is trusted with neither. */
-class Offer {
-  readonly #parts: OfferParts;
-  #connection: CodeConnection;
-  #ending: RivuletError | undefined;
-  #endPause: (() => void) | undefined;
-
-  constructor(parts: OfferParts, connection: CodeConnection) {
-    this.#parts = parts;
-    this.#connection = connection;
-  }
-
-  async serve(link: Uint8Array): Promise<void> {
-    const { code, expiresAt, platform } = this.#parts;
-    const stopTimer = platform.startTimer(() => this.end(expired()), expiresAt - platform.epochNow());
-    try {
-      const guess = await this.#firstGuess().finally(stopTimer);
-      const connection = this.#connection;
-      const channel = {
-        send: (bytes: Uint8Array) => connection.sendData(bytes),
-        receive: () => connection.receiveData(),
-      };
-      await giveLink({ code, channel, randomBytes: platform.randomBytes }, link, guess);
-      if (this.#ending) throw this.#ending;
-    } finally {
-      this.#connection.close();
-    }
-  }
-
-  end(reason: RivuletError): void {
-    this.#ending ??= reason;
-    this.#connection.close(reason);
-    this.#endPause?.();
-  }
-
+  let ending: RivuletError | undefined;
+  let endPause: (() => void) | undefined;
+  const end = (reason: RivuletError): void => {
+    ending ??= reason;
+    connection.close(reason);
+    endPause?.();
+  };
   /** Reconnects meanwhile: a phone drops the socket while its user reads the code out in another app. */
-  async #firstGuess(): Promise<Uint8Array> {
-    const { code, expiresAt, target, platform } = this.#parts;
+  const firstGuess = async (): Promise<Uint8Array> => {
     for (;;) {
-      const message = await this.#connection.next().catch((error: RivuletError) => {
+      const message = await connection.next().catch(async (error: RivuletError): Promise<undefined> => {
         if (error.code !== "connection-failed") throw error;
-        return this.#pause();
+        const pause = deferred();
+        endPause = pause.resolve;
+        await pause.promise.then(platform.startTimer(endPause, RECONNECT_MS));
       });
-      if (this.#ending) throw this.#ending;
+      if (ending) throw ending;
       if (platform.epochNow() >= expiresAt) throw expired();
       if (message?.type === "code-data") return dataOf(message);
       if (message) continue;
-      this.#connection = new CodeConnection(target, platform);
-      this.#connection.send({ type: "code-open", number: code.number });
+      connection = new CodeConnection(target, platform);
+      connection.send({ type: "code-open", number: code.number });
     }
-  }
-
-  #pause(): Promise<undefined> {
-    return new Promise((resolve) => {
-      const stopTimer = this.#parts.platform.startTimer(() => resolve(undefined), RECONNECT_MS);
-      this.#endPause = () => {
-        stopTimer();
-        resolve(undefined);
-      };
-    });
-  }
+  };
+  /** Takes one guess before the code expires, and no second. The server is trusted with neither. */
+  const serve = async (): Promise<void> => {
+    const stopTimer = platform.startTimer(() => end(expired()), expiresAt - platform.epochNow());
+    const guess = await firstGuess().finally(stopTimer);
+    const channel = { send: connection.sendData.bind(connection), receive: () => connection.receiveData() };
+    await giveLink({ code, channel, randomBytes: platform.randomBytes }, padded, guess);
+    if (ending) throw ending;
+  };
+  const done = serve().finally(() => connection.close());
+  // Callers need not wait for it.
+  done.catch(() => {});
+  const cancel = (): void => end(new RivuletError("aborted", "The code was cancelled."));
+  return { code: writeCode(code), expiresAt, done, cancel };
 }
 
 function expired(): RivuletError {

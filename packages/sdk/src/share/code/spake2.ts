@@ -3,6 +3,7 @@ import { bytesToNumberBE, equalBytes, numberToBytesBE, numberToBytesLE } from "@
 import { hkdf } from "@noble/hashes/hkdf";
 import { hmac } from "@noble/hashes/hmac";
 import { sha256 } from "@noble/hashes/sha2";
+import { attempt } from "../../base/attempt.ts";
 import { concatBytes, fromHex } from "../../base/bytes.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
 
@@ -63,16 +64,12 @@ export function startSpake2({ role, identities, w, scalar }: Spake2Inputs): Spak
   const ordered = <T>(own: T, other: T): [T, T] => (role === "A" ? [own, other] : [other, own]);
   const [ownMask, otherMask] = ordered(Point.fromBytes(fromHex(M)), Point.fromBytes(fromHex(N)));
   const share = Point.BASE.multiply(scalar).add(ownMask.multiply(w)).toBytes(false);
-  const sharedElement = (otherShare: Uint8Array): Uint8Array | undefined => {
-    try {
-      // noble throws for a point that is not on the curve, and for the identity.
-      return Point.fromBytes(otherShare).subtract(otherMask.multiply(w)).multiply(scalar).toBytes(false);
-    } catch {
-      return undefined;
-    }
-  };
   const finish = (otherShare: Uint8Array): Spake2Keys | undefined => {
-    const K = otherShare.length === share.length ? sharedElement(otherShare) : undefined;
+    if (otherShare.length !== share.length) return undefined;
+    // noble throws for a point that is not on the curve, and for the identity.
+    const K = attempt(() =>
+      Point.fromBytes(otherShare).subtract(otherMask.multiply(w)).multiply(scalar).toBytes(false),
+    );
     if (!K) return undefined;
     const parts = [...identities.map(utf8), ...ordered(share, otherShare), K, numberToBytesBE(w, 32)];
     const TT = concatBytes(parts.flatMap((part) => [numberToBytesLE(part.length, 8), part]));
