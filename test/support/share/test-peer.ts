@@ -1,5 +1,5 @@
 import { parsePeerId } from "#sdk/base/ids.ts";
-import type { ManifestMessage } from "#sdk/share/transfer/share-connection.ts";
+import type { ManifestMessage } from "#sdk/share/format/messages.ts";
 
 type Part = Extract<ManifestMessage, { readonly type: "listing" }>;
 

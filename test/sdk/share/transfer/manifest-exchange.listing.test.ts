@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { second } from "#sdk/base/time.ts";
+import type { ManifestMessage } from "#sdk/share/format/messages.ts";
 import { MAX_LISTING_PART_BYTES as PART } from "#sdk/share/format/messages.ts";
 import { ListingExchange } from "#sdk/share/transfer/manifest-exchange.ts";
-import type { ManifestMessage } from "#sdk/share/transfer/share-connection.ts";
 import { testPeer } from "../../../support/share/test-peer.ts";
 
 type Part = Extract<ManifestMessage, { readonly type: "listing" }>;

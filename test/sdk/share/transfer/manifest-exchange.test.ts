@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { parseContentId } from "#sdk/base/ids.ts";
 import { createSigner, keyFingerprint } from "#sdk/platform/secure/keys.ts";
 import { FileStream } from "#sdk/share/format/file-stream.ts";
+import type { ManifestMessage } from "#sdk/share/format/messages.ts";
 import { ManifestExchange } from "#sdk/share/transfer/manifest-exchange.ts";
-import type { ManifestMessage } from "#sdk/share/transfer/share-connection.ts";
 import { encodeManifest, ShareManifest } from "#sdk/share/transfer/share-manifest.ts";
 import { testPeer } from "../../../support/share/test-peer.ts";
 

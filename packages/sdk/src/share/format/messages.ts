@@ -28,8 +28,9 @@ import { MAX_INTRODUCTION_BYTES } from "../../protocol/limits.ts";
  *                      The whole is a signature (64) and a remainder (remainder.ts)
  *   89 settled         the receiver has everything that it can get
  */
-export type ShareMessage =
-  | HandshakeMessage
+export type ShareMessage = HandshakeMessage | ManifestMessage | StripeMessage | RemainderMessage;
+
+export type ManifestMessage =
   | {
       readonly type: "ask";
       /** Undefined when the listing is known. */
@@ -37,9 +38,7 @@ export type ShareMessage =
       readonly hashesFrom: number;
     }
   | ({ readonly type: "listing" } & Fragment)
-  | { readonly type: "hashes"; readonly signed: SignedHashes }
-  | StripeMessage
-  | RemainderMessage;
+  | { readonly type: "hashes"; readonly signed: SignedHashes };
 
 export type RemainderMessage =
   | { readonly type: "ask-remainder"; readonly piece: number; readonly offset: number }

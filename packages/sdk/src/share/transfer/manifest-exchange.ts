@@ -4,8 +4,7 @@ import type { PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { FileStream } from "../format/file-stream.ts";
-import { MAX_LISTING_PART_BYTES } from "../format/messages.ts";
-import type { ManifestMessage } from "./share-connection.ts";
+import { MAX_LISTING_PART_BYTES, type ManifestMessage } from "../format/messages.ts";
 import { restoreManifest, type ShareManifest } from "./share-manifest.ts";
 
 /** A trusted connection, as far as an exchange uses it. */
@@ -33,20 +32,36 @@ interface ExchangeEvents {
  */
 export const MAX_UNSENT_BYTES = 2 * MIB;
 
-/** Sends what is known of a share's manifest to the peers, and gets the rest from them. */
+/** How many hashes are sent beyond the one that a peer asked from. It has to ask again for more. */
+const HASHES_PER_REQUEST = 8192;
+
+interface HashPeer {
+  /** The piece from which the peer wants hashes, including those that become known later; undefined until it asks. */
+  askedFrom: number | undefined;
+  /** It was sent the hashes before this piece. */
+  sentTo: number;
+  /** How many messages about lost files it was sent. */
+  sentLosses: number;
+  /** The piece from which we last asked it. */
+  weAskedFrom: number;
+}
+
+/**
+ * Sends what is known of a share's manifest to the peers, and gets the rest from them. Hashes are sent before the engine
+ * announces the pieces, so a peer that requests a piece already has its hash. This is not up to the engine: checking signatures
+ * takes promises, which the engine does not have.
+ */
 export class ManifestExchange {
   readonly #manifest: ShareManifest;
   readonly #events: ExchangeEvents;
   readonly #listing: ListingExchange;
-  readonly #hashes: HashExchange;
-  readonly #peers = new Set<ExchangePeer>();
+  readonly #peers = new Map<ExchangePeer, HashPeer>();
   /** Signatures are checked one at a time, in the order in which they arrived. */
   #checking: Promise<void> = Promise.resolve();
 
   constructor(manifest: ShareManifest, events: ExchangeEvents) {
     this.#manifest = manifest;
     this.#events = events;
-    this.#hashes = new HashExchange(manifest);
     this.#listing = new ListingExchange(manifest, (peer, listing) =>
       this.#check(peer, async () => {
         if (!manifest.stream) this.#onListing(await manifest.acceptListing(listing));
@@ -60,33 +75,36 @@ export class ManifestExchange {
   }
 
   join(peer: ExchangePeer): void {
-    this.#peers.add(peer);
+    const state = { askedFrom: undefined, sentTo: 0, sentLosses: 0, weAskedFrom: 0 };
+    this.#peers.set(peer, state);
     this.#listing.join(peer);
-    if (this.#manifest.stream) this.#hashes.join(peer);
+    if (this.#manifest.stream) this.#requestHashes(peer, state);
   }
 
   leave(peer: ExchangePeer): void {
     this.#peers.delete(peer);
     this.#listing.leave(peer);
-    this.#hashes.leave(peer);
   }
 
   receive(peer: ExchangePeer, message: ManifestMessage): void {
+    const state = this.#peers.get(peer);
+    if (!state) return;
     switch (message.type) {
       case "ask":
         if (peer.bufferedBytes > MAX_UNSENT_BYTES)
           return peer.disconnect(
             new RivuletError("protocol-violation", "The peer keeps requesting data without reading it."),
           );
-        if (message.listingFrom === undefined) this.#hashes.respond(peer, message.hashesFrom);
-        else this.#listing.respond(peer, message.listingFrom);
-        return;
+        if (message.listingFrom !== undefined) return this.#listing.respond(peer, message.listingFrom);
+        state.askedFrom = message.hashesFrom;
+        state.sentTo = Math.max(state.sentTo, message.hashesFrom);
+        return this.#sendHashes(peer, state);
       case "listing":
         return this.#listing.receivePart(peer, message);
       case "hashes":
         return this.#check(peer, async () => {
           if (!this.#manifest.stream || !(await this.#manifest.acceptHashes(message.signed))) return;
-          this.#hashes.sendNew();
+          this.sendNewHashes();
           this.#events.onHashes?.();
         });
       default:
@@ -96,12 +114,16 @@ export class ManifestExchange {
 
   /** The peer was sent the whole listing. */
   hasListing(id: PeerId): boolean {
-    return Array.from(this.#peers).some((peer) => peer.peer === id && this.#listing.isSentTo(peer));
+    return [...this.#peers.keys()].some((peer) => peer.peer === id && this.#listing.isSentTo(peer));
   }
 
-  /** For the sender, after it has added hashes or lost files to the manifest. */
+  /** To be called when the manifest has more hashes or lost files. */
   sendNewHashes(): void {
-    this.#hashes.sendNew();
+    for (const [peer, state] of this.#peers) {
+      this.#sendHashes(peer, state);
+      const isHalfUsed = this.#manifest.hashedPieces - state.weAskedFrom >= HASHES_PER_REQUEST / 2;
+      if (isHalfUsed && !this.#manifest.isComplete) this.#requestHashes(peer, state);
+    }
   }
 
   /** Reads the manifest that an earlier visit stored, as far as it is undamaged. */
@@ -110,7 +132,7 @@ export class ManifestExchange {
       const before = this.#manifest.stream;
       if (stored) await restoreManifest(this.#manifest, stored);
       // Peers may have asked meanwhile, and need the hashes before the engine announces any piece.
-      this.#hashes.sendNew();
+      this.sendNewHashes();
       const { stream } = this.#manifest;
       if (stream && !before) this.#onListing(stream);
     });
@@ -124,8 +146,28 @@ export class ManifestExchange {
 
   #onListing(stream: FileStream): void {
     this.#listing.onKnown();
-    for (const peer of this.#peers) this.#hashes.join(peer);
+    for (const [peer, state] of this.#peers) this.#requestHashes(peer, state);
     this.#events.onListing?.(stream);
+  }
+
+  /** Also when all hashes are known: the response includes files that are lost later. */
+  #requestHashes(peer: ExchangePeer, state: HashPeer): void {
+    state.weAskedFrom = this.#manifest.hashedPieces;
+    peer.sendMessage({ type: "ask", listingFrom: undefined, hashesFrom: state.weAskedFrom });
+  }
+
+  #sendHashes(peer: ExchangePeer, state: HashPeer): void {
+    if (state.askedFrom === undefined) return;
+    const { signedHashes, signedLosses } = this.#manifest;
+    for (const signed of signedHashes) {
+      const end = signed.first + signed.hashes.byteLength / HASH_BYTES;
+      if (end <= state.sentTo) continue;
+      if (signed.first >= state.askedFrom + HASHES_PER_REQUEST) break;
+      peer.sendMessage({ type: "hashes", signed });
+      state.sentTo = end;
+    }
+    for (const signed of signedLosses.slice(state.sentLosses)) peer.sendMessage({ type: "hashes", signed });
+    state.sentLosses = signedLosses.length;
   }
 
   #check(peer: ExchangePeer, accept: () => Promise<void>): void {
@@ -136,85 +178,6 @@ export class ManifestExchange {
         if (error instanceof RivuletError) this.#events.onForged(error);
         peer.disconnect(error);
       });
-  }
-}
-
-/** How many hashes are sent beyond the one that a peer asked from. It has to ask again for more. */
-const HASHES_PER_REQUEST = 8192;
-
-interface HashPeer {
-  /** The piece from which the peer wants hashes; undefined until it asks. */
-  askedFrom: number | undefined;
-  /** It was sent the hashes before this piece. */
-  sentTo: number;
-  /** How many messages about lost files it was sent. */
-  sentLosses: number;
-  /** The piece from which we last asked it. */
-  weAskedFrom: number;
-}
-
-/**
- * Sends signed hashes to the peers that asked, as they become known. They are sent before the engine announces the pieces, so
- * a peer that requests a piece already has its hash. This is not up to the engine: checking signatures takes promises, which the
- * engine does not have.
- */
-class HashExchange {
-  readonly #manifest: ShareManifest;
-  readonly #peers = new Map<ExchangePeer, HashPeer>();
-
-  constructor(manifest: ShareManifest) {
-    this.#manifest = manifest;
-  }
-
-  /** To be called when the listing is known and the peer is connected. */
-  join(peer: ExchangePeer): void {
-    this.#ask(peer, this.#stateOf(peer));
-  }
-
-  leave(peer: ExchangePeer): void {
-    this.#peers.delete(peer);
-  }
-
-  /** The peer wants the hashes from this piece on, including those that become known later. */
-  respond(peer: ExchangePeer, from: number): void {
-    const state = this.#stateOf(peer);
-    state.askedFrom = from;
-    state.sentTo = Math.max(state.sentTo, from);
-    this.#send(peer, state);
-  }
-
-  sendNew(): void {
-    for (const [peer, state] of this.#peers) {
-      this.#send(peer, state);
-      const isHalfUsed = this.#manifest.hashedPieces - state.weAskedFrom >= HASHES_PER_REQUEST / 2;
-      if (isHalfUsed && !this.#manifest.isComplete) this.#ask(peer, state);
-    }
-  }
-
-  #stateOf(peer: ExchangePeer): HashPeer {
-    const state = this.#peers.get(peer) ?? { askedFrom: undefined, sentTo: 0, sentLosses: 0, weAskedFrom: 0 };
-    this.#peers.set(peer, state);
-    return state;
-  }
-
-  /** Also when all hashes are known: the response includes files that are lost later. */
-  #ask(peer: ExchangePeer, state: HashPeer): void {
-    state.weAskedFrom = this.#manifest.hashedPieces;
-    peer.sendMessage({ type: "ask", listingFrom: undefined, hashesFrom: state.weAskedFrom });
-  }
-
-  #send(peer: ExchangePeer, state: HashPeer): void {
-    if (state.askedFrom === undefined) return;
-    for (const signed of this.#manifest.signedHashes) {
-      const end = signed.first + signed.hashes.byteLength / HASH_BYTES;
-      if (end <= state.sentTo) continue;
-      if (signed.first >= state.askedFrom + HASHES_PER_REQUEST) break;
-      peer.sendMessage({ type: "hashes", signed });
-      state.sentTo = end;
-    }
-    const { signedLosses } = this.#manifest;
-    for (const signed of signedLosses.slice(state.sentLosses)) peer.sendMessage({ type: "hashes", signed });
-    state.sentLosses = signedLosses.length;
   }
 }
 

@@ -5,31 +5,20 @@ import { type HelloFrame, hello } from "../../protocol/frames/hello.ts";
 import type { HandshakeMessage } from "../../protocol/handshake.ts";
 import {
   isShareMessage,
-  type RemainderMessage,
   readShareMessage,
   type ShareMessage,
   type StripeMessage,
   writeShareMessage,
 } from "../format/messages.ts";
+import type { ManifestExchange } from "./manifest-exchange.ts";
+import type { RemainderExchange } from "./remainder-exchange.ts";
 import { tryDecode } from "./stripes/stripe.ts";
 
-/** Messages about the manifest; only allowed after the handshake. */
-export type ManifestMessage = Exclude<ShareMessage, HandshakeMessage | StripeMessage | RemainderMessage>;
-
 interface ShareConnectionOptions extends SecureConnectionOptions {
-  /** Gets the messages about the manifest, once the handshake has succeeded. */
-  readonly exchange: {
-    /** Called before any frame is passed on. */
-    join(connection: ShareConnection): void;
-    receive(connection: ShareConnection, message: ManifestMessage): void;
-    leave(connection: ShareConnection): void;
-  };
+  /** Gets the messages about the manifest, once the handshake has succeeded. It is joined before any frame is passed on. */
+  readonly exchange: Pick<ManifestExchange, "join" | "receive" | "leave">;
   /** Gets the messages about remainders, from the peer's `hello` on. */
-  readonly remainders?: {
-    join(connection: ShareConnection, isCapable: boolean): void;
-    receive(connection: ShareConnection, message: RemainderMessage): void;
-    leave(connection: ShareConnection): void;
-  };
+  readonly remainders?: Pick<RemainderExchange, "join" | "receive" | "leave">;
   /** Gets the signals of stripes, once the handshake has succeeded. */
   readonly onStripe: (message: StripeMessage) => void;
 }
