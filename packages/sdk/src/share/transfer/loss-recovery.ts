@@ -26,58 +26,40 @@ const CHECK_INTERVAL_MS = second;
 /**
  * Gets everything around the files that the sender has lost. A gap is a missing piece with bytes of such a file that no
  * connected peer has.
+ * @returns true when nothing more can arrive, and false when the download has ended in another way
  */
-export class LossRecovery {
-  readonly #options: LossRecoveryOptions;
-  #skippedTo: number | undefined;
-
-  constructor(options: LossRecoveryOptions) {
-    this.#options = options;
+export async function recoverFromLosses(options: LossRecoveryOptions): Promise<boolean> {
+  const { status, pieces, remainders } = options;
+  for (let checks = 0; checks < LOSS_CHECKS; ) {
+    await sleep(CHECK_INTERVAL_MS);
+    if (status.state !== "receiving") return false;
+    await forEachConcurrently(survey(options).recoverable, PARALLEL_REMAINDERS, async (piece) => {
+      const remainder = await remainders.fetch(piece);
+      if (!remainder || status.state !== "receiving") return;
+      if (await pieces.storeRemainder(piece, remainder)) status.addPiece(piece, 0, remainder.omitted);
+    });
+    const { recoverable, isMoreComing } = survey(options);
+    checks = isMoreComing || (recoverable.length > 0 && remainders.awaitsSender) ? 0 : checks + 1;
   }
+  return status.state === "receiving";
+}
 
-  /** Resolves with true when nothing more can arrive, and with false when the download has ended in another way. */
-  async run(): Promise<boolean> {
-    const { status, remainders } = this.#options;
-    for (let checks = 0; checks < LOSS_CHECKS; ) {
-      await sleep(CHECK_INTERVAL_MS);
-      if (status.state !== "receiving") return false;
-      await forEachConcurrently(this.#survey().recoverable, PARALLEL_REMAINDERS, (gap) => this.#recover(gap));
-      const { recoverable, isMoreComing } = this.#survey();
-      checks = isMoreComing || (recoverable.length > 0 && remainders.awaitsSender) ? 0 : checks + 1;
+/** Finds the gaps that contain other files too. Also keeps the download moving: the read-ahead window stops at a gap. */
+function survey({ stream, manifest, status, inOrder, skipTo }: LossRecoveryOptions) {
+  const isLost = ({ file }: { readonly file: number }): boolean => manifest.lostFiles.has(file);
+  const recoverable: number[] = [];
+  let [hasGap, isMoreComing] = [false, false];
+  for (let piece = 0; piece < stream.pieceCount; piece++) {
+    if (status.done.hasPiece(piece)) continue;
+    const spans = piece < manifest.hashedPieces && status.copies(piece) === 0 ? stream.spansOf(piece) : [];
+    if (spans.some(isLost)) {
+      hasGap = true;
+      if (!spans.every(isLost) && !status.done.hasRemainder(piece)) recoverable.push(piece);
+    } else {
+      if (hasGap && !isMoreComing) skipTo(piece);
+      isMoreComing = true;
     }
-    return status.state === "receiving";
+    if (inOrder) break;
   }
-
-  /** Finds the gaps that contain other files too. Also keeps the download moving: the read-ahead window stops at a gap. */
-  #survey(): { readonly recoverable: readonly number[]; readonly isMoreComing: boolean } {
-    const { stream, manifest, status, inOrder } = this.#options;
-    const isLost = ({ file }: { readonly file: number }): boolean => manifest.lostFiles.has(file);
-    const recoverable: number[] = [];
-    let [hasGap, isMoreComing] = [false, false];
-    for (let piece = 0; piece < stream.pieceCount; piece++) {
-      if (status.done.hasPiece(piece)) continue;
-      const spans = piece < manifest.hashedPieces && status.copies(piece) === 0 ? stream.spansOf(piece) : [];
-      if (spans.some(isLost)) {
-        hasGap = true;
-        if (!spans.every(isLost) && !status.done.hasRemainder(piece)) recoverable.push(piece);
-      } else {
-        if (hasGap && !isMoreComing) this.#skipTo(piece);
-        isMoreComing = true;
-      }
-      if (inOrder) break;
-    }
-    return { recoverable, isMoreComing };
-  }
-
-  #skipTo(piece: number): void {
-    if (piece !== this.#skippedTo) this.#options.skipTo(piece);
-    this.#skippedTo = piece;
-  }
-
-  async #recover(piece: number): Promise<void> {
-    const { status, pieces, remainders } = this.#options;
-    const remainder = await remainders.fetch(piece);
-    if (!remainder || status.state !== "receiving") return;
-    if (await pieces.storeRemainder(piece, remainder)) status.addPiece(piece, 0, remainder.omitted);
-  }
+  return { recoverable, isMoreComing };
 }

@@ -9,6 +9,7 @@ import type { Remainder } from "../format/remainder.ts";
 import type { ManifestExchange } from "./manifest-exchange.ts";
 import type { ShareSink, ShareSource } from "./ports.ts";
 import type { ShareManifest } from "./share-manifest.ts";
+import { singleFlight } from "./single-flight.ts";
 
 /*
  * The two ends of a piece's way: from the sender's files (`ShareSource`) to the engine, and from the engine of a receiver to its
@@ -38,8 +39,7 @@ const PARALLEL_FILES = 8;
 export class SenderPieces {
   readonly #options: SenderPiecesOptions;
   readonly #cache = new ByteCache<number>(SENDER_CACHE_BYTES);
-  /** Runs that are being read, by their first piece. */
-  readonly #reading = new Map<number, Promise<ReadonlyMap<number, Uint8Array>>>();
+  readonly #runAt = singleFlight((first) => this.#readRun(first));
 
   constructor(options: SenderPiecesOptions) {
     this.#options = options;
@@ -47,15 +47,8 @@ export class SenderPieces {
 
   /** Undefined when the piece cannot be read or has changed. */
   async read(piece: number): Promise<Uint8Array | undefined> {
-    const cached = this.#cache.get(piece);
-    if (cached) return cached;
     const first = piece - (piece % RUN_PIECES);
-    let reading = this.#reading.get(first);
-    if (!reading) {
-      reading = this.#readRun(first).finally(() => this.#reading.delete(first));
-      this.#reading.set(first, reading);
-    }
-    return (await reading).get(piece) ?? this.#readAlone(piece);
+    return this.#cache.get(piece) ?? (await this.#runAt(first)).get(piece) ?? this.#readAlone(piece);
   }
 
   /** The piece cannot be sent. Receivers stop waiting for it only if one of its files is reported as lost. */
@@ -151,7 +144,6 @@ interface ReceiverPiecesOptions {
 }
 
 const RECEIVER_CACHE_BYTES = 8 * MIB;
-const PARALLEL_CHECKS = 4;
 /** A verified piece as the engine gets it: it is on disk, and the engine does not need its bytes. */
 const NO_BYTES = new Uint8Array(0);
 const NEVER = new Promise<never>(() => undefined);
@@ -163,7 +155,7 @@ const NEVER = new Promise<never>(() => undefined);
 export class ReceiverPieces {
   readonly #options: ReceiverPiecesOptions;
   readonly #cache = new ByteCache<number>(RECEIVER_CACHE_BYTES);
-  readonly #reading = new Map<number, Promise<Uint8Array | undefined>>();
+  readonly #load = singleFlight((piece) => this.#readVerified(piece));
   /** Pieces that are on disk or being written. The zeros of a remainder must never replace their bytes. */
   readonly #whole = new Set<number>();
   readonly #remainderWrites = new Map<number, Promise<unknown>>();
@@ -199,32 +191,15 @@ export class ReceiverPieces {
 
   /** For uploads. Undefined when the piece is not on disk any more, or is damaged. */
   async read(piece: number): Promise<Uint8Array | undefined> {
-    const cached = this.#cache.get(piece);
-    if (cached) return cached;
-    let reading = this.#reading.get(piece);
-    if (!reading) {
-      reading = this.#readVerified(piece).finally(() => this.#reading.delete(piece));
-      this.#reading.set(piece, reading);
-    }
-    return reading;
+    return this.#cache.get(piece) ?? this.#load(piece);
   }
 
-  /** Verifies pieces [first, end) of an earlier visit, whose hashes must be known. Stops when `isActive` returns false. */
-  async checkStored(
-    first: number,
-    end: number,
-    { isActive, onValid }: { readonly isActive: () => boolean; readonly onValid: (piece: number) => void },
-  ): Promise<void> {
-    let next = first;
-    const check = async () => {
-      for (let piece = next++; piece < end && isActive(); piece = next++) {
-        const bytes = await this.#readDisk(piece);
-        if (!bytes || !(await this.#isValid(piece, bytes))) continue;
-        this.#whole.add(piece);
-        onValid(piece);
-      }
-    };
-    await Promise.all(Array.from({ length: PARALLEL_CHECKS }, check));
+  /** Verifies a piece of an earlier visit, whose hash must be known. */
+  async checkStored(piece: number): Promise<boolean> {
+    const bytes = await this.#readDisk(piece);
+    const isValid = bytes !== undefined && (await this.#isValid(piece, bytes));
+    if (isValid) this.#whole.add(piece);
+    return isValid;
   }
 
   async #store(piece: number, parts: readonly Uint8Array[]): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { forEachConcurrently } from "../../base/concurrency.ts";
 import { asRivuletError, RivuletError } from "../../base/errors.ts";
 import { someOf } from "../../base/names.ts";
 import { second } from "../../base/time.ts";
@@ -8,7 +9,7 @@ import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import type { FileStream } from "../format/file-stream.ts";
 import { readShareToken } from "../format/link.ts";
 import { deriveShareKeys, type ShareKeys } from "./keys.ts";
-import { LossRecovery } from "./loss-recovery.ts";
+import { recoverFromLosses } from "./loss-recovery.ts";
 import { ManifestExchange } from "./manifest-exchange.ts";
 import { ReceiverPieces } from "./pieces.ts";
 import type { ShareSink } from "./ports.ts";
@@ -16,7 +17,7 @@ import { runningShare, ShareStatus } from "./progress.ts";
 import { RemainderExchange } from "./remainder-exchange.ts";
 import type { RunningShare, ShareSettings } from "./share.ts";
 import { encodeManifest, ShareManifest } from "./share-manifest.ts";
-import { findPeers, openShareSwarm, openStream } from "./swarm.ts";
+import { openShareSwarm, openStream } from "./swarm.ts";
 
 interface ReceiveOptions<Sink extends ShareSink> {
   /** The fragment of the share URL. */
@@ -56,6 +57,7 @@ const STORE_INTERVAL_MS = second / 2;
 const HASHES_TIMEOUT_MS = 2 * second;
 /** Stored pieces are verified in this many steps. What one step finds missing is fetched during the next. */
 const CHECK_STEPS = 64;
+const PARALLEL_CHECKS = 4;
 /** By then the sender knows that this receiver has all that it can get. */
 const SETTLE_MS = 400;
 
@@ -151,7 +153,7 @@ class Receiver<Sink extends ShareSink> {
       onEvent: (event) => this.#onEngineEvent(event),
     });
     this.#swarm = swarm;
-    findPeers(swarm, this.#keys);
+    openStream(swarm, this.#keys);
     return swarm;
   }
 
@@ -192,16 +194,13 @@ class Receiver<Sink extends ShareSink> {
       const end = Math.min(storedPieces, first + step);
       // Without their hashes, these pieces could not be received either.
       await manifest.whenHashed(end);
-      let validPieces = 0;
-      await this.#pieces.checkStored(first, end, {
-        isActive: () => !this.#isOver,
-        onValid: (piece) => {
-          validPieces++;
-          swarm.input({ type: "found", content: this.#keys.content, piece });
-        },
+      const pieces = Array.from({ length: end - first }, (_, at) => first + at);
+      let isComplete = true;
+      await forEachConcurrently(pieces, PARALLEL_CHECKS, async (piece) => {
+        if (this.#isOver || !(await this.#pieces.checkStored(piece))) isComplete = false;
+        else swarm.input({ type: "found", content: this.#keys.content, piece });
       });
-      if (validPieces < end - first)
-        this.#want(swarm, stream.bytesOf(first).start, stream.bytesOf(end - 1).end);
+      if (!isComplete) this.#want(swarm, stream.bytesOf(first).start, stream.bytesOf(end - 1).end);
     }
   }
 
@@ -249,14 +248,15 @@ class Receiver<Sink extends ShareSink> {
   /** Tells the user when everything is here as it was shared, but the sender has newer files. */
   #reportOutdated(): void {
     const { stream, lostFiles } = this.#manifest;
-    if (stream && lostFiles.size > 0 && this.#status.state === "seeding")
-      this.#status.reportProblem(outdated(stream, [...lostFiles.keys()]));
+    if (!stream || lostFiles.size === 0 || this.#status.state !== "seeding") return;
+    const message = `Received as originally shared, but since changed at the sender: ${pathsOf(stream, lostFiles.keys())}.`;
+    this.#status.reportProblem(new RivuletError("file-changed", message));
   }
 
   /** Ends without the files that the sender has lost, once nothing else is missing. */
   async #recoverFromLosses(swarm: SwarmSession, stream: FileStream): Promise<void> {
-    let skipping: WantId | undefined;
-    const recovery = new LossRecovery({
+    let skipping: { readonly piece: number; readonly want: WantId } | undefined;
+    const isSettled = await recoverFromLosses({
       stream,
       manifest: this.#manifest,
       status: this.#status,
@@ -264,16 +264,22 @@ class Receiver<Sink extends ShareSink> {
       remainders: this.#remainders,
       inOrder: this.#options.inOrder ?? false,
       skipTo: (piece) => {
-        const earlier = skipping;
-        skipping = this.#want(swarm, stream.bytesOf(piece).start, stream.totalBytes);
-        if (earlier !== undefined) swarm.input({ type: "want-cancelled", want: earlier });
+        if (skipping?.piece === piece) return;
+        const want = this.#want(swarm, stream.bytesOf(piece).start, stream.totalBytes);
+        if (skipping) swarm.input({ type: "want-cancelled", want: skipping.want });
+        skipping = { piece, want };
       },
     });
-    if (!(await recovery.run())) return;
+    if (!isSettled) return;
     const missing = new Set([...stream.files.keys()].filter((file) => !this.#status.done.hasFile(file)));
     this.#remainders.settle();
     await Promise.all([(await this.#sink).finish((file) => !missing.has(file)), sleep(SETTLE_MS)]);
-    throw incomplete(stream, [...missing], this.#manifest.lostFiles);
+    const count = `${missing.size} of ${stream.files.length} files`;
+    const isAllLost = [...missing].every((file) => this.#manifest.lostFiles.has(file));
+    throw new RivuletError(
+      "files-missing",
+      `${count} did not arrive, because the sender changed or removed them${isAllLost ? "" : " or an adjacent file"}: ${pathsOf(stream, missing)}. Ask for a new link.`,
+    );
   }
 
   get #isOver(): boolean {
@@ -301,26 +307,6 @@ class Receiver<Sink extends ShareSink> {
   }
 }
 
-function incomplete(
-  { files }: FileStream,
-  missing: readonly number[],
-  lostFiles: ReadonlyMap<number, unknown>,
-): RivuletError {
-  const count = `${missing.length} of ${files.length} files`;
-  const which = missing.every((file) => lostFiles.has(file)) ? "them" : "them or an adjacent file";
-  return new RivuletError(
-    "files-missing",
-    `${count} did not arrive, because the sender changed or removed ${which}: ${pathsOf(files, missing)}. Ask for a new link.`,
-  );
-}
-
-function outdated({ files }: FileStream, changed: readonly number[]): RivuletError {
-  return new RivuletError(
-    "file-changed",
-    `Received as originally shared, but since changed at the sender: ${pathsOf(files, changed)}.`,
-  );
-}
-
-function pathsOf(files: FileStream["files"], indexes: readonly number[]): string {
-  return someOf(indexes.map((index) => `"${files[index]?.path}"`));
+function pathsOf({ files }: FileStream, indexes: Iterable<number>): string {
+  return someOf(Array.from(indexes, (index) => `"${files[index]?.path}"`));
 }

@@ -3,11 +3,12 @@ import { concatBytes, MIB } from "../../base/bytes.ts";
 import { violation } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { minute, second } from "../../base/time.ts";
-import { sleep } from "../../platform/timers.ts";
+import { resultWithin, sleep } from "../../platform/timers.ts";
 import { MAX_REMAINDER_PART_BYTES, type RemainderMessage } from "../format/messages.ts";
 import type { Remainder } from "../format/remainder.ts";
 import { type ExchangePeer, MAX_UNSENT_BYTES } from "./manifest-exchange.ts";
 import type { ShareManifest } from "./share-manifest.ts";
+import { singleFlight } from "./single-flight.ts";
 
 export type RemainderPeer = ExchangePeer<RemainderMessage>;
 
@@ -49,7 +50,11 @@ export class RemainderExchange {
   readonly #peers = new Map<RemainderPeer, PeerState>();
   /** Signed, as they are sent. */
   readonly #cache = new ByteCache<number>(CACHE_BYTES);
-  readonly #making = new Map<number, Promise<Uint8Array | undefined>>();
+  readonly #make = singleFlight(async (piece) => {
+    const signed = await this.#options.make?.(piece).catch(() => undefined);
+    if (signed) this.#cache.put(piece, signed);
+    return signed;
+  });
   #hasMetOldPeer = false;
   /** When the upload limit allows the next part. */
   #sendAt = 0;
@@ -130,19 +135,12 @@ export class RemainderExchange {
     }
   }
 
-  #request(peer: RemainderPeer, piece: number, offset: number): Promise<Part | undefined> {
-    return new Promise((resolve) => {
-      const requests = this.#peers.get(peer)?.requests;
-      if (!requests) return resolve(undefined);
-      const settle = (part?: Part): void => {
-        clearTimeout(timer);
-        requests.delete(piece);
-        resolve(part);
-      };
-      const timer = setTimeout(settle, REQUEST_TIMEOUT_MS);
-      requests.set(piece, settle);
-      peer.sendMessage({ type: "ask-remainder", piece, offset });
-    });
+  async #request(peer: RemainderPeer, piece: number, offset: number): Promise<Part | undefined> {
+    const requests = this.#peers.get(peer)?.requests;
+    if (!requests) return undefined;
+    const response = new Promise<Part | undefined>((resolve) => requests.set(piece, resolve));
+    peer.sendMessage({ type: "ask-remainder", piece, offset });
+    return resultWithin(REQUEST_TIMEOUT_MS, response).finally(() => requests.delete(piece));
   }
 
   async #respond(peer: RemainderPeer, { piece, offset }: Pick<Part, "piece" | "offset">): Promise<void> {
@@ -155,20 +153,5 @@ export class RemainderExchange {
     this.#sendAt = sendAt + (bytes.byteLength / uploadBytesPerSecond) * second;
     await sleep(sendAt - now());
     peer.sendMessage({ type: "remainder", piece, length: signed.byteLength, offset, bytes });
-  }
-
-  #make(piece: number): Promise<Uint8Array | undefined> | undefined {
-    const making =
-      this.#making.get(piece) ??
-      this.#options
-        .make?.(piece)
-        .catch(() => undefined)
-        .then((signed) => {
-          this.#making.delete(piece);
-          if (signed) this.#cache.put(piece, signed);
-          return signed;
-        });
-    if (making) this.#making.set(piece, making);
-    return making;
   }
 }

@@ -4,6 +4,7 @@ import { RivuletError } from "../../base/errors.ts";
 import type { ContentId } from "../../base/ids.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { CheckSignature, Signer } from "../../platform/secure/keys.ts";
+import { deferred } from "../../platform/timers.ts";
 import { PUBLIC_KEY_BYTES } from "../../protocol/handshake.ts";
 import { readListing, writeListing } from "../format/file-list.ts";
 import type { FileStream } from "../format/file-stream.ts";
@@ -41,7 +42,7 @@ export class ShareManifest {
   readonly #signedHashes: SignedHashes[] = [];
   readonly #lostFiles = new Map<number, LossReason>();
   readonly #signedLosses: SignedHashes[] = [];
-  #waiting: { readonly pieces: number; readonly resolve: () => void }[] = [];
+  #moreHashes = deferred();
 
   constructor(content: ContentId, keyPrint: Uint8Array) {
     this.#content = content;
@@ -90,9 +91,8 @@ export class ShareManifest {
   }
 
   /** Settles when the hashes of this many pieces are known, which may never happen. */
-  whenHashed(pieces: number): Promise<void> {
-    if (pieces <= this.#hashedPieces) return Promise.resolve();
-    return new Promise((resolve) => this.#waiting.push({ pieces, resolve }));
+  async whenHashed(pieces: number): Promise<void> {
+    while (this.#hashedPieces < pieces) await this.#moreHashes.promise;
   }
 
   /** For the sender: makes and signs the listing. */
@@ -181,9 +181,8 @@ export class ShareManifest {
     this.#hashes.set(signed.hashes, signed.first * HASH_BYTES);
     this.#signedHashes.push(signed);
     this.#hashedPieces += signed.hashes.byteLength / HASH_BYTES;
-    const waiting = this.#waiting;
-    this.#waiting = waiting.filter(({ pieces }) => pieces > this.#hashedPieces);
-    for (const { pieces, resolve } of waiting) if (pieces <= this.#hashedPieces) resolve();
+    this.#moreHashes.resolve();
+    this.#moreHashes = deferred();
   }
 
   #keepLosses(signed: SignedHashes): void {

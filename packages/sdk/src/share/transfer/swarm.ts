@@ -142,24 +142,17 @@ function passwordWrong(by: "us" | "them"): RivuletError {
   return new RivuletError("password-wrong", `${what}. Nothing was sent.`);
 }
 
-/** Looks for peers. The id of a share is enough for that; its files become known later. */
-export function findPeers(swarm: SwarmSession, { content }: ShareKeys): void {
-  const geometry = new Geometry();
-  swarm.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry), origin: false });
-}
-
-/** Opens the share for transfers, as one resource: the stream of all its files. */
-export function openStream(swarm: SwarmSession, { content }: ShareKeys, stream: FileStream): void {
-  const { totalBytes: sizeBytes, pieceBytes } = stream;
-  const resource = {
+/** Opens the share as one resource: the stream of all its files. Until that is known, its id is enough to find peers. */
+export function openStream(swarm: SwarmSession, { content }: ShareKeys, stream?: FileStream): void {
+  const resource = stream && {
     path: "share",
-    sizeBytes,
-    pieceBytes,
+    sizeBytes: stream.totalBytes,
+    pieceBytes: stream.pieceBytes,
     mediaType: undefined,
     // The manifest has the hashes; the engine does not need them.
     root: new Uint8Array(HASH_BYTES),
     hashes: new Uint8Array(0),
   };
-  const geometry = new Geometry({ base: undefined, resources: [resource] });
+  const geometry = new Geometry(resource && { base: undefined, resources: [resource] });
   swarm.input({ type: "content-added", content, geometry, have: emptyBitfield(geometry), origin: false });
 }
