@@ -6,7 +6,7 @@ import { HASH_BYTES } from "../content/limits.ts";
 import { pieceBytesFor, type Resource } from "../content/manifest.ts";
 import { merkleRoot } from "../content/merkle.ts";
 import { fingerprint, type ListedFile, unreadable } from "../platform/node/listed-file.ts";
-import { readAhead, readFully } from "../share/terminal/open-files.ts";
+import { readAhead, readFully } from "../share/terminal/file-reads.ts";
 
 interface HashOptions {
   readonly file: ListedFile;

@@ -4,7 +4,8 @@ import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
-import { OpenFiles, readFully } from "../share/terminal/open-files.ts";
+import { readFully } from "../share/terminal/file-reads.ts";
+import { OpenFiles } from "../share/transfer/open-files.ts";
 import type { Terminal } from "./command.ts";
 import { startProgress } from "./progress.ts";
 

@@ -1,11 +1,11 @@
 import { attempt } from "../../base/attempt.ts";
 import { concatBytes, equalBytes, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { second } from "../../base/time.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import { webCryptoSha256 } from "../../platform/crypto.ts";
 import { leftOutProblems } from "../format/file-list.ts";
 import { type FileSpan, type FileStream, NO_HASH, type SharedFile } from "../format/file-stream.ts";
+import { inBatches } from "../transfer/hash-batches.ts";
 import { WatchedFiles } from "../transfer/watched-files.ts";
 import { readProblem } from "./disk-errors.ts";
 import type { SelectedFile, SelectedFiles } from "./selected-files.ts";
@@ -181,46 +181,26 @@ interface HashingOptions {
   readonly onSpans?: ((hashed: HashedSpans) => void) | undefined;
 }
 
-const BATCH_INTERVAL_MS = 0.2 * second;
-const MAX_BATCH_HASHES = 512;
-
 /**
  * Runs in the worker. Returns the SHA-256 of each piece in order, 32 bytes each: the first immediately, the others in batches.
  * `NO_HASH` stands for a piece that cannot be read.
  */
-export async function* hashPieces(
-  files: readonly SelectedFile[],
-  stream: FileStream,
-  options: HashingOptions,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  let batch: Uint8Array[] = [];
-  let sentAt = Number.NEGATIVE_INFINITY;
-  for await (const hashes of hashBlocks(files, stream, options)) {
-    batch.push(...hashes);
-    const now = performance.now();
-    if (now - sentAt < BATCH_INTERVAL_MS && batch.length < MAX_BATCH_HASHES) continue;
-    yield concatBytes(batch);
-    batch = [];
-    sentAt = now;
-  }
-  if (batch.length > 0) yield concatBytes(batch);
+export function hashPieces(files: readonly SelectedFile[], stream: FileStream, options: HashingOptions) {
+  return inBatches(hashBlocks(files, stream, options), options.signal);
 }
 
 /** Pieces are read in blocks of this size, because each read costs about a millisecond besides its bytes. */
 const BLOCK_BYTES = 4 * MIB;
-/** One block is read while another is hashed. */
-const PARALLEL_BLOCKS = 2;
 
 async function* hashBlocks(
   files: readonly SelectedFile[],
   stream: FileStream,
-  { signal, onBlock, onSpans }: HashingOptions,
+  { onBlock, onSpans }: HashingOptions,
 ): AsyncGenerator<Uint8Array[], void, undefined> {
   const { pieceBytes, pieceCount } = stream;
   const sha256 = webCryptoSha256();
   /** Blocks take turns with these buffers, unless `onBlock` takes the bytes away. */
-  const buffers: (ArrayBuffer | undefined)[] = [];
-  let turn = 0;
+  const buffers: ArrayBuffer[] = [];
 
   const hashBytes = async (piece: number, bytes: Uint8Array): Promise<Uint8Array> => {
     const spans = onSpans ? stream.spansOf(piece) : [];
@@ -234,27 +214,18 @@ async function* hashBlocks(
     return sha256(bytes);
   };
 
-  const hashPiece = async (piece: number): Promise<Uint8Array> => {
-    const range = stream.bytesOf(piece);
-    const bytes = await readRange(files, stream, range).catch(() => undefined);
-    if (!bytes) return NO_HASH;
-    const hash = await hashBytes(piece, bytes);
-    onBlock?.(bytes, range.start);
-    return hash;
-  };
-
   const hashBlock = async (first: number, end: number): Promise<Uint8Array[]> => {
     const start = first * pieceBytes;
-    const slot = turn++ % PARALLEL_BLOCKS;
     const memory = onBlock
       ? undefined
-      : (buffers[slot] ?? new ArrayBuffer(Math.max(BLOCK_BYTES, pieceBytes)));
+      : (buffers.pop() ?? new ArrayBuffer(Math.max(BLOCK_BYTES, pieceBytes)));
     const range = { start, end: stream.bytesOf(end - 1).end, memory };
     const block = await readRange(files, stream, range).catch(() => undefined);
     if (!block) {
+      if (end - first === 1) return [NO_HASH];
       // A file in the block is lost; pieces without it can still be hashed.
       const hashes: Uint8Array[] = [];
-      for (let piece = first; piece < end; piece++) hashes.push(await hashPiece(piece));
+      for (let piece = first; piece < end; piece++) hashes.push(...(await hashBlock(piece, piece + 1)));
       return hashes;
     }
     const hashes = await Promise.all(
@@ -262,26 +233,21 @@ async function* hashBlocks(
         hashBytes(first + at, block.subarray(at * pieceBytes, (at + 1) * pieceBytes)),
       ),
     );
-    buffers[slot] = block.buffer;
-    onBlock?.(block, start);
+    if (onBlock) onBlock(block, start);
+    else buffers.push(block.buffer);
     return hashes;
   };
 
-  const pending: Promise<Uint8Array[]>[] = [];
-  let next = 0;
-  while (next < pieceCount || pending.length > 0) {
-    while (next < pieceCount && pending.length < PARALLEL_BLOCKS) {
-      // The first piece is a block of its own, because a receiver may be waiting for it.
-      const count = next === 0 ? 1 : Math.max(1, Math.floor(BLOCK_BYTES / pieceBytes));
-      const end = Math.min(pieceCount, next + count);
-      const hashing = hashBlock(next, end);
-      // An error is thrown when the block's turn comes; until then it must not count as unhandled.
-      hashing.catch(() => undefined);
-      pending.push(hashing);
-      next = end;
-    }
-    const hashes = await pending.shift();
-    if (signal.aborted) throw new RivuletError("aborted", "Hashing was stopped.");
-    if (hashes) yield hashes;
+  const blockPieces = Math.max(1, Math.floor(BLOCK_BYTES / pieceBytes));
+  let previous: Promise<Uint8Array[]> | undefined;
+  // The first piece is a block of its own, because a receiver may be waiting for it.
+  for (let first = 0, end = 1; first < pieceCount; first = end, end += blockPieces) {
+    // One block is read while another is hashed.
+    const hashing = hashBlock(first, Math.min(end, pieceCount));
+    // An error is thrown when the block's turn comes; until then it must not count as unhandled.
+    hashing.catch(() => undefined);
+    if (previous) yield await previous;
+    previous = hashing;
   }
+  if (previous) yield await previous;
 }

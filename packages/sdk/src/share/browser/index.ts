@@ -1,7 +1,8 @@
+import { attempt } from "../../base/attempt.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { minute } from "../../base/time.ts";
+import { randomBytes } from "../../platform/crypto.ts";
 import { checkRules } from "../../platform/option-rules.ts";
-import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { browserPlatform } from "../../platform/peer-platform.ts";
 import { startTimer } from "../../platform/tracker/connection.ts";
 import { pageUrl } from "../../platform/urls.ts";
@@ -21,6 +22,7 @@ import type {
   ShareOptions,
 } from "./api.ts";
 import { BrowserShareSource } from "./file-source.ts";
+import { pageShare } from "./page-share.ts";
 import { openShareSink, receivedShare } from "./received-share.ts";
 import { keepScreenOn } from "./screen-lock.ts";
 import { selectFiles } from "./selected-files.ts";
@@ -59,22 +61,7 @@ export async function share(
       () => worker.close(),
       () => undefined,
     );
-    const unwatch = watchPageEnd({ onEnd: () => running.leave() });
-    return {
-      link: link.href,
-      get files() {
-        return running.files;
-      },
-      get progress() {
-        return running.progress;
-      },
-      on: running.on,
-      stop: async () => {
-        unwatch();
-        await running.stop();
-        worker.close();
-      },
-    };
+    return Object.assign(pageShare(running, worker).share, { link: link.href });
   } catch (error) {
     worker.close();
     throw error;
@@ -135,7 +122,6 @@ function codePlatform(): CodePlatform {
   const { WebSocket } = globalThis;
   if (!WebSocket)
     throw new RivuletError("unsupported-browser", "WebSocket is not available in this environment.");
-  const randomBytes = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
   return { WebSocket, startTimer, epochNow: Date.now, randomBytes };
 }
 
@@ -153,19 +139,10 @@ declare const SHARE_WORKER_CODE: string | undefined;
 /** Some bundlers leave the worker's file behind. It is tried first all the same: a CSP may forbid `blob:`. */
 function openWorker({ workerUrl }: ShareOptions): ShareWorker {
   if (workerUrl) return new ShareWorker(workerUrl);
-  return new ShareWorker(
-    defaultWorkerUrl(),
-    typeof SHARE_WORKER_CODE === "string" ? SHARE_WORKER_CODE : undefined,
-  );
-}
-
-function defaultWorkerUrl(): URL | string {
-  try {
-    return new URL("./rivulet-share-worker.js", import.meta.url);
-  } catch {
-    // A bundle that is no module has no URL of its own.
-    return "/rivulet-share-worker.js";
-  }
+  const code = typeof SHARE_WORKER_CODE === "string" ? SHARE_WORKER_CODE : undefined;
+  // A bundle that is no module has no URL of its own.
+  const beside = attempt(() => new URL("./rivulet-share-worker.js", import.meta.url));
+  return new ShareWorker(beside ?? "/rivulet-share-worker.js", code);
 }
 
 function parsePage(page: string | URL): URL {

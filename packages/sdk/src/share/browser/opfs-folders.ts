@@ -29,12 +29,10 @@ export async function claimFolder(id: string): Promise<ClaimedFolder> {
     const root = await rootFolder();
     const folder = await root.getDirectoryHandle(id, { create: true });
     const used = await openWhenFree(await folder.getFileHandle(USED, { create: true }));
-    try {
-      await writeUseTime(used);
-    } catch (cause) {
+    await writeUseTime(used).catch(async (cause: unknown) => {
       await used.close();
       throw cause;
-    }
+    });
     return { folder, used };
   } catch (cause) {
     if (nameOfError(cause) === "NoModificationAllowedError") {
@@ -122,13 +120,8 @@ async function rootFolder(): Promise<FileSystemDirectoryHandle> {
 /** The error for a browser that has no disk for this page. A full disk is another error. */
 function noDisk(cause: unknown): unknown {
   if (cause instanceof RivuletError || nameOfError(cause) === "QuotaExceededError") return cause;
-  return new RivuletError(
-    "storage-unavailable",
-    `Disk storage (OPFS) is unavailable to this page: ${cause}`,
-    {
-      cause,
-    },
-  );
+  const message = `Disk storage (OPFS) is unavailable to this page: ${cause}`;
+  return new RivuletError("storage-unavailable", message, { cause });
 }
 
 /**

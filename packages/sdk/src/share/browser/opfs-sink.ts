@@ -132,19 +132,14 @@ export class Volumes {
 
   constructor(stream: FileStream) {
     let isLastShared = false;
-    for (const { sizeBytes } of stream.files) {
+    for (const [file, { sizeBytes }] of stream.files.entries()) {
+      if (sizeBytes === 0) continue;
       const isShared = sizeBytes < OWN_VOLUME_BYTES;
-      const last = this.sizes.length - 1;
-      const from = this.sizes[last] ?? 0;
-      if (sizeBytes === 0) this.#locations.push(undefined);
-      else if (isShared && isLastShared && from + sizeBytes <= MAX_SHARED_VOLUME_BYTES) {
-        this.sizes[last] = from + sizeBytes;
-        this.#locations.push({ volume: last, from, to: from + sizeBytes, isShared });
-      } else {
-        this.sizes.push(sizeBytes);
-        this.#locations.push({ volume: last + 1, from: 0, to: sizeBytes, isShared });
-        isLastShared = isShared;
-      }
+      const fits = (this.sizes[this.sizes.length - 1] ?? 0) + sizeBytes <= MAX_SHARED_VOLUME_BYTES;
+      const from = isShared && isLastShared && fits ? (this.sizes.pop() ?? 0) : 0;
+      this.#locations[file] = { volume: this.sizes.length, from, to: from + sizeBytes, isShared };
+      this.sizes.push(from + sizeBytes);
+      isLastShared = isShared;
     }
   }
 

@@ -2,6 +2,7 @@ import { equalBytes, MIB } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { webCryptoSha256 } from "../../platform/crypto.ts";
 import { FileStream } from "../format/file-stream.ts";
+import { OpenFiles } from "../transfer/open-files.ts";
 import { nameOfError, writeProblem } from "./disk-errors.ts";
 import {
   type ClaimedFolder,
@@ -14,6 +15,10 @@ import {
 
 const MANIFEST_FILE = "description";
 const LENGTH_BYTES = 4;
+/** Browsers and operating systems allow some hundreds. */
+const MAX_OPEN_VOLUMES = 32;
+/** The most that a power failure can cost. */
+const MAX_UNFLUSHED_BYTES = 32 * MIB;
 
 /**
  * One share in the browser's private file system (OPFS), where writing is fastest in a worker. Files go there first, because a
@@ -24,7 +29,12 @@ const LENGTH_BYTES = 4;
 export class OpfsShare {
   readonly #id: string;
   readonly #claimed: ClaimedFolder;
-  #opened: { readonly stream: FileStream; readonly volumes: VolumeFiles } | undefined;
+  #opened: { readonly stream: FileStream; readonly folder: FileSystemDirectoryHandle } | undefined;
+  readonly #volumes = new OpenFiles((volume) => this.#openVolume(volume), MAX_OPEN_VOLUMES);
+  /** The volumes that are on disk. */
+  readonly #existing = new Set<number>();
+  readonly #unflushed = new Set<SyncHandle>();
+  #unflushedBytes = 0;
   /** A file allows one handle at a time, so all operations run one after another. */
   #lastOperation: Promise<unknown> = Promise.resolve();
   /** One buffer for all pieces: new memory for each costs more than copying into this. */
@@ -72,15 +82,15 @@ export class OpfsShare {
   open(volumeSizes: readonly number[], pieceBytes: number): Promise<number> {
     return this.#inTurn("The files", async () => {
       const folder = await this.#claimed.folder.getDirectoryHandle("data", { create: true });
-      const volumes = await VolumeFiles.in(folder, () => void writeUseTime(this.#claimed.used));
+      for await (const name of folder.keys()) this.#existing.add(Number(name));
       // A piece is found in the volumes as it is in files.
       const stream = new FileStream(
         volumeSizes.map((sizeBytes, volume) => ({ path: String(volume), sizeBytes })),
         pieceBytes,
       );
-      this.#opened = { stream, volumes };
+      this.#opened = { stream, folder };
       for (let volume = volumeSizes.length - 1; volume >= 0; volume--) {
-        const storedBytes = Math.min(await volumes.sizeOf(volume), volumeSizes[volume] ?? 0);
+        const storedBytes = Math.min(await this.#sizeOf(volume), volumeSizes[volume] ?? 0);
         if (storedBytes > 0) return Math.ceil((stream.startOf(volume) + storedBytes) / pieceBytes);
       }
       return 0;
@@ -89,9 +99,8 @@ export class OpfsShare {
 
   storedBytes(): Promise<number> {
     return this.#inTurn("The files", async () => {
-      const { stream, volumes } = this.#files();
       let sum = 0;
-      for (let volume = 0; volume < stream.files.length; volume++) sum += await volumes.sizeOf(volume);
+      for (const volume of this.#files().stream.files.keys()) sum += await this.#sizeOf(volume);
       return sum;
     });
   }
@@ -99,12 +108,11 @@ export class OpfsShare {
   /** Undefined when the piece is incomplete. */
   read(piece: number): Promise<Uint8Array | undefined> {
     return this.#inTurn(`Piece ${piece}`, async () => {
-      const { stream, volumes } = this.#files();
+      const { stream } = this.#files();
       const bytes = new Uint8Array(stream.lengthOf(piece));
       for (const { file: volume, offset, from, to } of stream.spansOf(piece)) {
         const part = bytes.subarray(offset, offset + to - from);
-        const handle = await volumes.toRead(volume);
-        if (handle?.read(part, { at: from }) !== part.byteLength) return undefined;
+        if (!(await this.#readAt(volume, part, from))) return undefined;
       }
       return bytes;
     });
@@ -116,12 +124,16 @@ export class OpfsShare {
       const bytes = this.#join(parts);
       if (!equalBytes(await this.#sha256(bytes), hash)) return false;
 
-      const { stream, volumes } = this.#files();
+      const { stream } = this.#files();
       for (const { file: volume, offset, from, to } of stream.spansOf(piece)) {
         const part = bytes.subarray(offset, offset + to - from);
-        writeAt(await volumes.toWrite(volume), part, from);
+        await this.#volumes.use(volume, ({ handle }) => {
+          this.#unflushed.add(handle);
+          writeAt(handle, part, from);
+        });
       }
-      await volumes.flushIfDue(bytes.byteLength);
+      this.#unflushedBytes += bytes.byteLength;
+      if (this.#unflushedBytes >= MAX_UNFLUSHED_BYTES) await this.#flush();
       return true;
     });
   }
@@ -141,19 +153,22 @@ export class OpfsShare {
   readVolume(volume: number, from: number, to: number): Promise<Uint8Array | undefined> {
     return this.#inTurn("A file", async () => {
       const bytes = new Uint8Array(to - from);
-      const handle = await this.#files().volumes.toRead(volume);
-      return handle?.read(bytes, { at: from }) === bytes.byteLength ? bytes : undefined;
+      return (await this.#readAt(volume, bytes, from)) ? bytes : undefined;
     });
   }
 
   /** The volume as a file on disk. It can be read until something is written to the volume. */
   volumeFile(volume: number): Promise<File> {
-    return this.#inTurn("A file", () => this.#files().volumes.file(volume));
+    return this.#inTurn("A file", async () => {
+      // Some systems change the file's date when the handle is closed, and then the `File` could not be read.
+      await this.#volumes.forget(volume);
+      return (await this.#fileOf(volume)).getFile();
+    });
   }
 
   finish(): Promise<void> {
     return this.#inTurn("The files", async () => {
-      await this.#opened?.volumes.closeAll();
+      await this.#volumes.close();
       await writeUseTime(this.#claimed.used);
       await this.#claimed.used.flush();
     });
@@ -161,10 +176,9 @@ export class OpfsShare {
 
   close(): Promise<void> {
     return this.#inTurn("The files", async () => {
-      const opened = this.#opened;
       this.#opened = undefined;
       try {
-        await opened?.volumes.closeAll();
+        await this.#volumes.close();
         await writeUseTime(this.#claimed.used);
       } finally {
         await this.#claimed.used.close();
@@ -177,7 +191,34 @@ export class OpfsShare {
     await deleteFolder(this.#id).catch((cause: unknown) => Promise.reject(writeProblem("The files", cause)));
   }
 
-  #files(): { readonly stream: FileStream; readonly volumes: VolumeFiles } {
+  async #readAt(volume: number, into: Uint8Array, at: number): Promise<boolean> {
+    if (!this.#existing.has(volume)) return false;
+    return this.#volumes.use(volume, ({ handle }) => handle.read(into, { at }) === into.byteLength);
+  }
+
+  async #sizeOf(volume: number): Promise<number> {
+    return this.#existing.has(volume) ? this.#volumes.use(volume, ({ handle }) => handle.getSize()) : 0;
+  }
+
+  async #flush(): Promise<void> {
+    this.#unflushedBytes = 0;
+    for (const handle of this.#unflushed) await handle.flush();
+    this.#unflushed.clear();
+    void writeUseTime(this.#claimed.used);
+  }
+
+  async #openVolume(volume: number): Promise<{ readonly handle: SyncHandle; close(): Promise<void> }> {
+    const handle = await syncHandle(await this.#fileOf(volume));
+    this.#existing.add(volume);
+    const flush = async () => (this.#unflushed.delete(handle) ? handle.flush() : undefined);
+    return { handle, close: () => flush().finally(() => handle.close()) };
+  }
+
+  #fileOf(volume: number): Promise<FileSystemFileHandle> {
+    return this.#files().folder.getFileHandle(String(volume), { create: true });
+  }
+
+  #files(): { readonly stream: FileStream; readonly folder: FileSystemDirectoryHandle } {
     if (!this.#opened) throw new RivuletError("file-unwritable", "The share is not open.");
     return this.#opened;
   }
@@ -190,108 +231,4 @@ export class OpfsShare {
     this.#lastOperation = result.catch(() => undefined);
     return result;
   }
-}
-
-/** Browsers and operating systems allow some hundreds. */
-const MAX_OPEN_VOLUMES = 32;
-/** The most that a power failure can cost. */
-const MAX_UNFLUSHED_BYTES = 32 * MIB;
-
-interface OpenVolume {
-  readonly handle: SyncHandle;
-  isDirty: boolean;
-}
-
-/** The volumes of one share, by number. The last ones that were used stay open. Calls must not overlap. */
-class VolumeFiles {
-  readonly #folder: FileSystemDirectoryHandle;
-  readonly #onFlushed: () => void;
-  /** Names of the existing files. */
-  readonly #names = new Set<string>();
-  /** In order of use: the first is the least recently used. */
-  readonly #open = new Map<number, OpenVolume>();
-  #unflushedBytes = 0;
-
-  private constructor(folder: FileSystemDirectoryHandle, onFlushed: () => void) {
-    this.#folder = folder;
-    this.#onFlushed = onFlushed;
-  }
-
-  static async in(folder: FileSystemDirectoryHandle, onFlushed: () => void): Promise<VolumeFiles> {
-    const volumes = new VolumeFiles(folder, onFlushed);
-    for await (const name of folder.keys()) volumes.#names.add(name);
-    return volumes;
-  }
-
-  /** Undefined when the volume does not exist. */
-  async toRead(volume: number): Promise<SyncHandle | undefined> {
-    return this.#names.has(String(volume)) ? (await this.#openVolume(volume)).handle : undefined;
-  }
-
-  /** Creates the volume when it does not exist. */
-  async toWrite(volume: number): Promise<SyncHandle> {
-    const open = await this.#openVolume(volume);
-    open.isDirty = true;
-    return open.handle;
-  }
-
-  /** To be called after each write. */
-  async flushIfDue(writtenBytes: number): Promise<void> {
-    this.#unflushedBytes += writtenBytes;
-    if (this.#unflushedBytes < MAX_UNFLUSHED_BYTES) return;
-    this.#unflushedBytes = 0;
-    for (const open of this.#open.values()) await flush(open);
-    this.#onFlushed();
-  }
-
-  async file(volume: number): Promise<File> {
-    // Some systems change the file's date when the handle is closed, and then the `File` could not be read.
-    await this.#close(volume);
-    const file = await this.#folder.getFileHandle(String(volume), { create: true });
-    return file.getFile();
-  }
-
-  /** 0 when the volume does not exist. */
-  async sizeOf(volume: number): Promise<number> {
-    return (await (await this.toRead(volume))?.getSize()) ?? 0;
-  }
-
-  async closeAll(): Promise<void> {
-    for (const volume of [...this.#open.keys()]) await this.#close(volume);
-  }
-
-  async #openVolume(volume: number): Promise<OpenVolume> {
-    const known = this.#open.get(volume);
-    if (known) {
-      this.#open.delete(volume);
-      this.#open.set(volume, known);
-      return known;
-    }
-    for (const [leastRecent] of this.#open) {
-      if (this.#open.size < MAX_OPEN_VOLUMES) break;
-      await this.#close(leastRecent);
-    }
-    const name = String(volume);
-    const file = await this.#folder.getFileHandle(name, { create: true });
-    const open = { handle: await syncHandle(file), isDirty: false };
-    this.#names.add(name);
-    this.#open.set(volume, open);
-    return open;
-  }
-
-  async #close(volume: number): Promise<void> {
-    const open = this.#open.get(volume);
-    if (!open) return;
-    this.#open.delete(volume);
-    try {
-      await flush(open);
-    } finally {
-      await open.handle.close();
-    }
-  }
-}
-
-async function flush(open: OpenVolume): Promise<void> {
-  if (open.isDirty) await open.handle.flush();
-  open.isDirty = false;
 }

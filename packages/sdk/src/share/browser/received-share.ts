@@ -1,11 +1,11 @@
 import { RivuletError } from "../../base/errors.ts";
-import { watchPageEnd } from "../../platform/page-lifecycle.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { ReceivingShare } from "../transfer/receive.ts";
 import type { RunningShare } from "../transfer/share.ts";
 import type { ReceivedShare } from "./api.ts";
 import { MemoryShareSink } from "./memory-sink.ts";
 import { OpfsShareSink } from "./opfs-sink.ts";
+import { pageShare } from "./page-share.ts";
 import { saveInto } from "./save-into.ts";
 import type { ShareWorker } from "./worker-client.ts";
 import { zipFile } from "./zip.ts";
@@ -30,32 +30,18 @@ export async function openShareSink(worker: ShareWorker, share: string): Promise
 /** Adds what a page can do with the files: read, save and archive them. */
 export function receivedShare(running: ReceivingShare<BrowserSink>, worker: ShareWorker): ReceivedShare {
   const { sink } = running;
-  const unwatch = watchPageEnd({ onEnd: () => running.leave() });
-  /** The worker closes last, because it has the files open. */
-  const end = async (ending: Promise<void>) => {
-    unwatch();
-    await ending;
-    worker.close();
-  };
+  const { share, end } = pageShare(running, worker);
   const file = async (index: number) => (running.has(index) ? sink.file(index) : undefined);
   /** Waits for the file. Undefined when the sender has lost it and everything else is here. */
   const fileWhenComplete = async (index: number) => {
     await until(running, "file", () => running.has(index)).catch(ignoreMissingFiles);
     return file(index);
   };
-  return {
-    get files() {
-      return running.files;
-    },
-    get progress() {
-      return running.progress;
-    },
-    on: running.on,
+  return Object.assign(share, {
     done: running.done,
-    stop: () => end(running.stop()),
     discard: () => end(running.stop(() => sink.remove())),
     file,
-    saveTo: async (folder) => {
+    saveTo: async (folder: FileSystemDirectoryHandle) => {
       await until(running, "files", () => running.files.length > 0);
       const { files, folders } = running.stream;
       await saveInto({ folder, files, folders, file: fileWhenComplete });
@@ -66,7 +52,7 @@ export function receivedShare(running: ReceivingShare<BrowserSink>, worker: Shar
       const name = `${archiveName(files[0]?.path ?? "")}.zip`;
       return zipFile({ name, files, folders, modes, file: fileWhenComplete, worker });
     },
-  };
+  });
 }
 
 /** Waits for a condition that comes with this event. Rejects when it will never hold. */

@@ -45,7 +45,11 @@ export class FolderWriter {
       const last = names.pop() as string;
       const folder = await this.#folder(names);
       const handle = await withAllowedName(last, (name) => createFile(folder, name));
-      await fill(folder, handle, file);
+      const fill = async () => file.stream().pipeTo(await handle.createWritable());
+      await fill().catch(async (cause: unknown) => {
+        await removeWhenFree(folder, handle.name);
+        throw cause;
+      });
     } catch (cause) {
       throw writeProblem(`"${path}"`, cause);
     }
@@ -76,16 +80,13 @@ export class FolderWriter {
 async function createFile(folder: FileSystemDirectoryHandle, name: string): Promise<FileSystemFileHandle> {
   for (let number = 1; ; number++) {
     const candidate = numbered(name, number);
-    const isTaken = await folder.getFileHandle(candidate).then(
-      () => true,
-      (cause: unknown) => {
-        if (nameOfError(cause) === "NotFoundError") return false;
-        // A folder has this name.
-        if (nameOfError(cause) === "TypeMismatchError") return true;
-        throw cause;
-      },
-    );
-    if (!isTaken) return folder.getFileHandle(candidate, { create: true });
+    try {
+      await folder.getFileHandle(candidate);
+    } catch (cause) {
+      if (nameOfError(cause) === "NotFoundError") return folder.getFileHandle(candidate, { create: true });
+      // That one means that a folder has this name.
+      if (nameOfError(cause) !== "TypeMismatchError") throw cause;
+    }
   }
 }
 
@@ -114,19 +115,6 @@ async function withAllowedName<T>(name: string, make: (name: string) => Promise<
     } catch (cause) {
       if (nameOfError(cause) !== "TypeError" || candidates.length === 0) throw cause;
     }
-  }
-}
-
-async function fill(
-  folder: FileSystemDirectoryHandle,
-  handle: FileSystemFileHandle,
-  file: File,
-): Promise<void> {
-  try {
-    await file.stream().pipeTo(await handle.createWritable());
-  } catch (cause) {
-    await removeWhenFree(folder, handle.name);
-    throw cause;
   }
 }
 

@@ -9,7 +9,7 @@ const IDLE_MS = 60_000;
  */
 export function keepScreenOn({ on }: Pick<RunningShare, "on">): void {
   if (!("wakeLock" in navigator)) return;
-  const lock = new ScreenLock();
+  const setWanted = screenLock();
   let transferredBytes = 0;
   let idleTimer: ReturnType<typeof setTimeout> | undefined;
   on("progress", (progress) => {
@@ -18,8 +18,8 @@ export function keepScreenOn({ on }: Pick<RunningShare, "on">): void {
     if (bytes === transferredBytes && !isOver) return;
     transferredBytes = bytes;
     clearTimeout(idleTimer);
-    if (!isOver) idleTimer = setTimeout(() => lock.setWanted(false), IDLE_MS);
-    lock.setWanted(!isOver);
+    if (!isOver) idleTimer = setTimeout(() => setWanted(false), IDLE_MS);
+    setWanted(!isOver);
   });
 }
 
@@ -28,31 +28,23 @@ function isTransferOver({ state, peers }: ShareProgress): boolean {
   return state === "failed" || state === "stopped";
 }
 
-class ScreenLock {
-  #isWanted = false;
-  #lock: WakeLockSentinel | undefined;
+function screenLock(): (isWanted: boolean) => void {
+  let isWanted = false;
   /** Requests and releases run one after another, so that no lock is forgotten. */
-  #updated: Promise<void> = Promise.resolve();
-
-  setWanted(isWanted: boolean): void {
-    if (this.#isWanted === isWanted) return;
-    this.#isWanted = isWanted;
-    // Browsers release the lock when the page is hidden, and grant none while it is.
-    if (isWanted) document.addEventListener("visibilitychange", this.#scheduleUpdate);
-    else document.removeEventListener("visibilitychange", this.#scheduleUpdate);
-    this.#scheduleUpdate();
-  }
-
-  readonly #scheduleUpdate = (): void => {
-    this.#updated = this.#updated.then(() => this.#update());
+  let lock = Promise.resolve<WakeLockSentinel | undefined>(undefined);
+  const update = (): void => {
+    lock = lock.then(async (held) => {
+      if (!isWanted) return void (await held?.release());
+      if (document.visibilityState !== "visible" || held?.released === false) return held;
+      return navigator.wakeLock.request("screen").catch(() => undefined);
+    });
   };
-
-  async #update(): Promise<void> {
-    if (!this.#isWanted) {
-      await this.#lock?.release();
-      this.#lock = undefined;
-    } else if (document.visibilityState === "visible" && this.#lock?.released !== false) {
-      this.#lock = await navigator.wakeLock.request("screen").catch(() => undefined);
-    }
-  }
+  return (wanted) => {
+    if (isWanted === wanted) return;
+    isWanted = wanted;
+    // Browsers release the lock when the page is hidden, and grant none while it is.
+    if (isWanted) document.addEventListener("visibilitychange", update);
+    else document.removeEventListener("visibilitychange", update);
+    update();
+  };
 }

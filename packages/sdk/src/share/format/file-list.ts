@@ -68,20 +68,13 @@ function readModes(groups: unknown, files: readonly SharedFile[], folders: Reado
  * @throws RivuletError `share-malformed`.
  */
 export function readListing(bytes: Uint8Array): FileStream {
-  let value: unknown;
+  let value: Readonly<Record<string, unknown>> | null;
   try {
     value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
   } catch (cause) {
     throw malformed("is not JSON", cause);
   }
-  const {
-    rivuletShare,
-    pieceLength,
-    files,
-    folders = [],
-    executable = [],
-    modes,
-  } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  const { rivuletShare, pieceLength, files, folders = [], executable = [], modes } = value ?? {};
   if (rivuletShare !== VERSION) throw malformed("has an unsupported version");
   if (
     !isNatural(pieceLength) ||
@@ -182,7 +175,7 @@ export class UniquePaths {
   }
 }
 
-function freePath(folder: string, name: string, isTaken: (path: string) => boolean): string {
+export function freePath(folder: string, name: string, isTaken: (path: string) => boolean): string {
   for (let number = 1; ; number++) {
     const path = folder === "" ? numbered(name, number) : `${folder}/${numbered(name, number)}`;
     if (!isTaken(path)) return path;
@@ -206,6 +199,10 @@ export function namesOf(path: string): string[] {
   if (names.length === 0 || names.includes(".."))
     throw new RivuletError("bad-option", `"${path}" is not the path of a file to share.`);
   return names;
+}
+
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1;
 }
 
 /** A file or folder that cannot be shared. */

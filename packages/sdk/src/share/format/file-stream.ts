@@ -54,15 +54,11 @@ export class FileStream {
     this.folders = folders;
     this.modes = modes;
     this.#starts = new Float64Array(files.length + 1);
-    let at = 0;
-    files.forEach(({ sizeBytes }, index) => {
-      this.#starts[index] = at;
-      at += sizeBytes;
-    });
-    this.#starts[files.length] = at;
-    this.totalBytes = at;
-    this.pieceBytes = pieceBytes ?? sharePieceBytes(at);
-    this.pieceCount = Math.ceil(at / this.pieceBytes);
+    for (const [file, { sizeBytes }] of files.entries())
+      this.#starts[file + 1] = this.startOf(file) + sizeBytes;
+    this.totalBytes = this.startOf(files.length);
+    this.pieceBytes = pieceBytes ?? sharePieceBytes(this.totalBytes);
+    this.pieceCount = Math.ceil(this.totalBytes / this.pieceBytes);
   }
 
   /** The position in the stream at which a file begins. */

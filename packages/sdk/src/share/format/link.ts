@@ -1,6 +1,5 @@
 import { fromBase64Url, toBase64Url } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { KEY_PRINT_BYTES } from "../../protocol/handshake.ts";
 
 /** The fragment of a share URL, which browsers do not send to any server. */
 export interface ShareToken {
@@ -19,11 +18,7 @@ const TOKEN = /^[\w-]{44}$/;
 
 /** Returns 44 characters. */
 export function writeShareToken({ secret, keyPrint, needsPassword }: ShareToken): string {
-  const bytes = new Uint8Array(1 + LINK_SECRET_BYTES + KEY_PRINT_BYTES);
-  bytes[0] = VERSION | (needsPassword ? NEEDS_PASSWORD : 0);
-  bytes.set(secret, 1);
-  bytes.set(keyPrint, 1 + LINK_SECRET_BYTES);
-  return toBase64Url(bytes);
+  return toBase64Url(Uint8Array.of(VERSION | (needsPassword ? NEEDS_PASSWORD : 0), ...secret, ...keyPrint));
 }
 
 /** @throws RivuletError `bad-link`. */

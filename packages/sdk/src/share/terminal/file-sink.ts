@@ -5,9 +5,10 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { FileSpan, FileStream } from "../format/file-stream.ts";
 import type { Remainder } from "../format/remainder.ts";
+import { OpenFiles } from "../transfer/open-files.ts";
 import type { ShareSink } from "../transfer/ports.ts";
+import { readFully } from "./file-reads.ts";
 import { platformOf } from "./local-paths.ts";
-import { OpenFiles, readFully } from "./open-files.ts";
 import { PartFiles } from "./part-files.ts";
 import { SavedProgress } from "./saved-progress.ts";
 

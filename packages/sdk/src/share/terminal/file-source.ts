@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
 import { constants, type FileHandle, open } from "node:fs/promises";
-import { concatBytes, MIB } from "../../base/bytes.ts";
+import { MIB } from "../../base/bytes.ts";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
-import { second } from "../../base/time.ts";
 import { fingerprint } from "../../platform/node/listed-file.ts";
 import { leftOutProblems } from "../format/file-list.ts";
 import {
@@ -13,9 +12,11 @@ import {
   NO_HASH,
   type SharedFile,
 } from "../format/file-stream.ts";
+import { inBatches } from "../transfer/hash-batches.ts";
+import { OpenFiles } from "../transfer/open-files.ts";
 import type { ShareSource } from "../transfer/ports.ts";
 import { WatchedFiles } from "../transfer/watched-files.ts";
-import { OpenFiles, readAhead, readFully } from "./open-files.ts";
+import { readAhead, readFully } from "./file-reads.ts";
 import { type FileToShare, type FolderToShare, listShared } from "./shared-files.ts";
 
 /**
@@ -23,15 +24,10 @@ import { type FileToShare, type FolderToShare, listShared } from "./shared-files
  * @param options.hidden also those in folders whose names start with a dot; default false
  * @throws RivuletError `file-unreadable`.
  */
-export async function openFileSource(
-  paths: readonly string[],
-  options?: { readonly hidden: boolean },
-): Promise<FileSource> {
-  return new FileSource(await listShared(paths, options));
+export async function openFileSource(paths: readonly string[], { hidden = false } = {}): Promise<FileSource> {
+  return new FileSource(await listShared(paths, hidden));
 }
 
-/** The first hashes are yielded immediately, later ones this often. */
-const HASHES_INTERVAL_MS = second / 4;
 /** How much of the pieces that contain several files is kept in memory as it was hashed. */
 const MAX_KEPT_BYTES = 64 * MIB;
 
@@ -46,7 +42,7 @@ export class FileSource extends WatchedFiles implements ShareSource {
   readonly skippedLinks: number;
   readonly leftOut: readonly RivuletError[];
   readonly #listed: readonly FileToShare[];
-  readonly #handles: OpenFiles;
+  readonly #handles: OpenFiles<FileHandle>;
   /** Pieces that contain several files. If one of the files changes, the piece can still be sent, also to 0.2.0. */
   readonly #kept = new Map<number, Uint8Array>();
   #keptBytes = 0;
@@ -72,7 +68,11 @@ export class FileSource extends WatchedFiles implements ShareSource {
     });
   }
 
-  async *hashes(stream: FileStream, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  hashes(stream: FileStream, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    return inBatches(this.#hashPieces(stream), signal);
+  }
+
+  async *#hashPieces(stream: FileStream): AsyncGenerator<Uint8Array[]> {
     const maxPieceBytes = Math.min(stream.pieceBytes, stream.totalBytes);
     const pieces = readAhead(stream.pieceCount, maxPieceBytes, async (piece, buffer) => {
       const bytes = buffer.subarray(0, stream.lengthOf(piece));
@@ -80,19 +80,11 @@ export class FileSource extends WatchedFiles implements ShareSource {
       return lost.length === 0 ? bytes : undefined;
     });
     let piece = 0;
-    let batch: Uint8Array[] = [];
-    let passedAt = Number.NEGATIVE_INFINITY;
     for await (const bytes of pieces) {
-      if (signal.aborted) throw new RivuletError("aborted", "Hashing was stopped.", { cause: signal.reason });
-      batch.push(bytes ? createHash("sha256").update(bytes).digest() : NO_HASH);
       if (bytes) this.#keepIfShared(stream, piece, bytes);
+      yield [bytes ? createHash("sha256").update(bytes).digest() : NO_HASH];
       piece++;
-      if (performance.now() - passedAt < HASHES_INTERVAL_MS) continue;
-      yield concatBytes(batch);
-      batch = [];
-      passedAt = performance.now();
     }
-    if (batch.length > 0) yield concatBytes(batch);
   }
 
   async read(stream: FileStream, first: number, end = first + 1): Promise<Uint8Array> {
@@ -102,14 +94,12 @@ export class FileSource extends WatchedFiles implements ShareSource {
     if (lost.length === 0) return bytes;
     for (let piece = first; piece < end; piece++) {
       const kept = this.#kept.get(piece);
-      if (kept) {
-        bytes.set(kept, stream.bytesOf(piece).start - start);
-        continue;
-      }
       const missing = lost.find(
-        ({ isReadable, pieces }) => !isReadable && pieces.first <= piece && piece < pieces.end,
+        ({ file, isReadable }) =>
+          !isReadable && piece < stream.piecesOf(file).end && piece >= stream.piecesOf(file).first,
       );
-      if (missing) throw missing.error;
+      if (kept) bytes.set(kept, stream.bytesOf(piece).start - start);
+      else if (missing) throw missing.error;
     }
     return bytes;
   }
@@ -147,31 +137,27 @@ export class FileSource extends WatchedFiles implements ShareSource {
       const offset = stream.startOf(file) + from - start;
       const loss = await this.#readFile(file, from, bytes.subarray(offset, offset + to - from));
       if (!loss) return;
-      lost.push({ ...loss, pieces: stream.piecesOf(file) });
+      lost.push(loss);
       await this.reportLost(file, loss.error);
     });
     return lost;
   }
 
   /** Undefined when the file is still the one that was listed. */
-  async #readFile(
-    file: number,
-    from: number,
-    bytes: Uint8Array,
-  ): Promise<Omit<LostFile, "pieces"> | undefined> {
+  async #readFile(file: number, from: number, bytes: Uint8Array): Promise<LostFile | undefined> {
     const { name, fingerprint: listed } = this.#listed[file] as FileToShare;
     const changed = () =>
       new RivuletError("file-changed", `"${name}" was changed since it was shared. Send it again.`);
     try {
       return await this.#handles.use(file, async (handle) => {
-        if (!(await readFully(handle, bytes, from))) return { error: changed(), isReadable: false };
+        if (!(await readFully(handle, bytes, from))) return { file, error: changed(), isReadable: false };
         // Checked after reading, because the file may have changed meanwhile.
         const isSame = fingerprint(await handle.stat({ bigint: true })) === listed;
-        return isSame ? undefined : { error: changed(), isReadable: true };
+        return isSame ? undefined : { file, error: changed(), isReadable: true };
       });
     } catch (cause) {
       const message = `"${name}" cannot be read any more (${(cause as Error).message}).`;
-      return { error: new RivuletError("file-unreadable", message, { cause }), isReadable: false };
+      return { file, error: new RivuletError("file-unreadable", message, { cause }), isReadable: false };
     }
   }
 }
@@ -184,9 +170,8 @@ function isHandle(location: FileToShare["location"]): location is FileHandle {
 const PARALLEL_FILES = 8;
 
 interface LostFile {
+  readonly file: number;
   readonly error: RivuletError;
   /** The requested bytes could be read. They may be unchanged, which their piece's hash will show. */
   readonly isReadable: boolean;
-  /** Pieces [first, end) contain bytes of the file. */
-  readonly pieces: { readonly first: number; readonly end: number };
 }

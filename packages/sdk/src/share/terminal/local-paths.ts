@@ -96,19 +96,13 @@ const MAX_EXTENSION_LENGTH = 32;
 function shorten(name: string, maxLength: number, lengthOf: Length): string {
   if (lengthOf(name) <= maxLength) return name;
   const dot = name.lastIndexOf(".");
-  const extension = dot > 0 ? name.slice(dot) : "";
-  if (lengthOf(extension) > MAX_EXTENSION_LENGTH) return cutOff(name, maxLength, lengthOf);
-  const stem = name.slice(0, name.length - extension.length);
-  return cutOff(stem, maxLength - lengthOf(extension), lengthOf) + extension;
-}
-
-/** Cuts between two characters, never within one. */
-function cutOff(text: string, maxLength: number, lengthOf: Length): string {
-  let [end, length] = [0, 0];
-  for (const character of text) {
+  const extension = dot > 0 && lengthOf(name.slice(dot)) <= MAX_EXTENSION_LENGTH ? name.slice(dot) : "";
+  let [end, length] = [0, lengthOf(extension)];
+  // Cuts between two characters, never within one.
+  for (const character of name) {
     length += lengthOf(character);
     if (length > maxLength) break;
     end += character.length;
   }
-  return text.slice(0, end);
+  return name.slice(0, end) + extension;
 }

@@ -74,7 +74,7 @@ export class PartFiles {
     for (const [file, stem] of earlier?.stems ?? []) this.#names.adopt(file, stem);
     this.#isFinishing = saved?.finishing ?? false;
     if (saved) this.#names.restore(saved);
-    const sizes = new Map<number, number>();
+    let end = 0;
     let occupied = 0;
     await forEachConcurrently(this.stream.files, PARALLEL_FILES, async (shared, file) => {
       const { sizeBytes } = shared;
@@ -85,7 +85,8 @@ export class PartFiles {
       else if (this.#isFinishing && stats.size === sizeBytes) this.#existing.set(file, "finished");
       else if (looksComplete(stats, shared)) this.#existing.set(file, "earlier");
       else return;
-      sizes.set(file, Math.min(stats.size, sizeBytes));
+      const size = Math.min(stats.size, sizeBytes);
+      if (size > 0) end = Math.max(end, this.stream.startOf(file) + size);
       // A complete file needs no more space, even if its file system has compressed it.
       occupied += part ? Math.min(occupiedBytes(stats), sizeBytes) : sizeBytes;
     });
@@ -100,9 +101,7 @@ export class PartFiles {
     // Saved before any file is created, because the next visit must recognize the files.
     await this.#saveNames();
     await this.#saveParts();
-    await earlier?.release();
-    let end = 0;
-    for (const [file, size] of sizes) if (size > 0) end = Math.max(end, this.stream.startOf(file) + size);
+    for (const release of earlier?.releases ?? []) await release();
     return Math.ceil(end / this.stream.pieceBytes);
   }
 
@@ -131,7 +130,7 @@ export class PartFiles {
       if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
       if (this.#renamings.get(file) !== renaming) return this.open(file);
       // A new part would have holes in place of the earlier pieces.
-      throw removedPart(this.#stemOf(file));
+      throw this.#damagedPart(file, "removed");
     }
   }
 
@@ -213,7 +212,8 @@ export class PartFiles {
     const mode = fileMode(this.stream, file);
     // An empty file has no pieces, so it may not have been created.
     const hasPart = this.exists(file) || sizeBytes > 0;
-    if (hasPart) await this.#checkPart(file, sizeBytes);
+    const size = hasPart ? (await statsOf(this.#partOf(file)))?.size : 0;
+    if (size !== sizeBytes) throw this.#damagedPart(file, size === undefined ? "removed" : "changed");
     const createFile = (location: string) =>
       hasPart ? moveNew(this.#partOf(file), location) : writeNew(location, "", mode);
     while (!(await createFile(this.#locationOf(file)))) {
@@ -229,15 +229,10 @@ export class PartFiles {
     await utimes(this.#locationOf(file), date, date).catch(() => undefined);
   }
 
-  /** @throws RivuletError `file-unwritable` when somebody else has removed the part or changed its length. */
-  async #checkPart(file: number, sizeBytes: number): Promise<void> {
-    const stats = await statsOf(this.#partOf(file));
-    if (!stats) throw removedPart(this.#stemOf(file));
-    if (stats.size === sizeBytes) return;
-    throw new RivuletError(
-      "file-unwritable",
-      `"${this.#stemOf(file)}${PART_SUFFIX}" was changed during the download. Delete it and run this again to download it again.`,
-    );
+  #damagedPart(file: number, how: "removed" | "changed"): RivuletError {
+    const advice = `${how === "removed" ? "Run" : "Delete it and run"} this again to download it again.`;
+    const part = this.#stemOf(file) + PART_SUFFIX;
+    return new RivuletError("file-unwritable", `"${part}" was ${how} during the download. ${advice}`);
   }
 
   #saveNames(): Promise<void> {
@@ -267,11 +262,4 @@ export class PartFiles {
   #partOf(file: number): string {
     return join(this.#folder, this.#stemOf(file) + PART_SUFFIX);
   }
-}
-
-function removedPart(stem: string): RivuletError {
-  return new RivuletError(
-    "file-unwritable",
-    `"${stem}${PART_SUFFIX}" was removed during the download. Run this again to download it again.`,
-  );
 }

@@ -201,8 +201,8 @@ function isAlive(pid: number): boolean {
 interface EarlierParts {
   /** The paths of usable parts, without `.part`, by the file's index in the new share. */
   readonly stems: ReadonlyMap<number, string>;
-  /** To be called once the new share has saved these paths: removes them from the earlier shares. */
-  release(): Promise<void>;
+  /** To be called once the new share has saved these paths: each removes them from one earlier share. */
+  readonly releases: readonly (() => Promise<void>)[];
 }
 
 /**
@@ -229,7 +229,10 @@ export async function findEarlierParts(
       if (file === undefined || stems.has(file) || !parts.has(stem)) continue;
       const shared = stream.files[file] as SharedFile;
       if (looksComplete(await statsOf(join(folder, final[index] ?? stem)), shared)) continue;
-      if (!(await isUsablePart(join(folder, stem + PART_SUFFIX), shared))) continue;
+      const part = join(folder, stem + PART_SUFFIX);
+      const stats = await statsOf(part);
+      if (!stats?.isFile()) continue;
+      if (stats.size > shared.sizeBytes) await truncate(part, shared.sizeBytes);
       stems.set(file, stem);
       parts.delete(stem);
       found++;
@@ -243,25 +246,12 @@ export async function findEarlierParts(
       await earlier.unlock();
     });
   }
-  return {
-    stems,
-    release: async () => {
-      for (const release of releases) await release();
-    },
-  };
+  return { stems, releases };
 }
 
 /** The names of the files and folders that the sender chose. */
 function topNames({ files }: FileStream): ReadonlySet<string> {
   return new Set(files.map(({ path }) => path.split("/", 1)[0] as string));
-}
-
-/** Cuts off what is too long. False when there is no part. */
-async function isUsablePart(part: string, file: SharedFile): Promise<boolean> {
-  const stats = await statsOf(part);
-  if (!stats?.isFile()) return false;
-  if (stats.size > file.sizeBytes) await truncate(part, file.sizeBytes);
-  return true;
 }
 
 /** Some file systems store dates to two seconds. */
@@ -271,10 +261,7 @@ const DATE_TOLERANCE_MS = 2000;
  * True for a file with the length and date of the shared one: most likely an earlier visit received it. Its pieces are still
  * compared before they count.
  */
-export function looksComplete(
-  stats: Stats | undefined,
-  { sizeBytes, modifiedAt }: SharedFile,
-): stats is Stats {
+export function looksComplete(stats: Stats | undefined, { sizeBytes, modifiedAt }: SharedFile): boolean {
   if (!stats?.isFile() || modifiedAt === undefined) return false;
   return stats.size === sizeBytes && Math.abs(stats.mtimeMs - modifiedAt) < DATE_TOLERANCE_MS;
 }

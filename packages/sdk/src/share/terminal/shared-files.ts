@@ -6,20 +6,19 @@ import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { targetWithin } from "../../platform/node/list-files.ts";
 import { type FileFacts, fileFacts } from "../../platform/node/listed-file.ts";
-import { type LeftOut, MAX_SHARED_PATH_LENGTH, numbered, UniquePaths } from "../format/file-list.ts";
-import type { Modes } from "../format/file-stream.ts";
+import { byName, freePath, type LeftOut, MAX_SHARED_PATH_LENGTH, UniquePaths } from "../format/file-list.ts";
 
 /** What a sender shares, and what it leaves out. */
 export interface FolderToShare {
-  readonly files: readonly FileToShare[];
+  readonly files: FileToShare[];
   /** Paths of empty folders. */
-  readonly folders: readonly string[];
-  readonly modes?: Modes;
+  readonly folders: string[];
+  modes?: Map<string, number>;
   /** How many names were left out because they start with a dot, not counting what is in such folders. */
-  readonly hiddenCount: number;
+  hiddenCount: number;
   /** How many symlinks were left out because they lead out of the folder, or nowhere. */
-  readonly skippedLinks: number;
-  readonly leftOut: readonly LeftOut[];
+  skippedLinks: number;
+  readonly leftOut: LeftOut[];
 }
 
 export interface FileToShare extends FileFacts {
@@ -38,14 +37,12 @@ type Location = string | Buffer;
  * same name, the second gets a number; a path that is given twice counts once.
  * @throws RivuletError `file-unreadable`, `bad-option`.
  */
-export async function listShared(
-  paths: readonly string[],
-  options: { readonly hidden: boolean } = { hidden: false },
-): Promise<FolderToShare> {
+export async function listShared(paths: readonly string[], hidden: boolean): Promise<FolderToShare> {
   const names = new UniquePaths();
   const locations = new Set<string>();
-  const found: FolderToShare[] = [];
-  const modes = new Map<string, number>();
+  const found: FolderToShare = { files: [], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] };
+  // Those that Node.js reports on Windows say nothing about who may read a file.
+  if (process.platform !== "win32") found.modes = new Map();
   for (const path of paths) {
     const location = await locationOf(path);
     if (locations.has(location)) continue;
@@ -56,22 +53,13 @@ export async function listShared(
     const name = names.take(ownName);
     const file = await fileAt(location, name);
     if ("why" in file) throw new RivuletError("file-unreadable", `"${path}" cannot be sent: ${file.why}.`);
-    modes.set(name, file.mode);
-    found.push(
-      "isFolder" in file
-        ? await listFolder(name, location, { ...options, modes })
-        : { files: [file], folders: [], hiddenCount: 0, skippedLinks: 0, leftOut: [] },
-    );
+    found.modes?.set(name, file.mode);
+    if ("isFolder" in file) await addFolder(found, { name, location, above: [] }, hidden);
+    else found.files.push(file);
   }
-  return {
-    files: found.flatMap(({ files }) => files),
-    folders: found.flatMap(({ folders }) => folders),
-    // Those that Node.js reports on Windows say nothing about who may read a file.
-    ...(process.platform !== "win32" && { modes }),
-    hiddenCount: found.reduce((sum, { hiddenCount }) => sum + hiddenCount, 0),
-    skippedLinks: found.reduce((sum, { skippedLinks }) => sum + skippedLinks, 0),
-    leftOut: found.flatMap(({ leftOut }) => leftOut),
-  };
+  found.folders.sort();
+  found.leftOut.sort(byName);
+  return found;
 }
 
 async function locationOf(path: string): Promise<string> {
@@ -92,24 +80,17 @@ interface Folder {
   readonly above: readonly string[];
 }
 
-/** Lists a folder, sorted by path. `name` is its path in the share. Adds the modes of its contents to `modes`. */
-async function listFolder(
-  name: string,
-  root: string,
-  { hidden, modes }: { readonly hidden: boolean; readonly modes: Map<string, number> },
-): Promise<FolderToShare> {
+/** Adds the contents of a folder, sorted by path. */
+async function addFolder(found: FolderToShare, top: Folder, hidden: boolean): Promise<void> {
+  const { modes, leftOut } = found;
   const files: FileToShare[] = [];
-  const emptyFolders: string[] = [];
-  const leftOut: LeftOut[] = [];
-  const remaining: Folder[] = [{ name, location: root, above: [] }];
-  let hiddenCount = 0;
-  let skippedLinks = 0;
+  const remaining = [top];
 
   /** False when the entry is left out. */
   const add = async (entry: Entry, above: readonly string[]): Promise<boolean> => {
-    const location = entry.isLink ? await targetWithin(root, entry.location) : entry.location;
+    const location = entry.isLink ? await targetWithin(`${top.location}`, entry.location) : entry.location;
     if (location === undefined || above.includes(`${location}`)) {
-      skippedLinks++;
+      found.skippedLinks++;
       return false;
     }
     const file = await fileAt(location, entry.name);
@@ -117,7 +98,7 @@ async function listFolder(
       leftOut.push(file);
       return false;
     }
-    modes.set(entry.name, file.mode);
+    modes?.set(entry.name, file.mode);
     if ("isFolder" in file) remaining.push({ name: entry.name, location, above });
     else files.push(file);
     return true;
@@ -126,26 +107,19 @@ async function listFolder(
   for (let folder = remaining.pop(); folder; folder = remaining.pop()) {
     const entries = await entriesOf(folder).catch((error: NodeJS.ErrnoException) => error);
     if (entries instanceof Error) {
-      modes.delete(folder.name);
+      modes?.delete(folder.name);
       leftOut.push({ name: folder.name, why: reasonOf(entries) });
       continue;
     }
     const visible = entries.filter((entry) => hidden || !entry.isHidden);
-    hiddenCount += entries.length - visible.length;
+    found.hiddenCount += entries.length - visible.length;
     let isEmpty = true;
     await forEachConcurrently(visible, PARALLEL_ENTRIES, async (entry) => {
       if (await add(entry, [...folder.above, `${folder.location}`])) isEmpty = false;
     });
-    if (isEmpty) emptyFolders.push(folder.name);
+    if (isEmpty) found.folders.push(folder.name);
   }
-  const byName = (a: { readonly name: string }, b: { readonly name: string }) => (a.name < b.name ? -1 : 1);
-  return {
-    files: files.sort(byName),
-    folders: emptyFolders.sort(),
-    hiddenCount,
-    skippedLinks,
-    leftOut: leftOut.sort(byName),
-  };
+  for (const file of files.sort(byName)) found.files.push(file);
 }
 
 /** `name` is the path in the share. */
@@ -160,13 +134,8 @@ async function fileAt(
     if (!stats.isFile()) return { name, why: "it is not a regular file" };
     if (name.length > MAX_SHARED_PATH_LENGTH) return { name, why: "its path is too long" };
     await access(location, constants.R_OK);
-    return {
-      name,
-      location,
-      ...fileFacts(stats),
-      mode,
-      executable: process.platform !== "win32" && (mode & 0o100) !== 0,
-    };
+    const executable = process.platform !== "win32" && (mode & 0o100) !== 0;
+    return { name, location, ...fileFacts(stats), mode, executable };
   } catch (error) {
     return { name, why: reasonOf(error as NodeJS.ErrnoException) };
   }
@@ -197,10 +166,8 @@ async function entriesOf({ name: folder, location }: Folder): Promise<Entry[]> {
   return found.map((entry) => {
     const text = decodeName(entry.name);
     const plain = text.replace(CONTROL_CHARACTERS, "_");
-    let name = plain;
     // A changed name may be that of another file.
-    if (plain !== `${entry.name}`)
-      for (let number = 1; names.has(name); number++) name = numbered(plain, number + 1);
+    const name = plain === `${entry.name}` ? plain : freePath("", plain, (one) => names.has(one));
     names.add(name);
     return {
       name: `${folder}/${name}`,
