@@ -36,26 +36,11 @@ export type Listen = <Name extends keyof RivuletEvents>(
 ) => void;
 
 /** What all parts share: the words, number formats, and the colours of peers. */
-export interface PanelContext {
-  readonly words: AllWords;
-  /** The word for a stable name, such as that of a state; the name itself when there is none. */
-  label(kind: "state" | "role" | "tracker" | "group", name: string): string;
-  /** "21.8 MB": decimal units, three digits. */
-  bytes(bytes: number): string;
-  rate(bytesPerSecond: number): string;
-  seconds(ms: number): string;
-  bitrate(bitsPerSecond: number): string;
-  /** Rounded, but 0 % and 100 % only when that is exact. */
-  percent(ratio: number): string;
-  count(value: number): string;
-  time(date: Date): string;
-  /** The first six peers of a visit have different colours, which later ones share. */
-  colourOf(peer: string): string;
-}
+export type PanelContext = ReturnType<typeof createContext>;
 
 const PEER_COLOURS = 6;
 
-export function createContext(language: string, words: AllWords): PanelContext {
+export function createContext(language: string, words: AllWords) {
   const formatter = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat(language, options);
   const whole = formatter({ maximumFractionDigits: 0 });
   const threeDigits = formatter({ minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
@@ -66,6 +51,7 @@ export function createContext(language: string, words: AllWords): PanelContext {
   /** Peers in the order in which they were first shown. */
   const indices = new Map<string, number>();
 
+  /** "21.8 MB": decimal units, three digits. */
   const bytes = (count: number): string => {
     let value = count;
     let unit = 0;
@@ -78,15 +64,19 @@ export function createContext(language: string, words: AllWords): PanelContext {
 
   return {
     words,
-    label: (kind, name) => (words as Readonly<Record<string, string>>)[`${kind}:${name}`] ?? name,
+    /** The word for a stable name, such as that of a state; the name itself when there is none. */
+    label: (kind: "state" | "role" | "tracker" | "group", name: string) =>
+      (words as Readonly<Record<string, string>>)[`${kind}:${name}`] ?? name,
     bytes,
-    rate: (bytesPerSecond) => `${bytes(bytesPerSecond)}/s`,
-    seconds: (ms) => `${(ms < 10 * second ? decimals : whole).format(ms / second)}\u00a0s`,
-    bitrate: (bitsPerSecond) => `${decimals.format(bitsPerSecond / 1e6)}\u00a0Mbit/s`,
-    percent: (ratio) => percents.format(ratio % 1 ? Math.min(0.99, Math.max(0.01, ratio)) : ratio),
+    rate: (bytesPerSecond: number) => `${bytes(bytesPerSecond)}/s`,
+    seconds: (ms: number) => `${(ms < 10 * second ? decimals : whole).format(ms / second)}\u00a0s`,
+    bitrate: (bitsPerSecond: number) => `${decimals.format(bitsPerSecond / 1e6)}\u00a0Mbit/s`,
+    /** Rounded, but 0 % and 100 % only when that is exact. */
+    percent: (ratio: number) => percents.format(ratio % 1 ? Math.min(0.99, Math.max(0.01, ratio)) : ratio),
     count: whole.format,
     time: times.format,
-    colourOf: (peer) => {
+    /** The first six peers of a visit have different colours, which later ones share. */
+    colourOf: (peer: string) => {
       const index = indices.get(peer) ?? indices.size;
       indices.set(peer, index);
       return `peer-${index % PEER_COLOURS}`;

@@ -1,53 +1,35 @@
 import type { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
-import { type Listen, type PanelContext, type Part, shortPeer } from "./context.ts";
-import { addFigure, html, section, setText } from "./frame.ts";
+import { type Listen, type PanelContext, type Snapshot, shortPeer } from "./context.ts";
+import { html, section } from "./frame.ts";
+import { showFigures } from "./table.ts";
 import { fill } from "./words.ts";
 
 /** More notices would push everything else out of sight. All problems are counted. */
 const MAX_NOTICES = 10;
 
 /** The state of tab and tracker, what was uploaded and wasted, and the problems that the site's owner can solve. */
-export function healthPart({
-  words,
-  label,
-  bytes,
-  count,
-}: PanelContext): Part & { addProblem(error: RivuletError): void } {
+export function healthPart({ words, label, bytes, count }: PanelContext) {
   const list = html("dl");
-  const addRow = (name: string) => addFigure(list, name);
-  const setLamp = (element: HTMLElement, kind: "state" | "tracker", name: string) => {
-    element.className = `lamp ${name}`;
-    setText(element, label(kind, name));
-  };
-  const state = addRow(words.state);
-  const tab = addRow(words.tab);
-  const tracker = addRow(words.tracker);
-  const nat = addRow("NAT");
-  const uploaded = addRow(words.uploaded);
-  const wasted = addRow(words.wasted);
-  const prefetched = addRow(words.prefetched);
-  const unused = addRow(words.unused);
-  const problems = addRow(words.problems);
   // The only part that screen readers announce.
   const notices = html("ul", { "aria-live": "polite" });
   const seen = new Set<string>();
   return {
     element: section(words.health, html("span"), list, notices),
-    update({ state: stateName, role, stats }) {
-      setLamp(state, "state", stateName);
-      setText(tab, label("role", role ?? ""));
-      setLamp(tracker, "tracker", stats.tracker);
-      setText(nat, stats.nat ?? "");
-      if (nat.parentElement) nat.parentElement.hidden = !stats.nat;
-      setText(uploaded, bytes(stats.uploadedBytes), stats.uploadedBytes);
-      setText(wasted, bytes(stats.wastedBytes), stats.wastedBytes);
-      const { prefetchedBytes = 0, prefetchUnusedBytes = 0 } = stats;
-      setText(prefetched, bytes(prefetchedBytes), prefetchedBytes);
-      setText(unused, bytes(prefetchUnusedBytes), prefetchUnusedBytes);
-      setText(problems, count(seen.size), seen.size);
+    update({ state, role, stats }: Snapshot) {
+      showFigures(list, [
+        [words.state, 1, () => label("state", state), `lamp ${state}`],
+        [words.tab, 1, () => label("role", role ?? "")],
+        [words.tracker, 1, () => label("tracker", stats.tracker), `lamp ${stats.tracker}`],
+        ["NAT", stats.nat && 1, () => stats.nat ?? ""],
+        [words.uploaded, stats.uploadedBytes, bytes],
+        [words.wasted, stats.wastedBytes, bytes],
+        [words.prefetched, stats.prefetchedBytes ?? 0, bytes],
+        [words.unused, stats.prefetchUnusedBytes ?? 0, bytes],
+        [words.problems, seen.size, count],
+      ]);
     },
-    addProblem({ code, message }) {
+    addProblem({ code, message }: RivuletError) {
       if (seen.has(message)) return;
       seen.add(message);
       notices.append(html("li", {}, html("code", {}, code), ` ${message}`));

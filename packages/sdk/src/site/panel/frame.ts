@@ -71,13 +71,6 @@ export function setText(element: Element, text: string, value: unknown = 1): voi
   element.classList.toggle("zero", !value);
 }
 
-/** Adds a named figure to a `dl`, and returns the element of its value. */
-export function addFigure(list: HTMLElement, name: string): HTMLElement {
-  const value = html("dd");
-  list.append(html("div", {}, html("dt", {}, name), value));
-  return value;
-}
-
 /** A part of the panel with a heading, at whose end stands `aside`. */
 export function section(title: string, aside: Node, ...content: readonly Node[]): HTMLElement {
   return html("section", {}, html("header", {}, html("h3", {}, title), aside), ...content);

@@ -1,26 +1,12 @@
 import { NO_QUALITY } from "../../client/quality/quality-stats.ts";
 import type { PanelContext, Part } from "./context.ts";
-import { addFigure, html, section, setText } from "./frame.ts";
+import { html, section, setText } from "./frame.ts";
+import { showFigures } from "./table.ts";
 
 /** Playback and page quality. A figure without a sample is left out, and so is the part without any. */
 export function qualityPart({ words, label, count, seconds, bitrate }: PanelContext): Part {
   const group = html("span");
   const list = html("dl");
-  const figure = (name: string, format: (value: number) => string) => {
-    const element = addFigure(list, name);
-    return (value: number | undefined) => {
-      (element.parentElement as HTMLElement).hidden = value === undefined;
-      setText(element, format(value ?? 0), value);
-    };
-  };
-  const show = {
-    start: figure(words.start, seconds),
-    played: figure(words.played, seconds),
-    bitrate: figure(words.bitrate, bitrate),
-    stalls: figure(words.stalls, count),
-    stalled: figure(words.stalled, seconds),
-    lcp: figure(words.lcp, seconds),
-  };
   const element = section(words.quality, group, list);
   return {
     element,
@@ -29,12 +15,14 @@ export function qualityPart({ words, label, count, seconds, bitrate }: PanelCont
       const hasVideo = quality.starts + quality.playedMs > 0;
       element.hidden = !hasVideo && quality.lcpMs === undefined;
       setText(group, stats.group && stats.group !== "peers" ? label("group", stats.group) : "");
-      show.start(quality.startMs);
-      show.played(hasVideo ? quality.playedMs : undefined);
-      show.bitrate(quality.bitrate);
-      show.stalls(hasVideo ? quality.stalls : undefined);
-      show.stalled(hasVideo ? quality.stalledMs : undefined);
-      show.lcp(quality.lcpMs);
+      showFigures(list, [
+        [words.start, quality.startMs, seconds],
+        [words.played, hasVideo ? quality.playedMs : undefined, seconds],
+        [words.bitrate, quality.bitrate, bitrate],
+        [words.stalls, hasVideo ? quality.stalls : undefined, count],
+        [words.stalled, hasVideo ? quality.stalledMs : undefined, seconds],
+        [words.lcp, quality.lcpMs, seconds],
+      ]);
     },
   };
 }

@@ -44,6 +44,20 @@ export function statsTable<Item>(table: {
   };
 }
 
+/** Without a value it is left out. */
+type Figure = [name: string, value: number | undefined, format: (n: number) => string, css?: string];
+
+/** Shows named values in a `dl`. Each call has the same names. */
+export function showFigures(list: HTMLElement, figures: readonly Figure[]): void {
+  figures.forEach(([name, value, format, className = ""], at) => {
+    const row = list.children[at] ?? list.appendChild(html("div", {}, html("dt", {}, name), html("dd")));
+    const shown = row.lastElementChild as Element;
+    row.toggleAttribute("hidden", value === undefined);
+    shown.className = className;
+    setText(shown, format(value ?? 0), value);
+  });
+}
+
 /**
  * Returns a function that gives `parent` one child for each item, in their order. Children of items that stay are moved and
  * updated rather than created again, so that a selection in them is kept.
