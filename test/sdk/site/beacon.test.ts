@@ -14,7 +14,7 @@ import { type BeaconBody, type BeaconSource, startBeacon } from "#sdk/site/beaco
 const NO_STATS: RivuletStats = { ...statsOf({}), peer: "", tracker: "up" };
 
 /** A page, a source and a clock that the test controls. */
-function stage(options: { readonly everyMs?: number } = {}) {
+function stage(options: object = {}) {
   const emitter = new Emitter<RivuletEvents>();
   const source = {
     stats: NO_STATS,
@@ -33,9 +33,6 @@ function stage(options: { readonly everyMs?: number } = {}) {
       ticks = { run, everyMs };
       return 1;
     },
-    clearInterval: () => {
-      ticks = undefined;
-    },
   });
   const captured: string[] = [];
   const addListener = page.addEventListener.bind(page);
@@ -48,20 +45,14 @@ function stage(options: { readonly everyMs?: number } = {}) {
     assert.equal(url, "/visits");
     sent.push(JSON.parse(body));
   };
-  const { reset, stop } = startBeacon(
-    source,
-    { url: "/visits", send, ...options },
-    page as unknown as Window,
-  );
+  const { reset } = startBeacon(source, { url: "/visits", send, ...options }, page as unknown as Window);
   return {
     source,
     sent,
     reset,
-    stop,
     page,
     captured,
     emit: emitter.emit.bind(emitter),
-    isHeard: () => emitter.has("problem") || emitter.has("peer-connected"),
     everyMs: () => ticks?.everyMs,
     tick: (afterMs = minute) => {
       nowMs += afterMs;
@@ -226,18 +217,6 @@ test("a page that is left is told of before others hear of it and end its engine
   const { captured } = stage();
   // Node's EventTarget ignores phases, so that this only checks the option.
   assert.deepEqual(captured, ["pagehide"]);
-});
-
-test("stopping sends what is outstanding and listens no more", () => {
-  const { source, sent, stop, isHeard, everyMs, hide, page } = stage({ everyMs: 9 });
-  assert.equal(everyMs(), 9);
-  source.stats = { ...NO_STATS, peerBytes: 1 };
-  stop();
-  assert.equal(sent.length, 1);
-  source.stats = { ...NO_STATS, peerBytes: 2 };
-  hide();
-  page.dispatchEvent(new Event("pagehide"));
-  assert.deepEqual([sent.length, everyMs(), isHeard()], [1, undefined, false]);
 });
 
 test("a beacon names at most fifty kinds of problems", () => {

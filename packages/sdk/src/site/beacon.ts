@@ -23,8 +23,6 @@ export interface BeaconSource {
 interface BeaconOptions {
   /** The endpoint: `http:` or `https:`, or relative to the page. */
   readonly url: string;
-  /** How often it sends while the page is open, ms. Default: a minute. */
-  readonly everyMs?: number;
   /** The page has no engine, and reading its `state` would start one. */
   readonly isWaiting?: () => boolean;
   /** How it sends. Default: `navigator.sendBeacon`, or a `fetch` that outlives the page if that fails. */
@@ -71,8 +69,6 @@ export interface BeaconBody
 export interface Beacon {
   /** Sends the stats so far. Call it before the source starts to count from zero again. */
   reset(): void;
-  /** Sends the stats so far, and nothing afterwards. */
-  stop(): void;
 }
 
 /** Before listeners of the page that end the source. Chromium ignores this for `pagehide`, so the site calls `reset` then. */
@@ -81,10 +77,10 @@ const CAPTURE = { capture: true };
 /** Keeps a page with many kinds of problems from sending large beacons. */
 const MAX_PROBLEM_CODES = 50;
 
-/** Sends the source's stats if they changed: periodically, when the page is hidden or left, and when it is stopped. */
+/** Sends the source's stats if they changed: periodically, and when the page is hidden or left. */
 export function startBeacon(
   source: BeaconSource,
-  { url, everyMs = minute, send = sendText, isWaiting }: BeaconOptions,
+  { url, send = sendText, isWaiting }: BeaconOptions,
   page: Window = window,
 ): Beacon {
   const { document, performance } = page;
@@ -143,31 +139,19 @@ export function startBeacon(
     else send(url, JSON.stringify(body));
   };
 
-  const onVisibility = () => {
-    if (document.hidden) sendChanges();
-  };
-  document.addEventListener("visibilitychange", onVisibility, CAPTURE);
+  document.addEventListener("visibilitychange", () => document.hidden && sendChanges(), CAPTURE);
   page.addEventListener("pagehide", sendChanges, CAPTURE);
-  const timer = page.setInterval(sendChanges, everyMs);
-  const unsubscribe = [
-    source.on("peer-connected", () => peersSeen++),
-    source.on("problem", ({ code, cause }) => {
-      if (code === "peers-unreachable") unreachable = cause;
-      if (problems[code] || Object.keys(problems).length < MAX_PROBLEM_CODES)
-        problems[code] = (problems[code] ?? 0) + 1;
-    }),
-  ];
+  page.setInterval(sendChanges, minute);
+  source.on("peer-connected", () => peersSeen++);
+  source.on("problem", ({ code, cause }) => {
+    if (code === "peers-unreachable") unreachable = cause;
+    if (problems[code] || Object.keys(problems).length < MAX_PROBLEM_CODES)
+      problems[code] = (problems[code] ?? 0) + 1;
+  });
   return {
     reset() {
       sendChanges();
       sentStats = {};
-    },
-    stop() {
-      for (const stop of unsubscribe) stop();
-      page.clearInterval(timer);
-      document.removeEventListener("visibilitychange", onVisibility, CAPTURE);
-      page.removeEventListener("pagehide", sendChanges, CAPTURE);
-      sendChanges();
     },
   };
 }
