@@ -89,7 +89,7 @@ export function isSegment({ playback }: PlainGet): boolean {
 }
 
 /** The length of a response body by its headers, bytes; 0 when they do not say. */
-export function lengthOf(response: Response): number {
+export function lengthOf(response: Pick<Response, "headers">): number {
   const range = /(\d+)-(\d+)\//.exec(response.headers.get("Content-Range") ?? "");
   if (range) return Number(range[2]) - Number(range[1]) + 1;
   return Number(response.headers.get("Content-Length") ?? 0) || 0;

@@ -1,3 +1,4 @@
+import { attempt } from "../base/attempt.ts";
 import { MIB } from "../base/bytes.ts";
 import {
   atLeast,
@@ -136,9 +137,5 @@ function strings(name: keyof RivuletOptions, what: string, holds = (_one: string
 }
 
 function isRegExp(source: string): boolean {
-  try {
-    return Boolean(new RegExp(source));
-  } catch {
-    return false;
-  }
+  return attempt(() => new RegExp(source)) !== undefined;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { abortableBody, type BodyPart, bodyPartOf, resumableBody } from "#sdk/site/tabs/resumable-body.ts";
+import { type BodyPart, bodyPartOf, resumableBody } from "#sdk/site/tabs/resumable-body.ts";
 import { settled } from "../../../support/client/sample.ts";
 
 const BYTES = Uint8Array.from({ length: 20 }, (_, at) => at);
@@ -179,8 +179,8 @@ test("a Response's body is a part like any other", async () => {
 test("an aborted body fails with the signal's reason, and its source is cancelled", async () => {
   const abort = new AbortController();
   const first = part(0, [1, 1, 1]);
-  const source = resumableBody({ first, range: { start: 0, end: 9 }, next: nobody });
-  const reader = abortableBody(source, abort.signal).getReader();
+  const source = resumableBody({ first, range: { start: 0, end: 9 }, next: nobody, signal: abort.signal });
+  const reader = source.getReader();
   assert.deepEqual((await reader.read()).value, BYTES.slice(0, 1));
   const reason = new Error("The visitor went on.");
   abort.abort(reason);
@@ -189,7 +189,8 @@ test("an aborted body fails with the signal's reason, and its source is cancelle
   assert.equal(first.cancels, 1);
 });
 
-test("a body without a signal stays the one that it is", () => {
-  const body = resumableBody({ first: part(0, []), range: { start: 0, end: 0 }, next: nobody });
-  assert.equal(abortableBody(body, undefined), body);
+test("a body whose signal has aborted already fails", async () => {
+  const signal = AbortSignal.abort();
+  const body = resumableBody({ first: part(0, [1]), range: { start: 0, end: 1 }, next: nobody, signal });
+  await assert.rejects(body.getReader().read(), { name: "AbortError" });
 });

@@ -64,9 +64,7 @@ export class ManifestIndex {
   /** It is live, or volatile; see `Manifest.isVolatile`. */
   readonly mayChange: boolean;
   readonly #given: ManifestIndexParts;
-  readonly #hasher: Hasher;
   readonly #serves: Serves;
-  readonly #mediaQuery: UrlOptions["mediaQuery"];
   readonly #byUrl: UrlMap<number>;
   readonly #validHashes = new Map<number, Promise<boolean>>();
 
@@ -81,17 +79,15 @@ export class ManifestIndex {
     this.geometry = parts.geometry;
     this.publishedAt = parts.publishedAt;
     this.base = parts.base;
-    this.#hasher = parts.hasher;
     this.#serves = parts.serves ?? (() => true);
     this.rules = parts.rules ?? rulesOf(parts.urls?.siteBase ?? parts.base, parts.urls);
-    this.#mediaQuery = parts.urls?.mediaQuery;
     this.#byUrl = new UrlMap(this.rules);
     this.#addUrls(parts.geometry.indices.first);
   }
 
   /** The same manifest as a content of its own, for a page that has its bytes open with another base. */
   async withOtherId(): Promise<ManifestIndex> {
-    const hash = await this.#hasher(new TextEncoder().encode(`${this.content} ${this.base}`));
+    const hash = await this.#given.hasher(new TextEncoder().encode(`${this.content} ${this.base}`));
     const { publishedId } = this;
     return new ManifestIndex({ ...this.#given, content: parseContentId(toHex(hash)), publishedId });
   }
@@ -169,7 +165,7 @@ export class ManifestIndex {
     let isValid = this.#validHashes.get(index);
     if (!isValid) {
       const { hashes, root } = this.resource(index);
-      isValid = merkleRoot(hashes, this.#hasher).then((computed) => equalBytes(computed, root));
+      isValid = merkleRoot(hashes, this.#given.hasher).then((computed) => equalBytes(computed, root));
       this.#validHashes.set(index, isValid);
     }
     return isValid;
@@ -220,8 +216,8 @@ export class ManifestIndex {
 
   #listedMedia(url: string): number | undefined {
     const index = this.#listed(url);
-    if (index !== undefined || this.#mediaQuery === "match" || isIpfs(url)) return index;
-    return this.#listed(this.#mediaQuery === "ignore" ? withoutQuery(url) : unsigned(url));
+    if (index !== undefined || this.#given.urls?.mediaQuery === "match" || isIpfs(url)) return index;
+    return this.#listed(this.#given.urls?.mediaQuery === "ignore" ? withoutQuery(url) : unsigned(url));
   }
 
   #ifServed(url: string, index: number | undefined): number | undefined {

@@ -5,6 +5,7 @@ import { second } from "../../base/time.ts";
 import { MAX_MANIFEST_BYTES } from "../../content/limits.ts";
 import { type Manifest, parseManifest } from "../../content/manifest.ts";
 import type { Hasher } from "../../engine/ports.ts";
+import { bodyOf } from "../http.ts";
 
 /** Where a manifest is, and how it is fetched and checked. */
 export interface ManifestFile {
@@ -62,13 +63,10 @@ export function serviceMessageOf(
 
 async function readMessage(response: Response): Promise<void> {
   if (!response.headers.get("content-type")?.startsWith("application/json")) return;
-  try {
-    const { message } = JSON.parse(await response.text());
-    if (typeof message === "string")
-      Object.assign(response, { serviceMessage: message.slice(0, MAX_MESSAGE_LENGTH) });
-  } catch {
-    // Not the manifest service's.
-  }
+  // Any other body is not the manifest service's.
+  const message = (await response.json().catch(() => undefined))?.message;
+  if (typeof message === "string")
+    Object.assign(response, { serviceMessage: message.slice(0, MAX_MESSAGE_LENGTH) });
 }
 
 /** A manifest's or a segment list's bytes, with their signature checked. */
@@ -108,13 +106,12 @@ export async function downloadManifest({
     if (Number(response.headers.get("content-length")) > MAX_MANIFEST_BYTES) throw tooLarge;
     const parts: Uint8Array[] = [];
     let length = 0;
-    const reader = response.body?.getReader();
-    for (let part = await reader?.read(); part && !part.done; part = await reader?.read()) {
+    for await (const part of bodyOf(response)) {
       restartTimer();
-      length += part.value.byteLength;
+      length += part.byteLength;
       // The Content-Length may be missing or wrong.
       if (length > MAX_MANIFEST_BYTES) throw tooLarge;
-      parts.push(part.value);
+      parts.push(part);
     }
     const bytes = concatBytes(parts);
     if (key !== undefined)

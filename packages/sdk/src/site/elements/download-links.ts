@@ -1,6 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { isInstance } from "../../base/realms.ts";
 import { minute, second } from "../../base/time.ts";
+import { decoded } from "../../content/url-path.ts";
 import { within } from "../../platform/timers.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import { downloadSupport } from "../download-support.ts";
@@ -103,9 +104,9 @@ export class DownloadLinks {
   /** The browser cannot load an `ipfs:` URL, so its file is saved when it is complete. */
   async #saveBlob(link: HTMLAnchorElement): Promise<void> {
     const save = document.createElement("a");
-    save.download = link.download || fileName(link.pathname);
+    save.download = link.download || decoded(link.pathname.replace(/.*\//, ""));
     save.href = link.href;
-    await this.#files.whenReady();
+    await this.#files.ready;
     const blob = await this.#files.fetch(save.href);
     if (blob) save.href = urlOf(blob);
     setState(link, blob ? "done" : "origin");
@@ -120,13 +121,4 @@ function isDownload(link: HTMLAnchorElement): boolean {
 
 function setState(link: HTMLAnchorElement, state: "loading" | "done" | "origin"): void {
   if (link.hasAttribute("data-rivulet")) link.dataset.rivuletState = state;
-}
-
-function fileName(path: string): string {
-  const name = path.split("/").pop() ?? "";
-  try {
-    return decodeURIComponent(name);
-  } catch {
-    return name;
-  }
 }

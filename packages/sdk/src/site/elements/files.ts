@@ -43,7 +43,8 @@ export const SVG_DATA = "data:image/svg+xml;rivulet,";
 /** The files of a page's elements with `data-rivulet`, and who loads each. All URLs are absolute. */
 export class Files {
   readonly #source: AssetSource;
-  readonly #ready: Promise<void>;
+  /** Settles when the Service Worker or the engine is ready, or on timeout. A late engine serves later elements. */
+  readonly ready: Promise<void>;
   #isControlled = false;
   #isEngineReady = false;
   /** Each settles when an image that was left to the browser during the start has loaded. */
@@ -56,7 +57,7 @@ export class Files {
   constructor(source: AssetSource) {
     this.#source = source;
     const waitedMs = source.startedAt ? performance.now() - source.startedAt : 0;
-    this.#ready = within(elementTimeoutMs(source) - waitedMs, this.#start());
+    this.ready = within(elementTimeoutMs(source) - waitedMs, this.#start());
   }
 
   async #start(): Promise<void> {
@@ -68,17 +69,12 @@ export class Files {
     if (!this.#isControlled) await ready;
   }
 
-  /** Settles when the Service Worker or the engine is ready, or on timeout. A late engine serves later elements. */
-  whenReady(): Promise<void> {
-    return this.#ready;
-  }
-
   /**
-   * As `whenReady`, but true when the browser is to load this image before that. So the origin does not idle during a slow
+   * As `ready`, but true when the browser is to load this image before that. So the origin does not idle during a slow
    * start. It gets `EARLY_IMAGES` at a time, and the others are left for peers.
    */
   isEarly(image: HTMLImageElement): Promise<boolean> {
-    const ready = this.whenReady().then(() => false);
+    const ready = this.ready.then(() => false);
     if (!this.#source.isFirstVisit || this.#source.patienceMs !== undefined) return ready;
     const turn = Promise.resolve(this.#earlyImages.length >= EARLY_IMAGES && this.#earlyImages.shift());
     const loaded = () =>
@@ -97,13 +93,9 @@ export class Files {
 
   /** Settles when it is known whether the manifest lists these URLs; undefined when there is nothing to wait for. */
   lookUp(urls: readonly string[]): Promise<unknown> | undefined {
-    const unknown = urls.filter((url) => !this.lists(url));
+    const unknown = urls.filter((url) => !isIpfs(url) && this.#source.sizeOf(url) === undefined);
     if (!this.#isEngineReady || unknown.length === 0) return undefined;
     return Promise.all(unknown.map((url) => this.#source.lookUp?.(url)));
-  }
-
-  lists(url: string): boolean {
-    return isIpfs(url) || this.#source.sizeOf(url) !== undefined;
   }
 
   /**

@@ -58,7 +58,7 @@ export class ServedElement {
       isInstance(element, HTMLImageElement) &&
       loading !== "lazy" &&
       !candidates.some(({ url }) => isIpfs(url));
-    const isEarly = await (isEager ? this.#files.isEarly(element) : this.#files.whenReady());
+    const isEarly = await (isEager ? this.#files.isEarly(element) : this.#files.ready);
     if (this.#isOver) return;
     if (isEarly) return this.#load(undefined);
     const lookingUp = this.#files.lookUp(urls);

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { within } from "../../platform/timers.ts";
+import { resultWithin } from "../../platform/timers.ts";
 import { setNewest } from "./playlists.ts";
 
 /** A player forgets a URL minutes after its last use. */
@@ -28,7 +28,5 @@ export class ServedUrls {
 
 /** Waits briefly, as a player waits too. */
 export async function decided(served: Served | undefined): Promise<boolean | "open" | undefined> {
-  if (!(served instanceof Promise)) return served;
-  await within(DECIDED_WITHIN_MS, served);
-  return Promise.race([served, Promise.resolve("open" as const)]);
+  return served instanceof Promise ? ((await resultWithin(DECIDED_WITHIN_MS, served)) ?? "open") : served;
 }

@@ -4,6 +4,7 @@ import { isInstance } from "../../base/realms.ts";
 import { takeEarlierLoads } from "../../client/earlier-loads.ts";
 import { type Load, loadOf, observeTimings, type Timing } from "../../platform/loads.ts";
 import { isMarked, marked } from "../../platform/origin/mark.ts";
+import { isPersonal } from "../personal.ts";
 import { startedMedia } from "../started-media.ts";
 import type { Tab } from "../tabs/messages.ts";
 import type { RequestLog, TappedRequest } from "./request-log.ts";
@@ -72,16 +73,8 @@ class PageLoads {
       ...(performance.getEntriesByType("resource") as PerformanceResourceTiming[]),
     ]);
     earlier.forEach(onTiming);
-    for (const [url, decodedBytes] of takeEarlierLoads())
-      report({
-        kind: "response",
-        url,
-        status: 200,
-        encodedBytes: 0,
-        decodedBytes,
-        wireBytes: 0,
-        destination: "document",
-      });
+    for (const [name, decodedBodySize] of takeEarlierLoads())
+      report(loadOf({ name, decodedBodySize, initiatorType: "navigation", startTime: 0, workerStart: 0 }));
     observeTimings(onTiming, { buffered: false });
     const onParsed = () => {
       // An iframe's document is among its parent's resources.
@@ -91,20 +84,17 @@ class PageLoads {
     };
     if (document.readyState === "loading") addEventListener("DOMContentLoaded", onParsed, { once: true });
     else onParsed();
-    const tap = (request: TappedRequest, isLate = false) =>
-      tapRequest(
-        request,
-        {
-          report,
-          mayBeListed: (url) => !this.#tab || this.#tab.sizeOf(url) !== undefined,
-          onMarked: (url) => {
-            if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
-              ownRequests.shift();
-          },
-          hasRoom: () => this.#queuedBytes < MAX_QUEUED_BYTES / 2,
-        },
-        isLate,
-      );
+    const hasRoom = () => this.#queuedBytes < MAX_QUEUED_BYTES / 2;
+    const tap = (request: TappedRequest, isLate = false) => {
+      const { url, headers } = request;
+      if (isMarked(url)) {
+        if (navigator.vendor?.startsWith("Apple") && ownRequests.push(url) > MAX_OWN_REQUESTS)
+          ownRequests.shift();
+      } else if (isPersonal(headers)) report({ kind: "request", url, isPersonal: true });
+      else if (!this.#tab || this.#tab.sizeOf(url) !== undefined)
+        return tapRequest(request, { report, hasRoom }, isLate);
+      return undefined;
+    };
     for (const request of log.ranges.splice(0)) tap(request, true)?.catch(() => undefined);
     const before = watchers.size > 1 ? log.listener : undefined;
     log.listener = (request) => {

@@ -1,7 +1,6 @@
 import { MIB } from "../../base/bytes.ts";
 import type { Load } from "../../platform/loads.ts";
-import { isMarked } from "../../platform/origin/mark.ts";
-import { isPersonal, isPrivate } from "../personal.ts";
+import { isPrivate } from "../personal.ts";
 import type { TappedRequest } from "./request-log.ts";
 
 /** A copy is read to its end even if the page cancels its own, so only small ranges are copied. */
@@ -9,26 +8,19 @@ const MAX_RANGE_BYTES = 4 * MIB;
 
 interface TapParts {
   readonly report: (load: Load) => void;
-  /** False for a URL that the loaded manifests do not list. */
-  readonly mayBeListed: (url: string) => boolean;
-  /** The engine sends a request of its own. */
-  readonly onMarked: (url: string) => void;
   /** False while no more copies can be kept. */
   readonly hasRoom: () => boolean;
 }
 
 /**
- * Reports a script's request, and copies a range: browsers' HTTP caches do not give those back without risking a request.
+ * Reports a script's request for a listed file, and copies a range: browsers' HTTP caches do not give those back without risking a request.
  * `isLate`: it was sent before the engine started.
  */
 export function tapRequest(
   { url, headers, sent, cache }: TappedRequest,
-  { report, mayBeListed, onMarked, hasRoom }: TapParts,
+  { report, hasRoom }: TapParts,
   isLate = false,
 ): Promise<Response> | undefined {
-  if (isMarked(url)) return void onMarked(url);
-  if (isPersonal(headers)) return void report({ kind: "request", url, isPersonal: true });
-  if (!mayBeListed(url)) return;
   if (headers.has("accept")) report({ kind: "request", url, accept: headers.get("accept") });
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.get("range") ?? "") ?? [];
   const onResponse = (status: number, head: Headers, copy: () => Promise<ArrayBuffer>) => {

@@ -1,7 +1,7 @@
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
-import { sleep, within } from "../../platform/timers.ts";
+import { resultWithin, sleep, within } from "../../platform/timers.ts";
 import { type BodyPart, bodyPartOf, firstByteOf } from "../tabs/resumable-body.ts";
 import { networkPart } from "./body-parts.ts";
 import { BodySources } from "./body-sources.ts";
@@ -89,21 +89,14 @@ export class DownloadResponse {
 
   async #isFast(sample: Response | Promise<Response>): Promise<boolean> {
     const body = Promise.resolve(sample).then((response) => (response.ok ? bodyPartOf(response) : undefined));
-    let missingBytes = this.#sampleBytes;
-    const read = async () => {
-      const part = await body;
-      while (missingBytes > 0) {
-        const bytes = await part?.read();
-        if (!bytes) return;
-        missingBytes -= bytes.byteLength;
-      }
+    const read = async (missingBytes: number): Promise<boolean> => {
+      const bytes = await (await body)?.read();
+      return bytes !== undefined && (bytes.length >= missingBytes || read(missingBytes - bytes.length));
     };
-    await within(
-      SAMPLE_MS,
-      read().catch(() => undefined),
-    );
+    const reading = read(this.#sampleBytes).catch(() => false);
+    const isFast = await resultWithin(SAMPLE_MS, reading);
     body.then((part) => part?.cancel()).catch(() => undefined);
-    return missingBytes <= 0;
+    return isFast === true;
   }
 
   /**

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { deferred } from "../../platform/timers.ts";
 import type { DownloadSupport } from "../download-support.ts";
-import { abortableBody, resumableBody } from "../tabs/resumable-body.ts";
+import { bodyPartOf, resumableBody } from "../tabs/resumable-body.ts";
 import { downloadHeaders } from "./download-headers.ts";
 import { type DownloadParts, DownloadResponse } from "./download-response.ts";
 import type { ListedFile } from "./listed-files.ts";
@@ -125,19 +125,13 @@ export class Downloads {
       return download.needsFrame ? new Response(null, { status: 204 }) : Response.redirect(link.url, 307);
     }
     const range = { start: 0, end: Number(response.headers.get("content-length")) };
-    const reader = abortableBody(response.body, abort.signal).getReader();
-    let sentBytes = 0;
-    const read = async () => {
-      const { value } = await reader.read();
-      sentBytes += value?.byteLength ?? 0;
-      return value;
-    };
     // Browsers take a body that ends early for a complete file. This one fails instead.
     const body = resumableBody({
-      first: { read, cancel: () => void reader.cancel().catch(() => undefined) },
+      first: bodyPartOf(response),
+      signal: abort.signal,
       range,
       next: async () => undefined,
-      onEnd: () => onEnd({ state: sentBytes >= range.end ? "done" : "stopped" }),
+      onEnd: (isComplete) => onEnd({ state: isComplete ? "done" : "stopped" }),
     });
     download.report({ state: "started" });
     return new Response(body, { headers: downloadHeaders(response.headers, link.name ?? "") });

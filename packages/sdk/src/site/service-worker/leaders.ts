@@ -4,7 +4,8 @@ import { VERSION } from "../../base/version.ts";
 import type { Availability } from "../../client/responses/adoption.ts";
 import type { ByteRange } from "../../client/responses/response.ts";
 import type { Load } from "../../platform/loads.ts";
-import { deferred, within } from "../../platform/timers.ts";
+import { PendingCalls } from "../../platform/pending-calls.ts";
+import { deferred } from "../../platform/timers.ts";
 import { RemoteFetchClient } from "../tabs/remote-fetch.ts";
 import type { PageMessage, ServiceWorkerMessage, ToPage, ToServiceWorker } from "./messages.ts";
 
@@ -89,8 +90,7 @@ export class Leaders {
       leader.isSilent = true;
     };
     const remote = new RemoteFetchClient({ post: (message) => port.postMessage(message) }, onSilent);
-    const replies = new Map<number, (availability: Availability) => void>();
-    let nextId = 0;
+    const calls = new PendingCalls();
     const leader: Leader = {
       pageId,
       port,
@@ -102,16 +102,10 @@ export class Leaders {
       waitsForPeers,
       async availability(url, range, withinMs) {
         if (!tellsAvailability) return leader.hasPeers ? "all" : "none";
-        const id = nextId++;
-        let availability: Availability | undefined;
-        const replied = deferred();
-        replies.set(id, (told) => {
-          availability = told;
-          replied.resolve();
+        const availability = await calls.start<Availability | undefined>((id) => {
+          port.postMessage({ type: "available?", id, url, ...range } satisfies ServiceWorkerMessage);
+          setTimeout(() => calls.resolve(id, undefined), withinMs);
         });
-        port.postMessage({ type: "available?", id, url, ...range } satisfies ServiceWorkerMessage);
-        await within(withinMs, replied.promise);
-        replies.delete(id);
         if (!availability) onSilent();
         return availability ?? "none";
       },
@@ -130,7 +124,7 @@ export class Leaders {
         leader.isSilent = false;
         this.#announceChange();
       }
-      if (data.type === "available") return replies.get(data.id)?.(data.availability);
+      if (data.type === "available") return calls.resolve(data.id, data.availability);
       if (data.type !== "company") return remote.receive(data);
       setHasPeers(data.company, data.isControl);
       this.#announceChange();

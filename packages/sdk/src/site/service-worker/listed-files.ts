@@ -103,11 +103,8 @@ export class KnownManifests {
   }
 
   #set(manifest: string, files: ListedFiles): void {
-    const byUrl = new UrlMap(
-      files.rules,
-      files.entries.map((entry) => [entry[0], entry] as const),
-    );
-    this.#known.set(manifest, { ...files, byUrl });
+    const entries = files.entries.map((entry) => [entry[0], entry] as const);
+    this.#known.set(manifest, { ...files, byUrl: new UrlMap(files.rules, entries) });
   }
 }
 

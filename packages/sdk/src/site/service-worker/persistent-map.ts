@@ -12,7 +12,7 @@ export class PersistentMap<Value> {
   readonly #values = new Map<string, Value>();
   readonly #prune: (values: Map<string, Value>) => Promise<void> | void;
   #mayStore = false;
-  #isLoaded = false;
+  isLoaded = false;
   #saveTimer: ReturnType<typeof setTimeout> | undefined;
 
   /** `prune` removes what is not needed any more, before the map is written. */
@@ -20,10 +20,6 @@ export class PersistentMap<Value> {
     this.#key = key;
     this.#prune = prune;
     this.loaded = this.#load();
-  }
-
-  get isLoaded(): boolean {
-    return this.#isLoaded;
   }
 
   /** Allows writing on disk from now on. */
@@ -56,7 +52,7 @@ export class PersistentMap<Value> {
       this.#mayStore = true;
       if (!this.#values.has(name)) this.#values.set(name, value as Value);
     }
-    this.#isLoaded = true;
+    this.isLoaded = true;
   }
 
   #save(): void {

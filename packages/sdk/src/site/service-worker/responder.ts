@@ -4,7 +4,7 @@ import { second } from "../../base/time.ts";
 import { ELEMENT_WAIT_MS } from "../../client/deadlines.ts";
 import type { Playback } from "../../client/playback.ts";
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
-import { within } from "../../platform/timers.ts";
+import { resultWithin, within } from "../../platform/timers.ts";
 import { isPrivate } from "../personal.ts";
 import { type BodyPart, firstByteOf, resumableBody } from "../tabs/resumable-body.ts";
 import { BodySources, type BodySourcesParts } from "./body-sources.ts";
@@ -136,7 +136,8 @@ export class Responder {
     // What peers have is requested at the same time when the origin will probably agree, which saves a round trip.
     const isLikely = isAvailable && (this.#parts.heads.lastWasListed || this.#listed.isOptedIn);
     const isEarly =
-      !isPrecompressed(this.#listed.listedUrl) && (isLikely || (await isSlow(validated, SLOW_PROBE_MS)));
+      !isPrecompressed(this.#listed.listedUrl) &&
+      (isLikely || !(await resultWithin(SLOW_PROBE_MS, validated)));
     const early = isEarly ? this.#sources.fromStoreOrLeader(this.#range) : undefined;
     const outcome = await validated;
     this.#parts.heads.lastWasListed = outcome instanceof Headers;
@@ -287,15 +288,4 @@ export class Responder {
 
 function failure(error: unknown): Outcome {
   return { error };
-}
-
-async function isSlow(promise: Promise<unknown>, ms: number): Promise<boolean> {
-  let isPending = true;
-  await within(
-    ms,
-    promise.then(() => {
-      isPending = false;
-    }),
-  );
-  return isPending;
 }

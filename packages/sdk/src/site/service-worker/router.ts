@@ -1,9 +1,11 @@
 import { type ByteRange, planResponse } from "../../client/responses/response.ts";
+import type { Load } from "../../platform/loads.ts";
 import type { KeepAlive } from "./keep-alive.ts";
-import type { Leaders } from "./leaders.ts";
+import { Leaders, type Pages } from "./leaders.ts";
 import type { FileRequest, KnownManifests, ListedFile } from "./listed-files.ts";
 import { fetchNetwork } from "./network.ts";
-import type { NetworkLoads } from "./network-loads.ts";
+import { NetworkLoads } from "./network-loads.ts";
+import { PartLookups } from "./part-lookups.ts";
 import type { PeerHistory } from "./peer-history.ts";
 import { PlayerStarts } from "./player-starts.ts";
 import { isPlayer, type Players } from "./players.ts";
@@ -12,29 +14,41 @@ import type { FetchEvent } from "./scope.ts";
 import type { OriginHeads } from "./validation.ts";
 
 export interface RouterParts {
-  readonly manifests: KnownManifests;
-  readonly leaders: Leaders;
+  readonly pages: Pages;
   readonly heads: OriginHeads;
-  readonly loads: NetworkLoads;
   readonly keepAlive: KeepAlive;
   readonly players: Players;
   readonly peerHistory: PeerHistory;
 }
 
-/** Decides whether the Service Worker or the network responds to a request. */
+/** Leads a request, or its bytes, to the leader of the manifest that lists it, or leaves it to the network. */
 export class Router {
+  readonly manifests: KnownManifests;
+  readonly leaders: Leaders;
+  readonly partLookups: PartLookups;
+  readonly loads = new NetworkLoads((load) => this.report(load));
   readonly #parts: RouterParts;
   readonly #starts = new PlayerStarts();
 
-  constructor(parts: RouterParts) {
+  constructor(parts: RouterParts, manifests: KnownManifests) {
     this.#parts = parts;
+    this.manifests = manifests;
+    this.leaders = new Leaders(parts.pages, (manifest, had) => parts.peerHistory.record(manifest, had));
+    this.partLookups = new PartLookups(manifests, this.leaders);
+  }
+
+  /** Tells the leader of the manifest that lists the URL. False when none does. */
+  report(load: Load): boolean {
+    const listed = this.manifests.find(load.url);
+    if (listed) this.leaders.report(listed.manifest, load);
+    return listed !== undefined;
   }
 
   /** Undefined for a request that is left to the network. */
   respond(event: FetchEvent, fileRequest: FileRequest): Promise<Response> | undefined {
     const { request, clientId } = event;
-    const { manifests, players } = this.#parts;
-    const listed = manifests.find(fileRequest.url);
+    const { players } = this.#parts;
+    const listed = this.manifests.find(fileRequest.url);
     const range = listed && rangeOf(fileRequest, listed);
     const wanted =
       listed && range && this.#isWorthwhile(listed, range, request) ? { listed, range } : undefined;
@@ -46,14 +60,14 @@ export class Router {
 
   /** Whether handling the request may beat the browser's own fetch. It does not when no peer has a small file. */
   #isWorthwhile(listed: ListedFile, { start, end }: ByteRange, request: Request): boolean {
-    const { heads, leaders, peerHistory } = this.#parts;
+    const { heads, peerHistory } = this.#parts;
     const known = heads.get(listed);
     if (known) return known.isListed && !known.isCached;
     // The HTTP cache may not give it back, so it can only be seeded if it passes through here.
     if ((isPlayer(request) ? listed.sizeBytes : end - start) >= LARGE_FILE_BYTES) return true;
     // Peers may connect while the response is in flight, and then continue it.
     if (listed.isOptedIn) return true;
-    return leaders.get(listed.manifest)?.hasPeers || peerHistory.mayHavePeers(listed.manifest);
+    return this.leaders.get(listed.manifest)?.hasPeers || peerHistory.mayHavePeers(listed.manifest);
   }
 
   async #serve(
@@ -64,9 +78,10 @@ export class Router {
     const parts = { ...this.#parts, ...wanted, request, isPlayer: isPlayer(request), pageId: clientId };
     const start =
       parts.isPlayer && fileRequest.range !== null ? this.#starts.of(clientId, wanted.listed) : undefined;
+    const responder = new Responder({ ...parts, leaders: this.leaders, loads: this.loads, start });
     // There is no `waitUntil` for the body's end: Chromium ends an event after five minutes, and its response with it, but not a
     // response whose event is over.
-    const { response, isSynthetic } = await new Responder({ ...parts, start }).get();
+    const { response, isSynthetic } = await responder.get();
     if (!parts.isPlayer || isSynthetic) return response;
     return parts.players.startedByNetwork(clientId, fileRequest) ? response : asSynthetic(response);
   }

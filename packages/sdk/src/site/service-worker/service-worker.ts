@@ -293,7 +293,7 @@ function handle(event: FetchEvent): Promise<Response> | undefined {
     // A segment that its page has served before must not come from the network now.
     return within(LOAD_TIMEOUT_MS, loaded).then(() => asStream() ?? streams.fromNetwork(request));
   }
-  const respond = () => routes.of(event.clientId).router.respond(event, fileRequest) ?? asStream();
+  const respond = () => routes.of(event.clientId).respond(event, fileRequest) ?? asStream();
   const waiting = isLoaded
     ? routes.of(event.clientId).partLookups.wait(request.url, isPlayer(request))
     : within(LOAD_TIMEOUT_MS, loaded);

@@ -1,5 +1,5 @@
 import { second } from "../../base/time.ts";
-import { within } from "../../platform/timers.ts";
+import { resultWithin } from "../../platform/timers.ts";
 
 /** The part of the Web Locks API that the election uses. */
 export interface Locks {
@@ -40,13 +40,13 @@ export class LeaderElection {
   readonly #withdrawn = new AbortController();
   #isLeader = false;
   #isChecking = false;
-  #onAwake = (): void => undefined;
+  #onAwake = (_isAwake: true): void => undefined;
 
   constructor(parts: ElectionParts) {
     this.#parts = parts;
     const { locks, channel } = parts;
     channel?.addEventListener("message", ({ data }: MessageEvent<Heartbeat>) => {
-      if (data.type === "awake") this.#onAwake();
+      if (data.type === "awake") this.#onAwake(true);
       else if (data.type === "awake?" && this.#isLeader) this.#post({ type: "awake" });
     });
     if (locks) this.#request(locks, { signal: this.#withdrawn.signal });
@@ -67,16 +67,13 @@ export class LeaderElection {
     const { locks, channel } = this.#parts;
     if (!locks || !channel || this.#isChecking) return;
     this.#isChecking = true;
-    let isAwake = false;
-    const replied = new Promise<void>((resolve) => {
-      this.#onAwake = () => {
-        isAwake = true;
-        resolve();
-      };
+    let isAwake: true | undefined;
+    const replied = new Promise<true>((resolve) => {
+      this.#onAwake = resolve;
     });
     for (let attempt = 0; attempt < 2 && !isAwake && !this.#isOver; attempt++) {
       this.#post({ type: "awake?" });
-      await within(HEARTBEAT_TIMEOUT_MS, replied);
+      isAwake = await resultWithin(HEARTBEAT_TIMEOUT_MS, replied);
     }
     this.#isChecking = false;
     if (!isAwake && !this.#isOver) this.#request(locks, { steal: true });

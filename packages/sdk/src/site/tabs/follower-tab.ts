@@ -25,7 +25,7 @@ import type {
   UnsavedPiece,
 } from "./messages.ts";
 import { RemoteFetchClient, type RemoteResponse } from "./remote-fetch.ts";
-import { abortableBody, bodyPartOf, firstByteOf, resumableBody } from "./resumable-body.ts";
+import { bodyPartOf, firstByteOf, resumableBody } from "./resumable-body.ts";
 
 /** Browsers slow down the timers of a hidden leader, but it takes a request within this time. */
 const TAKEN_WITHIN_MS = second;
@@ -210,7 +210,7 @@ export class FollowerTab implements Tab {
 
   #respond(remote: RemoteResponse, url: string, init: RivuletRequestInit): Response {
     const { status, headers } = remote;
-    const sizeBytes = lengthOf(new Response(null, { headers }));
+    const sizeBytes = lengthOf(remote);
     const from = firstByteOf(headers);
     const range = { start: from, end: from + (status === 416 ? 0 : sizeBytes) };
     const { signal, playback } = init;
@@ -229,7 +229,7 @@ export class FollowerTab implements Tab {
         ? response && bodyPartOf(response)
         : undefined;
     };
-    const body = abortableBody(resumableBody({ first: remote, range, next }), signal ?? undefined);
+    const body = resumableBody({ first: remote, range, next, signal });
     return respond(body, { status, headers }, { url });
   }
 

@@ -2,7 +2,7 @@ import type { Emitter } from "../../base/emitter.ts";
 import type { RivuletError } from "../../base/errors.ts";
 import { startTimeoutMs } from "../../client/deadlines.ts";
 import type { RivuletEvents } from "../../client/events.ts";
-import { type CallerInit, type PlainGet, plainGet } from "../../client/http.ts";
+import { type CallerInit, plainGet } from "../../client/http.ts";
 import type { Wish } from "../../client/next-page/wishes.ts";
 import type { GivenOptions, SearchOptions } from "../../client/options.ts";
 import type { RivuletRequestInit } from "../../client/playback.ts";
@@ -88,25 +88,14 @@ export class JoinedPage {
   ): Promise<Response> {
     const request = plainGet(input, init, this.#environment.pageUrl, this.#options.authHeaders);
     if (!request) return send();
-    const { url } = request;
-    const response = await this.#fetchListed(request, wait);
+    const { url, range, playback, signal = null } = request;
+    const headers = { ...request.init?.headers, ...(range !== null && { range }) };
+    const own = { headers, signal, ...(playback && { playback }), caller: "page" } satisfies CallerInit;
+    const response = await this.role.fetchListed(url, { ...request.init, ...own }, wait);
     if (response) return response;
     if (this.role.tab?.state !== "origin-only" && isForHandOver(request))
       return handOver(request, () => fetch(ownRequest(input), init), keeper);
     return this.role.originRequests.track(url, send);
-  }
-
-  #fetchListed(request: PlainGet, wait: EngineWait): Promise<Response | undefined> {
-    const { url, range, playback, signal = null } = request;
-    const headers = { ...request.init?.headers, ...(range !== null && { range }) };
-    const init: CallerInit = {
-      ...request.init,
-      headers,
-      signal,
-      ...(playback && { playback }),
-      caller: "page",
-    };
-    return this.role.fetchListed(url, init, wait);
   }
 
   async search(words: string, options?: SearchOptions): Promise<SearchHit[]> {

@@ -1,7 +1,7 @@
 import { KIB, MIB } from "../../base/bytes.ts";
 import type { CallerInit } from "../../client/http.ts";
 import type { MessageSender, RemoteFetchReply, RemoteFetchRequest } from "./messages.ts";
-import type { BodyPart } from "./resumable-body.ts";
+import { type BodyPart, bodyPartOf } from "./resumable-body.ts";
 
 /** The flow-control window: how much of a response may be in flight or unread. */
 const WINDOW_BYTES = 2 * MIB;
@@ -29,7 +29,6 @@ type Head = Extract<RemoteFetchReply, { type: "head" }>;
 /** A request in flight. */
 interface PendingRequest {
   isTaken: boolean;
-  isOver: boolean;
   /** Bytes that were received and not read yet. */
   readonly received: Uint8Array[];
   error: Error | undefined;
@@ -73,7 +72,7 @@ export class RemoteFetchClient {
     let pending!: PendingRequest;
     const head = await new Promise<Head | undefined>((onHead) => {
       const wake = () => undefined;
-      pending = { isTaken: false, isOver: false, received: [], error: undefined, onHead, wake };
+      pending = { isTaken: false, received: [], error: undefined, onHead, wake };
       this.#pending.set(id, pending);
       timer = setTimeout(() => {
         if (this.#pending.get(id)?.isTaken !== false) return;
@@ -93,7 +92,7 @@ export class RemoteFetchClient {
       status: head.status,
       headers: new Headers(head.headers.map(([name, value]): [string, string] => [name, value])),
       read: async () => {
-        while (pending.received.length === 0 && !pending.isOver)
+        while (pending.received.length === 0 && this.#pending.has(id))
           await new Promise<void>((resolve) => {
             pending.wake = resolve;
           });
@@ -103,7 +102,7 @@ export class RemoteFetchClient {
           return undefined;
         }
         readBytes += bytes.byteLength;
-        if (readBytes >= WINDOW_STEP_BYTES && !pending.isOver) {
+        if (readBytes >= WINDOW_STEP_BYTES && this.#pending.has(id)) {
           this.#leader.post({ type: "more", id, bytes: readBytes });
           readBytes = 0;
         }
@@ -179,7 +178,6 @@ export class RemoteFetchClient {
       clearInterval(this.#checks);
       this.#checks = undefined;
     }
-    pending.isOver = true;
     // Without a head there is no response at all. After the head this does nothing.
     pending.onHead(undefined);
     pending.wake();
@@ -229,10 +227,7 @@ export class RemoteFetchServer {
 
   /** Aborts all responses: the client is gone, or this tab leads no more. */
   close(): void {
-    for (const { abort, wake } of this.#responses.values()) {
-      abort.abort();
-      wake();
-    }
+    for (const id of this.#responses.keys()) this.receive({ type: "cancel", id });
   }
 
   async #respond(request: Ask): Promise<void> {
@@ -262,16 +257,16 @@ export class RemoteFetchServer {
     }
   }
 
-  async #sendBody(id: number, outgoing: OutgoingResponse, { body }: Response): Promise<void> {
+  async #sendBody(id: number, outgoing: OutgoingResponse, response: Response): Promise<void> {
     const { signal } = outgoing.abort;
-    const reader = body?.getReader();
+    const reader = bodyPartOf(response);
     try {
       for (;;) {
         while (outgoing.roomBytes <= 0 && !signal.aborted)
           await new Promise<void>((resolve) => {
             outgoing.wake = resolve;
           });
-        const { value } = (await reader?.read()) ?? {};
+        const value = await reader.read();
         if (!value || signal.aborted) return;
         // Moving a view would move its whole buffer, which others may be reading.
         const bytes = value.byteLength < value.buffer.byteLength ? value.slice() : value;
@@ -279,7 +274,7 @@ export class RemoteFetchServer {
         this.#client.post({ type: "bytes", id, bytes }, [bytes.buffer as ArrayBuffer]);
       }
     } finally {
-      reader?.cancel().catch(() => undefined);
+      reader.cancel();
     }
   }
 }

@@ -19,19 +19,23 @@ export function resumableBody(parts: {
   readonly range: ByteRange;
   readonly next: (start: number) => Promise<BodyPart | undefined>;
   /** The body has ended or failed, or its reader has cancelled it. */
-  readonly onEnd?: () => void;
+  readonly onEnd?: (isComplete: boolean) => void;
+  /** Fails the body with its reason. */
+  readonly signal?: AbortSignal | null | undefined;
 }): ReadableStream<Uint8Array> {
-  const { range } = parts;
+  const { range, signal } = parts;
   let source: BodyPart | undefined = parts.first;
   let position = range.start;
   let failures = 0;
   let error: unknown;
   let isOver = false;
+  let onAbort: () => void;
   const end = () => {
     if (isOver) return;
     isOver = true;
     source?.cancel();
-    parts.onEnd?.();
+    signal?.removeEventListener("abort", onAbort);
+    parts.onEnd?.(position >= range.end);
   };
   const readFrom = async (part: BodyPart) => {
     try {
@@ -43,6 +47,14 @@ export function resumableBody(parts: {
   };
   return new ReadableStream<Uint8Array>(
     {
+      start(controller) {
+        onAbort = () => {
+          end();
+          controller.error(signal?.reason);
+        };
+        if (signal?.aborted) onAbort();
+        else signal?.addEventListener("abort", onAbort);
+      },
       async pull(controller) {
         while (!isOver) {
           if (position >= range.end) {
@@ -87,36 +99,4 @@ export function bodyPartOf({ body }: Response): BodyPart {
 export function firstByteOf(headers: Headers): number {
   const [, start = 0] = /^bytes (\d+)-/.exec(headers.get("content-range") ?? "") ?? [];
   return Number(start);
-}
-
-/** The same body, which fails with the signal's reason when the signal aborts. */
-export function abortableBody(
-  body: ReadableStream<Uint8Array>,
-  signal: AbortSignal | undefined,
-): ReadableStream<Uint8Array> {
-  if (!signal) return body;
-  // Not `pipeThrough`, which Firefox has from version 102.
-  const reader = body.getReader();
-  const ended = new AbortController();
-  return new ReadableStream(
-    {
-      start(controller) {
-        const abort = () => {
-          controller.error(signal.reason);
-          reader.cancel(signal.reason).catch(() => undefined);
-        };
-        if (signal.aborted) abort();
-        else signal.addEventListener("abort", abort, { signal: ended.signal });
-        reader.closed.catch(() => undefined).then(() => ended.abort());
-      },
-      async pull(controller) {
-        const { done, value } = await reader.read();
-        if (signal.aborted) controller.error(signal.reason);
-        else if (done) controller.close();
-        else controller.enqueue(value);
-      },
-      cancel: (reason) => reader.cancel(reason),
-    },
-    { highWaterMark: 0 },
-  );
 }

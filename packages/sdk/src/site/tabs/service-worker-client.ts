@@ -27,16 +27,19 @@ const WORKER_TIMEOUT_MS = second;
 const MARK_TIMEOUT_MS = second / 10;
 const READ_TIMEOUT_MS = 5 * second;
 
+interface ClientOptions extends ServiceWorkerOptions {
+  /** Its URL. */
+  readonly manifest: string;
+  readonly waitsForPeers?: boolean;
+  readonly isGuarded?: boolean;
+}
+
 /** This page's connection to the site's Service Worker. The messages are described in service-worker/messages.ts. */
 export class ServiceWorkerClient {
   /** Whether the Service Worker takes control of this page within a second. */
   readonly controlled: Promise<boolean>;
   readonly #registered: Promise<boolean>;
-  readonly #container: ServiceWorkerContainer;
-  readonly #manifest: string;
-  readonly #mayStore: boolean;
-  readonly #waitsForPeers: boolean;
-  readonly #isGuarded: boolean;
+  readonly #options: ClientOptions;
   /** URLs of the scripts that may include Rivulet's Service Worker under another name. */
   readonly #scripts = new Set<string | undefined>();
   /** Settles when the Service Worker can reach this page's engine. */
@@ -49,20 +52,10 @@ export class ServiceWorkerClient {
     | { readonly port: MessagePort; readonly server: RemoteFetchServer; readonly isUsed: boolean }
     | undefined;
 
-  /** Registers the Service Worker. `manifest`: its URL. */
-  constructor(
-    options: ServiceWorkerOptions & {
-      readonly manifest: string;
-      readonly waitsForPeers?: boolean;
-      readonly isGuarded?: boolean;
-    },
-  ) {
+  /** Registers the Service Worker. */
+  constructor(options: ClientOptions) {
     const { container } = options;
-    this.#container = container;
-    this.#manifest = options.manifest;
-    this.#mayStore = options.mayStore;
-    this.#waitsForPeers = options.waitsForPeers ?? false;
-    this.#isGuarded = options.isGuarded ?? false;
+    this.#options = options;
     this.#scripts.add(options.url);
     this.#reportGuard();
     const reportPlayers = () => {
@@ -96,7 +89,7 @@ export class ServiceWorkerClient {
 
   /** The site's own Service Worker may take the page over at any time, and gets no messages. */
   get worker(): ServiceWorker | null {
-    const { controller } = this.#container;
+    const { controller } = this.#options.container;
     return hasRivuletName(controller) || this.#scripts.has(controller?.scriptURL) ? controller : null;
   }
 
@@ -130,13 +123,13 @@ export class ServiceWorkerClient {
     // This engine's manifest may list other versions.
     this.#cached.clear();
     const onControllerChange = () => this.#connectEngine();
-    this.#container.addEventListener("controllerchange", onControllerChange);
+    this.#options.container.addEventListener("controllerchange", onControllerChange);
     const unlisten = tab.engine.on("manifests", () => this.#reportListed(tab));
     void tab.started.then(() => {
       if (this.#leader === leader) this.#connectEngine();
     });
     return () => {
-      this.#container.removeEventListener("controllerchange", onControllerChange);
+      this.#options.container.removeEventListener("controllerchange", onControllerChange);
       unlisten();
       if (tab.state === "running") this.#reportStored(tab.engine.had());
       this.#disconnectEngine();
@@ -147,7 +140,7 @@ export class ServiceWorkerClient {
 
   /** The Service Worker need not wait for an engine on this page. */
   leave(): void {
-    this.#post({ rivulet: "leave", manifest: this.#manifest });
+    this.#post({ rivulet: "leave", manifest: this.#options.manifest });
   }
 
   /** Whether the engine has peers; undefined while that is not known. */
@@ -184,7 +177,7 @@ export class ServiceWorkerClient {
   }
 
   #reportGuard(): void {
-    if (this.#isGuarded) this.#post({ rivulet: "guarded" });
+    if (this.#options.isGuarded) this.#post({ rivulet: "guarded" });
   }
 
   #registeredInTime(): Promise<boolean> {
@@ -237,15 +230,15 @@ export class ServiceWorkerClient {
     const catalogue = engine.catalogue();
     // The Service Worker ignores a leader that has only live streams.
     this.#engineConnection = { port, server, isUsed: catalogue.content !== "" };
-    const manifest = this.#manifest;
+    const manifest = this.#options.manifest;
     const company = engine.company ?? null;
     const about = {
       company,
       tellsAvailability: true,
-      waitsForPeers: this.#waitsForPeers,
+      waitsForPeers: this.#options.waitsForPeers ?? false,
       ...(isControlVisit(engine) && { isControl: true }),
     };
-    this.#post({ rivulet: "lead", manifest, catalogue, keep: this.#mayStore, ...about }, [port2]);
+    this.#post({ rivulet: "lead", manifest, catalogue, keep: this.#options.mayStore, ...about }, [port2]);
     this.#keepListed(tab, catalogue);
   }
 
@@ -253,15 +246,15 @@ export class ServiceWorkerClient {
   #reportListed(tab: LeaderTab): void {
     if (!this.#engineConnection?.isUsed) return this.#connectEngine();
     const catalogue = tab.engine.catalogue();
-    this.#post({ rivulet: "listed", manifest: this.#manifest, catalogue });
+    this.#post({ rivulet: "listed", manifest: this.#options.manifest, catalogue });
     this.#keepListed(tab, catalogue);
   }
 
   #keepListed({ engine }: LeaderTab, catalogue: ListedFiles): void {
     this.#reportStored(engine.had());
     // The Service Worker reads this when it restarts before any page can send it. Without storage it waits for a page.
-    if (this.#mayStore && catalogue.content !== "")
-      writeCatalogue(this.#manifest, catalogue).catch(() => undefined);
+    if (this.#options.mayStore && catalogue.content !== "")
+      writeCatalogue(this.#options.manifest, catalogue).catch(() => undefined);
   }
 
   #disconnectEngine(): void {

@@ -120,8 +120,7 @@ export class TabRole {
     this.#stopLeading();
     this.#stopLeading = () => undefined;
     const tab = this.#tab;
-    this.#tab = undefined;
-    this.#announceTab();
+    this.#use(undefined);
     // The tab sends its last messages before the channel closes, and before the next tab can lead.
     const closing = tab?.close(lingerMs);
     this.#channel?.close();
@@ -198,13 +197,9 @@ export class TabRole {
     this.join();
   }
 
-  #use(tab: Tab): void {
+  #use(tab: Tab | undefined): void {
     this.#tab = tab;
-    this.#parts.onTab(tab);
-    this.#announceTab();
-  }
-
-  #announceTab(): void {
+    if (tab) this.#parts.onTab(tab);
     this.#tabChanged.resolve();
     this.#tabChanged = deferred();
   }
@@ -212,22 +207,16 @@ export class TabRole {
 
 /** URLs that this page is requesting from the origin, since the engine did not serve them. The Service Worker skips them too. */
 export class OriginRequests {
-  readonly #counts = new Map<string, number>();
+  readonly #keys: string[] = [];
 
   has(url: string): boolean {
-    return this.#counts.has(keyOf(url));
+    return this.#keys.includes(keyOf(url));
   }
 
   /** Remembers the URL until the response has begun or failed. */
   async track<T>(url: string, request: () => Promise<T>): Promise<T> {
     const key = keyOf(url);
-    this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
-    try {
-      return await request();
-    } finally {
-      const left = (this.#counts.get(key) ?? 1) - 1;
-      if (left === 0) this.#counts.delete(key);
-      else this.#counts.set(key, left);
-    }
+    this.#keys.push(key);
+    return request().finally(() => this.#keys.splice(this.#keys.indexOf(key), 1));
   }
 }

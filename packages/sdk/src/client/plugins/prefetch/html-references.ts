@@ -1,3 +1,4 @@
+import { attempt } from "../../../base/attempt.ts";
 import { chooseSource, type Viewport } from "./srcset.ts";
 import { looksLikePath, type References, scriptReferences, styleReferences } from "./text-references.ts";
 
@@ -71,13 +72,9 @@ export function pageReferences(html: string, viewport: Viewport): PageReferences
   };
 }
 
+/** The browser ignores a malformed import map too. */
 function importsOf(json: string): unknown {
-  try {
-    return JSON.parse(json).imports;
-  } catch {
-    // The browser ignores it too.
-    return undefined;
-  }
+  return attempt(() => JSON.parse(json).imports);
 }
 
 /** Their contents are not markup, or are not loaded. */

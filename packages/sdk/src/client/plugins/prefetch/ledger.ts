@@ -1,16 +1,7 @@
+import { attempt } from "../../../base/attempt.ts";
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import type { PageStorage } from "../../page-storage.ts";
 import type { PrefetchStats } from "../../statistics.ts";
-
-/** The unused bytes of each file by its URL, as earlier pages left them. */
-function storedUnused(storage: PageStorage | undefined): Map<string, number> {
-  try {
-    const entries: [url: string, bytes: number][] = JSON.parse(storage?.read("prefetched") ?? "[]");
-    return new Map(entries.filter(([, bytes]) => bytes > 0));
-  } catch {
-    return new Map();
-  }
-}
 
 /** Beyond this the oldest files are forgotten. */
 const MAX_FILES = 300;
@@ -18,13 +9,15 @@ const MAX_FILES = 300;
 /** Counts prefetched bytes until a page uses them. */
 export class PrefetchLedger {
   readonly #storage: PageStorage | undefined;
+  /** The unused bytes of each file by its URL, also those that earlier pages left. */
   readonly #unused: Map<string, number>;
   #prefetchedBytes = 0;
   #usedBytes = 0;
 
   constructor(storage: PageStorage | undefined) {
     this.#storage = storage;
-    this.#unused = storedUnused(storage);
+    const stored = (): [url: string, bytes: number][] => JSON.parse(storage?.read("prefetched") ?? "[]");
+    this.#unused = new Map(attempt(() => stored().filter(([, bytes]) => bytes > 0)));
   }
 
   get stats(): PrefetchStats {
