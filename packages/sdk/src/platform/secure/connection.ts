@@ -1,21 +1,33 @@
 import { RivuletError } from "../../base/errors.ts";
+import type { ContentId, PeerId } from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
 import type { Connection, ConnectionEvents, Transport } from "../../engine/ports.ts";
 import {
+  HANDSHAKE_VERSION,
   type HandshakeMessage,
   readHandshakeMessage,
   writeHandshakeMessage,
 } from "../../protocol/handshake.ts";
+import { type StartTimer, startTimer } from "../tracker/connection.ts";
 import {
   Certificates,
+  checkProof,
   type Distrust,
   type End,
-  Handshake,
-  type HandshakeOptions,
+  makeProof,
   otherEnd,
+  type Transcript,
 } from "./handshake.ts";
+import type { Sign } from "./keys.ts";
 
-export interface SecureConnectionOptions
-  extends Pick<HandshakeOptions, "self" | "peer" | "content" | "nonce" | "prove" | "startTimer"> {
+export interface SecureConnectionOptions {
+  readonly self: PeerId;
+  readonly peer: PeerId;
+  readonly content: ContentId;
+  readonly nonce: Uint8Array;
+  /** Makes a MAC with the key derived from the link. */
+  readonly prove: Sign;
+  readonly startTimer?: StartTimer;
   readonly transport: Transport;
   readonly initiator: boolean;
   /** `onOpen` and the first frame come after the handshake. */
@@ -28,21 +40,31 @@ export interface SecureConnectionOptions
   readonly onUnreachable: () => void;
 }
 
-type ConnectionState = "connecting" | "handshake" | "trusted" | "over";
+type State =
+  /** `checking`: the other end's proof has arrived. */
+  | { readonly name: "connecting" | "greeted" | "checking" | "trusted" | "over" }
+  /** Both nonces are known. `proofSent` settles when our own proof is sent. */
+  | { readonly name: "proving"; readonly transcript: Transcript; readonly proofSent: Promise<void> };
 
+/** Counted from the opening of the channel. */
+const HANDSHAKE_TIMEOUT_MS = 10 * second;
 /** Messages and frames that may arrive while the proof is being checked; an honest peer sends a few. */
 const MAX_EARLY_FRAMES = 64;
 
-/** A connection that passes nothing on, in either direction, before both ends have proved that they know the secret URL. */
+/**
+ * A connection that passes nothing on, in either direction, before both ends have proved that they know the secret URL, and
+ * that there is no man in the middle. The messages and the threats are described in docs/protocol/share.md.
+ */
 export class SecureConnection implements Connection {
   readonly peer: Connection["peer"];
   readonly #options: SecureConnectionOptions;
   readonly #own: End;
   readonly #inner: ReturnType<Transport["connect"]>;
   readonly #certificates = new Certificates();
-  readonly #handshake: Handshake;
-  #state: ConnectionState = "connecting";
-  #isDistrustReported = false;
+  #state: State = { name: "connecting" };
+  #stopTimer: (() => void) | undefined;
+  /** From the opening of the channel until the other end is trusted, or the reason against it is reported. */
+  #awaitsVerdict = false;
   /** What arrived while the proof was being checked. */
   #early: Uint8Array[] = [];
 
@@ -51,24 +73,14 @@ export class SecureConnection implements Connection {
     this.#options = options;
     this.peer = peer;
     this.#own = initiator ? "dialler" : "answerer";
-    this.#handshake = new Handshake({
-      ...options,
-      own: this.#own,
-      fingerprints: this.#certificates.fingerprints,
-      sendMessage: (message) => this.#inner.send(writeHandshakeMessage(message)),
-      onVerdict: (verdict) => (verdict === "good" ? this.#trust() : this.#refuse(verdict)),
-    });
     this.#inner = transport.connect({
       peer,
       initiator,
       events: {
-        onOpen: () => {
-          if (this.#state === "connecting") this.#state = "handshake";
-          this.#handshake.start();
-        },
+        onOpen: () => this.#greet(),
         onFrame: (_, bytes) => this.#receive(bytes),
         onWritable: () => {
-          if (this.#state === "trusted") events.onWritable(this);
+          if (this.#state.name === "trusted") events.onWritable(this);
         },
         onClose: (_, error) => this.#onClosed(error),
         onSignal: (_, signal) => {
@@ -94,25 +106,32 @@ export class SecureConnection implements Connection {
   }
 
   send(frame: Uint8Array): boolean {
-    return this.#state === "trusted" && this.#inner.send(frame);
+    return this.#state.name === "trusted" && this.#inner.send(frame);
   }
 
   close(): void {
-    const before = this.#state;
-    this.#end();
     this.#inner.close();
-    this.#reportEnd(before);
+    this.#end();
   }
 
   /** Closes the connection because of what the other end did. */
   disconnect(cause: unknown): void {
-    if (this.#state === "over") return;
+    if (this.#state.name === "over") return;
     this.#inner.close();
     this.#onClosed(new RivuletError("peer-untrusted", "The other peer failed authentication.", { cause }));
   }
 
+  #greet(): void {
+    if (this.#state.name !== "connecting") return;
+    const { nonce, startTimer: start = startTimer } = this.#options;
+    this.#state = { name: "greeted" };
+    this.#awaitsVerdict = true;
+    this.#stopTimer = start(() => this.#refuse("silent"), HANDSHAKE_TIMEOUT_MS);
+    this.#inner.send(writeHandshakeMessage({ type: "greeting", version: HANDSHAKE_VERSION, nonce }));
+  }
+
   #receive(bytes: Uint8Array): void {
-    if (this.#state === "over") return;
+    if (this.#state.name === "over") return;
     let message: HandshakeMessage | undefined;
     try {
       message = readHandshakeMessage(bytes);
@@ -121,9 +140,9 @@ export class SecureConnection implements Connection {
     }
     switch (message?.type) {
       case "greeting":
-        return this.#handshake.receiveGreeting(message);
+        return this.#prove(message);
       case "proof":
-        return void this.#handshake.receiveProof(message);
+        return void this.#verify(message);
       case "refusal":
         this.#reportDistrust(message.reason, "them");
         return this.disconnect(undefined);
@@ -134,53 +153,76 @@ export class SecureConnection implements Connection {
 
   /** Handles bytes that only a trusted end may send; keeps them while its proof is being checked. */
   #passOn(bytes: Uint8Array): void {
-    if (this.#state === "trusted") return this.#options.events.onFrame(this, bytes);
-    if (!this.#handshake.isChecking || this.#early.push(bytes) > MAX_EARLY_FRAMES) this.#refuse("unruly");
+    if (this.#state.name === "trusted") return this.#options.events.onFrame(this, bytes);
+    if (this.#state.name !== "checking" || this.#early.push(bytes) > MAX_EARLY_FRAMES) this.#refuse("unruly");
   }
 
-  #trust(): void {
-    this.#state = "trusted";
+  #prove(greeting: HandshakeMessage & { type: "greeting" }): void {
+    const { initiator, self, peer, content, nonce, prove } = this.#options;
+    if (this.#state.name !== "greeted") return this.#refuse("unruly");
+    if (greeting.version !== HANDSHAKE_VERSION) return this.#refuse("version");
+    const { dialler, answerer } = this.#certificates.fingerprints;
+    // Without a certificate of each end, the proof cannot be bound to this connection.
+    if (!dialler || !answerer) return this.#refuse("intercepted");
+    const byEnd = <T>(ours: T, theirs: T): Record<End, T> =>
+      initiator ? { dialler: ours, answerer: theirs } : { dialler: theirs, answerer: ours };
+    const transcript: Transcript = {
+      content,
+      peers: byEnd(self, peer),
+      nonces: byEnd(nonce, greeting.nonce),
+      fingerprints: { dialler, answerer },
+    };
+    const proofSent = makeProof(this.#own, transcript, prove).then((proof) => {
+      if (this.#state.name !== "over") this.#inner.send(writeHandshakeMessage({ type: "proof", ...proof }));
+    });
+    this.#state = { name: "proving", transcript, proofSent };
+  }
+
+  async #verify(proof: HandshakeMessage & { type: "proof" }): Promise<void> {
+    if (this.#state.name !== "proving") return this.#refuse("unruly");
+    const { transcript, proofSent } = this.#state;
+    const { prove } = this.#options;
+    this.#state = { name: "checking" };
+    const verdict = await checkProof(proof, { by: otherEnd(this.#own), transcript, prove });
+    // The other end must have our proof before anything else arrives.
+    await proofSent;
+    if (this.#state.name !== "checking") return;
+    if (verdict !== "good") return this.#refuse(verdict);
+    this.#stopTimer?.();
+    this.#state = { name: "trusted" };
+    this.#awaitsVerdict = false;
     this.#options.events.onOpen(this);
     for (const bytes of this.#early.splice(0)) this.#receive(bytes);
   }
 
   #refuse(reason: Distrust): void {
-    if (this.#state === "over") return;
-    if (this.#state === "handshake")
-      this.#inner.send(
-        writeHandshakeMessage({
-          type: "refusal",
-          reason: reason === "silent" || reason === "unruly" ? "unknown" : reason,
-        }),
-      );
+    if (this.#state.name === "over" || this.#state.name === "trusted") return;
+    const sent = reason === "silent" || reason === "unruly" ? "unknown" : reason;
+    if (this.#awaitsVerdict) this.#inner.send(writeHandshakeMessage({ type: "refusal", reason: sent }));
     this.#reportDistrust(reason, "us");
     this.disconnect(undefined);
   }
 
   /** Reports the first reason only, and none for an end that was trusted. */
   #reportDistrust(reason: Distrust, by: "us" | "them"): void {
-    if (this.#state !== "handshake" || this.#isDistrustReported) return;
-    this.#isDistrustReported = true;
+    if (!this.#awaitsVerdict) return;
+    this.#awaitsVerdict = false;
     this.#options.onUntrusted(reason, by);
   }
 
   #onClosed(error: RivuletError | undefined): void {
-    const before = this.#state;
-    if (before === "over") return;
+    if (this.#state.name === "over") return;
     // A man in the middle can withhold the other end's refusal.
     this.#reportDistrust("silent", "us");
     this.#end();
-    this.#reportEnd(before);
     this.#options.events.onClose(this, error);
   }
 
   #end(): void {
-    this.#handshake.stop();
-    this.#state = "over";
+    const before = this.#state.name;
+    this.#stopTimer?.();
+    this.#state = { name: "over" };
     this.#early = [];
-  }
-
-  #reportEnd(before: ConnectionState): void {
     if (before === "trusted") this.#options.onTrustedEnd?.();
     // Without its description, the other end may simply have left.
     if (before === "connecting" && this.#certificates.isComplete) this.#options.onUnreachable();
