@@ -7,7 +7,7 @@ import type { SearchHit } from "../protocol/network-frame.ts";
 import type { NatKind } from "../protocol/signaling/nat.ts";
 import type { UnreachableCause } from "../protocol/signaling/ping.ts";
 import type { RunningEngine } from "../runtime/running-engine.ts";
-import type { OpenWithToken } from "./admission/renewing-tracker.ts";
+import type { OpenWithToken } from "./admission/guarded-tracker.ts";
 import type { PlainGet } from "./http.ts";
 import type { LiveListing } from "./manifest/lookup.ts";
 import type { ManifestFile } from "./manifest/manifest-loader.ts";

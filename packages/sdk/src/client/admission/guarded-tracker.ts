@@ -5,12 +5,15 @@ import { minute } from "../../base/time.ts";
 import type { Announcement } from "../../engine/io.ts";
 import type { Tracker, TrackerEvents } from "../../engine/ports.ts";
 import { syncSha256 } from "../../platform/sync-sha256.ts";
+import type { Token } from "../../platform/tracker/connection.ts";
 import type { ErrorMessage, UnreachableCause } from "../../protocol/signaling/index.ts";
 import { MAX_TITLE_URL_LENGTH } from "../../protocol/signaling/limits.ts";
 import { guardedSwarmName, type Title } from "../../protocol/signaling/vouch.ts";
 import { Admissions, type AdmissionsPorts } from "./admissions.ts";
-import { type OpenWithToken, RenewingTracker } from "./renewing-tracker.ts";
+import { Expiry } from "./expiry.ts";
 import type { Tokens } from "./tokens.ts";
+
+export type OpenWithToken = (events: TrackerEvents, token: Token) => Tracker;
 
 /** What one of the engine's swarms stands for. */
 export interface SwarmTitle {
@@ -37,6 +40,8 @@ interface Guarded {
 }
 
 const UNJOINED_INTERVAL_MS = 10 * minute;
+/** The peer reconnects with its next token this early, so that neighbours can extend its admission in time. */
+const RENEW_AHEAD_MS = minute;
 
 /**
  * The tracker of a peer that shares only with admitted viewers. It joins the guarded twin of each of the engine's swarms,
@@ -45,14 +50,17 @@ const UNJOINED_INTERVAL_MS = 10 * minute;
 export class GuardedTracker implements Tracker {
   readonly #ports: GuardedTrackerPorts;
   readonly #events: TrackerEvents;
-  readonly #server: RenewingTracker;
   readonly #admissions: Admissions;
   /** Both by the engine's ids. */
   readonly #announced = new Map<ContentId, Announcement>();
   readonly #guarded = new Map<ContentId, Guarded>();
+  #server: Tracker;
+  #token: string | undefined;
+  #renewal: ReturnType<typeof setTimeout> | undefined;
   /** The connection that has been given all announces. */
   #informed: Tracker | undefined;
   #isUp = false;
+  #isClosed = false;
 
   constructor(ports: GuardedTrackerPorts, events: TrackerEvents) {
     this.#ports = ports;
@@ -63,35 +71,7 @@ export class GuardedTracker implements Tracker {
       contents: () =>
         [...this.#guarded.values()].flatMap((guarded) => (guarded.isJoined ? this.#admitsOf(guarded) : [])),
     });
-    this.#server = new RenewingTracker(ports.open, ports.tokens, {
-      ...events,
-      onGuard: (guard) => guard || this.#giveUp(),
-      onUp: () => this.#onUp(),
-      onDown: () => {
-        this.#isUp = false;
-        events.onDown();
-      },
-      onPeers: (id, ...response) => {
-        const guarded = this.#find(id);
-        if (!guarded) return;
-        const isNew = !guarded.isJoined;
-        guarded.isJoined = true;
-        guarded.onRefusal = "renew-if-played";
-        if (isNew && this.#admitsOf(guarded).length > 0) this.#admissions.reviewAll();
-        events.onPeers(guarded.title.content, ...response);
-      },
-      onIntroduction: (message) => {
-        const guarded = this.#find(message.content);
-        if (guarded) events.onIntroduction({ ...message, content: guarded.title.content });
-      },
-      onVouched: ({ peer, swarms, expiresInMs }) =>
-        this.#admissions.vouched(
-          peer,
-          swarms.flatMap((id) => this.#admitsOf(this.#find(id))),
-          expiresInMs,
-        ),
-      onRefused: (error) => void this.#onRefused(error),
-    });
+    this.#server = this.#connect();
   }
 
   announce(swarm: ContentId, announcement: Announcement): void {
@@ -137,7 +117,7 @@ export class GuardedTracker implements Tracker {
 
   check(): void {
     this.#admissions.reviewAll();
-    this.#server.current.check?.();
+    this.#server.check?.();
   }
 
   reportUnreachable(cause: UnreachableCause): void {
@@ -145,14 +125,78 @@ export class GuardedTracker implements Tracker {
   }
 
   close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#renewal);
     this.#informed = undefined;
     this.#server.close();
     this.#admissions.close();
   }
 
+  /** `first`: a token that was just fetched. Each reconnect gets a fresh one. */
+  #connect(first?: string): Tracker {
+    const events = this.#events;
+    const listener: TrackerEvents = {
+      ...events,
+      onGuard: (guard) => (guard ? this.#renewBefore(new Expiry(guard.expiresInMs)) : this.#giveUp()),
+      onUp: () => this.#onUp(),
+      onDown: () => {
+        this.#isUp = false;
+        events.onDown();
+      },
+      onPeers: (id, ...response) => {
+        const guarded = this.#find(id);
+        if (!guarded) return;
+        const isNew = !guarded.isJoined;
+        guarded.isJoined = true;
+        guarded.onRefusal = "renew-if-played";
+        if (isNew && this.#admitsOf(guarded).length > 0) this.#admissions.reviewAll();
+        events.onPeers(guarded.title.content, ...response);
+      },
+      onIntroduction: (message) => {
+        const guarded = this.#find(message.content);
+        if (guarded) events.onIntroduction({ ...message, content: guarded.title.content });
+      },
+      onVouched: ({ peer, swarms, expiresInMs }) =>
+        this.#admissions.vouched(
+          peer,
+          swarms.flatMap((id) => this.#admitsOf(this.#find(id))),
+          expiresInMs,
+        ),
+      onRefused: (error) => void this.#onRefused(error),
+    };
+    return this.#ports.open(listener, async () => {
+      const token = first ?? this.#ports.tokens.fresh();
+      first = undefined;
+      this.#token = await token;
+      return this.#token;
+    });
+  }
+
+  /** Connects again if the page has another token. Resolves with whether it has. */
+  async #renew(): Promise<boolean> {
+    const token = await this.#ports.tokens.fresh().catch(() => undefined);
+    if (!token || token === this.#token || this.#isClosed) return false;
+    clearTimeout(this.#renewal);
+    this.#token = token;
+    this.#server.close();
+    this.#server = this.#connect(token);
+    return true;
+  }
+
+  #renewBefore(expiry: Expiry): void {
+    clearTimeout(this.#renewal);
+    const timer = setTimeout(async () => {
+      const isRenewed = await this.#renew();
+      if (!isRenewed && !this.#isClosed && this.#renewal === timer && expiry.leftMs > 0)
+        this.#renewBefore(expiry);
+    }, expiry.retryInMs(RENEW_AHEAD_MS));
+    this.#renewal = timer;
+  }
+
+  /** A renewed connection knows no announces, and comes up without an `onDown`. */
   #onUp(): void {
-    if (this.#informed !== this.#server.current) {
-      this.#informed = this.#server.current;
+    if (this.#informed !== this.#server) {
+      this.#informed = this.#server;
       for (const [swarm, announcement] of [...this.#announced]) this.announce(swarm, announcement);
     }
     this.#admissions.reviewAll();
@@ -181,7 +225,7 @@ export class GuardedTracker implements Tracker {
     if (this.#admitsOf(guarded).length === 0 || !(renews || guarded.onRefusal === "report")) return;
     // Further announces under the old token may be on their way.
     guarded.onRefusal = "ignore";
-    if (renews && (await this.#server.renew())) guarded.onRefusal = "report";
+    if (renews && (await this.#renew())) guarded.onRefusal = "report";
     else this.#events.onRefused(error);
   }
 

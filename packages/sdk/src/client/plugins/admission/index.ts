@@ -1,7 +1,7 @@
 import type { Tracker, TrackerEvents } from "../../../engine/ports.ts";
 import { abortable } from "../../../platform/timers.ts";
+import type { OpenWithToken } from "../../admission/guarded-tracker.ts";
 import { GuardedTracker } from "../../admission/guarded-tracker.ts";
-import type { OpenWithToken } from "../../admission/renewing-tracker.ts";
 import { Tokens } from "../../admission/tokens.ts";
 import type { Hooks, Plugin, PluginSession } from "../../plugin.ts";
 import type { SessionContext } from "../../session-parts.ts";
