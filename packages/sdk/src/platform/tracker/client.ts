@@ -41,18 +41,10 @@ export interface TrackerClientOptions extends TrackerTarget {
   /** Default: the browser's own. */
   readonly WebSocket?: OpenSocket;
   readonly startTimer?: StartTimer;
-  /** Default: the page, if there is one. */
-  readonly online?: OnlineEvents;
+  /** The source of `online` events. Default: the page, if there is one. */
+  readonly online?: EventTarget;
   /** The longest delay before the first reconnect, ms. It doubles with each failed attempt. */
   readonly minDelayMs?: number;
-  /** No attempt waits longer than this many milliseconds. */
-  readonly maxDelayMs?: number;
-  /** After a refusal that would only be repeated, the next attempt waits between half of this and all of it, ms. */
-  readonly refusedDelayMs?: number;
-  /** An attempt has failed when the server's welcome does not come within this many milliseconds. */
-  readonly connectTimeoutMs?: number;
-  /** Signaling exchanges are dropped while more than this many bytes wait to be sent. */
-  readonly maxQueuedBytes?: number;
 }
 
 /** One connection's way for reports. */
@@ -62,21 +54,14 @@ export interface ReportChannel {
   send(report: ReportMessage): void;
 }
 
-/** Where the browser reports that it has a network again. */
-interface OnlineEvents {
-  addEventListener(type: "online", listener: () => void): void;
-  removeEventListener(type: "online", listener: () => void): void;
-}
+const DEFAULTS = { startTimer, minDelayMs: 0.5 * second };
 
-const DEFAULTS = {
-  startTimer,
-  minDelayMs: 0.5 * second,
-  maxDelayMs: 15 * second,
-  refusedDelayMs: 2 * minute,
-  connectTimeoutMs: 10 * second,
-  maxQueuedBytes: 256 * KIB,
-};
-
+const MAX_DELAY_MS = 15 * second;
+/** After a refusal that would only be repeated, the next attempt waits between half of this and all of it. */
+const REFUSED_DELAY_MS = 2 * minute;
+const CONNECT_TIMEOUT_MS = 10 * second;
+/** Signaling exchanges are dropped while more than this waits to be sent. */
+const MAX_QUEUED_BYTES = 256 * KIB;
 /** The first attempts wait no longer than this: at half of it on average they last as long as a server's restart. */
 const QUICK_ATTEMPTS = 20;
 const QUICK_DELAY_MS = 2 * second;
@@ -88,14 +73,13 @@ const MAX_LEFT = 64;
 
 type State =
   | { readonly state: "waiting"; readonly stopTimer: () => void }
-  | { readonly state: "connecting"; readonly connection: TrackerConnection }
-  | { readonly state: "up"; readonly connection: TrackerConnection }
+  | { readonly state: "connecting" | "up"; readonly connection: TrackerConnection }
   | { readonly state: "closed" };
 
 /** Keeps a connection to the signaling server, and reconnects for ever. No event comes during the constructor. */
 export class TrackerClient implements Tracker {
   readonly #options: TrackerClientOptions & typeof DEFAULTS & { readonly WebSocket: OpenSocket };
-  readonly #online: OnlineEvents | undefined;
+  readonly #online: EventTarget | undefined;
   readonly #announced = new Map<ContentId, Announcement>();
   /** The swarms that were left last. */
   readonly #left = new Set<ContentId>();
@@ -135,13 +119,12 @@ export class TrackerClient implements Tracker {
   }
 
   introduce({ to, content, dial, signal }: Parameters<Tracker["introduce"]>[0]): void {
-    const { maxQueuedBytes, events } = this.#options;
-    if (this.#state.state !== "up" || this.#state.connection.queuedBytes > maxQueuedBytes) return;
+    if (this.#state.state !== "up" || this.#state.connection.queuedBytes > MAX_QUEUED_BYTES) return;
     try {
       this.#state.connection.send({ type: "introduce", to, content, dial, signal: { ...signal } });
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      events.onRefused(error);
+      this.#options.events.onRefused(error);
     }
   }
 
@@ -178,6 +161,7 @@ export class TrackerClient implements Tracker {
     const { events } = this.#options;
     const connection = new TrackerConnection({
       ...this.#options,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
       followsPolicy: events.onPolicy !== undefined,
       events: {
         onReached: () => events.onReached(),
@@ -218,12 +202,12 @@ export class TrackerClient implements Tracker {
    * takes seconds and newcomers wait for it.
    */
   #down(refused: RivuletError | undefined): void {
-    const { events, random, refusedDelayMs, maxDelayMs } = this.#options;
+    const { events, random } = this.#options;
     const jitter = random.next();
-    this.#state = this.#connectIn(refused ? refusedDelayMs * (1 - jitter / 2) : this.#maxDelayMs * jitter);
+    this.#state = this.#connectIn(refused ? REFUSED_DELAY_MS * (1 - jitter / 2) : this.#maxDelayMs * jitter);
     if (refused) events.onRefused(refused);
     else {
-      const limitMs = --this.#quickAttemptsLeft > 0 ? QUICK_DELAY_MS : maxDelayMs;
+      const limitMs = --this.#quickAttemptsLeft > 0 ? QUICK_DELAY_MS : MAX_DELAY_MS;
       this.#maxDelayMs = Math.min(limitMs, 2 * this.#maxDelayMs);
     }
     if (this.#isReportedDown) return;

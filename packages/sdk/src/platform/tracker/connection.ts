@@ -1,7 +1,6 @@
 import { RivuletError } from "../../base/errors.ts";
 import type { PeerId } from "../../base/ids.ts";
 import { second } from "../../base/time.ts";
-import type { HelloMessage } from "../../protocol/signaling/hello.ts";
 import {
   type ClientMessage,
   decodeServerMessage,
@@ -46,15 +45,20 @@ interface ConnectionEvents {
   onEnd(refused: RivuletError | undefined): void;
 }
 
-type State =
-  | { readonly state: "handshake"; readonly stopTimer: () => void }
-  | { readonly state: "up"; readonly stopTimer: () => void }
-  | { readonly state: "ended" };
-
 /** How long the server may take to respond to `check()`. */
 const CHECK_TIMEOUT_MS = 2 * second;
 /** With a shorter heartbeat than this from the server, clients would do nothing but ping. */
 const MIN_HEARTBEAT_MS = 1 * second;
+
+interface ConnectionOptions extends TrackerTarget {
+  readonly WebSocket: OpenSocket;
+  /** From now until the server's welcome. */
+  readonly connectTimeoutMs: number;
+  /** See `HelloMessage.policy`. */
+  readonly followsPolicy: boolean;
+  readonly startTimer: StartTimer;
+  readonly events: ConnectionEvents;
+}
 
 /** The life of one WebSocket: hello, welcome, messages, and a ping in each heartbeat to notice a dead connection. */
 export class TrackerConnection {
@@ -62,29 +66,18 @@ export class TrackerConnection {
   #socket: TrackerWebSocket | undefined;
   readonly #events: ConnectionEvents;
   readonly #startTimer: StartTimer;
-  readonly #role: Pick<HelloMessage, "policy" | "seeder">;
-  #state: State;
+  #state: "handshake" | "up" | "ended" = "handshake";
+  /** Of the wait for the welcome, and then of the heartbeat. */
+  #stopTimer: () => void;
   /** Something was received since the last ping. */
   #isAlive = true;
   #heartbeatMs = MIN_HEARTBEAT_MS;
 
-  constructor(
-    options: TrackerTarget & {
-      readonly WebSocket: OpenSocket;
-      /** From now until the server's welcome. */
-      readonly connectTimeoutMs: number;
-      /** See `HelloMessage.policy`. */
-      readonly followsPolicy: boolean;
-      readonly startTimer: StartTimer;
-      readonly events: ConnectionEvents;
-    },
-  ) {
+  constructor(options: ConnectionOptions) {
     this.#events = options.events;
     this.#startTimer = options.startTimer;
-    this.#role = { policy: options.followsPolicy, ...(options.isSeeder && { seeder: true }) };
-    const stopTimer = this.#startTimer(() => this.#end(), options.connectTimeoutMs);
-    this.#state = { state: "handshake", stopTimer };
-    void this.#open(options, options.WebSocket);
+    this.#stopTimer = this.#startTimer(() => this.#end(), options.connectTimeoutMs);
+    void this.#open(options);
   }
 
   /** Bytes that were sent and have not left this machine. */
@@ -94,7 +87,7 @@ export class TrackerConnection {
 
   /** From the server's welcome until the connection ends. */
   get isUp(): boolean {
-    return this.#state.state === "up";
+    return this.#state === "up";
   }
 
   /** @throws RivuletError `message-too-large` for an `introduce` message that no server would accept. */
@@ -104,30 +97,39 @@ export class TrackerConnection {
 
   /** Ends the connection unless the server responds within `CHECK_TIMEOUT_MS`. */
   check(): void {
-    if (this.#state.state !== "up") return;
-    this.#state.stopTimer();
-    this.#ping(CHECK_TIMEOUT_MS);
+    if (this.isUp) this.#ping(CHECK_TIMEOUT_MS);
   }
 
   close(): void {
-    if (this.#state.state === "ended") return;
-    this.#state.stopTimer();
-    this.#state = { state: "ended" };
+    if (this.#state === "ended") return;
+    this.#stopTimer();
+    this.#state = "ended";
     this.#socket?.close();
   }
 
-  async #open({ url, token, peer, secret }: TrackerTarget, WebSocket: OpenSocket): Promise<void> {
+  async #open({
+    url,
+    token,
+    peer,
+    secret,
+    WebSocket,
+    followsPolicy,
+    isSeeder,
+  }: ConnectionOptions): Promise<void> {
+    const role = { policy: followsPolicy, ...(isSeeder && { seeder: true }) };
     const isFunction = typeof token === "function";
     try {
       const text = await (isFunction ? token() : token);
-      if (this.#state.state === "ended") return;
+      if (this.#state === "ended") return;
       const socket = new WebSocket(socketUrl(url, text));
       this.#socket = socket;
-      whenOpen(socket, () => {
-        if (this.#state.state !== "handshake") return;
-        this.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, ...this.#role });
+      const greet = () => {
+        if (this.#state !== "handshake") return;
+        this.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, ...role });
         this.#events.onReached();
-      });
+      };
+      if (socket.readyState === OPEN) greet();
+      else socket.addEventListener("open", greet);
       socket.addEventListener("message", ({ data }) => this.#receive(data));
       socket.addEventListener("close", ({ code }) => {
         const reason = FINAL_CLOSES.get(code);
@@ -147,13 +149,13 @@ export class TrackerConnection {
   }
 
   #end(refused?: RivuletError): void {
-    if (this.#state.state === "ended") return;
+    if (this.#state === "ended") return;
     this.close();
     this.#events.onEnd(refused);
   }
 
   #receive(data: unknown): void {
-    if (this.#state.state === "ended") return;
+    if (this.#state === "ended") return;
     this.#isAlive = true;
     const message = this.#decode(data);
     const { isUp } = this;
@@ -186,27 +188,29 @@ export class TrackerConnection {
 
   #welcome(welcome: WelcomeMessage): void {
     const { version, heartbeatMs, ice } = welcome;
-    if (this.#state.state !== "handshake") return;
-    this.#state.stopTimer();
+    if (this.#state !== "handshake") return;
     if (version !== SIGNAL_VERSION) {
       const message = `The signaling server uses protocol version ${version}, this peer version ${SIGNAL_VERSION}.`;
       return this.#end(new RivuletError("signaling-refused", message));
     }
     this.#heartbeatMs = Math.max(heartbeatMs, MIN_HEARTBEAT_MS);
-    this.#state = { state: "up", stopTimer: this.#startHeartbeat(this.#heartbeatMs) };
+    this.#state = "up";
+    this.#startHeartbeat(this.#heartbeatMs);
     if (ice) this.#events.onMessage({ type: "ice", ice });
     this.#events.onWelcome(welcome);
   }
 
   /** Any message is a sign of life. Without one since the last ping the connection ends. */
-  #startHeartbeat(delayMs: number): () => void {
-    return this.#startTimer(() => (this.#isAlive ? this.#ping(this.#heartbeatMs) : this.#end()), delayMs);
+  #startHeartbeat(delayMs: number): void {
+    const beat = () => (this.#isAlive ? this.#ping(this.#heartbeatMs) : this.#end());
+    this.#stopTimer();
+    this.#stopTimer = this.#startTimer(beat, delayMs);
   }
 
   #ping(timeoutMs: number): void {
     this.#isAlive = false;
     this.send({ type: "ping" });
-    this.#state = { state: "up", stopTimer: this.#startHeartbeat(timeoutMs) };
+    this.#startHeartbeat(timeoutMs);
   }
 }
 
@@ -255,27 +259,18 @@ interface TrackerWebSocket {
 /** `WebSocket.OPEN`. 0 is connecting, 2 and 3 are closing and closed. */
 const OPEN = 1;
 
-function whenOpen(socket: TrackerWebSocket, then: () => void): void {
-  if (socket.readyState === OPEN) then();
-  else socket.addEventListener("open", then);
-}
-
 /** Uses a socket that was opened early for the first connection, if it leads to the same URL and is not closed yet. */
 export function reuseSocket(early: TrackerWebSocket, WebSocket: OpenSocket): OpenSocket {
   let unused: TrackerWebSocket | undefined = early;
-  const open = (url: string): TrackerWebSocket => {
-    const opened = unused;
-    unused = undefined;
-    if (opened?.url === url && opened.readyState <= OPEN) return opened;
-    opened?.close();
-    return new WebSocket(url);
-  };
-  return class {
-    constructor(url: string) {
-      // biome-ignore lint/correctness/noConstructorReturn: it stands for a constructor of sockets
-      return open(url) as never;
-    }
-  } as OpenSocket;
+  return new Proxy(WebSocket, {
+    construct(_, [url]: [string]) {
+      const opened = unused;
+      unused = undefined;
+      if (opened?.url === url && opened.readyState <= OPEN) return opened;
+      opened?.close();
+      return new WebSocket(url);
+    },
+  });
 }
 
 /** Starts a timer and returns a function that stops it. */
