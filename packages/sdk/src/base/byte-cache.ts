@@ -1,8 +1,8 @@
-/** An LRU cache of byte arrays, limited by their total size. */
-export class ByteCache<Key> {
+/** An LRU cache of byte arrays, or of values that state their size, limited by their total size. */
+export class ByteCache<Key, Value extends { readonly byteLength: number } = Uint8Array> {
   readonly #maxBytes: number;
   /** In order of use: the first is the least recently used. */
-  readonly #entries = new Map<Key, Uint8Array>();
+  readonly #entries = new Map<Key, Value>();
   #heldBytes = 0;
 
   constructor(maxBytes: number) {
@@ -10,7 +10,7 @@ export class ByteCache<Key> {
   }
 
   /** The least recently used first. */
-  get entries(): ReadonlyMap<Key, Uint8Array> {
+  get entries(): ReadonlyMap<Key, Value> {
     return this.#entries;
   }
 
@@ -18,7 +18,7 @@ export class ByteCache<Key> {
     return this.#entries.has(key);
   }
 
-  get(key: Key): Uint8Array | undefined {
+  get(key: Key): Value | undefined {
     const bytes = this.#entries.get(key);
     if (bytes) {
       this.#entries.delete(key);
@@ -28,7 +28,7 @@ export class ByteCache<Key> {
   }
 
   /** Replaces the key's bytes. Bytes that exceed the whole limit are not kept. */
-  put(key: Key, bytes: Uint8Array): void {
+  put(key: Key, bytes: Value): void {
     this.delete(key);
     if (bytes.byteLength > this.#maxBytes) return;
     for (const oldest of this.#entries.keys()) {

@@ -1,3 +1,4 @@
+import { ByteCache } from "../base/byte-cache.ts";
 import { concatBytes, MIB, toHex } from "../base/bytes.ts";
 import { second } from "../base/time.ts";
 import type { Geometry } from "../content/geometry.ts";
@@ -24,8 +25,7 @@ export class VerifiedPieces {
   /** Pieces whose bytes in the store were hashed since this page began. */
   readonly #verified = new Set<number>();
   /** The received parts of verified pieces. The store has a copy, so nobody else reads these bytes. */
-  readonly #received = new Map<number, readonly Uint8Array[]>();
-  #receivedBytes = 0;
+  readonly #received = new ByteCache<number, { parts: Uint8Array[]; byteLength: number }>(MAX_RECEIVED_BYTES);
   readonly #names = new Map<number, string>();
 
   constructor(parts: {
@@ -73,7 +73,7 @@ export class VerifiedPieces {
     const isOwned = bytes.length === 1 && only?.byteLength === only?.buffer.byteLength;
     const whole = isOwned && only ? only : concatBytes(bytes);
     if (!(await matchesPiece(whole, { geometry: this.#geometry, piece }, this.#hasher))) return undefined;
-    if (whole !== only) this.#addReceived(piece, bytes);
+    if (whole !== only) this.#received.put(piece, { parts: bytes, byteLength: whole.byteLength });
     return whole;
   }
 
@@ -110,7 +110,8 @@ export class VerifiedPieces {
 
   /** As `read`, but only bytes [start, end) of the piece, and the page may change or transfer them. */
   async readForPage(piece: number, start: number, end: number): Promise<readonly Uint8Array[] | undefined> {
-    const parts = this.#takeReceived(piece);
+    const parts = this.#received.get(piece)?.parts;
+    this.#received.delete(piece);
     if (!parts) {
       const bytes = await this.read(piece);
       if (!bytes) await this.onLost?.(piece);
@@ -129,23 +130,6 @@ export class VerifiedPieces {
   /** Marks pieces as recently used that were read from the store elsewhere. */
   used(pieces: readonly number[]): void {
     this.#store.touch(pieces.map((piece) => this.#nameOf(piece)));
-  }
-
-  #addReceived(piece: number, parts: readonly Uint8Array[]): void {
-    this.#takeReceived(piece);
-    this.#received.set(piece, parts);
-    this.#receivedBytes += totalLength(parts);
-    for (const oldest of this.#received.keys()) {
-      if (this.#receivedBytes <= MAX_RECEIVED_BYTES) break;
-      this.#takeReceived(oldest);
-    }
-  }
-
-  #takeReceived(piece: number): readonly Uint8Array[] | undefined {
-    const parts = this.#received.get(piece);
-    this.#received.delete(piece);
-    this.#receivedBytes -= totalLength(parts ?? []);
-    return parts;
   }
 
   /** Drops the state of evicted pieces. They have the lowest numbers, which were mostly inserted first. */
@@ -169,10 +153,6 @@ export class VerifiedPieces {
     }
     return name;
   }
-}
-
-function totalLength(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
 }
 
 /** A transaction costs as much CPU as the piece in it. So a file's pieces are collected, up to this size and time. */
@@ -272,21 +252,21 @@ export class SaveQueue {
     if (this.#isWriting) return;
     this.#isWriting = true;
     while (this.#bytes > this.#heldBytes) {
-      this.#batch = Promise.all(this.#nextBatch(batchBytes).map((one) => this.#save(...one)));
+      this.#batch = this.#saveBatch(batchBytes);
       await this.#batch;
     }
     this.#isWriting = false;
   }
 
-  #nextBatch(batchBytes: number): [number, Unsaved][] {
-    const batch: [number, Unsaved][] = [];
+  #saveBatch(batchBytes: number): Promise<unknown> {
+    const saves: Promise<void>[] = [];
     let bytes = 0;
-    for (const one of this.#pieces) {
-      batch.push(one);
-      bytes += one[1].bytes.byteLength;
+    for (const [piece, unsaved] of this.#pieces) {
+      bytes += unsaved.bytes.byteLength;
+      saves.push(this.#save(piece, unsaved));
       if (bytes >= batchBytes) break;
     }
-    return batch;
+    return Promise.all(saves);
   }
 
   async #save(piece: number, unsaved: Unsaved): Promise<void> {
