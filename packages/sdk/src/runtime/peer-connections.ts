@@ -2,13 +2,12 @@ import { KIB, toHex } from "../base/bytes.ts";
 import { violation } from "../base/errors.ts";
 import { type ContentId, type DialId, type PeerId, parseDialId } from "../base/ids.ts";
 import type { Input } from "../engine/io.ts";
-import type { Connection, ConnectionEvents, TrackerEvents, Transport } from "../engine/ports.ts";
+import type { Connection, ConnectionEvents, Transport } from "../engine/ports.ts";
 import { isOffer, REFUSE } from "../engine/signals.ts";
+import type { ReceivedSignal } from "../platform/tracker/discovery.ts";
 import { isDirect, promisesRetry } from "../platform/webrtc/signal.ts";
 import { type Frame, writeFrame } from "../protocol/frame.ts";
-import { ReceiveQueue } from "./receive-queue.ts";
-
-type ReceivedSignal = Parameters<TrackerEvents["onIntroduction"]>[0];
+import { type ReceiveListener, ReceiveQueue } from "./receive-queue.ts";
 
 /** The connection to a peer, open or being made. */
 interface PeerConnection {
@@ -23,12 +22,9 @@ interface PeerConnection {
   afterOffer: { refusal?: Input } | undefined;
 }
 
-interface PeerConnectionsParts {
+interface PeerConnectionsParts extends ReceiveListener {
   readonly transport: Transport;
-  readonly input: (input: Input) => void;
   readonly randomBytes: (length: number) => Uint8Array;
-  /** Called with the size of each chunk that a peer sent, in bytes on the wire. */
-  readonly onChunk: (bytes: number) => void;
 }
 
 /** Performs the engine's peer effects: dials, accepts offers, sends frames and disconnects. */
@@ -182,11 +178,10 @@ export class PeerConnections {
       },
     };
     const connection = transport.connect({ peer, initiator, isFirstTry, events });
-    const [queue, received] = [new SendQueue(connection), this.#receiveQueue(peer)];
     const made: PeerConnection = {
       connection,
-      queue,
-      received,
+      queue: new SendQueue(connection),
+      received: new ReceiveQueue(peer, this.#parts),
       dial,
       isOpen: false,
       isDirect: false,
@@ -194,17 +189,6 @@ export class PeerConnections {
     };
     this.#peers.set(peer, made);
     return connection;
-  }
-
-  #receiveQueue(peer: PeerId): ReceiveQueue {
-    const { input, onChunk } = this.#parts;
-    return new ReceiveQueue({
-      onFrame: (frame, wireBytes) => {
-        if (frame.type === "chunk") onChunk(wireBytes ?? frame.data.byteLength);
-        input(wireBytes ? { type: "frame", peer, frame, wireBytes } : { type: "frame", peer, frame });
-      },
-      onViolation: (error) => input({ type: "malformed", peer, error }),
-    });
   }
 }
 

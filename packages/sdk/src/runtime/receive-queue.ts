@@ -1,13 +1,15 @@
 import { KIB, MIB } from "../base/bytes.ts";
 import { type RivuletError, violation } from "../base/errors.ts";
+import type { PeerId } from "../base/ids.ts";
+import type { Input } from "../engine/io.ts";
 import { gunzip } from "../platform/gzip.ts";
 import { decodeFrame, type Frame } from "../protocol/frame.ts";
 import { type GzipChunkFrame, inflatedLength } from "../protocol/frames/gzip-chunk.ts";
 
-interface ReceiveListener {
-  /** A gzip chunk comes as a plain one, with its compressed size as `wireBytes`. */
-  onFrame(frame: Frame, wireBytes?: number): void;
-  onViolation(error: RivuletError): void;
+export interface ReceiveListener {
+  readonly input: (input: Input) => void;
+  /** Called with the size of each chunk that a peer sent, in bytes on the wire. */
+  readonly onChunk: (bytes: number) => void;
 }
 
 /** Twice the data that may be requested from one peer at a time. */
@@ -20,6 +22,7 @@ const FRAME_BYTES = KIB;
  * `close` must not overtake it.
  */
 export class ReceiveQueue {
+  readonly #peer: PeerId;
   readonly #listener: ReceiveListener;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -27,7 +30,8 @@ export class ReceiveQueue {
   #isClosed = false;
   #onDrained: (() => void) | undefined;
 
-  constructor(listener: ReceiveListener) {
+  constructor(peer: PeerId, listener: ReceiveListener) {
+    this.#peer = peer;
     this.#listener = listener;
   }
 
@@ -57,10 +61,11 @@ export class ReceiveQueue {
       frame = decodeFrame(bytes);
     } catch (error) {
       // Decoding throws nothing else.
-      return this.#listener.onViolation(error as RivuletError);
+      return this.#listener.input({ type: "malformed", peer: this.#peer, error: error as RivuletError });
     }
-    if (frame.type === "gzip-chunk") void this.#inflate(frame);
-    else this.#listener.onFrame(frame);
+    if (frame.type === "gzip-chunk") return void this.#inflate(frame);
+    if (frame.type === "chunk") this.#listener.onChunk(frame.data.byteLength);
+    this.#listener.input({ type: "frame", peer: this.#peer, frame });
   }
 
   async #inflate(frame: GzipChunkFrame): Promise<void> {
@@ -70,7 +75,14 @@ export class ReceiveQueue {
     this.#isInflating = false;
     if (this.#isClosed) return;
     if (!data) return this.#fail(violation("it sent a gzip chunk that does not inflate to its length"));
-    this.#listener.onFrame({ ...frame, type: "chunk", data }, gzipped.byteLength);
+    const wireBytes = gzipped.byteLength;
+    this.#listener.onChunk(wireBytes);
+    this.#listener.input({
+      type: "frame",
+      peer: this.#peer,
+      frame: { ...frame, type: "chunk", data },
+      wireBytes,
+    });
     while (!this.#isInflating) {
       const next = this.#waiting.shift();
       if (!next) return this.#onDrained?.();
@@ -81,6 +93,6 @@ export class ReceiveQueue {
 
   #fail(error: RivuletError): void {
     this.close();
-    this.#listener.onViolation(error);
+    this.#listener.input({ type: "malformed", peer: this.#peer, error });
   }
 }

@@ -39,74 +39,53 @@ interface LocalContentParts {
 }
 
 /** A content of a `LocalEngine`. */
-export class LocalContent implements RunningContent {
-  readonly geometry: Geometry;
-  readonly stored: readonly number[];
-  readonly pieces: VerifiedPieces;
-  readonly unsaved: SaveQueue;
-  readonly input: (input: Input) => void;
-  readonly peers: () => readonly PeerReport[];
-  readonly #parts: LocalContentParts;
+export type LocalContent = ReturnType<typeof localContent>;
 
-  constructor(parts: LocalContentParts) {
-    this.#parts = parts;
-    this.geometry = parts.geometry;
-    this.stored = parts.stored;
-    this.pieces = parts.pieces;
-    this.unsaved = parts.pieces.unsaved;
-    this.input = parts.input;
-    this.peers = parts.peers;
-    this.pieces.onLost = (piece) => this.#findLost(piece);
-  }
+export function localContent(parts: LocalContentParts) {
+  const { content, geometry, pieces, stored, engine, input, onClose } = parts;
+  const has = (piece: number) => engine.have(content)?.has(piece) ?? false;
 
-  start(host?: string): void {
-    const { content, geometry, stored } = this.#parts;
-    const have = emptyBitfield(geometry);
-    for (const piece of stored) have.add(piece);
-    this.input({ type: "content-added", content, geometry, have, host });
-  }
-
-  /** Undefined before `start`. */
-  get have(): Bitfield | undefined {
-    return this.#parts.engine.have(this.#parts.content);
-  }
-
-  has(piece: number): boolean {
-    return this.have?.has(piece) ?? false;
-  }
-
-  async offered(run?: PieceRun): Promise<ReadonlySet<number>> {
-    const { content, geometry, engine } = this.#parts;
-    const pieces = new Set<number>();
-    const { first, count } = run ?? { first: geometry.first, count: geometry.end - geometry.first };
-    for (let piece = first; piece < first + count; piece++)
-      if (engine.copies(content, piece) > 0) pieces.add(piece);
-    return pieces;
-  }
-
-  async adopt(piece: number, bytes: Uint8Array): Promise<boolean> {
-    const { content, geometry } = this.#parts;
-    const data = geometry.has(piece) && (await this.pieces.verify(piece, [bytes]));
-    if (!data || this.has(piece)) return false;
-    this.input({ type: "found", content, piece, data });
-    // A closed engine ignores inputs.
-    if (!this.has(piece)) return false;
-    await this.unsaved.room();
-    return true;
-  }
-
-  close(): void {
-    this.input({ type: "content-removed", content: this.#parts.content });
-    this.#parts.onClose();
-    void this.unsaved.flush();
-  }
-
-  /** Browsers clear storage as a whole. Detected one by one, each lost piece would cost an origin request. */
-  async #findLost(lost: number): Promise<void> {
-    const { content, geometry } = this.#parts;
+  // Browsers clear storage as a whole. Detected one by one, each lost piece would cost an origin request.
+  pieces.onLost = async (lost) => {
     if (!geometry.has(lost)) return;
-    const { first, count } = geometry.piecesOf(geometry.resourceOf(lost));
-    const had = Array.from({ length: count }, (_, at) => first + at).filter((piece) => this.has(piece));
-    for (const piece of await this.pieces.missing(had)) this.input({ type: "lost", content, piece });
-  }
+    const had = piecesIn(geometry.piecesOf(geometry.resourceOf(lost))).filter(has);
+    for (const piece of await pieces.missing(had)) input({ type: "lost", content, piece });
+  };
+
+  return {
+    ...parts,
+    unsaved: pieces.unsaved,
+    has,
+    /** Undefined before `start`. */
+    get have(): Bitfield | undefined {
+      return engine.have(content);
+    },
+    start(host?: string): void {
+      const have = emptyBitfield(geometry);
+      for (const piece of stored) have.add(piece);
+      input({ type: "content-added", content, geometry, have, host });
+    },
+    async offered(run?: PieceRun): Promise<ReadonlySet<number>> {
+      const all = piecesIn(run ?? { first: geometry.first, count: geometry.end - geometry.first });
+      return new Set(all.filter((piece) => engine.copies(content, piece) > 0));
+    },
+    async adopt(piece: number, bytes: Uint8Array): Promise<boolean> {
+      const data = geometry.has(piece) && (await pieces.verify(piece, [bytes]));
+      if (!data || has(piece)) return false;
+      input({ type: "found", content, piece, data });
+      // A closed engine ignores inputs.
+      if (!has(piece)) return false;
+      await pieces.unsaved.room();
+      return true;
+    },
+    close(): void {
+      input({ type: "content-removed", content });
+      onClose();
+      void pieces.unsaved.flush();
+    },
+  };
+}
+
+function piecesIn({ first, count }: PieceRun): number[] {
+  return Array.from({ length: count }, (_, at) => first + at);
 }

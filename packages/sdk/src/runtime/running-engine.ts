@@ -11,7 +11,7 @@ import { syncSha256 } from "../platform/sync-sha256.ts";
 import { within } from "../platform/timers.ts";
 import { type AfterPage, EngineRunner, type PageEffect, performBesideEngine } from "./engine-runner.ts";
 import { PeerConnections } from "./peer-connections.ts";
-import { LocalContent, type RunningContent } from "./running-content.ts";
+import { type LocalContent, localContent, type RunningContent } from "./running-content.ts";
 import { VerifiedPieces } from "./verified-pieces.ts";
 
 /**
@@ -114,7 +114,7 @@ export class LocalEngine implements RunningEngine {
       [store, maxHeldBytes] = [this.#liveStore, 0];
     }
     const pieces = new VerifiedPieces({ geometry, store: await store, hasher, maxHeldBytes });
-    const loaded = new LocalContent({
+    const loaded = localContent({
       content,
       geometry,
       pieces,

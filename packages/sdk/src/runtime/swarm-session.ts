@@ -1,12 +1,12 @@
 import type { RivuletError } from "../base/errors.ts";
 import type { ContentId, PeerId } from "../base/ids.ts";
-import type { Random } from "../base/random.ts";
 import { minute, second } from "../base/time.ts";
 import { Engine, type PeerReport } from "../engine/engine.ts";
 import type { Effect, EngineEvent, Input, WantId } from "../engine/io.ts";
 import type { EngineOptions } from "../engine/options.ts";
 import type { Transport } from "../engine/ports.ts";
 import type { Identity } from "../platform/crypto.ts";
+import type { PeerPlatform } from "../platform/peer-platform.ts";
 import { deferred } from "../platform/timers.ts";
 import type { Discovery, TrackerStatus } from "../platform/tracker/discovery.ts";
 import type { SyncHasher } from "../protocol/knowledge.ts";
@@ -20,15 +20,11 @@ import {
 import { PeerConnections } from "./peer-connections.ts";
 import type { VerifiedPieces } from "./verified-pieces.ts";
 
-export interface SwarmSessionParts {
+export interface SwarmSessionParts extends Pick<PeerPlatform, "now" | "random" | "randomBytes"> {
   readonly self: Identity;
   readonly options?: Partial<EngineOptions>;
-  /** Monotonic, in ms. */
-  readonly now: () => number;
-  readonly random: Random;
   /** See `EngineParts`. */
   readonly hash?: SyncHasher;
-  readonly randomBytes: (length: number) => Uint8Array;
   readonly transport: Transport;
   readonly signaling: Discovery;
   readonly pieces: Pick<VerifiedPieces, "verify" | "keep" | "read">;
