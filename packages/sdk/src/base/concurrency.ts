@@ -20,3 +20,14 @@ export async function forEachConcurrently<T>(
   await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker));
   if (failure) throw failure.error;
 }
+
+/** Returns a function that runs tasks one after another. One that fails holds nothing up. */
+export function sequence(): (task: () => Promise<void>) => Promise<void> {
+  let last = Promise.resolve();
+  return (task) => {
+    const result = last.then(task);
+    last = result.catch(() => undefined);
+    // A promise of its own, so that a failure that the caller ignores is reported as unhandled.
+    return result.then();
+  };
+}

@@ -1,6 +1,6 @@
-import { get, promisifyRequest } from "idb-keyval";
+import { promisifyRequest } from "idb-keyval";
 import { RivuletError } from "../../base/errors.ts";
-import { type Connection, connect } from "./connection.ts";
+import type { Connection } from "./connection.ts";
 
 /*
  * The records of the database, which pages share with the Service Worker: the bytes of each piece under its hash, and
@@ -27,9 +27,14 @@ export const HEADS = "worker:heads";
 /** The stored files of prefetched pages (site/service-worker/next-pages.ts). */
 export const NEXT_PAGES = "worker:next-pages";
 
-/** All keys with this prefix, which must end in a colon: `;` is the next character. */
-export function keysFrom(prefix: string): IDBKeyRange {
-  return IDBKeyRange.bound(prefix, `${prefix.slice(0, -1)};`);
+/** The records with this prefix, by the rest of their keys. It must end in a colon: `;` is the next character. */
+export async function recordsUnder(store: IDBObjectStore, prefix: string): Promise<[string, unknown][]> {
+  const range = IDBKeyRange.bound(prefix, `${prefix.slice(0, -1)};`);
+  const [keys, values] = await Promise.all([
+    promisifyRequest(store.getAllKeys(range)),
+    promisifyRequest<unknown[]>(store.getAll(range)),
+  ]);
+  return keys.map((key, i) => [String(key).slice(prefix.length), values[i]]);
 }
 
 /** The key of a piece's index record. */
@@ -49,68 +54,42 @@ interface IndexEntry {
   readonly isOversized?: true;
 }
 
+/** Reads all index records. `strays` are the keys of incomplete pieces, and of anything unknown. */
+export async function readIndex(store: IDBObjectStore) {
+  const [keys, records] = await Promise.all([
+    promisifyRequest(store.getAllKeys()),
+    recordsUnder(store, INDEX),
+  ]);
+  const strays = new Set(keys.filter((key) => !(typeof key === "string" && key.startsWith(WORKER))));
+  const entries = new Map<string, IndexEntry>();
+  for (const [hash, entry] of records) {
+    if (!isIndexEntry(entry) || !strays.delete(hash)) continue;
+    strays.delete(indexKey(hash));
+    entries.set(hash, entry);
+  }
+  return { entries, strays: [...strays] };
+}
+
 /**
- * Reads and writes pieces with their index records. Both change in one transaction, so a crash cannot separate them. No
- * record covers several pieces, so two tabs that write at the same time do not undo each other's changes.
+ * Makes all of the changes or, when it rejects, none, so a crash cannot separate a piece from its index record. No record
+ * covers several pieces, so two tabs that write at the same time do not undo each other's changes.
  */
-export class PieceDatabase {
-  readonly #connection: Connection;
-
-  /** `onGone`: the database was deleted, or the browser has closed it. */
-  constructor(name: string, onGone: () => void) {
-    this.#connection = connect(name, onGone);
-  }
-
-  /** Reads all index records. `strays` are the keys of incomplete pieces, and of anything unknown. */
-  async readIndex(): Promise<{ readonly entries: Map<string, IndexEntry>; readonly strays: IDBValidKey[] }> {
-    const range = keysFrom(INDEX);
-    const [keys, indexKeys, records] = await this.#connection.store("readonly", (store) =>
-      Promise.all([
-        promisifyRequest(store.getAllKeys()),
-        promisifyRequest(store.getAllKeys(range)),
-        promisifyRequest<unknown[]>(store.getAll(range)),
-      ]),
-    );
-    const strays = new Set(keys.filter((key) => !(typeof key === "string" && key.startsWith(WORKER))));
-    const entries = new Map<string, IndexEntry>();
-    indexKeys.forEach((key, i) => {
-      const hash = String(key).slice(INDEX.length);
-      const entry = records[i];
-      if (!isIndexEntry(entry) || !strays.delete(hash)) return;
-      strays.delete(key);
-      entries.set(hash, entry);
-    });
-    return { entries, strays: [...strays] };
-  }
-
-  async read(hash: string): Promise<Uint8Array | undefined> {
-    const value = await get<unknown>(hash, this.#connection.store);
-    return value instanceof Uint8Array ? value : undefined;
-  }
-
-  /** Makes all of the changes or, when it rejects, none. */
-  async write(changes: RecordChanges): Promise<void> {
-    await this.#connection.store("readwrite", (store) => {
-      try {
-        for (const [key, value] of changes) {
-          if (value === undefined) store.delete(key);
-          else store.put(value, key);
-        }
-      } catch (error) {
-        // Otherwise the requests made so far would be committed.
-        store.transaction.abort();
-        throw error;
+export function commit(database: Connection, changes: RecordChanges): Promise<void> {
+  return database.store("readwrite", (store) => {
+    try {
+      for (const [key, value] of changes) {
+        if (value === undefined) store.delete(key);
+        else store.put(value, key);
       }
-      // By itself the browser commits only after the last result, and the page may be about to end.
-      store.transaction.commit();
-      return promisifyRequest(store.transaction);
-    });
-  }
-
-  /** No other method may be called afterwards. */
-  async close(): Promise<void> {
-    await this.#connection.close();
-  }
+    } catch (error) {
+      // Otherwise the requests made so far would be committed.
+      store.transaction.abort();
+      throw error;
+    }
+    // By itself the browser commits only after the last result, and the page may be about to end.
+    store.transaction.commit();
+    return promisifyRequest(store.transaction);
+  });
 }
 
 function isIndexEntry(value: unknown): value is IndexEntry {

@@ -1,16 +1,12 @@
+import { get } from "idb-keyval";
 import { ByteCache } from "../../base/byte-cache.ts";
 import { MIB } from "../../base/bytes.ts";
+import { sequence } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import type { PieceStore } from "../../engine/ports.ts";
-import {
-  indexKey,
-  isQuotaError,
-  PieceDatabase,
-  PieceIndex,
-  type RecordChanges,
-  writeProblem,
-} from "./indexeddb-records.ts";
+import { type Connection, connect } from "./connection.ts";
+import { commit, indexKey, isQuotaError, PieceIndex, readIndex, writeProblem } from "./indexeddb-records.ts";
 import { ownBuffer } from "./memory.ts";
 
 export interface IndexedDbStoreOptions {
@@ -53,7 +49,7 @@ const OVERSIZED_SHARE = 1 / 4;
  */
 export class IndexedDbStore implements PieceStore {
   readonly #options: IndexedDbStoreOptions & typeof DEFAULTS;
-  readonly #database: PieceDatabase;
+  readonly #database: Connection;
   readonly #index = new PieceIndex(Date.now);
   readonly #memory: ByteCache<string>;
   /** Waiting to be written, or being written. */
@@ -73,7 +69,7 @@ export class IndexedDbStore implements PieceStore {
 
   private constructor(options: IndexedDbStoreOptions) {
     this.#options = { ...DEFAULTS, ...options };
-    this.#database = new PieceDatabase(options.name, () => {
+    this.#database = connect(options.name, () => {
       this.#index.refresh(new Map());
       this.#refreshedAt = 0;
     });
@@ -162,15 +158,14 @@ export class IndexedDbStore implements PieceStore {
   }
 
   #read(hash: string): Promise<Uint8Array | undefined> {
-    const read = this.#database
-      .read(hash)
+    const read = get<unknown>(hash, this.#database.store)
       .catch(() => undefined)
       .then((bytes) => {
         if (this.#reads.get(hash) !== read) return this.get(hash);
         this.#reads.delete(hash);
         // Another tab may have stored the piece, so it need not be in the index. An incomplete piece is deleted.
         const entry = this.#index.get(hash);
-        if (bytes && (!entry || entry.sizeBytes === bytes.byteLength)) {
+        if (bytes instanceof Uint8Array && (!entry || entry.sizeBytes === bytes.byteLength)) {
           if (!entry && !this.#closing) this.#use(hash, bytes.byteLength);
           this.#memory.put(hash, bytes);
           return bytes;
@@ -192,13 +187,13 @@ export class IndexedDbStore implements PieceStore {
   /** Reads the index again, deletes incomplete pieces, and evicts pieces when the store is over its quota. */
   #refresh(): Promise<void> {
     return this.#serially(async () => {
-      const { entries, strays } = await this.#database.readIndex();
+      const { entries, strays } = await this.#database.store("readonly", readIndex);
       this.#index.refresh(entries);
       this.#refreshedAt = Date.now();
       const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));
       this.#evict(changes, this.#index.heldBytes - this.#options.quotaBytes);
       // Reading may work where writing does not. The first `put` reports that.
-      if (changes.size > 0) await this.#database.write(changes).catch(() => undefined);
+      if (changes.size > 0) await commit(this.#database, changes).catch(() => undefined);
     });
   }
 
@@ -222,9 +217,10 @@ export class IndexedDbStore implements PieceStore {
     try {
       if (this.#isPaused) dropBatch();
       else if (changes.size > 0) {
-        await this.#database
-          .write(changes)
-          .catch((error: unknown) => this.#writeAgain(changes, batch, error));
+        await commit(this.#database, changes).catch(async (error: unknown) => {
+          if (isQuotaError(error)) await this.#makeRoom(batch);
+          await commit(this.#database, changes);
+        });
         if (bytesOf(batch) > 0) this.#pauseMs = FIRST_PAUSE_MS;
       }
     } catch (cause) {
@@ -243,18 +239,11 @@ export class IndexedDbStore implements PieceStore {
     this.#hasReported = true;
   }
 
-  async #writeAgain(
-    changes: RecordChanges,
-    batch: ReadonlyMap<string, Write>,
-    error: unknown,
-  ): Promise<void> {
-    if (isQuotaError(error)) {
-      // The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted.
-      const evicted = new Map<IDBValidKey, unknown>();
-      this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.heldBytes / 8), batch);
-      await this.#database.write(evicted);
-    }
-    await this.#database.write(changes);
+  /** The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted. */
+  #makeRoom(batch: ReadonlyMap<string, Write>): Promise<void> {
+    const evicted = new Map<IDBValidKey, unknown>();
+    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.heldBytes / 8), batch);
+    return commit(this.#database, evicted);
   }
 
   #evict(changes: Map<IDBValidKey, unknown>, bytesToFree: number, except?: ReadonlyMap<string, Write>): void {
@@ -277,14 +266,4 @@ function bytesOf(writes: ReadonlyMap<string, Write>): number {
   let sum = 0;
   for (const { bytes } of writes.values()) sum += bytes?.byteLength ?? 0;
   return sum;
-}
-
-/** Returns a function that runs tasks one after another. */
-function sequence(): (task: () => Promise<void>) => Promise<void> {
-  let last = Promise.resolve();
-  return (task) => {
-    const result = last.then(task);
-    last = result.catch(() => undefined);
-    return result;
-  };
 }

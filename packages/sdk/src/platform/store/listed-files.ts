@@ -1,6 +1,6 @@
 import { clear, del, get, getMany, promisifyRequest, set } from "idb-keyval";
 import { connect } from "./connection.ts";
-import { CATALOGUE, DATABASE, keysFrom } from "./indexeddb-records.ts";
+import { CATALOGUE, DATABASE, recordsUnder } from "./indexeddb-records.ts";
 
 /*
  * The database as a Service Worker uses it: it writes the records under `worker:` and only reads pieces. This is
@@ -25,14 +25,13 @@ interface CatalogueRecord {
  */
 export async function writeCatalogue(manifestUrl: string, value: unknown): Promise<void> {
   return store("readwrite", async (records) => {
-    const key = CATALOGUE + manifestUrl;
-    const others = (await catalogues(records)).filter(([other]) => other !== key);
+    const others = (await catalogues(records)).filter(([other]) => other !== manifestUrl);
     // Newest first. Malformed records count as oldest.
     others.sort(([, a], [, b]) => (b?.writtenAt ?? 0) - (a?.writtenAt ?? 0));
     // This one is the newest even if the clock was set back.
     const writtenAt = Math.max(Date.now(), (others[0]?.[1]?.writtenAt ?? 0) + 1);
-    records.put({ writtenAt, value } satisfies CatalogueRecord, key);
-    for (const [old] of others.slice(MAX_CATALOGUES - 1)) records.delete(old);
+    records.put({ writtenAt, value } satisfies CatalogueRecord, CATALOGUE + manifestUrl);
+    for (const [old] of others.slice(MAX_CATALOGUES - 1)) records.delete(CATALOGUE + old);
     await promisifyRequest(records.transaction);
   });
 }
@@ -43,9 +42,7 @@ export async function writeCatalogue(manifestUrl: string, value: unknown): Promi
  */
 export async function readCatalogues(): Promise<Map<string, unknown>> {
   const found = await store("readonly", catalogues);
-  return new Map(
-    found.flatMap(([key, record]) => (record ? [[key.slice(CATALOGUE.length), record.value]] : [])),
-  );
+  return new Map(found.flatMap(([url, record]) => (record ? [[url, record.value]] : [])));
 }
 
 /** @throws DOMException when storage is forbidden. */
@@ -54,12 +51,7 @@ export async function deleteCatalogue(manifestUrl: string): Promise<void> {
 }
 
 async function catalogues(records: IDBObjectStore): Promise<[string, CatalogueRecord | undefined][]> {
-  const range = keysFrom(CATALOGUE);
-  const [keys, values] = await Promise.all([
-    promisifyRequest(records.getAllKeys(range)),
-    promisifyRequest<unknown[]>(records.getAll(range)),
-  ]);
-  return keys.map((key, i) => [String(key), asCatalogue(values[i])]);
+  return (await recordsUnder(records, CATALOGUE)).map(([url, value]) => [url, asCatalogue(value)]);
 }
 
 function asCatalogue(value: unknown): CatalogueRecord | undefined {

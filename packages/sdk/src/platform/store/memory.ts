@@ -1,17 +1,12 @@
 import { ByteCache } from "../../base/byte-cache.ts";
 import type { PieceStore } from "../../engine/ports.ts";
 
-interface MemoryStoreOptions {
-  /** How many bytes of pieces to keep. */
-  readonly quotaBytes: number;
-}
-
 /** Keeps pieces until the page ends. */
 export class MemoryStore implements PieceStore {
   readonly #pieces: ByteCache<string>;
-  #isClosed = false;
+  isClosed = false;
 
-  constructor(options: MemoryStoreOptions) {
+  constructor(options: { readonly quotaBytes: number }) {
     this.#pieces = new ByteCache(options.quotaBytes);
   }
 
@@ -29,7 +24,7 @@ export class MemoryStore implements PieceStore {
   }
 
   async put(hash: string, bytes: Uint8Array): Promise<void> {
-    if (!this.#isClosed) this.#pieces.put(hash, ownBuffer(bytes));
+    if (!this.isClosed) this.#pieces.put(hash, ownBuffer(bytes));
   }
 
   touch(hashes: readonly string[]): void {
@@ -41,7 +36,7 @@ export class MemoryStore implements PieceStore {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.isClosed = true;
     this.#pieces.clear();
   }
 }

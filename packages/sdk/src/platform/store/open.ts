@@ -4,7 +4,6 @@ import type { PieceStore } from "../../engine/ports.ts";
 import { resultWithin } from "../timers.ts";
 import { IndexedDbStore } from "./indexeddb.ts";
 import { DATABASE } from "./indexeddb-records.ts";
-import { LateStore } from "./late.ts";
 import { MemoryStore } from "./memory.ts";
 
 interface OpenStoreOptions {
@@ -37,7 +36,7 @@ export async function openStore(given: OpenStoreOptions): Promise<PieceStore> {
     return undefined;
   });
   const opened = opening.then((disk) => disk ?? memory);
-  return (await resultWithin(options.openWaitMs, opened)) ?? new LateStore(memory, opening);
+  return (await resultWithin(options.openWaitMs, opened)) ?? lateStore(memory, opening);
 }
 
 /** Some browsers never complete a request to open a database: while another tab upgrades it, or after a crash. */
@@ -47,4 +46,24 @@ async function openInTime(opening: Promise<IndexedDbStore>, timeoutMs: number): 
   // It may still open, and nobody would use it then.
   opening.then((late) => late.close()).catch(() => undefined);
   throw new RivuletError("storage-unavailable", `IndexedDB did not open within ${timeoutMs} ms.`);
+}
+
+/** Keeps pieces in memory while a slow disk opens, and moves them there when it has. */
+function lateStore(memory: MemoryStore, opening: Promise<PieceStore | undefined>): PieceStore {
+  let store: PieceStore = memory;
+  void opening.then((disk) => {
+    if (!disk || memory.isClosed) return disk?.close();
+    store = disk;
+    // All in one task, so that no read finds a piece in neither store.
+    for (const [hash, bytes] of memory.pieces) void disk.put(hash, bytes);
+    return memory.close();
+  });
+  return {
+    present: (hashes) => store.present(hashes),
+    get: (hash) => store.get(hash),
+    put: (hash, bytes, fileBytes) => store.put(hash, bytes, fileBytes),
+    touch: (hashes) => store.touch(hashes),
+    delete: (hash) => store.delete(hash),
+    close: () => store.close(),
+  };
 }

@@ -1,3 +1,4 @@
+import { sequence } from "../../../base/concurrency.ts";
 import { dropOldest } from "../../../base/drop-oldest.ts";
 import { asRivuletError, RivuletError } from "../../../base/errors.ts";
 import type { ContentId, DialId, PeerId } from "../../../base/ids.ts";
@@ -9,6 +10,7 @@ import type { OverlayNode } from "../../../overlay/node.ts";
 import type { NodeId } from "../../../overlay/ports.ts";
 import { watchPageEnd } from "../../../platform/page-lifecycle.ts";
 import { deferred } from "../../../platform/timers.ts";
+import type { SentSignal } from "../../../platform/tracker/discovery.ts";
 import { type Holder, MAX_BODY_BYTES, type Routed } from "../../../protocol/network-frame.ts";
 import { type ContentKeys, contentKeys, SEAL_BYTES } from "./content-keys.ts";
 import { OverlayRunner, type RunnerParts } from "./runner.ts";
@@ -20,8 +22,6 @@ export interface OverlayTrackerParts
   /** Whether the engine has a connection to a peer. */
   readonly isConnected: (peer: PeerId) => boolean;
 }
-
-type Outgoing = Parameters<Tracker["introduce"]>[0];
 
 interface Announced {
   derived?: ContentKeys;
@@ -53,7 +53,7 @@ export class OverlayTracker implements Tracker {
   readonly #holders = new Map<PeerId, Holder>();
   readonly #dials = new Map<DialId, CarriedDial>();
   /** Signals for peers whose node ids are being looked up. */
-  readonly #unresolved: Outgoing[] = [];
+  readonly #unresolved: SentSignal[] = [];
   readonly #unwatch = watchPageEnd({ onEnd: () => this.node?.leave() });
   readonly #settled = deferred();
   /** Settles when the overlay is joined, or that has failed. */
@@ -61,13 +61,13 @@ export class OverlayTracker implements Tracker {
   #runner: OverlayRunner | undefined;
   #state: "connecting" | "up" | "down" | "closed" = "connecting";
   /** Web Crypto completes in any order, and an offer must not be overtaken by its candidates. */
-  #turn: Promise<void>;
+  readonly #serially = sequence();
   #waiting = 0;
 
   constructor(parts: OverlayTrackerParts, events: TrackerEvents) {
     this.#parts = parts;
     this.#events = events;
-    this.#turn = parts.endpoint.then(
+    const started = parts.endpoint.then(
       (endpoint) => this.#start(endpoint),
       (cause) => {
         if (this.#state === "closed") return;
@@ -78,6 +78,7 @@ export class OverlayTracker implements Tracker {
         );
       },
     );
+    void this.#serially(() => started);
   }
 
   /** Undefined before the certificate is made, and after the end. */
@@ -108,7 +109,7 @@ export class OverlayTracker implements Tracker {
     this.#announced.delete(content);
   }
 
-  introduce(outgoing: Outgoing): void {
+  introduce(outgoing: SentSignal): void {
     const { to, content, dial, signal } = outgoing;
     if (this.#state !== "up") return;
     if (toBytes(signal).byteLength > MAX_BODY_BYTES - SEAL_BYTES)
@@ -153,15 +154,9 @@ export class OverlayTracker implements Tracker {
 
   #inTurn(work: (node: OverlayNode) => Promise<void>): void {
     this.#waiting++;
-    const before = this.#turn;
-    // What a listener throws is reported as unhandled, and holds nothing up.
-    this.#turn = new Promise((next) => {
-      void before
-        .then(() => {
-          this.#waiting--;
-          return this.node && work(this.node);
-        })
-        .finally(next);
+    void this.#serially(async () => {
+      this.#waiting--;
+      if (this.node) await work(this.node);
     });
   }
 
@@ -214,7 +209,7 @@ export class OverlayTracker implements Tracker {
     return taken;
   }
 
-  #carry({ to, content, dial, signal }: Outgoing): void {
+  #carry({ to, content, dial, signal }: SentSignal): void {
     const holder = this.#holders.get(to);
     if (holder) this.#remember(dial, holder);
     this.#inTurn(async ({ router }) => {
