@@ -10,6 +10,9 @@ import {
   keyFingerprint,
   newSigningKey,
   type Sign,
+  seal,
+  sealingKey,
+  unseal,
   utf8,
   webCrypto,
 } from "../platform/secure/keys.ts";
@@ -47,7 +50,6 @@ export function newMemberKey(): Promise<CryptoKeyPair> {
 }
 
 const ECDH = { name: "ECDH", namedCurve: "P-256" };
-const IV_BYTES = 12;
 
 export async function createRoomKeys(secret: string, key?: CryptoKeyPair): Promise<RoomKeys> {
   const subtle = webCrypto();
@@ -78,28 +80,14 @@ export async function createRoomKeys(secret: string, key?: CryptoKeyPair): Promi
     if (!verify || !exchangeKey) return undefined;
     let shared: Promise<CryptoKey> | undefined;
     const sharedKey = () => (shared ??= agree(exchange.privateKey, exchangeKey));
-    // With the direction, so that nobody can hand a member its own message as the other's.
-    const gcm = (iv: Uint8Array, from: MemberId, to: MemberId) => ({
-      name: "AES-GCM",
-      iv: unshared(iv),
-      additionalData: utf8(from + to),
-    });
     return {
       id,
       publicKeys: theirs.slice(),
       print,
       verify: (message, signature) => verify(inRoom(message), signature),
-      async seal(bytes) {
-        const iv = crypto.getRandomValues(new Uint8Array(IV_BYTES));
-        const sealed = await subtle.encrypt(gcm(iv, self.id, id), await sharedKey(), unshared(bytes));
-        return concatBytes([iv, new Uint8Array(sealed)]);
-      },
-      async unseal(bytes) {
-        const algorithm = gcm(bytes.subarray(0, IV_BYTES), id, self.id);
-        return new Uint8Array(
-          await subtle.decrypt(algorithm, await sharedKey(), unshared(bytes.subarray(IV_BYTES))),
-        );
-      },
+      // With the direction, so that nobody can hand a member its own message as the other's.
+      seal: async (bytes) => seal(await sharedKey(), self.id + id, bytes),
+      unseal: async (bytes) => unseal(await sharedKey(), id + self.id, bytes),
     };
   };
   const self = (await importMember(publicKeys)) as MemberKeys;
@@ -111,5 +99,5 @@ export async function createRoomKeys(secret: string, key?: CryptoKeyPair): Promi
 async function agree(own: CryptoKey, theirs: CryptoKey): Promise<CryptoKey> {
   const secret = await webCrypto().deriveBits({ name: "ECDH", public: theirs }, own, 256);
   const key = await (await hkdf("room", new Uint8Array(secret)))("pair");
-  return webCrypto().importKey("raw", unshared(key), "AES-GCM", false, ["encrypt", "decrypt"]);
+  return sealingKey(key);
 }

@@ -1,7 +1,7 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { KEY_PRINT_BYTES } from "../../protocol/handshake.ts";
-import { unshared } from "../crypto.ts";
+import { randomBytes, unshared } from "../crypto.ts";
 
 /** What a link leads to. It is a part of all keys and proofs, so that none of one kind fits the other. */
 type LinkKind = "share" | "room";
@@ -71,6 +71,26 @@ export async function importPublicKey(publicKey: Uint8Array): Promise<CheckSigna
 /** The first bytes of the key's SHA-256. */
 export async function keyFingerprint(publicKey: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await webCrypto().digest("SHA-256", unshared(publicKey)), 0, KEY_PRINT_BYTES);
+}
+
+const IV_BYTES = 12;
+/** What `seal` adds: the IV and the tag. */
+export const SEAL_OVERHEAD_BYTES = IV_BYTES + 16;
+
+/** Encrypts with AES-GCM. The result begins with its random IV, and opens only in the same `context`. */
+export async function seal(key: CryptoKey, context: string, bytes: Uint8Array): Promise<Uint8Array> {
+  const iv = unshared(randomBytes(IV_BYTES));
+  const gcm = { name: "AES-GCM", iv, additionalData: utf8(context) };
+  return concatBytes([iv, new Uint8Array(await webCrypto().encrypt(gcm, key, unshared(bytes)))]);
+}
+
+export async function unseal(key: CryptoKey, context: string, bytes: Uint8Array): Promise<Uint8Array> {
+  const gcm = { name: "AES-GCM", iv: unshared(bytes.subarray(0, IV_BYTES)), additionalData: utf8(context) };
+  return new Uint8Array(await webCrypto().decrypt(gcm, key, unshared(bytes.subarray(IV_BYTES))));
+}
+
+export function sealingKey(bytes: Uint8Array): Promise<CryptoKey> {
+  return webCrypto().importKey("raw", unshared(bytes), "AES-GCM", false, ["encrypt", "decrypt"]);
 }
 
 /** @throws RivuletError `insecure-context`. */

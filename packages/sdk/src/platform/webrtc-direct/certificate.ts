@@ -1,7 +1,6 @@
 import { createPrivateKey, generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
 import { RivuletError } from "../../base/errors.ts";
+import { readOrCreateKeyFile } from "../node/key-file.ts";
 
 /** What a super peer proves its address with. */
 export interface Certificate {
@@ -16,29 +15,16 @@ export interface Certificate {
  * @throws RivuletError `file-unreadable`, `file-unwritable`.
  */
 export async function loadOrCreateCertificate(file: string): Promise<Certificate> {
-  const pem = await readFile(file, "utf8").catch((cause: NodeJS.ErrnoException) => {
-    if (cause.code === "ENOENT") return undefined;
-    const message = `The key file "${file}" cannot be read (${cause.code}). Check its name and permissions.`;
-    throw new RivuletError("file-unreadable", message, { cause });
-  });
-  if (pem === undefined) return keepNew(file);
+  const create = () => {
+    const { keyPem, certificatePem } = makeCertificate();
+    return keyPem + certificatePem;
+  };
+  const pem = await readOrCreateKeyFile(file, create, "--key-file");
   try {
     return readCertificate(pem);
   } catch (cause) {
     const message = `The key file "${file}" holds no P-256 key with its certificate. Restore it, or choose a new file, which changes the address.`;
     throw new RivuletError("file-unreadable", message, { cause });
-  }
-}
-
-async function keepNew(file: string): Promise<Certificate> {
-  const made = makeCertificate();
-  try {
-    await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await writeFile(file, made.keyPem + made.certificatePem, { flag: "wx", mode: 0o600, flush: true });
-    return made;
-  } catch (cause) {
-    const message = `The key file "${file}" cannot be written (${(cause as NodeJS.ErrnoException).code}). Choose another path with --key-file.`;
-    throw new RivuletError("file-unwritable", message, { cause });
   }
 }
 
