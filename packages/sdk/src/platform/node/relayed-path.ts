@@ -9,16 +9,24 @@ import { TurnAllocation, type TurnServer } from "./turn.ts";
 export const LOOPBACK = "127.0.0.1";
 
 /** A local socket that stands for one address of the other peer: the relay carries there what is sent to it. */
-interface Forwarder {
-  readonly socket: Socket;
-  readonly channel: number;
-}
+type Forwarder = Socket;
 
 /** How many addresses of the other peer are used. */
 const MAX_FORWARDERS = 64;
 const CANDIDATE = /^(?:a=)?candidate:(\S+) (\d+) udp \d+ (\S+) (\d+) typ /i;
 /** The priority of a relayed candidate, so that every direct path is preferred (RFC 8445, section 5.1.2). */
 const PRIORITY = 2 ** 24 - 1;
+
+interface PathEvents {
+  /** Receives the candidate by which the other peer reaches this one. */
+  readonly onCandidate: (candidate: string) => void;
+  /** No server relays. Receives the first server's error, or undefined when there is no server. */
+  readonly onFailure: (error: Error | undefined) => void;
+  /** The connection to the server was lost. */
+  readonly onLost: () => void;
+}
+
+const ignore = () => undefined;
 
 /**
  * Routes a connection through a TURN server. libjuice itself reaches TURN servers by UDP only, and sends to every
@@ -35,22 +43,7 @@ export class RelayedPath {
   #isClosed = false;
 
   /** Uses the first of these servers that responds. */
-  constructor(
-    servers: readonly TurnServer[],
-    {
-      onCandidate,
-      onFailure,
-      onLost,
-    }: {
-      /** Receives the candidate by which the other peer reaches this one. */
-      readonly onCandidate: (candidate: string) => void;
-      /** No server relays. Receives the first server's error, or undefined when there is no server. */
-      readonly onFailure: (error: Error | undefined) => void;
-      /** The connection to the server was lost. */
-      readonly onLost: () => void;
-    },
-  ) {
-    const ignore = () => undefined;
+  constructor(servers: readonly TurnServer[], { onCandidate, onFailure, onLost }: PathEvents) {
     const events = {
       onLost: () => {
         if (!this.#isClosed) onLost();
@@ -80,7 +73,7 @@ export class RelayedPath {
     const [, foundation, component, ip = "", port] = CANDIDATE.exec(candidate) ?? [];
     // A host name would have to be looked up, and others could see that.
     if (!isIP(ip)) return undefined;
-    const { socket } = await this.#forwarderTo({ ip, port: Number(port) });
+    const socket = await this.#forwarderTo({ ip, port: Number(port) });
     return `candidate:${foundation} ${component} UDP ${PRIORITY} ${LOOPBACK} ${socket.address().port} typ host`;
   }
 
@@ -95,9 +88,8 @@ export class RelayedPath {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const ignore = () => undefined;
     this.#allocation.then((allocation) => allocation.close(), ignore);
-    for (const forwarder of this.#forwarders.values()) forwarder.then(({ socket }) => socket.close(), ignore);
+    for (const forwarder of this.#forwarders.values()) forwarder.then((socket) => socket.close(), ignore);
   }
 
   #forwarderTo(peer: SocketAddress): Promise<Forwarder> {
@@ -121,14 +113,12 @@ export class RelayedPath {
       if (port === this.#port) allocation.send(channel, data);
     });
     await once(socket.bind(0, LOOPBACK), "listening");
-    const forwarder = { socket, channel };
-    this.#byChannel.set(channel, forwarder);
-    return forwarder;
+    this.#byChannel.set(channel, socket);
+    return socket;
   }
 
   #deliver(forwarder: Forwarder | undefined, data: Buffer): void {
     // Until the connection has sent something its port is unknown. The other peer repeats what is lost.
-    if (forwarder && this.#port !== undefined && !this.#isClosed)
-      forwarder.socket.send(data, this.#port, LOOPBACK);
+    if (forwarder && this.#port !== undefined && !this.#isClosed) forwarder.send(data, this.#port, LOOPBACK);
   }
 }

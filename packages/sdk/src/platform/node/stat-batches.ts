@@ -1,3 +1,4 @@
+import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { FileStats } from "./listed-file.ts";
 
@@ -25,60 +26,44 @@ const BATCH_FILES = 512;
 export class StatBatches<File extends { readonly location: string }> {
   readonly #onStats: (file: File, stats: FileStats) => void;
   #worker: Worker | undefined;
-  #hasFailed = false;
-  #batch: File[] = [];
-  /** The batches that the thread has, oldest first. */
-  readonly #sent: File[][] = [];
-  readonly #left: File[] = [];
-  #onIdle = (): void => undefined;
+  /** In the order of the batches. Ends after the thread's first error. */
+  #responses: AsyncIterator<BigInt64Array[], undefined> | undefined;
+  readonly #batch: File[] = [];
+  /** For each batch that was sent, the files that failed. */
+  readonly #failed: Promise<File[]>[] = [];
 
   constructor(onStats: (file: File, stats: FileStats) => void) {
     this.#onStats = onStats;
   }
 
   add(file: File): void {
-    if (this.#batch.push(file) < BATCH_FILES) return;
-    const batch = this.#batch;
-    this.#batch = [];
-    this.#sent.push(batch);
-    try {
-      if (this.#hasFailed) return this.#fail();
-      this.#worker ??= new Worker(THREAD_CODE, { eval: true, execArgv: [] })
-        .on("message", (fields) => this.#receive(fields))
-        .on("error", () => this.#fail());
-      this.#worker.postMessage(batch.map(({ location }) => location).join("\0"));
-    } catch {
-      // Node's permission model may forbid threads.
-      this.#fail();
-    }
+    if (this.#batch.push(file) === BATCH_FILES) this.#failed.push(this.#stat(this.#batch.splice(0)));
   }
 
   /** Returns the files that are left to the caller: those that failed for any reason, and an incomplete batch. */
   async finish(): Promise<File[]> {
-    if (this.#sent.length > 0)
-      await new Promise<void>((resolve) => {
-        this.#onIdle = resolve;
-      });
-    return [...this.#left.splice(0), ...this.#batch.splice(0)];
+    return [...(await Promise.all(this.#failed.splice(0))).flat(), ...this.#batch.splice(0)];
   }
 
   close(): void {
     void this.#worker?.terminate();
   }
 
-  #receive(fields: BigInt64Array): void {
-    this.#sent.shift()?.forEach((file, index) => {
-      const field = (offset: number) => fields[index * FIELDS + offset] as bigint;
-      const size = field(2);
-      if (size < 0n) this.#left.push(file);
-      else this.#onStats(file, { dev: field(0), ino: field(1), size, mtimeNs: field(3), ctimeNs: field(4) });
+  async #stat(batch: File[]): Promise<File[]> {
+    // Node's permission model may forbid threads.
+    const fields = await this.#request(batch).catch(() => undefined);
+    return batch.filter((file, index) => {
+      const field = (offset: number) => fields?.[index * FIELDS + offset] ?? -1n;
+      const stats = { dev: field(0), ino: field(1), size: field(2), mtimeNs: field(3), ctimeNs: field(4) };
+      if (stats.size >= 0n) this.#onStats(file, stats);
+      return stats.size < 0n;
     });
-    if (this.#sent.length === 0) this.#onIdle();
   }
 
-  #fail(): void {
-    this.#hasFailed = true;
-    for (const batch of this.#sent.splice(0)) this.#left.push(...batch);
-    this.#onIdle();
+  async #request(batch: File[]): Promise<BigInt64Array | undefined> {
+    this.#worker ??= new Worker(THREAD_CODE, { eval: true, execArgv: [] });
+    this.#responses ??= on(this.#worker, "message");
+    this.#worker.postMessage(batch.map(({ location }) => location).join("\0"));
+    return (await this.#responses.next()).value?.[0];
   }
 }

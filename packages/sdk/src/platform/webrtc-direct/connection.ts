@@ -1,8 +1,8 @@
 import type SimplePeer from "simple-peer";
-import { DEFAULT_LIMITS, SimplePeerConnection } from "../webrtc/peer-connection.ts";
+import type { ConnectOptions } from "../webrtc/peer-connection.ts";
+import { SimplePeerConnection } from "../webrtc/peer-connection.ts";
 import { type PeerSignal, readPeerSignal } from "../webrtc/signal.ts";
 import { createSimplePeer, type PeerOptions } from "../webrtc/simple-peer.ts";
-import type { ConnectOptions } from "../webrtc/transport.ts";
 
 /** Returns what is used of a signal, if anything. The `RivuletError` that it throws ends the connection. */
 type Screen = (signal: PeerSignal) => PeerSignal | undefined;
@@ -18,7 +18,7 @@ export class ScreenedConnection extends SimplePeerConnection {
 
   constructor({ peer, initiator, events, screen, ...options }: ScreenedOptions) {
     const simplePeer = createSimplePeer({ ...options, initiator });
-    super({ peer, initiator, events, simplePeer, limits: DEFAULT_LIMITS });
+    super(simplePeer, { peer, initiator, events });
     this.simplePeer = simplePeer;
     this.#screen = screen;
   }

@@ -4,9 +4,10 @@ import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
 import { hostAndPort, nodeIdOf } from "../../overlay/address.ts";
 import type { Dialler, NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
 import { countConnection } from "../webrtc/connection-limit.ts";
+import type { ConnectOptions } from "../webrtc/peer-connection.ts";
 import { connectionOf } from "../webrtc/peer-connection.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
-import type { ConnectOptions, SimplePeerOptions } from "../webrtc/transport.ts";
+import type { SimplePeerOptions } from "../webrtc/transport.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { answerFrom, readDescription } from "./description.ts";
 
@@ -43,61 +44,13 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
     });
   };
 
-  const dialOnce = (
-    address: SuperPeerAddress,
-    events: ConnectionEvents,
-    onStall?: () => void,
-  ): Connection => {
-    let hasOpened = false;
-    let isRejected = false;
-    const failure = (cause: unknown) =>
-      isRejected ? untrusted(address) : unreachable(address, iceTransportPolicy, cause);
-    const connection = connect({
-      peer: nodeIdOf(address),
-      initiator: true,
-      events: {
-        ...events,
-        onSignal(_, signal: PeerSignal) {
-          if (signal.type === "offer")
-            connection.signal({ type: "answer", sdp: answerFrom(address, readDescription(signal.sdp)) });
-        },
-        onOpen() {
-          hasOpened = true;
-          events.onOpen(connection);
-        },
-        onClose: (_, cause) => events.onClose(connection, hasOpened ? cause : failure(cause)),
-      },
-    });
-    const { simplePeer } = connection;
-    const rtc = connectionOf(simplePeer);
-    const destroy = simplePeer.destroy.bind(simplePeer);
-    // By the time that simple-peer reports the end, every state is "closed".
-    simplePeer.destroy = (error) => {
-      // ICE has connected, so it is the DTLS handshake that failed.
-      isRejected ||= rtc?.iceConnectionState === "connected" && rtc.connectionState === "failed";
-      return destroy(error);
-    };
-    rtc?.addEventListener("iceconnectionstatechange", () => {
-      if (rtc.iceConnectionState !== "connected" || !onStall) return;
-      setTimeout(() => hasOpened || simplePeer.destroyed || onStall(), HANDSHAKE_MS);
-    });
-    return connection;
-  };
+  return { nodeId, connect, dial };
 
-  const dial = (address: SuperPeerAddress, events: ConnectionEvents): Connection => {
-    const passed: ConnectionEvents = {
-      onSignal() {},
-      onOpen: () => events.onOpen(connection),
-      onFrame: (_, frame) => events.onFrame(connection, frame),
-      onWritable: () => events.onWritable(connection),
-      onClose: (_, error) => events.onClose(connection, error),
-    };
-    let attempt = dialOnce(address, passed, () => {
-      attempt.close();
-      attempt = dialOnce(address, passed);
-    });
+  function dial(address: SuperPeerAddress, events: ConnectionEvents): Connection {
+    const peer = nodeIdOf(address);
+    let attempt = dialOnce(true);
     const connection: Connection = {
-      peer: attempt.peer,
+      peer,
       get bufferedBytes() {
         return attempt.bufferedBytes;
       },
@@ -105,8 +58,49 @@ export async function openDialler({ iceServers, iceTransportPolicy }: DiallerOpt
       close: () => attempt.close(),
     };
     return connection;
-  };
-  return { nodeId, connect, dial };
+
+    function dialOnce(mayRetry: boolean): Connection {
+      let hasOpened = false;
+      let isRejected = false;
+      const failure = (cause: unknown) =>
+        isRejected ? untrusted(address) : unreachable(address, iceTransportPolicy, cause);
+      const inner = connect({
+        peer,
+        initiator: true,
+        events: {
+          onSignal(_, signal: PeerSignal) {
+            if (signal.type === "offer")
+              inner.signal({ type: "answer", sdp: answerFrom(address, readDescription(signal.sdp)) });
+          },
+          onOpen() {
+            hasOpened = true;
+            events.onOpen(connection);
+          },
+          onFrame: (_, frame) => events.onFrame(connection, frame),
+          onWritable: () => events.onWritable(connection),
+          onClose: (_, cause) => events.onClose(connection, hasOpened ? cause : failure(cause)),
+        },
+      });
+      const { simplePeer } = inner;
+      const rtc = connectionOf(simplePeer);
+      const destroy = simplePeer.destroy.bind(simplePeer);
+      // By the time that simple-peer reports the end, every state is "closed".
+      simplePeer.destroy = (error) => {
+        // ICE has connected, so it is the DTLS handshake that failed.
+        isRejected ||= rtc?.iceConnectionState === "connected" && rtc.connectionState === "failed";
+        return destroy(error);
+      };
+      rtc?.addEventListener("iceconnectionstatechange", () => {
+        if (rtc.iceConnectionState !== "connected" || !mayRetry) return;
+        setTimeout(() => {
+          if (hasOpened || simplePeer.destroyed) return;
+          attempt.close();
+          attempt = dialOnce(false);
+        }, HANDSHAKE_MS);
+      });
+      return inner;
+    }
+  }
 }
 
 async function makeCertificate(): Promise<{ certificates: RTCCertificate[]; nodeId: NodeId }> {

@@ -1,9 +1,9 @@
 import type { Connection, ConnectionEvents } from "../../engine/ports.ts";
 import { isHost, MAX_PORT } from "../../overlay/address.ts";
 import type { NodeId, SuperPeerAddress } from "../../overlay/ports.ts";
+import type { ConnectOptions } from "../webrtc/peer-connection.ts";
 import type { PeerSignal } from "../webrtc/signal.ts";
 import type { Wrtc } from "../webrtc/simple-peer.ts";
-import type { ConnectOptions } from "../webrtc/transport.ts";
 import { ScreenedConnection } from "./connection.ts";
 import { candidateAt, readDescription, writeDescription } from "./description.ts";
 import { isPrivate } from "./private-hosts.ts";
@@ -104,16 +104,16 @@ export class SignaledConnection implements Connection {
     if (!isHost(host) || port > MAX_PORT || (isPrivate(host) && !isPrivate(this.#options.address.host)))
       return undefined;
     if (++this.#candidates > MAX_CANDIDATES) return undefined;
-    return {
-      type: "candidate",
-      candidate: { candidate: candidateAt({ host, port }), sdpMid: "0", sdpMLineIndex: 0 },
-    };
+    return candidateSignal({ host, port });
   }
 
   /** The binding knows only this machine's own addresses, not a router's. */
   #sendOwnCandidate(): void {
     const { address, events } = this.#options;
-    const candidate = { candidate: candidateAt(address), sdpMid: "0", sdpMLineIndex: 0 };
-    if (!this.#isOver) events.onSignal(this, { type: "candidate", candidate });
+    if (!this.#isOver) events.onSignal(this, candidateSignal(address));
   }
+}
+
+function candidateSignal(address: Pick<SuperPeerAddress, "host" | "port">): PeerSignal {
+  return { type: "candidate", candidate: { candidate: candidateAt(address), sdpMid: "0", sdpMLineIndex: 0 } };
 }

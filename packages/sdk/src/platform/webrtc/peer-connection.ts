@@ -40,19 +40,12 @@ export interface PeerLink extends Partial<Internals> {
 /** Creates the WebRTC side of a connection, which stays in the page wherever the engine runs. */
 export type CreatePeer = (initiator: boolean, isFirstTry: boolean) => PeerLink;
 
+export type ConnectOptions = Parameters<Transport["connect"]>[0];
+
 /** The `connect` of a transport. It never throws, and no event comes before it has returned. */
-export function connector(
-  createPeer: CreatePeer,
-  limits: ConnectionLimits = DEFAULT_LIMITS,
-): (...options: Parameters<Transport["connect"]>) => SimplePeerConnection {
-  return ({ peer, initiator, isFirstTry = false, events }) =>
-    new SimplePeerConnection({
-      peer,
-      initiator,
-      events,
-      limits,
-      simplePeer: createPeer(initiator, isFirstTry),
-    });
+export function connector(createPeer: CreatePeer, limits = DEFAULT_LIMITS) {
+  return (options: ConnectOptions) =>
+    new SimplePeerConnection(createPeer(options.initiator, options.isFirstTry ?? false), options, limits);
 }
 
 type Timer = ReturnType<typeof setTimeout>;
@@ -92,18 +85,12 @@ export class SimplePeerConnection implements Connection {
   #hasDescription = false;
   #candidates = 0;
 
-  constructor(options: {
-    readonly peer: PeerId;
-    readonly initiator: boolean;
-    readonly events: ConnectionEvents;
-    readonly limits: ConnectionLimits;
-    readonly simplePeer: PeerLink;
-  }) {
+  constructor(simplePeer: PeerLink, options: ConnectOptions, limits = DEFAULT_LIMITS) {
     this.peer = options.peer;
     this.#initiator = options.initiator;
     this.#events = options.events;
-    this.#limits = options.limits;
-    this.#simplePeer = options.simplePeer;
+    this.#limits = limits;
+    this.#simplePeer = simplePeer;
     this.#state = { state: "connecting", timer: this.#startTimeout() };
     this.#simplePeer.on("signal", (signal) => {
       if (this.#state.state !== "closed") this.#events.onSignal(this, signal);
@@ -153,19 +140,11 @@ export class SimplePeerConnection implements Connection {
   }
 
   close(): void {
-    const before = this.#state;
-    this.#state = { state: "closed" };
-    if (before.state === "connecting") {
-      clearTimeout(before.timer);
-      this.#simplePeer.destroy();
-    } else if (before.state === "open") {
-      this.#closeAfterSending(before.channel);
-    }
-  }
-
-  /** A channel sends what is queued before it closes, a peer connection does not. simple-peer ends with its channel. */
-  #closeAfterSending(channel: RTCDataChannel): void {
-    channel.close();
+    const before = this.#setClosed();
+    if (before.state === "connecting") this.#simplePeer.destroy();
+    if (before.state !== "open") return;
+    // A channel sends what is queued before it closes, a peer connection does not. simple-peer ends with its channel.
+    before.channel.close();
     const timer = setTimeout(() => this.#simplePeer.destroy(), this.#limits.lingerMs);
     this.#simplePeer.on("close", () => clearTimeout(timer));
   }
@@ -212,11 +191,15 @@ export class SimplePeerConnection implements Connection {
   }
 
   #end(error: RivuletError | undefined): void {
+    if (this.#setClosed().state !== "closed") this.#events.onClose(this, error);
+  }
+
+  /** Returns the state before. */
+  #setClosed(): State {
     const before = this.#state;
-    if (before.state === "closed") return;
     this.#state = { state: "closed" };
     if (before.state === "connecting") clearTimeout(before.timer);
-    this.#events.onClose(this, error);
+    return before;
   }
 
   /** Each side sends one description. Rivulet never renegotiates, so a second one can only be a repetition. */

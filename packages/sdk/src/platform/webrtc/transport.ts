@@ -1,13 +1,7 @@
 import { RivuletError } from "../../base/errors.ts";
 import type { Transport } from "../../engine/ports.ts";
 import { countConnection } from "./connection-limit.ts";
-import {
-  type ConnectionLimits,
-  type CreatePeer,
-  connector,
-  DEFAULT_LIMITS,
-  type SimplePeerConnection,
-} from "./peer-connection.ts";
+import { type ConnectionLimits, type CreatePeer, connector, DEFAULT_LIMITS } from "./peer-connection.ts";
 import { RelaySaver } from "./relay-saver.ts";
 import { createSimplePeer, type Wrtc } from "./simple-peer.ts";
 
@@ -23,11 +17,9 @@ export interface SimplePeerOptions extends Partial<ConnectionLimits> {
   readonly wrtc?: Wrtc;
 }
 
-export type ConnectOptions = Parameters<Transport["connect"]>[0];
-
 /** Connects peers by WebRTC, with one reliable, ordered data channel each. */
 export class SimplePeerTransport implements Transport {
-  readonly connect: (options: ConnectOptions) => SimplePeerConnection;
+  readonly connect: ReturnType<typeof connector>;
 
   /** @throws as `peerFactory`. */
   constructor(options: SimplePeerOptions) {
