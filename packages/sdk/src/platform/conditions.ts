@@ -21,6 +21,8 @@ export interface Conditions {
   onChange(listener: (sharingLimit: SharingLimit) => void): () => void;
 }
 
+const STRICTEST_FIRST = ["no-peers", "no-uploads"] as const;
+
 /**
  * Reads the conditions from the browser. Firefox and Safari report neither the connection nor the battery. Except for a
  * phone's connection, what is not reported forbids nothing: a hidden page alone is no reason to stop uploads.
@@ -33,22 +35,17 @@ export function browserConditions(
   const connection = navigator?.connection;
   const privacy = navigator?.globalPrivacyControl === true && policy.globalPrivacyControl;
   let battery: BatteryLike | undefined;
-  const active = (): (readonly [condition: keyof ConditionPolicy, sharingLimit: SharingLimit])[] => {
+  const limits = (): Record<keyof ConditionPolicy, unknown> => {
     const onBattery = battery?.charging === false && policy.battery;
-    const all: readonly (readonly [keyof ConditionPolicy, unknown])[] = [
-      ["globalPrivacyControl", privacy],
-      ["saveData", connection?.saveData && policy.saveData],
-      ["metered", navigator && isMetered(navigator) && policy.metered],
-      ["battery", onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery],
-    ];
-    return all.flatMap(([condition, value]) =>
-      value === "no-peers" || value === "no-uploads" ? [[condition, value] as const] : [],
-    );
+    return {
+      globalPrivacyControl: privacy,
+      saveData: connection?.saveData && policy.saveData,
+      metered: navigator && isMetered(navigator) && policy.metered,
+      battery: onBattery === "no-uploads-hidden" ? document?.hidden && "no-uploads" : onBattery,
+    };
   };
-  const sharingLimit = (): SharingLimit => {
-    const all = active().map(([, value]) => value);
-    return all.includes("no-peers") ? "no-peers" : (all[0] ?? "none");
-  };
+  const sharingLimit = () => STRICTEST_FIRST.find((one) => Object.values(limits()).includes(one)) ?? "none";
+
   const listeners = new Set<() => void>();
   const notify = () => {
     for (const listener of listeners) listener();
@@ -67,7 +64,10 @@ export function browserConditions(
       return sharingLimit();
     },
     get because() {
-      return active().map(([condition]) => condition);
+      const active = Object.entries(limits()).filter(([, limit]) =>
+        STRICTEST_FIRST.some((one) => one === limit),
+      );
+      return active.map(([condition]) => condition as keyof ConditionPolicy);
     },
     relayOnly: privacy === "relay",
     onChange(listener) {
@@ -109,24 +109,17 @@ export interface NavigatorLike {
   getBattery?(): Promise<BatteryLike>;
 }
 
-export interface DocumentLike extends EventTargetLike {
+export interface DocumentLike extends Partial<EventTarget> {
   readonly hidden?: boolean;
 }
 
 /** Of the Network Information API; `metered` comes from its successor. */
-interface ConnectionLike extends EventTargetLike {
+interface ConnectionLike extends Partial<EventTarget> {
   readonly saveData?: boolean | undefined;
   readonly type?: string | undefined;
   readonly metered?: boolean | undefined;
 }
 
-interface BatteryLike extends EventTargetLike {
+interface BatteryLike extends Partial<EventTarget> {
   readonly charging?: boolean;
 }
-
-interface EventTargetLike {
-  readonly addEventListener?: Listen;
-  readonly removeEventListener?: Listen;
-}
-
-type Listen = (type: string, listener: () => void) => void;

@@ -13,6 +13,13 @@ export function sleep(ms: number): Promise<void> {
   return ms > 0 ? new Promise((resolve) => setTimeout(resolve, ms)) : Promise.resolve();
 }
 
+/** Resolves after this time, ms, or as soon as the signal aborts. */
+export async function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  const end = deferred();
+  if (!signal?.aborted) await within(ms, abortable(end.promise, signal).catch(Boolean));
+  end.resolve();
+}
+
 /** Settles with the promise, or after this time, ms, whichever comes first. */
 export async function within(ms: number, promise: Promise<unknown>): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { describe, it, test } from "node:test";
 import { seededRandom } from "#sdk/base/random.ts";
 import { minute } from "#sdk/base/time.ts";
-import { FetchOrigin, type FetchOriginOptions, sleepUnlessAborted } from "#sdk/platform/origin/origin.ts";
+import { FetchOrigin, type FetchOriginOptions } from "#sdk/platform/origin/origin.ts";
+import { sleepUnlessAborted } from "#sdk/platform/timers.ts";
 import {
   assertBytes,
   assertFailed,

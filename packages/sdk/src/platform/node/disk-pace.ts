@@ -1,3 +1,5 @@
+import { attempt } from "../../base/attempt.ts";
+
 /** A call that takes longer has waited for a disk or a network, ms. */
 const SLOW_CALL_MS = 0.1;
 /** One slow call may only mean that another process had the CPU. */
@@ -24,13 +26,9 @@ export class DiskPace {
       return undefined;
     }
     const startMs = performance.now();
-    try {
-      return call();
-    } catch {
-      return undefined;
-    } finally {
-      this.#slowCalls = performance.now() - startMs > SLOW_CALL_MS ? this.#slowCalls + 1 : 0;
-      if (this.#slowCalls >= SLOW_CALLS_IN_A_ROW) this.#asyncCalls = ASYNC_CALLS;
-    }
+    const result = attempt(call);
+    this.#slowCalls = performance.now() - startMs > SLOW_CALL_MS ? this.#slowCalls + 1 : 0;
+    if (this.#slowCalls >= SLOW_CALLS_IN_A_ROW) this.#asyncCalls = ASYNC_CALLS;
+    return result;
   }
 }

@@ -3,6 +3,7 @@ import { dropOldest } from "../../base/drop-oldest.ts";
 import { RivuletError } from "../../base/errors.ts";
 import type { Random } from "../../base/random.ts";
 import { second } from "../../base/time.ts";
+import { sleepUnlessAborted } from "../timers.ts";
 import { probeCompression } from "./compression.ts";
 import { marked } from "./mark.ts";
 import type { Compression, FetchOutcome, Origin, OriginRequest } from "./port.ts";
@@ -17,8 +18,6 @@ export interface FetchOriginOptions {
   readonly backoffMs?: number;
   /** The longest such wait, ms. */
   readonly backoffMaxMs?: number;
-  /** A server that asks for a longer wait with Retry-After gets no further request, ms. */
-  readonly retryAfterMaxMs?: number;
   /** How long a request that may be retried can go without a byte, ms. */
   readonly stallTimeoutMs?: number;
   readonly random: Random;
@@ -26,15 +25,13 @@ export interface FetchOriginOptions {
   readonly page?: string | undefined;
   /** Milliseconds since 1970, for a Retry-After with a date. */
   readonly now?: () => number;
-  /** Waits, and returns early when the signal aborts. */
-  readonly sleep?: (ms: number, signal: AbortSignal) => Promise<void>;
+  readonly sleep?: typeof sleepUnlessAborted;
 }
 
 const DEFAULTS = {
   retries: 4,
   backoffMs: second / 4,
   backoffMaxMs: 8 * second,
-  retryAfterMaxMs: 30 * second,
   stallTimeoutMs: 30 * second,
   now: () => Date.now(),
   sleep: sleepUnlessAborted,
@@ -43,6 +40,8 @@ const DEFAULTS = {
 const NO_CORS =
   "does not allow cross-origin requests (CORS), so its files bypass Rivulet. Make it send Access-Control-Allow-Origin.";
 
+/** A server that asks for a longer wait gets no further request. */
+const MAX_RETRY_AFTER_MS = 30 * second;
 /** A live stream keeps adding URLs; the oldest are forgotten. */
 const MAX_URLS = 4096;
 
@@ -97,14 +96,14 @@ export class FetchOrigin implements Origin {
   /** One request. A failure is returned if it is to be retried, and otherwise thrown. */
   async #attempt(reader: RangeReader, failures: number): Promise<Outcome> {
     const { request, position } = reader;
-    const { retries, retryAfterMaxMs, stallTimeoutMs } = this.#options;
+    const { retries, stallTimeoutMs } = this.#options;
     const attempt = new Attempt(request, stallTimeoutMs);
     try {
       const outcome = await this.#read(reader, attempt);
       if (request.signal.aborted) return { kind: "more" };
       if (outcome.kind !== "failed") return outcome;
       const hasRetries = failures < retries || reader.position > position;
-      if (hasRetries && (outcome.retryAfterMs ?? 0) <= retryAfterMaxMs && request.mayRetry?.())
+      if (hasRetries && (outcome.retryAfterMs ?? 0) <= MAX_RETRY_AFTER_MS && request.mayRetry?.())
         return outcome;
       throw outcome.error;
     } catch (error) {
@@ -118,16 +117,12 @@ export class FetchOrigin implements Origin {
   async #read(reader: RangeReader, attempt: Attempt): Promise<Outcome> {
     const { url, init, signal } = reader.request;
     const range = this.#withoutRanges.has(url) ? undefined : reader.rangeHeader;
-    let response: Response;
-    try {
-      response = await attempt.step(() =>
-        this.#options.fetch(marked(url), requestInit(range, attempt.signal, init)),
-      );
-    } catch (error) {
-      attempt.failure = { error };
-      if (this.#isUnreadable(url, error))
-        throw new RivuletError("origin-failed", `${new URL(url).origin} ${NO_CORS}`, { cause: 0 });
-      return failed(url, error);
+    const response = await attempt.step(() =>
+      this.#options.fetch(marked(url), requestInit(range, attempt.signal, init)),
+    );
+    if ("error" in response) {
+      if (!this.#isUnreadable(url, response.error.cause)) return response;
+      throw new RivuletError("origin-failed", `${new URL(url).origin} ${NO_CORS}`, { cause: 0 });
     }
     this.#readable.add(new URL(url).origin);
     attempt.failure = { response };
@@ -145,13 +140,8 @@ export class FetchOrigin implements Origin {
     reader.begin(verdict.body, response);
     const body = response.body?.getReader();
     for (;;) {
-      let bytes: Uint8Array | undefined;
-      try {
-        bytes = (await attempt.step(async () => body?.read()))?.value;
-      } catch (error) {
-        attempt.failure = { error };
-        return failed(url, error);
-      }
+      const bytes = await attempt.step(async () => (await body?.read())?.value);
+      if (bytes && "error" in bytes) return bytes;
       if (!bytes) return atEndOfBody(reader, verdict, from);
       // The caller may have aborted while these bytes arrived.
       if (signal.aborted) return { kind: "more" };
@@ -213,12 +203,15 @@ class Attempt {
   }
 
   /** Waits for the headers, or for the next bytes. */
-  async step<T>(wait: () => Promise<T>): Promise<T> {
+  async step<T>(wait: () => Promise<T>): Promise<T | Failure> {
     const timer = setInterval(() => this.#request.mayRetry?.() && this.#abort(), this.#stallTimeoutMs);
     // In Node the request's socket keeps the process alive. A read that never settles must not.
     if (typeof timer === "object") timer.unref();
     try {
       return await wait();
+    } catch (error) {
+      this.failure = { error };
+      return failed(this.#request.url, error);
     } finally {
       clearInterval(timer);
     }
@@ -230,17 +223,4 @@ class Attempt {
     this.#request.signal.removeEventListener("abort", this.#abort);
     this.#abort();
   }
-}
-
-export function sleepUnlessAborted(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const end = () => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    signal.addEventListener("abort", end, { once: true });
-  });
 }

@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { isMetered, type NavigatorLike } from "../conditions.ts";
 import { socketUrl, type Token } from "./connection.ts";
 
@@ -18,9 +19,5 @@ export function dialEarly({
   const { globalPrivacyControl, connection = {} } = navigator as NavigatorLike;
   const mayObject = globalPrivacyControl || connection.saveData || isMetered(navigator);
   if (!signal || mayObject || typeof token !== "string") return undefined;
-  try {
-    return new WebSocket(socketUrl(signal, token));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new WebSocket(socketUrl(signal, token)));
 }

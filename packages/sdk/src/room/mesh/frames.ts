@@ -1,3 +1,4 @@
+import { attempt } from "../../base/attempt.ts";
 import { KIB, toHex } from "../../base/bytes.ts";
 import { violation } from "../../base/errors.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
@@ -150,11 +151,7 @@ export function readFrames(bytes: Uint8Array): Frame[] {
 
 /** The frame in the body of another. Nonsense is its author's doing, so it must not cost a relay its connection. */
 export function readInnerFrame(body: Uint8Array): Frame | undefined {
-  try {
-    return readFrames(body)[0];
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readFrames(body)[0]);
 }
 
 /** What the signature covers: the frame without it, and with 0 in the fields that each relay fills in. */
@@ -164,9 +161,5 @@ export function signedBytes(frame: SignedFrame): Uint8Array {
 
 /** Undefined for invalid JSON. */
 export function readJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder().decode(bytes));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(new TextDecoder().decode(bytes)));
 }

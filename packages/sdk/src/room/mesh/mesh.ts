@@ -1,5 +1,5 @@
 import { RivuletError } from "../../base/errors.ts";
-import { TokenBucket } from "../../base/rates.ts";
+import { limiter, type TokenBucket } from "../../base/rates.ts";
 import { second } from "../../base/time.ts";
 import { utf8 } from "../../platform/secure/keys.ts";
 import { isRecord } from "../../protocol/signaling/fields.ts";
@@ -270,9 +270,8 @@ export class Mesh {
   #allows(author: Visitor): boolean {
     const now = this.#parts.now();
     const allowance =
-      this.#allowances.get(author) ?? new TokenBucket({ minBurst: FLOOD_BURST, maxBurst: FLOOD_BURST });
+      this.#allowances.get(author) ?? limiter(FLOOD_BURST, second / (2 * PARTS_PER_SECOND), now);
     this.#allowances.set(author, allowance);
-    allowance.limit(2 * PARTS_PER_SECOND, now);
     allowance.take(1, now);
     if (allowance.waitMs(1, now) > 0) {
       this.roster.ban(author);

@@ -6,7 +6,7 @@ import { minute, second } from "../../../base/time.ts";
 import { MAX_PIECE_BYTES } from "../../../content/limits.ts";
 import type { Hasher } from "../../../engine/ports.ts";
 import { parseRetryAfter } from "../../../platform/origin/responses.ts";
-import { abortable, deferred, within } from "../../../platform/timers.ts";
+import { sleepUnlessAborted } from "../../../platform/timers.ts";
 import { parseUrl } from "../../../platform/urls.ts";
 import { bodyOf } from "../../http.ts";
 import { isBlockOf } from "./multihash.ts";
@@ -125,7 +125,7 @@ export class Gateways {
       const { own, silenceMs, at } = next;
       const { gateway } = own;
       if (at > Date.now()) {
-        await pause(at - Date.now(), signal);
+        await sleepUnlessAborted(at - Date.now(), signal);
         continue;
       }
       // The browser's cache may have kept a wrong block, or an error.
@@ -241,11 +241,4 @@ function failureOf({ status, headers }: Response): Failure {
     return { code: "origin-failed", what, isMissing: status === 504 || !isTransientStatus(status) };
   const wait = retryAfterMs === undefined ? "" : ` and asks to wait ${Math.ceil(retryAfterMs / second)} s`;
   return { code: "origin-failed", what: what + wait, limit: { retryAfterMs } };
-}
-
-/** Resolves after this time, ms, or as soon as the signal aborts. */
-async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  const end = deferred();
-  await within(ms, abortable(end.promise, signal).catch(Boolean));
-  end.resolve();
 }

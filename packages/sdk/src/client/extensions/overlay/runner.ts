@@ -1,3 +1,4 @@
+import { attempt } from "../../../base/attempt.ts";
 import { MIB } from "../../../base/bytes.ts";
 import type { RivuletError } from "../../../base/errors.ts";
 import type { Random } from "../../../base/random.ts";
@@ -6,7 +7,7 @@ import { nodeIdOf } from "../../../overlay/address.ts";
 import type { NodeIo } from "../../../overlay/connections.ts";
 import { type NodeParts, OverlayNode, TICK_MS } from "../../../overlay/node.ts";
 import type { Dialler, Listener, NodeId, SuperPeerAddress } from "../../../overlay/ports.ts";
-import { type NetworkFrame, readNetworkFrame, writeNetworkFrame } from "../../../protocol/network-frame.ts";
+import { readNetworkFrame, writeNetworkFrame } from "../../../protocol/network-frame.ts";
 
 export interface RunnerParts extends Omit<NodeParts, "superPeers"> {
   readonly endpoint: Dialler | Listener;
@@ -85,7 +86,11 @@ export class OverlayRunner {
       if (this.node.bootstrap.has(peer)) this.#settled.add(peer);
       this.node.opened(peer);
     },
-    onFrame: ({ peer }, bytes) => this.#receive(peer, bytes),
+    onFrame: ({ peer }, bytes) => {
+      const frame = attempt(() => readNetworkFrame(bytes));
+      if (frame) this.node.connections.receive(peer, frame);
+      else this.node.connections.disconnect(peer, "violation");
+    },
     onWritable: () => undefined,
     onSignal: ({ peer }, signal) => this.node.dials.signalled(peer, signal),
     onClose: ({ peer }, error) => {
@@ -105,16 +110,6 @@ export class OverlayRunner {
     if (this.#connections.has(peer)) this.node.connections.end(peer);
     this.#replace(peer, connection);
     this.node.opened(peer);
-  }
-
-  #receive(nodeId: NodeId, bytes: Uint8Array): void {
-    let frame: NetworkFrame;
-    try {
-      frame = readNetworkFrame(bytes);
-    } catch {
-      return this.node.connections.disconnect(nodeId, "violation");
-    }
-    this.node.connections.receive(nodeId, frame);
   }
 
   #replace(nodeId: NodeId, connection?: Connection): void {

@@ -1,3 +1,4 @@
+import { attempt } from "../../../base/attempt.ts";
 import { Emitter } from "../../../base/emitter.ts";
 import type { ContentId } from "../../../base/ids.ts";
 import type { Random } from "../../../base/random.ts";
@@ -23,7 +24,8 @@ export class PagePolicy implements Policy {
   constructor(random: Random, storage?: PageStorage, cohort = new CohortAssignment(random, storage)) {
     this.#cohort = cohort;
     this.#storage = storage;
-    this.#site = parsePolicy(storage?.read("site policy"));
+    const stored = storage?.read("site policy");
+    this.#site = (stored && attempt(() => decodeSitePolicy(JSON.parse(stored)))) || OPEN_POLICY;
     this.#emitted = this.#summary;
   }
 
@@ -104,12 +106,4 @@ export class PagePolicy implements Policy {
 
 function isSame(a: SitePolicy, b: SitePolicy): boolean {
   return (Object.keys({ ...a, ...b }) as (keyof SitePolicy)[]).every((field) => a[field] === b[field]);
-}
-
-function parsePolicy(stored: string | undefined): SitePolicy {
-  try {
-    return stored === undefined ? OPEN_POLICY : decodeSitePolicy(JSON.parse(stored));
-  } catch {
-    return OPEN_POLICY;
-  }
 }
