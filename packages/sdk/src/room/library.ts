@@ -112,26 +112,24 @@ export class RoomLibrary implements Library {
 
   /** The entries that have the same title and paths, the latest first. */
   #versions(): Candidate[][] {
-    const found = new Map<string, { readonly entry: Candidate; readonly at: number }>();
+    const byName = new Map<string, Map<string, { readonly entry: Candidate; readonly at: number }>>();
     const own = [this.#parts.self.id, { offers: this.#own, leftAt: undefined }] as const;
     for (const [id, { offers, leftAt }] of [own, ...this.#shelves]) {
       for (const { listing, at } of offers.values()) {
         const { link, title, paths, fileCount, sizeBytes } = listing;
         // Not by the link alone, or one member could rename what another has published.
-        const key = JSON.stringify([link, title, paths, fileCount, sizeBytes]);
+        const name = JSON.stringify([title, paths]);
+        const found = byName.get(name) ?? new Map<string, { entry: Candidate; at: number }>();
+        byName.set(name, found);
+        const key = `${link} ${fileCount} ${sizeBytes}`;
         const before = found.get(key);
         const entry = before?.entry ?? { link, title, paths, fileCount, sizeBytes, holders: [] };
         found.set(key, { entry, at: Math.max(at, before?.at ?? at) });
         if (leftAt === undefined && !entry.holders.includes(id)) entry.holders.push(id);
       }
     }
-    const byName = new Map<string, { readonly entry: Candidate; readonly at: number }[]>();
-    for (const one of found.values()) {
-      const name = JSON.stringify([one.entry.title, one.entry.paths]);
-      byName.set(name, [...(byName.get(name) ?? []), one]);
-    }
-    return Array.from(byName.values(), (all) =>
-      all
+    return Array.from(byName.values(), (found) =>
+      [...found.values()]
         .reverse()
         .sort((one, other) => other.at - one.at)
         .map(({ entry }) => entry),

@@ -1,4 +1,4 @@
-import { RivuletError } from "../../base/errors.ts";
+import { type ErrorCode, RivuletError } from "../../base/errors.ts";
 import type { CaptureOptions } from "./api.ts";
 import { demand, demandOptions } from "./arguments.ts";
 
@@ -80,29 +80,19 @@ async function captureScreen(
 }
 
 function deviceError(cause: unknown, device: string): RivuletError {
-  switch ((cause as Error | undefined)?.name) {
-    case "NotFoundError":
-    case "OverconstrainedError":
-      return new RivuletError(
-        "device-missing",
-        `No suitable ${device} was found. Connect one, or choose another.`,
-        { cause },
-      );
-    case "NotReadableError":
-    case "AbortError":
-      return new RivuletError(
-        "device-busy",
-        `The ${device} could not be started. Close other programs and tabs that use it, and try again.`,
-        { cause },
-      );
-    case "TypeError":
-      return new RivuletError("bad-option", `Correct the constraints for the ${device}: ${cause}`, { cause });
-    default: {
-      const advice =
-        device === "screen"
-          ? "Start sharing with a click, and choose a screen or window"
-          : "Allow it for this site in the browser's settings, and try again";
-      return new RivuletError("device-refused", `Use of the ${device} was refused. ${advice}.`, { cause });
-    }
-  }
+  const error = (code: ErrorCode, message: string) => new RivuletError(code, message, { cause });
+  const name = (cause as Error | undefined)?.name;
+  if (name === "NotFoundError" || name === "OverconstrainedError")
+    return error("device-missing", `No suitable ${device} was found. Connect one, or choose another.`);
+  if (name === "NotReadableError" || name === "AbortError")
+    return error(
+      "device-busy",
+      `The ${device} could not be started. Close other programs and tabs that use it, and try again.`,
+    );
+  if (name === "TypeError") return error("bad-option", `Correct the constraints for the ${device}: ${cause}`);
+  const advice =
+    device === "screen"
+      ? "Start sharing with a click, and choose a screen or window"
+      : "Allow it for this site in the browser's settings, and try again";
+  return error("device-refused", `Use of the ${device} was refused. ${advice}.`);
 }

@@ -12,13 +12,6 @@ export interface PlaybackOwner {
   blocked(): void;
 }
 
-/** Observers and visibility belong to one document. */
-interface Observation {
-  readonly document: Document;
-  readonly view: typeof window;
-  end(): void;
-}
-
 /** One stream in one element. */
 export class Playback {
   readonly source: Incoming | Outgoing;
@@ -28,7 +21,9 @@ export class Playback {
   #isBlocked = false;
   readonly #element: HTMLMediaElement;
   readonly #owner: PlaybackOwner;
-  #observed: Observation;
+  /** Observers and visibility belong to one document. */
+  #document: Document | undefined;
+  #observing: AbortController | undefined;
   #isStopped = false;
   #tracks: readonly MediaStreamTrack[] = [];
   #isInView = false;
@@ -40,7 +35,7 @@ export class Playback {
     element.autoplay = true;
     // An iPhone would open it on the whole screen.
     element.setAttribute("playsinline", "");
-    this.#observed = this.#observe();
+    this.#followElement();
   }
 
   /** Gives the element the stream's present tracks. */
@@ -65,14 +60,20 @@ export class Playback {
 
   stop(): void {
     this.#isStopped = true;
-    this.#observed.end();
+    this.#observing?.abort();
     this.#element.srcObject = null;
     if (this.#isBlocked) this.#element.muted = false;
   }
 
-  #observe(): Observation {
+  /** No event tells that an element was moved to another document, as into a picture-in-picture window. */
+  #followElement(): void {
     const element = this.#element;
     const document = element.ownerDocument;
+    if (document === this.#document) return;
+    this.#document = document;
+    this.#observing?.abort();
+    this.#observing = new AbortController();
+    const { signal } = this.#observing;
     // The content of a <template> has no window until it is inserted.
     const view = document.defaultView ?? window;
     const measure = (): void => this.#measure();
@@ -83,23 +84,12 @@ export class Playback {
         measure();
       }),
     ];
-    for (const observer of observers) observer.observe(element);
-    const listeners = new AbortController();
-    const { signal } = listeners;
+    for (const observer of observers) {
+      observer.observe(element);
+      signal.addEventListener("abort", () => observer.disconnect());
+    }
     document.addEventListener("visibilitychange", measure, { signal });
     for (const name of ELEMENT_EVENTS) element.addEventListener(name, measure, { signal });
-    const end = (): void => {
-      listeners.abort();
-      for (const observer of observers) observer.disconnect();
-    };
-    return { document, view, end };
-  }
-
-  /** No event tells that an element was moved to another document, as into a picture-in-picture window. */
-  #followElement(): void {
-    if (this.#element.ownerDocument === this.#observed.document) return;
-    this.#observed.end();
-    this.#observed = this.#observe();
     // The move may have paused it.
     this.#start();
   }
@@ -139,7 +129,7 @@ export class Playback {
     const { ownerDocument, clientWidth, clientHeight, videoWidth, videoHeight } = element;
     if (ownerDocument.pictureInPictureElement === element) return FULL_HEIGHT;
     if (!this.#isInView || ownerDocument.hidden) return 0;
-    const { view } = this.#observed;
+    const view = ownerDocument.defaultView ?? window;
     const isCropped = videoWidth > 0 && view.getComputedStyle(element).objectFit === "cover";
     const height = Math.max(clientHeight, isCropped ? (clientWidth * videoHeight) / videoWidth : 0);
     // A few pixels more are not worth the next step.
