@@ -1,7 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
-import { createSocket, type Socket as DatagramSocket } from "node:dgram";
-import { lookup } from "node:dns";
-import { connect, isIPv6, type Socket } from "node:net";
+import { createSocket } from "node:dgram";
+import { lookup } from "node:dns/promises";
+import { once } from "node:events";
+import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely } from "node:tls";
 import { minute, second } from "../../base/time.ts";
 import {
@@ -246,41 +247,29 @@ interface SocketEvents {
 }
 
 function overUdp({ host, port }: TurnServer, { onMessage, onFailure }: SocketEvents): TurnSocket {
-  /** Messages that were sent before the socket was connected. */
-  const early: Uint8Array[] = [];
-  let socket: DatagramSocket | undefined;
   let isClosed = false;
   // The socket's type has to fit the address, and some hosts have IPv6 addresses only.
-  lookup(host, (error, address, family) => {
-    if (error || isClosed) return error && onFailure(error);
-    const opening = createSocket(family === 6 ? "udp6" : "udp4");
-    opening.on("message", onMessage).on("error", onFailure);
+  const connected = lookup(host).then(async ({ address, family }) => {
+    const socket = createSocket(family === 6 ? "udp6" : "udp4");
     // A connected socket receives from the server only.
-    opening.connect(port, address, () => {
-      if (isClosed) return opening.close();
-      socket = opening;
-      for (const message of early.splice(0)) opening.send(message);
-    });
+    socket.on("message", onMessage).on("error", onFailure).connect(port, address);
+    await once(socket, "connect");
+    return socket;
   });
   return {
-    send: (message) => {
-      // Node throws when a closed socket sends.
-      if (isClosed) return;
-      if (socket) socket.send(message);
-      else early.push(message);
-    },
+    // Node throws when a closed socket sends.
+    send: (message) => void connected.then((socket) => isClosed || socket.send(message), onFailure),
     close: () => {
       isClosed = true;
-      socket?.close();
+      connected.then((socket) => socket.close(), onFailure);
     },
   };
 }
 
 function overTcp({ host, port, transport }: TurnServer, { onMessage, onFailure }: SocketEvents): TurnSocket {
-  const isName = !isIPv6(host) && !/^[\d.]+$/.test(host);
   const socket: Socket =
     transport === "tls"
-      ? connectSecurely({ host, port, ...(isName && { servername: host }) })
+      ? connectSecurely({ host, port, ...(!isIP(host) && { servername: host }) })
       : connect({ host, port });
   let received: Buffer = Buffer.alloc(0);
   socket.setNoDelay(true);
