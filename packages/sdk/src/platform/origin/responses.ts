@@ -89,22 +89,14 @@ function hasRequestedBytes(
 export class RangeReader {
   readonly request: OriginRequest;
   #kind: "range" | "whole" | undefined;
-  #position: number;
-  #responsePosition = 0;
+  /** The next byte of the resource to pass on. */
+  position: number;
+  /** The next byte of the resource in the current response. */
+  responsePosition = 0;
 
   constructor(request: OriginRequest) {
     this.request = request;
-    this.#position = request.end === undefined ? 0 : request.start;
-  }
-
-  /** The next byte of the resource to pass on. */
-  get position(): number {
-    return this.#position;
-  }
-
-  /** The next byte of the resource in the current response. */
-  get responsePosition(): number {
-    return this.#responsePosition;
+    this.position = request.end === undefined ? 0 : request.start;
   }
 
   /** The byte after the last wanted one; undefined when everything up to the resource's end is wanted. */
@@ -114,31 +106,31 @@ export class RangeReader {
 
   /** The Range header of the next request; undefined when everything from the first byte on is wanted. */
   get rangeHeader(): string | undefined {
-    if (this.end !== undefined) return `bytes=${this.#position}-${this.end - 1}`;
-    return this.#position > 0 ? `bytes=${this.#position}-` : undefined;
+    if (this.end !== undefined) return `bytes=${this.position}-${this.end - 1}`;
+    return this.position > 0 ? `bytes=${this.position}-` : undefined;
   }
 
   /** A response begins: a part, from `position` on, or the whole, from byte 0. */
   begin(body: "part" | "whole", response: Response): void {
     if (this.#kind === undefined) {
       this.#kind = body === "part" ? "range" : "whole";
-      if (this.#kind === "whole") this.#position = 0;
+      if (this.#kind === "whole") this.position = 0;
       this.request.onAnswer({ kind: this.#kind, response });
     }
-    this.#responsePosition = body === "part" ? this.#position : 0;
+    this.responsePosition = body === "part" ? this.position : 0;
   }
 
   /** Passes on the bytes that are new. Returns true when no more are wanted. */
   async take(bytes: Uint8Array): Promise<boolean> {
-    const skipped = Math.max(0, this.#position - this.#responsePosition);
-    const wanted = this.end === undefined ? bytes.byteLength : this.end - this.#responsePosition;
+    const skipped = Math.max(0, this.position - this.responsePosition);
+    const wanted = this.end === undefined ? bytes.byteLength : this.end - this.responsePosition;
     const fresh = bytes.subarray(skipped, Math.max(skipped, wanted));
-    this.#responsePosition += bytes.byteLength;
+    this.responsePosition += bytes.byteLength;
     if (fresh.byteLength > 0) {
-      this.#position += fresh.byteLength;
+      this.position += fresh.byteLength;
       await this.request.onBytes(fresh);
     }
-    return this.end !== undefined && this.#position >= this.end;
+    return this.end !== undefined && this.position >= this.end;
   }
 }
 

@@ -122,15 +122,10 @@ export class PieceIndex {
     this.#now = now;
   }
 
-  get heldBytes(): number {
+  /** The size of all pieces, or of the chosen ones. */
+  bytes(only?: (entry: IndexEntry) => boolean): number {
     let bytes = 0;
-    for (const { sizeBytes } of this.#entries.values()) bytes += sizeBytes;
-    return bytes;
-  }
-
-  get oversizedBytes(): number {
-    let bytes = 0;
-    for (const { sizeBytes, isOversized } of this.#entries.values()) if (isOversized) bytes += sizeBytes;
+    for (const entry of this.#entries.values()) if (only?.(entry) !== false) bytes += entry.sizeBytes;
     return bytes;
   }
 

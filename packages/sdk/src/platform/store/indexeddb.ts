@@ -191,7 +191,7 @@ export class IndexedDbStore implements PieceStore {
       this.#index.refresh(entries);
       this.#refreshedAt = Date.now();
       const changes = new Map<IDBValidKey, unknown>(strays.map((key) => [key, undefined]));
-      this.#evict(changes, this.#index.heldBytes - this.#options.quotaBytes);
+      this.#evict(changes, this.#index.bytes() - this.#options.quotaBytes);
       // Reading may work where writing does not. The first `put` reports that.
       if (changes.size > 0) await commit(this.#database, changes).catch(() => undefined);
     });
@@ -210,7 +210,7 @@ export class IndexedDbStore implements PieceStore {
     }
     for (const hash of [...batch.keys(), ...this.#used]) changes.set(indexKey(hash), this.#index.get(hash));
     this.#used.clear();
-    this.#evict(changes, this.#index.heldBytes - this.#options.quotaBytes);
+    this.#evict(changes, this.#index.bytes() - this.#options.quotaBytes);
     const dropBatch = () => {
       for (const hash of batch.keys()) this.#index.delete(hash);
     };
@@ -242,18 +242,19 @@ export class IndexedDbStore implements PieceStore {
   /** The browser's quota is smaller than ours, and it may free deleted bytes late: so more than needed is deleted. */
   #makeRoom(batch: ReadonlyMap<string, Write>): Promise<void> {
     const evicted = new Map<IDBValidKey, unknown>();
-    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.heldBytes / 8), batch);
+    this.#evict(evicted, Math.max(2 * bytesOf(batch), this.#index.bytes() / 8), batch);
     return commit(this.#database, evicted);
   }
 
   #evict(changes: Map<IDBValidKey, unknown>, bytesToFree: number, except?: ReadonlyMap<string, Write>): void {
     if (bytesToFree <= 0) return;
     const index = this.#index;
-    const { heldBytes, oversizedBytes } = index;
+    const isOversized = (entry: { isOversized?: true }) => entry.isOversized === true;
+    const [heldBytes, oversizedBytes] = [index.bytes(), index.bytes(isOversized)];
     const excessBytes = Math.min(bytesToFree, oversizedBytes - this.#options.quotaBytes * OVERSIZED_SHARE);
     // These stay in memory, as the page may not have read them yet.
-    const oversized = index.evict(excessBytes, except, ({ isOversized }) => isOversized === true);
-    const others = index.evict(bytesToFree - (heldBytes - index.heldBytes), except);
+    const oversized = index.evict(excessBytes, except, isOversized);
+    const others = index.evict(bytesToFree - (heldBytes - index.bytes()), except);
     for (const hash of others) this.#memory.delete(hash);
     for (const hash of [...oversized, ...others]) {
       changes.set(hash, undefined);

@@ -1,4 +1,4 @@
-import type { ContentId, DialId, PeerId } from "../../../base/ids.ts";
+import type { ContentId, PeerId } from "../../../base/ids.ts";
 import { second } from "../../../base/time.ts";
 import type { SignalingMessage } from "../../../engine/io.ts";
 import { DEFAULT_LIMITS } from "../../../platform/webrtc/peer-connection.ts";
@@ -45,7 +45,7 @@ export class DialLog {
   }
 
   signal(from: Side, peer: PeerId, { content, dial: id, signal }: SignalingMessage): void {
-    const key = keyOf(peer, id);
+    const key = peer + id;
     const { type } = signal as { type?: unknown };
     if (type === "refuse") return this.#drop(key);
     if (type === "offer" && !this.#dials.has(key) && this.#dials.size < MAX_DIALS) {
@@ -88,8 +88,4 @@ export class DialLog {
     clearTimeout(this.#dials.get(key)?.timer);
     this.#dials.delete(key);
   }
-}
-
-function keyOf(peer: PeerId, dial: DialId): string {
-  return peer + dial;
 }
