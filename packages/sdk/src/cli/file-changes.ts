@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { rmSync } from "node:fs";
-import { open, readFile, rename, rm, stat } from "node:fs/promises";
+import { readFile, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import zlib from "node:zlib";
-import { RivuletError } from "../base/errors.ts";
+import { unwritable, writeDraft } from "./output-file.ts";
 import { beforeSignal } from "./signals.ts";
 
 type Compress = (bytes: Buffer) => Promise<Buffer>;
@@ -78,23 +78,9 @@ export class FileChanges {
       const old = await stat(location).catch(() => undefined);
       if (old && !old.isFile()) throw new Error(`${basename(location)} is not a regular file`);
       this.#drafts.push({ draft, location });
-      const handle = await open(draft, "wx");
-      try {
-        await handle.writeFile(bytes);
-        // Only root may give a file away, and some file systems have neither owners nor modes.
-        if (old) await handle.chown(old.uid, old.gid).catch(() => {});
-        if (old) await handle.chmod(old.mode).catch(() => {});
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
+      await writeDraft(draft, bytes, old);
     } catch (cause) {
       throw unwritable(location, cause);
     }
   }
-}
-
-function unwritable(location: string, cause: unknown): RivuletError {
-  const reason = (cause as Error).message.replace(/, \w+ '.*/s, "");
-  return new RivuletError("file-unwritable", `"${location}" cannot be written (${reason}).`, { cause });
 }

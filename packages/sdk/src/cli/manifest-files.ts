@@ -1,12 +1,12 @@
 import { mkdir, open, readdir, readFile, rm, rmdir, stat, utimes } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { forEachConcurrently } from "../base/concurrency.ts";
-import { RivuletError } from "../base/errors.ts";
 import { minute } from "../base/time.ts";
 import { parseManifest } from "../content/manifest.ts";
 import { PARTS_FOLDER, partPath } from "../content/manifest-parts.ts";
 import { FileChanges, precompressedNames } from "./file-changes.ts";
 import type { BuiltManifest } from "./manifest-builder.ts";
+import { unwritable } from "./output-file.ts";
 
 /** How long a part stays after its index was replaced, for the pages that are open and the caches that have that index. */
 export const RETIRED_PART_MS = 60 * minute;
@@ -30,11 +30,7 @@ export async function saveManifest(
   const previous = await partIdsOf(location);
   if (parts.length > 0)
     await mkdir(join(folder, PARTS_FOLDER), { recursive: true }).catch((cause: Error) => {
-      throw new RivuletError(
-        "file-unwritable",
-        `The folder of the parts cannot be created (${cause.message}).`,
-        { cause },
-      );
+      throw unwritable(join(folder, PARTS_FOLDER), cause);
     });
   let hasNewParts = false;
   const isNew = await FileChanges.apply(async (changes) => {

@@ -1,3 +1,4 @@
+import type { Stats } from "node:fs";
 import { open, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { RivuletError } from "../base/errors.ts";
@@ -23,17 +24,29 @@ export async function outputLocation(file: string): Promise<string> {
 export async function writeAtomically(location: string, text: string): Promise<void> {
   const draft = join(dirname(location), `.${basename(location)}.${process.pid}.tmp`);
   try {
-    const handle = await open(draft, "wx");
-    try {
-      await handle.writeFile(text);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+    await writeDraft(draft, text);
     await rename(draft, location);
   } catch (cause) {
     await rm(draft, { force: true });
-    const message = `"${location}" cannot be written (${(cause as Error).message}).`;
-    throw new RivuletError("file-unwritable", message, { cause });
+    throw unwritable(location, cause);
   }
+}
+
+/** Creates a file with the owner and mode of `old`, and waits until it is on the disk. */
+export async function writeDraft(draft: string, content: string | Buffer, old?: Stats): Promise<void> {
+  const handle = await open(draft, "wx");
+  try {
+    await handle.writeFile(content);
+    // Only root may give a file away, and some file systems have neither owners nor modes.
+    if (old) await handle.chown(old.uid, old.gid).catch(() => {});
+    if (old) await handle.chmod(old.mode).catch(() => {});
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+export function unwritable(location: string, cause: unknown): RivuletError {
+  const reason = (cause as Error).message.replace(/, \w+ '.*/s, "");
+  return new RivuletError("file-unwritable", `"${location}" cannot be written (${reason}).`, { cause });
 }
