@@ -19,14 +19,24 @@ interface HashOptions {
  * Hashes a file for a manifest.
  * @throws RivuletError `file-unreadable` when it cannot be read, has changed since it was listed, or the signal is aborted.
  */
-export async function hashResource(options: HashOptions): Promise<Resource> {
-  const { file } = options;
+export async function hashResource({ file, signal, onBytes }: HashOptions): Promise<Resource> {
   const { path, name, location, sizeBytes } = file;
   const pieceBytes = pieceBytesFor(sizeBytes);
   let handle: FileHandle | undefined;
   try {
-    if (sizeBytes > 0) handle = await open(location);
-    const hashes = handle ? await hashPieces(handle, options, pieceBytes) : new Uint8Array();
+    const pieceCount = Math.ceil(sizeBytes / pieceBytes);
+    const pieces = readAhead(pieceCount, Math.min(pieceBytes, sizeBytes), async (piece, buffer) => {
+      handle ??= await open(location);
+      const bytes = buffer.subarray(0, sizeBytes - piece * pieceBytes);
+      if (!(await readFully(handle, bytes, piece * pieceBytes))) throw changed(file);
+      return { piece, bytes };
+    });
+    const hashes = new Uint8Array(pieceCount * HASH_BYTES);
+    for await (const { piece, bytes } of pieces) {
+      signal.throwIfAborted();
+      hashes.set(createHash("sha256").update(bytes).digest(), piece * HASH_BYTES);
+      onBytes(bytes.byteLength);
+    }
     // A hash of old and new bytes together would make every visitor refuse the file.
     if (fingerprint(await stat(location, { bigint: true })) !== file.fingerprint) throw changed(file);
     const root = await merkleRoot(hashes, async (bytes) => createHash("sha256").update(bytes).digest());
@@ -36,30 +46,6 @@ export async function hashResource(options: HashOptions): Promise<Resource> {
   } finally {
     await handle?.close();
   }
-}
-
-/** Returns the SHA-256 of each piece, one after the other. */
-async function hashPieces(
-  handle: FileHandle,
-  { file, signal, onBytes }: HashOptions,
-  pieceBytes: number,
-): Promise<Uint8Array> {
-  const pieceCount = Math.ceil(file.sizeBytes / pieceBytes);
-  const pieces = readAhead(pieceCount, Math.min(pieceBytes, file.sizeBytes), async (piece, buffer) => {
-    const position = piece * pieceBytes;
-    const bytes = buffer.subarray(0, file.sizeBytes - position);
-    if (!(await readFully(handle, bytes, position))) throw changed(file);
-    return bytes;
-  });
-  const hashes = new Uint8Array(pieceCount * HASH_BYTES);
-  let end = 0;
-  for await (const bytes of pieces) {
-    signal.throwIfAborted();
-    hashes.set(createHash("sha256").update(bytes).digest(), end);
-    end += HASH_BYTES;
-    onBytes(bytes.byteLength);
-  }
-  return hashes;
 }
 
 function changed(file: ListedFile): RivuletError {

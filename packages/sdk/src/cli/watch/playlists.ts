@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { MIB } from "../../base/bytes.ts";
+import { savedEncoding } from "../../base/saved-text.ts";
 import { type HlsPlaylist, readHlsPlaylist } from "../../content/hls-playlist.ts";
 import { decoded, normalizePath } from "../../content/url-path.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
@@ -87,7 +88,7 @@ export class Playlists {
     const parts = new Set<string>();
     const mpds: MpdNames[] = [];
     const kinds = new Set<string>();
-    const hlsKeys = new HlsKeys(existing);
+    const keys: NamedKey[] = [];
     for (const [playlistPath, { playlist }] of this.#known) {
       if (playlist.kind === "mpd") {
         mpds.push(playlist.names);
@@ -98,7 +99,7 @@ export class Playlists {
       for (const uri of [...playlist.names.segments, ...playlist.names.inits]) complete.add(pathOf(uri));
       for (const uri of playlist.names.parts) parts.add(pathOf(uri));
       for (const uri of playlist.names.unfinished) kinds.add(kindOf(pathOf(uri)));
-      for (const uri of playlist.names.keys) hlsKeys.add(pathOf(uri), uri);
+      for (const uri of playlist.names.keys) keys.push({ path: pathOf(uri), uri });
     }
     // A segment of one part may be that part's file.
     for (const path of complete) parts.delete(path);
@@ -108,9 +109,8 @@ export class Playlists {
     this.#namedKinds = [...kinds, ...formerKinds.slice(0, MAX_FORMER_KINDS)];
     const awaitedKinds = new Set(this.#namedKinds);
     for (const path of this.#keys) if (!existing.has(path)) this.#keys.delete(path);
-    for (const path of existing)
-      if (hlsKeys.has(path, complete.has(path)) || mpds.some((mpd) => mpd.isKey(nameOf(path))))
-        this.#keys.add(path);
+    for (const path of findKeys(keys, [...existing], complete)) this.#keys.add(path);
+    for (const path of existing) if (mpds.some((mpd) => mpd.isKey(nameOf(path)))) this.#keys.add(path);
     return {
       complete,
       parts,
@@ -168,10 +168,8 @@ async function readPlaylist(file: ListedFile, maxSegments: number): Promise<Play
 
 /** Playlists are UTF-8. If an editor saved one in another encoding, its keys must still be recognized and not be published. */
 function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
-  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
-  return new TextDecoder(isUtf8(bytes) ? "utf-8" : "windows-1252").decode(bytes);
+  const encoding = savedEncoding(bytes);
+  return new TextDecoder(encoding === "utf-8" && !isUtf8(bytes) ? "windows-1252" : encoding).decode(bytes);
 }
 
 /**
@@ -210,34 +208,25 @@ function nameMatcher(text: string, expression: RegExp): (name: string) => boolea
   return (name) => patterns.some((pattern) => pattern.test(name));
 }
 
+/** The URI of a key, and the path that it leads to. */
+type NamedKey = Readonly<Record<"uri" | "path", string>>;
+
 /**
  * The files that HLS playlists name as keys. A file that is wrongly taken for a key only comes from the origin, but a missed
  * key is published. So names are compared without case, and a key that is not at its path may be any file of its name.
  */
-class HlsKeys {
-  readonly #existing: ReadonlySet<string>;
-  /** `#existing` for comparison; undefined while there are no keys. */
-  #comparable: ReadonlySet<string> | undefined;
-  readonly #paths = new Set<string>();
-  readonly #names = new Set<string>();
-
-  /** @param existing the paths of all files */
-  constructor(existing: ReadonlySet<string>) {
-    this.#existing = existing;
+function findKeys(keys: readonly NamedKey[], existing: readonly string[], segments: ReadonlySet<string>) {
+  if (keys.length === 0) return [];
+  const files = new Set(existing.map(comparable));
+  const [paths, names] = [new Set<string>(), new Set<string>()];
+  for (const { path, uri } of keys) {
+    if (files.has(comparable(path))) paths.add(comparable(path));
+    else names.add(comparable(nameOf(uri.replace(/[?#].*$/s, "").replaceAll("\\", "/"))));
   }
-
-  /** @param path the path that the URI leads to */
-  add(path: string, uri: string): void {
-    this.#comparable ??= new Set([...this.#existing].map(comparable));
-    if (this.#comparable.has(comparable(path))) this.#paths.add(comparable(path));
-    else this.#names.add(comparable(nameOf(uri.replace(/[?#].*$/s, "").replaceAll("\\", "/"))));
-  }
-
-  /** @param isSegment playlists also name the file as media, so a key of the same name must be another file */
-  has(path: string, isSegment: boolean): boolean {
-    if (!this.#comparable) return false;
-    return this.#paths.has(comparable(path)) || (!isSegment && this.#names.has(comparable(nameOf(path))));
-  }
+  // A key with the name of a segment must be another file.
+  return existing.filter(
+    (path) => paths.has(comparable(path)) || (!segments.has(path) && names.has(comparable(nameOf(path)))),
+  );
 }
 
 /** The same text for all spellings of a path that Windows or macOS takes for one file. */

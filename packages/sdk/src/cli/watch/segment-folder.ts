@@ -5,8 +5,7 @@ import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { MAX_MANIFEST_BYTES, MAX_PATH_LENGTH, MAX_PIECES } from "../../content/limits.ts";
 import type { LiveListing } from "../../content/live-listing.ts";
-import type { Resource } from "../../content/manifest.ts";
-import { isVanished, type Listing } from "../../platform/node/list-files.ts";
+import { isVanished } from "../../platform/node/list-files.ts";
 import type { ListedFile } from "../../platform/node/listed-file.ts";
 import { type Inclusion, isPrivateName, parseInclusion } from "../../platform/node/published-names.ts";
 import { hashResource } from "../file-hashes.ts";
@@ -58,7 +57,8 @@ export class SegmentFolder {
   readonly #playlists: Playlists;
   readonly #include: Inclusion;
   readonly #files: RecentFiles;
-  readonly #changes = new FileChanges();
+  /** Since when each file is unchanged. Times are from our own clock, because that of a network disk may differ. */
+  readonly #seen = new Map<string, { readonly fingerprint: string; readonly sinceMs: number }>();
   /** Files that changed after they were listed. For them, being named by a playlist does not prove that they are complete. */
   readonly #rewritten = new Set<string>();
   /** The LL-HLS parts that playlists named at the last update. */
@@ -143,22 +143,23 @@ export class SegmentFolder {
     await Promise.all([this.#chain.remove(), this.#files.searched()]);
   }
 
-  async #read(nowMs: number): Promise<{ readonly listing: Listing; readonly names: NamedFiles } | undefined> {
-    try {
+  #read(nowMs: number) {
+    return this.#attempt("folder", async () => {
       const listing = await this.#files.list(nowMs);
-      this.#warned.delete("folder");
       return { listing, names: await this.#playlists.read([...listing.files, ...listing.consulted]) };
-    } catch (error) {
-      if (!(error instanceof RivuletError)) throw error;
-      this.#warn("folder", `${error.message} Retrying.`);
-      return undefined;
-    }
+    });
   }
 
   #remember(files: readonly ListedFile[], names: NamedFiles, nowMs: number): void {
-    this.#changes.observe(files, nowMs);
     this.#maxNamed = Math.max(this.#maxNamed, names.complete.size - names.parts.size);
     const paths = new Set(files.map(({ path }) => path));
+    for (const { path, fingerprint } of files) {
+      if (this.#seen.get(path)?.fingerprint === fingerprint) continue;
+      // A packager renames its draft when the file is complete, so there is no need to wait.
+      const wasRenamed = this.#seen.has(path + DRAFT_SUFFIX) && !paths.has(path + DRAFT_SUFFIX);
+      this.#seen.set(path, { fingerprint, sinceMs: wasRenamed ? Number.NEGATIVE_INFINITY : nowMs });
+    }
+    for (const path of this.#seen.keys()) if (!paths.has(path)) this.#seen.delete(path);
     for (const path of this.#rewritten) if (!paths.has(path)) this.#rewritten.delete(path);
   }
 
@@ -171,7 +172,7 @@ export class SegmentFolder {
     if (this.#manifest.standing(file) === "changed") this.#rewritten.add(path);
     const isNamed = names.complete.has(path);
     const isPast = !isNamed && names.awaitsName(path);
-    const isSettled = this.#changes.unchangedMs(path, nowMs) >= SETTLE_MS;
+    const isSettled = nowMs - (this.#seen.get(path)?.sinceMs ?? nowMs) >= SETTLE_MS;
     const isComplete = isNamed ? isSettled || !this.#rewritten.has(path) : isSettled && !isPast;
     if (!isComplete && !this.#manifest.lists(file)) return undefined;
     return { file, isInit: names.isInit(path), isPart: names.parts.has(path), isPast, isComplete };
@@ -186,7 +187,11 @@ export class SegmentFolder {
   }
 
   async #add({ file, isComplete }: Candidate, signal: AbortSignal): Promise<void> {
-    const hashed = await this.#hash(file, signal);
+    const hashed = await hashResource({ file, signal, onBytes: () => {} }).catch((error: RivuletError) => {
+      // If the file disappeared or changed meanwhile, the next update will find its new state.
+      if (!signal.aborted && error.cause !== undefined && !isVanished(error))
+        this.#warn("file", error.message);
+    });
     if (!hashed || this.#manifest.confirm(file, hashed)) return;
     if (!isComplete) {
       this.#manifest.drop(file.path);
@@ -197,31 +202,26 @@ export class SegmentFolder {
     this.#options.report("The stream's piece numbers are exhausted: starting a new stream.");
   }
 
-  /** Undefined when the file disappeared or changed meanwhile; the next update will find its new state. */
-  async #hash(file: ListedFile, signal: AbortSignal): Promise<Resource | undefined> {
-    try {
-      return await hashResource({ file, signal, onBytes: () => {} });
-    } catch (error) {
-      if (signal.aborted) return undefined;
-      if (!(error instanceof RivuletError)) throw error;
-      if (error.cause !== undefined && !isVanished(error)) this.#warn("file", error.message);
-      return undefined;
-    }
-  }
-
   async #write(nowMs: number): Promise<void> {
     const { output } = this.#options;
     const { revision } = this.#manifest;
     // A packager that empties its folder at the start also deletes the manifest.
     const exists = await stat(output).catch(() => undefined);
     if (exists && revision === this.#writtenRevision) return;
-    try {
+    await this.#attempt("output", async () => {
       await this.#chain.publish(this.#manifest.manifest, nowMs);
       this.#writtenRevision = revision;
-      this.#warned.delete("output");
+    });
+  }
+
+  async #attempt<T>(kind: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      const result = await work();
+      this.#warned.delete(kind);
+      return result;
     } catch (error) {
       if (!(error instanceof RivuletError)) throw error;
-      this.#warn("output", `${error.message} Retrying.`);
+      return void this.#warn(kind, `${error.message} Retrying.`);
     }
   }
 
@@ -242,29 +242,6 @@ export class SegmentFolder {
   #warn(kind: string, sentence: string): void {
     if (!this.#warned.has(kind)) this.#options.report(sentence);
     this.#warned.add(kind);
-  }
-}
-
-/** Remembers since when each file is unchanged. Times are from our own clock, because that of a network disk may differ. */
-class FileChanges {
-  readonly #files = new Map<string, { readonly fingerprint: string; readonly sinceMs: number }>();
-
-  /** @param files all files of the folder */
-  observe(files: readonly ListedFile[], nowMs: number): void {
-    const paths = new Set(files.map(({ path }) => path));
-    // A packager renames its draft when the file is complete, so there is no need to wait.
-    const wasRenamed = (path: string) =>
-      this.#files.has(path + DRAFT_SUFFIX) && !paths.has(path + DRAFT_SUFFIX);
-    for (const { path, fingerprint } of files) {
-      if (this.#files.get(path)?.fingerprint === fingerprint) continue;
-      this.#files.set(path, { fingerprint, sinceMs: wasRenamed(path) ? Number.NEGATIVE_INFINITY : nowMs });
-    }
-    for (const path of this.#files.keys()) if (!paths.has(path)) this.#files.delete(path);
-  }
-
-  unchangedMs(path: string, nowMs: number): number {
-    const file = this.#files.get(path);
-    return file ? nowMs - file.sinceMs : 0;
   }
 }
 
