@@ -4,12 +4,12 @@ import { RivuletError } from "../base/errors.ts";
 import { meantName } from "../base/names.ts";
 import { VERSION } from "../base/version.ts";
 import { badOption } from "../platform/option-rules.ts";
-import type { Command, Terminal } from "./command.ts";
+import { type Command, readArguments, type Terminal } from "./command.ts";
 import { commandFor, LINK_ADVICE } from "./links.ts";
 import { printLines } from "./output.ts";
 
 /** Loaded on demand, since the libraries of the others would double the start of `rivulet manifest`. */
-const COMMANDS: ReadonlyMap<string, () => Promise<Command>> = new Map([
+const COMMANDS = new Map<string, () => Promise<Command<Record<never, string>>>>([
   ["prepare", async () => (await import("./prepare/prepare.ts")).prepareCommand],
   ["check", async () => (await import("./check/check.ts")).checkCommand],
   ["manifest", async () => (await import("./manifest.ts")).manifestCommand],
@@ -24,27 +24,25 @@ export async function runCommandLine(args: readonly string[], terminal: Terminal
   const finishOutput = watchOutput(terminal.stdout);
   // When messages cannot be written, the exit code still shows the result.
   terminal.stderr.on("error", () => {});
-  const call = readCall(args);
+  const { request, name, rest } = readRequest(args);
   try {
-    const status = await run(call, terminal);
+    const command = await COMMANDS.get(name ?? "")?.();
+    let status = 0;
+    if (request === "version") terminal.stdout.write(`${VERSION}\n`);
+    else if (request === "help" && (command || name === undefined))
+      terminal.stdout.write(command?.usage ?? (await help()));
+    else if (command)
+      status = (await command.run({ ...readArguments(rest, command.options), terminal })) ?? 0;
+    else throw badOption(adviceFor(name, rest));
     await finishOutput();
     return status;
   } catch (error) {
     // Anything but our own errors and those of the operating system is a bug, and needs its stack trace.
     if (!(error instanceof Error) || !(error instanceof RivuletError || "syscall" in error)) throw error;
-    const program = COMMANDS.has(call.name ?? "") ? `rivulet ${call.name}` : "rivulet";
+    const program = COMMANDS.has(name ?? "") ? `rivulet ${name}` : "rivulet";
     printLines(terminal.stderr, [`${program}: ${error.message}`]);
     return error instanceof RivuletError && error.code === "bad-option" ? 2 : 1;
   }
-}
-
-interface Call {
-  /** What to print instead of running the command. */
-  readonly request: "help" | "version" | undefined;
-  /** Of the command. */
-  readonly name: string | undefined;
-  /** The arguments after the name. */
-  readonly rest: readonly string[];
 }
 
 const REQUESTS: ReadonlyMap<string, "help" | "version"> = new Map([
@@ -55,7 +53,8 @@ const REQUESTS: ReadonlyMap<string, "help" | "version"> = new Map([
   ["-v", "version"],
 ]);
 
-function readCall(args: readonly string[]): Call {
+/** Splits off the command's name, and a request for something to print instead of running it. */
+function readRequest(args: readonly string[]) {
   const [first, ...rest] = args;
   if (first === "help" || first === "version") return { request: first, name: rest[0], rest };
   // Help is given even if other arguments are wrong. After `--` there are only file names.
@@ -63,16 +62,6 @@ function readCall(args: readonly string[]): Call {
   const options = end < 0 ? args : args.slice(0, end);
   const request = options.map((arg) => REQUESTS.get(arg)).find((found) => found !== undefined);
   return { request, name: request ? args.find((arg) => !arg.startsWith("-")) : first, rest };
-}
-
-async function run({ request, name, rest }: Call, terminal: Terminal): Promise<number> {
-  const command = await COMMANDS.get(name ?? "")?.();
-  if (request === "version") terminal.stdout.write(`${VERSION}\n`);
-  else if (request === "help" && (command || name === undefined))
-    terminal.stdout.write(command?.usage ?? (await help()));
-  else if (command) return (await command.run(rest, terminal)) ?? 0;
-  else throw badOption(adviceFor(name, rest));
-  return 0;
 }
 
 async function help(): Promise<string> {

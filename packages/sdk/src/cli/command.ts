@@ -6,16 +6,23 @@ import { badOption } from "../platform/option-rules.ts";
 import { parseUrl } from "../platform/urls.ts";
 
 /** One subcommand of `rivulet`. */
-export interface Command {
+export interface Command<Table> {
   /** One line for the list of commands. */
   readonly summary: string;
   /** What `rivulet COMMAND --help` prints. */
   readonly usage: string;
+  readonly options: Table;
   /**
    * Resolves with the exit code; without one it is 0.
    * @throws RivuletError `bad-option` for wrong arguments (exit code 2), another code for a failure (exit code 1).
    */
-  run(args: readonly string[], terminal: Terminal): Promise<void> | Promise<number>;
+  run(call: Call<Table>): Promise<void> | Promise<number>;
+}
+
+export interface Call<Table> {
+  readonly values: Values<Table>;
+  readonly positionals: readonly string[];
+  readonly terminal: Terminal;
 }
 
 /** Where a command writes: its results to stdout, and messages for the user to stderr. */
@@ -24,22 +31,36 @@ export interface Terminal {
   readonly stderr: Writable & { readonly isTTY?: boolean };
 }
 
-type OptionsConfig = NonNullable<ParseArgsConfig["options"]>;
+/** Each option's help, by its syntax: `json` is a switch, `out DIR` takes a value, and `ice URL...` is repeatable. */
+type Options = Readonly<Record<string, string>>;
+type NameOf<Syntax> = Syntax extends `${infer Name} ${string}` ? Name : Syntax;
+type ValueOf<Syntax> = Syntax extends `${string}...`
+  ? string[]
+  : Syntax extends `${string} ${string}`
+    ? string
+    : boolean;
 
 /** What was given for these options. */
-export type Values<Options extends OptionsConfig> = ReturnType<
-  typeof parseArgs<{ options: Options; strict: true; allowPositionals: true }>
->["values"];
+export type Values<Table> = { [Syntax in keyof Table as NameOf<Syntax>]?: ValueOf<Syntax> };
+
+export function describeOptions(table: Options): string {
+  const indent = " ".repeat(20);
+  const rows = Object.entries(table).map(([syntax, help]) => {
+    const head = `  --${syntax.replace("...", "")}`;
+    const start = head.length < indent.length ? head.padEnd(indent.length) : `${head}\n${indent}`;
+    return start + help.replace(/\n */g, `\n${indent}`);
+  });
+  return rows.join("\n");
+}
 
 /**
  * Reads a command's arguments: GNU-style options, and the rest as `positionals`.
  * @throws RivuletError `bad-option`, with the nearest known name for a mistyped one.
  */
-export function readArguments<const Options extends OptionsConfig>(
-  args: readonly string[],
-  own: Options,
-): { values: Values<Options>; positionals: string[] } {
-  const options: OptionsConfig = { ...own, help: { type: "boolean", short: "h" } };
+export function readArguments(args: readonly string[], table: Options): Omit<Call<object>, "terminal"> {
+  const options: ParseArgsConfig["options"] = { help: { type: "boolean", short: "h" } };
+  for (const [name = "", value = ""] of Object.keys(table).map((syntax) => syntax.split(" ")))
+    options[name] = { type: value ? "string" : "boolean", multiple: value.endsWith("...") };
   const config = { args: [...args], options, allowPositionals: true };
   const { tokens, values, positionals } = parseArgs({ ...config, strict: false, tokens: true });
   for (const token of tokens) {
@@ -49,14 +70,14 @@ export function readArguments<const Options extends OptionsConfig>(
     if (!option) throw unknownOption(args[token.index] ?? token.rawName, Object.keys(options));
     // In `--out --base x`, the value of --out was forgotten; it is not a file named "--base".
     const isForgotten = !token.inlineValue && token.value?.startsWith("-") === true;
-    if (option.type === "string" && (token.value === undefined || token.value === "" || isForgotten)) {
+    if (option.type === "string" && (!token.value || isForgotten)) {
       throw badOption(`${token.rawName} needs a value.`);
     }
     if (option.type === "boolean" && token.value !== undefined) {
       throw badOption(`${token.rawName} takes no value.`);
     }
   }
-  return { values: values as Values<Options>, positionals };
+  return { values, positionals };
 }
 
 /** @throws RivuletError `bad-option` for a second argument. */

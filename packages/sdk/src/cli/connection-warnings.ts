@@ -30,19 +30,15 @@ export function warnOfBadConnection(
   const warn = (message: string) =>
     output.report(problemEvent(new RivuletError("connection-failed", message)), message);
 
-  /** Since when the server has been unreachable; undefined while it is connected. */
-  let downSince: number | undefined = platform.openedAt;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isServerReported = false;
-  const checkServer = ({ tracker }: Pick<ShareProgress, "tracker">) => {
+  const checkServer = ({ tracker }: Pick<ShareProgress, "tracker">, downMs = 0) => {
     if (tracker !== "up") {
-      downSince ??= platform.now();
-      timer ??= setTimeout(reportServer, Math.max(0, downSince + GRACE_MS - platform.now()));
+      timer ??= setTimeout(reportServer, Math.max(0, GRACE_MS - downMs));
       return;
     }
     clearTimeout(timer);
     timer = undefined;
-    downSince = undefined;
     if (isServerReported) output.print(SERVER_REACHED);
     isServerReported = false;
   };
@@ -61,16 +57,14 @@ export function warnOfBadConnection(
     if (relayFailure !== undefined) warn(relayFailure);
   };
 
-  share.on("progress", (progress) => {
-    checkServer(progress);
-    checkRelays();
-  });
+  share.on("progress", checkServer);
+  share.on("progress", checkRelays);
   share.on("problem", ({ error }) => {
     // The server was reached, and its own message has been shown.
     if (error.code === "signaling-refused" && share.progress.tracker !== "up") isServerReported = true;
     checkRelays();
   });
-  checkServer(share.progress);
+  checkServer(share.progress, platform.now() - platform.openedAt);
   checkRelays();
   return () => clearTimeout(timer);
 }

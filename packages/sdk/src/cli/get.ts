@@ -2,133 +2,78 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import { second } from "../base/time.ts";
-import { openNodePlatform } from "../platform/node/peer-platform.ts";
 import { badOption } from "../platform/option-rules.ts";
 import type { Token } from "../platform/tracker/connection.ts";
 import { readShareCode, resemblesCode } from "../share/code/code-text.ts";
-import { readShareLink, type ShareLink } from "../share/format/link.ts";
+import { readShareLink } from "../share/format/link.ts";
 import { FileSink } from "../share/terminal/file-sink.ts";
 import { keepOwnerPermissions } from "../share/terminal/permissions.ts";
 import { StreamSink } from "../share/terminal/stream-sink.ts";
 import type { ShareSink } from "../share/transfer/ports.ts";
 import { type ReceivingShare, receiveShare } from "../share/transfer/receive.ts";
 import type { RunningShare } from "../share/transfer/share.ts";
-import { type Command, onlyOne, readArguments, type Terminal, type Values } from "./command.ts";
+import { type Call, type Command, describeOptions, onlyOne } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { checkLinkIsFor, commandFor, parsePage } from "./links.ts";
-import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
-import { type Output, problemEvent, withOutput } from "./output.ts";
+import { SWARM_ARGUMENTS, swarmOptions } from "./node-client.ts";
+import { type Output, problemEvent, reportStopped, withOutput } from "./output.ts";
+import { withPlatform } from "./peer-lifetime.ts";
 import { linkOfCode } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
-import { EXIT_CODES, untilSignal } from "./signals.ts";
+import { EXIT_CODES, stopOnSignal } from "./signals.ts";
 import { byteWriter, isBrokenPipe } from "./standard-streams.ts";
 
-const USAGE = `Usage: rivulet get LINK [--out DIR] [--password TEXT] [--seed] [OPTIONS]
+const ARGUMENTS = {
+  "out DIR": "the destination; the current folder by default",
+  stdout: "write a share of one file to standard output, verified and in order; messages go to stderr",
+  "page URL": "the share page, for a code or a token, which do not name one",
+  "password TEXT":
+    "the share's password; also RIVULET_PASSWORD. In a terminal, the default is to prompt for it",
+  seed: "keep seeding after the download, until Ctrl-C",
+  json: "print events as JSON, one object per line",
+  ...SWARM_ARGUMENTS,
+};
+
+export const getCommand: Command<typeof ARGUMENTS> = {
+  summary: "download a share: rivulet get LINK",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet get LINK [--out DIR] [--password TEXT] [--seed] [OPTIONS]
        rivulet get CODE (--signal URL | --page URL) [OPTIONS]
        rivulet get LINK --stdout [OPTIONS] | COMMAND
 
 Downloads and verifies a share, from its sender and from other receivers. Run the same command again to resume a download
 or to fetch only the missing files. Existing files in DIR are never overwritten.
 
-  --out DIR         the destination; the current folder by default
-  --stdout          write a share of one file to standard output, verified and in order; messages go to stderr
-  --page URL        the share page, for a code or a token, which do not name one
-  --password TEXT   the share's password; also RIVULET_PASSWORD. In a terminal, the default is to prompt for it
-  --seed            keep seeding after the download, until Ctrl-C
-  --json            print events as JSON, one object per line
-${SWARM_USAGE}  --help            print this help
+${describeOptions(ARGUMENTS)}
 
 LINK is the share URL, or the token after its #. CODE is a one-time code, such as 412-amber-tiger. Without --signal, the
 server is read from share.json next to the page.
-`;
-
-const ARGUMENTS = {
-  ...SWARM_ARGUMENTS,
-  out: { type: "string" },
-  stdout: { type: "boolean" },
-  page: { type: "string" },
-  password: { type: "string" },
-  seed: { type: "boolean" },
-  json: { type: "boolean" },
-} as const;
-
-export const getCommand: Command = {
-  summary: "download a share: rivulet get LINK",
-  usage: USAGE,
-  run(args, terminal) {
-    const { values, positionals } = readArguments(args, ARGUMENTS);
-    const json = values.json === true;
-    if (!values.stdout)
-      return withOutput(terminal, { json }, (output) =>
-        get(positionals, intoFolder(values.out ?? "."), { values, terminal, output }),
-      );
-    return withOutput({ stdout: terminal.stderr, stderr: terminal.stderr }, { json }, (output) =>
-      getToStdout(positionals, { values, terminal, output }),
-    ).catch((error: unknown) => {
+`,
+  run(call) {
+    if (!call.values.stdout) return withOutput(call, get);
+    const { stderr } = call.terminal;
+    return withOutput(call, getToStdout, { stdout: stderr, stderr }).catch((error: unknown) => {
       // The error is reported as an event. A line of text would follow it on the same stream.
-      if (json && error instanceof RivuletError) return error.code === "bad-option" ? 2 : 1;
+      if (call.values.json && error instanceof RivuletError) return error.code === "bad-option" ? 2 : 1;
       throw error;
     });
   },
 };
 
-interface GetContext {
-  readonly values: Values<typeof ARGUMENTS>;
-  readonly terminal: Terminal;
-  readonly output: Output;
-}
-
-/** Where the files are written, and what is said about that. */
-interface Destination<Sink extends ShareSink> {
-  openSink(id: string): Promise<Sink>;
-  readonly inOrder: boolean;
-  /** What to do after an interruption. `command` names the one that can resume. */
-  advice(command: string): string;
-  reportDone(share: ReceivingShare<Sink>, output: Output): void;
-}
-
-function intoFolder(folder: string): Destination<FileSink> {
-  return {
-    openSink(id) {
-      keepOwnerPermissions();
-      return FileSink.open(folder, id);
-    },
-    inOrder: false,
-    advice: (command) => `Run ${command} to resume.`,
-    reportDone({ sink, files, progress: { totalBytes } }, output) {
-      const names = sink.names();
-      output.result({ type: "done", folder, files: names, totalBytes }, names);
-      output.print(`${files.length} file(s), ${formatBytes(totalBytes)}, all right, in ${folder}.`);
-    },
-  };
-}
-
-function intoStdout(stdout: Terminal["stdout"]): Destination<StreamSink> {
-  return {
-    openSink: async () => new StreamSink(byteWriter(stdout)),
-    inOrder: true,
-    advice: () => "The output is incomplete.",
-    reportDone({ files, progress: { totalBytes } }, output) {
-      output.report(
-        { type: "done", files: files.map(({ path }) => path), totalBytes },
-        `${formatBytes(totalBytes)}, all right, written to standard output.`,
-      );
-    },
-  };
-}
+type GetCall = Call<typeof ARGUMENTS>;
 
 /** As shells report a program that SIGPIPE ended. */
 const BROKEN_PIPE_EXIT_CODE = 141;
 
-async function getToStdout(positionals: readonly string[], context: GetContext): Promise<number> {
-  const { values, terminal, output } = context;
+async function getToStdout(call: GetCall, output: Output): Promise<number> {
+  const { values, terminal } = call;
   if (values.out !== undefined)
     throw badOption("--stdout and --out are mutually exclusive. Use only one of them.");
   if (values.seed) throw badOption("--stdout keeps nothing to seed. Use --seed with --out DIR.");
   // The progress bar would overwrite the file's last line.
   if ("isTTY" in terminal.stdout && terminal.stdout.isTTY) output.endProgress();
   try {
-    const status = await get(positionals, intoStdout(terminal.stdout), context);
+    const status = await get(call, output);
     // After a signal, the program must not wait for a reader that has stalled.
     if (terminal.stdout.writableLength > 0) process.exit(status);
     return status;
@@ -138,19 +83,8 @@ async function getToStdout(positionals: readonly string[], context: GetContext):
   }
 }
 
-interface FoundShare {
-  readonly link: ShareLink;
-  readonly signal: string;
-  /** The command that finds it again, as a part of a sentence. */
-  readonly command: string;
-}
-
-/** By its link, or by a code, which may be several arguments. */
-async function findShare(
-  positionals: readonly string[],
-  token: Token,
-  { values, output }: GetContext,
-): Promise<FoundShare> {
+/** By its link, or by a code, which may be several arguments. `command` finds it again, as a part of a sentence. */
+async function findShare({ values, positionals }: GetCall, token: Token, output: Output) {
   const [text] = positionals;
   if (text === undefined) throw badOption("Missing link or code: rivulet get LINK, or rivulet get CODE.");
   const page = parsePage(values.page);
@@ -173,81 +107,61 @@ async function findShare(
   return { link, signal, command: "the same command" };
 }
 
-async function get<Sink extends ShareSink>(
-  positionals: readonly string[],
-  destination: Destination<Sink>,
-  context: GetContext,
-): Promise<number> {
-  const { values, terminal, output } = context;
+async function get(call: GetCall, output: Output): Promise<number> {
+  const { values, terminal } = call;
   const options = swarmOptions(values);
-  const { link, signal, command } = await findShare(positionals, options.token, context);
+  const { link, signal, command } = await findShare(call, options.token, output);
   const password = await passwordFor({ given: values.password, ask: link.needsPassword }, terminal);
-  const platform = await openNodePlatform();
-  try {
+  if (!values.stdout) keepOwnerPermissions();
+  return withPlatform(async (platform, defer) => {
     const share = await receiveShare({
       token: link.token,
-      openSink: destination.openSink,
-      inOrder: destination.inOrder,
+      openSink: async (id) =>
+        values.stdout ? new StreamSink(byteWriter(terminal.stdout)) : FileSink.open(values.out ?? ".", id),
+      inOrder: values.stdout === true,
       settings: { ...options, signal, password },
       platform,
       // Otherwise the connections would close before the sender knows that everything arrived.
       seed: true,
     });
-    const endWarnings = warnOfBadConnection(share, { signal, platform, output });
-    try {
-      return await receive(share, { destination, command, seed: values.seed === true, output });
-    } finally {
-      endWarnings();
-      await share.stop();
-    }
-  } finally {
-    await platform.close();
-  }
-}
-
-/** By then peers know that this receiver is complete. A sender with --once waits for that. */
-export const LINGER_MS = 400;
-
-/** Waits until everything is received, and with `seed` until a signal ends the program. Resolves with the exit code. */
-async function receive<Sink extends ShareSink>(
-  share: ReceivingShare<Sink>,
-  options: {
-    readonly destination: Destination<Sink>;
-    readonly command: string;
-    readonly seed: boolean;
-    readonly output: Output;
-  },
-): Promise<number> {
-  const { destination, command, seed, output } = options;
-  const ended = new AbortController();
-  const failed = reportReceiving(share, output);
-  const interrupted = untilSignal(ended.signal);
-  try {
-    const signal = await Promise.race([share.done.then(() => undefined), failed, interrupted]);
+    defer(() => share.stop());
+    defer(warnOfBadConnection(share, { signal, platform, output }));
+    const { stopped, stop } = stopOnSignal();
+    defer(stop);
+    const ending = await Promise.race([share.done, reportReceiving(share, output), stopped]);
     output.endProgress();
-    const { doneBytes, totalBytes } = share.progress;
-    if (signal) {
+    if (ending) {
+      const { doneBytes, totalBytes } = share.progress;
       const received =
         share.files.length === 0 ? "" : ` ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)} are there.`;
-      output.report(
-        { type: "stopped", doneBytes, totalBytes },
-        `Stopped.${received} ${destination.advice(command)}`,
-      );
-      return EXIT_CODES[signal];
+      const advice = values.stdout ? "The output is incomplete." : `Run ${command} to resume.`;
+      output.report({ type: "stopped", doneBytes, totalBytes }, `Stopped.${received} ${advice}`);
+      return EXIT_CODES[ending];
     }
-    destination.reportDone(share, output);
-    if (!seed) {
+    reportDone(share, values.out ?? ".", output);
+    if (!values.seed) {
       await sleep(LINGER_MS);
       // The files are here as they were shared, but the sender has reported newer ones.
       return share.lost.length > 0 ? 1 : 0;
     }
     output.print("Seeding. Press Ctrl-C to stop.");
-    await interrupted;
-    const { uploadedBytes } = share.progress;
-    output.report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
+    await stopped;
+    reportStopped(output, share.progress.uploadedBytes);
     return 0;
-  } finally {
-    ended.abort();
+  });
+}
+
+/** By then peers know that this receiver is complete. A sender with --once waits for that. */
+export const LINGER_MS = 400;
+
+function reportDone({ sink, files, progress }: ReceivingShare<ShareSink>, folder: string, output: Output) {
+  const { totalBytes } = progress;
+  if (sink instanceof FileSink) {
+    output.result({ type: "done", folder, files: sink.names(), totalBytes }, sink.names());
+    output.print(`${files.length} file(s), ${formatBytes(totalBytes)}, all right, in ${folder}.`);
+  } else {
+    output.report({ type: "done", files: files.map(({ path }) => path), totalBytes });
+    output.print(`${formatBytes(totalBytes)}, all right, written to standard output.`);
   }
 }
 
@@ -259,18 +173,15 @@ export function reportReceiving(
   share: Pick<RunningShare, "files" | "progress" | "on">,
   output: Pick<Output, "report" | "print" | "showProgress">,
 ): Promise<never> {
-  let waiting: ReturnType<typeof setTimeout>;
-  const wait = () => {
-    waiting = setTimeout(() => {
-      // Without the signaling server nobody can be found, and `warnOfBadConnection` reports that.
-      if (share.progress.tracker !== "up") wait();
-      else if (share.files.length === 0)
-        output.print("No peer with these files is online. Waiting for the sender; press Ctrl-C to stop.");
-    }, NO_PEERS_NOTICE_MS).unref();
-  };
-  wait();
+  const waiting = setInterval(() => {
+    // Without the signaling server nobody can be found, and `warnOfBadConnection` reports that.
+    if (share.progress.tracker !== "up") return;
+    clearInterval(waiting);
+    if (share.files.length === 0)
+      output.print("No peer with these files is online. Waiting for the sender; press Ctrl-C to stop.");
+  }, NO_PEERS_NOTICE_MS).unref();
   share.on("files", ({ files }) => {
-    clearTimeout(waiting);
+    clearInterval(waiting);
     const { totalBytes } = share.progress;
     output.report(
       { type: "files", files, totalBytes },
@@ -281,7 +192,7 @@ export function reportReceiving(
   share.on("progress", output.showProgress);
   return new Promise((_, reject) => {
     share.on("problem", ({ error }) => {
-      clearTimeout(waiting);
+      clearInterval(waiting);
       const isAlone = share.progress.peers.length === 0;
       if (error.code === "password-wrong") {
         // A connected peer, or a list of files, shows that the password is right and the other side's is wrong.

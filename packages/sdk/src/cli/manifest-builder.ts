@@ -12,9 +12,11 @@ import { DiskPace } from "../platform/node/disk-pace.ts";
 import { listFiles } from "../platform/node/list-files.ts";
 import type { ListedFile } from "../platform/node/listed-file.ts";
 import { parseInclusion } from "../platform/node/published-names.ts";
+import type { Terminal } from "./command.ts";
 import { hashResource } from "./file-hashes.ts";
 import type { HashCache } from "./hash-cache.ts";
 import { type PartFile, splitManifest } from "./manifest-split.ts";
+import { startProgress } from "./progress.ts";
 import { isPlaylist, Playlists } from "./watch/playlists.ts";
 
 export interface PublishedFolder {
@@ -38,9 +40,11 @@ export interface BuildOptions extends PublishedFolder {
   /** Set for a folder that is being written to. Without it, a file that cannot be hashed is an error. */
   readonly uploads?: Uploads | undefined;
   readonly limits?: Partial<BuildLimits>;
+  /** Where the progress of hashing is shown. */
+  readonly progress?: Terminal["stderr"] | false;
   /** Called once with what has to be hashed, before that begins. */
   readonly onPlan?: (plan: BuildPlan) => void;
-  /** Called with the number of bytes that were hashed since the last call. */
+  /** In place of the progress bar: called with the number of bytes that were hashed since the last call. */
   readonly onBytes?: (bytes: number) => void;
 }
 
@@ -107,12 +111,8 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
   });
   cache?.update(files, lines, hashed);
 
-  const parts = isSplit
-    ? splitManifest(
-        files.map(({ path }) => path),
-        lines,
-      )
-    : [];
+  const paths = files.map(({ path }) => path);
+  const parts = isSplit ? splitManifest(paths, lines) : [];
   const text = joinManifest({ base, parts }, isSplit ? [] : lines);
   if (text.length > limits.manifestBytes || parts.length > MAX_PARTS)
     throw tooLarge(`The manifest would be over ${limits.manifestBytes} bytes`, isSplit);
@@ -128,15 +128,16 @@ export async function buildManifest(options: BuildOptions): Promise<BuiltManifes
   };
 }
 
-async function listPublished({ omitIdentity, uploads, ...options }: BuildOptions) {
+export async function listFolder(
+  options: PublishedFolder & Omit<Parameters<typeof listFiles>[0], "include">,
+) {
   const include = parseInclusion(options.include ?? []);
-  const listing = await listFiles({
-    ...options,
-    include,
-    consult: isPlaylist,
-    skipVanished: uploads !== undefined,
-    pace: new DiskPace(),
-  });
+  return { ...(await listFiles({ ...options, include, pace: new DiskPace() })), include };
+}
+
+async function listPublished({ omitIdentity, uploads, ...options }: BuildOptions) {
+  const listing = await listFolder({ ...options, consult: isPlaylist, skipVanished: uploads !== undefined });
+  const { include } = listing;
   const listed = listing.files.filter(
     (file) => omitIdentity === undefined || !file.fingerprint.startsWith(omitIdentity),
   );
@@ -199,11 +200,10 @@ interface HashedFile {
   readonly readMs: number;
 }
 
-async function hashAll(
-  files: readonly ListedFile[],
-  { uploads, onPlan, onBytes = () => {} }: BuildOptions,
-): Promise<ReadonlyMap<ListedFile, HashedFile>> {
-  onPlan?.(planFor(files));
+async function hashAll(files: readonly ListedFile[], { uploads, ...options }: BuildOptions) {
+  options.onPlan?.(planFor(files));
+  const progress = startProgress(options.progress ?? false, planFor(files));
+  const { onBytes = progress.advance } = options;
   const hashed = new Map<ListedFile, HashedFile>();
   const abort = new AbortController();
   await forEachConcurrently(files, PARALLEL_FILES, async (file) => {
@@ -217,6 +217,6 @@ async function hashAll(
       abort.abort(error);
       throw error;
     }
-  });
+  }).finally(progress.stop);
   return hashed;
 }

@@ -5,17 +5,41 @@ import { MAX_RESOURCES } from "../content/limits.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
 import { fileIdentity } from "../platform/node/listed-file.ts";
 import { badOption } from "../platform/option-rules.ts";
-import { type Command, onlyOne, parseHttpUrl, readArguments, type Terminal } from "./command.ts";
+import { type Command, describeOptions, onlyOne, parseHttpUrl, type Terminal } from "./command.ts";
 import { globsBelow } from "./folder-globs.ts";
 import { HashCache } from "./hash-cache.ts";
+import { buildManifest } from "./manifest-builder.ts";
 import { manifestLocations, saveManifest } from "./manifest-files.ts";
-import { buildWithProgress, omissions } from "./manifest-report.ts";
+import { omissions } from "./manifest-report.ts";
 import { outputLocation } from "./output-file.ts";
 import { watchUploads } from "./uploads/watch-uploads.ts";
 import { DEFAULT_SEGMENT_LIMITS } from "./watch/segment-folder.ts";
 import { runWatch } from "./watch/watch.ts";
 
-const USAGE = `Usage: rivulet manifest DIR [--base URL] [--out FILE] [--split] [--exclude GLOB]... [--include GLOB]...
+const ARGUMENTS = {
+  "base URL": `the URL of DIR, for example https://www.example/; without it, paths are relative to
+    the manifest's own URL`,
+  "out FILE": "write to FILE instead of standard output; FILE itself is excluded from the manifest",
+  "exclude GLOB...": `exclude matching files, relative to DIR: * and ? match within a name, ** across folders, and a glob
+    without / matches a name in any folder; repeatable`,
+  "include GLOB...": "override a default exclusion (see below); repeatable",
+  split: `write an index to FILE and its parts to rivulet-parts/ beside it, so that a page loads only
+    the parts that it needs; for thousands of files. Older scripts cannot read it`,
+  "no-cache": "hash every file, and neither read nor write the cache in ~/.cache/rivulet",
+  "watch-uploads": `update the manifest whenever files are added, changed or deleted, until SIGINT or SIGTERM;
+    skips files that are still being written; --out is DIR/rivulet.json by default`,
+  watch: `watch a live packager's output folder and update the manifest until SIGINT or SIGTERM;
+    --out is DIR/rivulet.json by default`,
+  "keep N": `with --watch: list at most the newest N files that are or recently were in a playlist,
+    apart from LL-HLS parts; default ${DEFAULT_SEGMENT_LIMITS.keep}. Each new viewer downloads the whole manifest`,
+  "cid CID": "list an IPFS file or directory instead of DIR, using the hashes of its blocks; also CID/PATH",
+  "gateway URL...": "with --cid: the IPFS gateway; repeat it for failover",
+};
+
+export const manifestCommand: Command<typeof ARGUMENTS> = {
+  summary: "hash a folder and write its manifest: rivulet manifest DIR",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet manifest DIR [--base URL] [--out FILE] [--split] [--exclude GLOB]... [--include GLOB]...
        rivulet manifest --watch-uploads DIR [the same options]
        rivulet manifest --watch DIR [--keep N] [--base URL] [--out FILE] [--exclude GLOB]... [--include GLOB]...
        rivulet manifest --cid CID --gateway URL... [--out FILE]
@@ -23,24 +47,7 @@ const USAGE = `Usage: rivulet manifest DIR [--base URL] [--out FILE] [--split] [
 Hashes every file below DIR and writes the manifest that lets browsers verify what peers send them.
 The output is deterministic. Later runs hash only the files that have changed.
 
-  --base URL      the URL of DIR, for example https://www.example/; without it, paths are relative to
-                  the manifest's own URL
-  --out FILE      write to FILE instead of standard output; FILE itself is excluded from the manifest
-  --exclude GLOB  exclude matching files, relative to DIR: * and ? match within a name, ** across folders, and a glob
-                  without / matches a name in any folder; repeatable
-  --include GLOB  override a default exclusion (see below); repeatable
-  --split         write an index to FILE and its parts to rivulet-parts/ beside it, so that a page loads only
-                  the parts that it needs; for thousands of files. Older scripts cannot read it
-  --no-cache      hash every file, and neither read nor write the cache in ~/.cache/rivulet
-  --watch-uploads update the manifest whenever files are added, changed or deleted, until SIGINT or SIGTERM;
-                  skips files that are still being written; --out is DIR/rivulet.json by default
-  --watch         watch a live packager's output folder and update the manifest until SIGINT or SIGTERM;
-                  --out is DIR/rivulet.json by default
-  --keep N        with --watch: list at most the newest N files that are or recently were in a playlist,
-                  apart from LL-HLS parts; default ${DEFAULT_SEGMENT_LIMITS.keep}. Each new viewer downloads the whole manifest
-  --cid CID       list an IPFS file or directory instead of DIR, using the hashes of its blocks; also CID/PATH
-  --gateway URL   with --cid: the IPFS gateway; repeat it for failover
-  --help          print this help
+${describeOptions(ARGUMENTS)}
 
 Excluded by default: dotfiles (except .well-known), keys (including those that playlists reference), backups, logs,
 server-side code and configuration, source maps, and symbolic links that point outside DIR.
@@ -48,25 +55,8 @@ server-side code and configuration, source maps, and symbolic links that point o
 With --watch, a segment is listed as soon as an HLS playlist references it, and any other file (MPEG-DASH) when it has
 not been written to for half a second. Playlists, keys, *.tmp, growing files and files over 256 MiB are never listed:
 they come from the origin. A restart resumes the stream of the existing manifest.
-`;
-
-export const manifestCommand: Command = {
-  summary: "hash a folder and write its manifest: rivulet manifest DIR",
-  usage: USAGE,
-  async run(args, terminal) {
-    const { values, positionals } = readArguments(args, {
-      base: { type: "string" },
-      out: { type: "string" },
-      exclude: { type: "string", multiple: true },
-      include: { type: "string", multiple: true },
-      watch: { type: "boolean" },
-      keep: { type: "string" },
-      "watch-uploads": { type: "boolean" },
-      split: { type: "boolean" },
-      "no-cache": { type: "boolean" },
-      cid: { type: "string" },
-      gateway: { type: "string", multiple: true },
-    });
+`,
+  async run({ values, positionals, terminal }) {
     const { cid, gateway: gateways, out, ...forFolders } = values;
     if (cid !== undefined) {
       const [other] = [
@@ -83,12 +73,11 @@ export const manifestCommand: Command = {
     if (!directory) throw badOption("Missing folder: rivulet manifest DIR.");
     const base = values.base === undefined ? undefined : parseBase(values.base);
     const keep = values.keep === undefined ? undefined : parseKeep(values.keep, values.watch === true);
-    const exclude = globsBelow(directory, values.exclude ?? []);
-    const include = globsBelow(directory, values.include ?? []);
+    const folder = { directory, base, ...globsBelow(directory, values) };
     if (values.watch) {
       const other = (["watch-uploads", "split", "no-cache"] as const).find((name) => values[name]);
       if (other) throw badOption(`--watch is for live streams, and cannot be combined with --${other}.`);
-      return runWatch({ directory, base, out, exclude, include, keep }, terminal);
+      return runWatch({ ...folder, out, keep }, terminal);
     }
     const isWatching = values["watch-uploads"] === true;
     if (values.split && out === undefined && !isWatching)
@@ -98,17 +87,14 @@ export const manifestCommand: Command = {
     const target = out ?? (isWatching ? join(directory, "rivulet.json") : undefined);
     const output = target === undefined ? undefined : await outputLocation(target);
     const options = {
-      directory,
-      base,
-      exclude,
-      include,
+      ...folder,
       omit: output === undefined ? undefined : manifestLocations(output),
       omitIdentity: output === undefined ? redirectTarget(terminal.stdout) : undefined,
       splitAbove: values.split ? 0 : undefined,
       cache: values["no-cache"] ? new HashCache(root) : await HashCache.open(root),
     };
     if (isWatching && output !== undefined) return watchUploads({ ...options, output }, terminal);
-    const built = await buildWithProgress(options, terminal.stderr);
+    const built = await buildManifest({ ...options, progress: terminal.stderr });
     if (output === undefined) terminal.stdout.write(built.text);
     await Promise.all([output === undefined || saveManifest(output, built), options.cache.save()]);
     const cached =

@@ -6,23 +6,16 @@ import { badOption, LEAST_UPLOAD_BYTES_PER_SECOND } from "../platform/option-rul
 import type { Token } from "../platform/tracker/connection.ts";
 import type { Values } from "./command.ts";
 
-/** The options of all commands that connect to peers, for `readArguments`. */
+/** The options of all commands that connect to peers. */
 export const SWARM_ARGUMENTS = {
-  signal: { type: "string" },
-  token: { type: "string" },
-  "token-file": { type: "string" },
-  ice: { type: "string", multiple: true },
-  relay: { type: "boolean" },
-  "upload-rate": { type: "string" },
-} as const;
-
-export const SWARM_USAGE = `  --signal URL      the signaling server, ws: or wss:; also RIVULET_SIGNAL
-  --token TEXT      the server's access token; also RIVULET_TOKEN
-  --token-file FILE a token file, read again for each connection; also RIVULET_TOKEN_FILE
-  --ice URL         a STUN or TURN server, such as stun:stun.example or turn:USER:PASSWORD@turn.example; repeatable
-  --relay           use TURN only, which hides this machine's IP address from peers
-  --upload-rate N   upload at most N bytes per second
-`;
+  "signal URL": "the signaling server, ws: or wss:; also RIVULET_SIGNAL",
+  "token TEXT": "the server's access token; also RIVULET_TOKEN",
+  "token-file FILE": "a token file, read again for each connection; also RIVULET_TOKEN_FILE",
+  "ice URL...":
+    "a STUN or TURN server, such as stun:stun.example or turn:USER:PASSWORD@turn.example; repeatable",
+  relay: "use TURN only, which hides this machine's IP address from peers",
+  "upload-rate N": "upload at most N bytes per second",
+};
 
 /** These options, without the signaling server, which each command finds in its own way. */
 export interface SwarmOptions {
@@ -45,10 +38,7 @@ export function swarmOptions(given: Values<typeof SWARM_ARGUMENTS>): SwarmOption
 }
 
 /** Flags take precedence over the environment. */
-function chooseToken(
-  text: string | undefined,
-  file: string | undefined,
-): Pick<SwarmOptions, "token" | "tokenFile"> {
+function chooseToken(text?: string, file?: string): Pick<SwarmOptions, "token" | "tokenFile"> {
   if (text !== undefined && file !== undefined)
     throw badOption("--token and --token-file are mutually exclusive. Use only one of them.");
   if (text !== undefined) return { token: text };

@@ -2,7 +2,7 @@ import type { Writable } from "node:stream";
 import { formatBytes } from "../base/bytes.ts";
 import { RivuletError } from "../base/errors.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
-import type { Terminal } from "./command.ts";
+import type { Call, Terminal } from "./command.ts";
 import { formatSeconds, formatTransfer, openBar } from "./progress.ts";
 
 /** What `send`, `get` and `seed` report: sentences and a progress bar for people, or lines of JSON with `--json`. */
@@ -32,15 +32,19 @@ export function problemEvent({ code, message }: Pick<RivuletError, "code" | "mes
   return { type: "problem", code, message };
 }
 
+export function reportStopped({ report }: Output, uploadedBytes: number): void {
+  report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
+}
+
 /** Does a command's work. With `--json`, a failure is reported as an event, too. */
-export async function withOutput<T>(
-  terminal: Terminal,
-  { json }: { readonly json: boolean },
-  work: (output: Output) => Promise<T>,
+export async function withOutput<Given extends Call<{ json: string }>, T>(
+  call: Given,
+  work: (call: Given, output: Output) => Promise<T>,
+  terminal = call.terminal,
 ): Promise<T> {
-  const output = json ? jsonOutput(terminal) : textOutput(terminal);
+  const output = call.values.json ? jsonOutput(terminal) : textOutput(terminal);
   try {
-    return await work(output);
+    return await work(call, output);
   } catch (error) {
     if (error instanceof RivuletError)
       output.report({ type: "error", code: error.code, message: error.message });

@@ -12,31 +12,26 @@ interface Progress {
 
 /** Shows the progress of hashing: a bar with bytes, rate and remaining time on a terminal, one plain line in a log. */
 export function startProgress(
-  stream: Terminal["stderr"],
+  stream: Terminal["stderr"] | false,
   { files, totalBytes }: { readonly files: number; readonly totalBytes: number },
 ): Progress {
-  if (files === 0 || !isInteractive(stream)) {
-    if (files > 0) stream.write(`Hashing ${files} file(s), ${formatBytes(totalBytes)}.\n`);
+  if (!stream || files === 0 || !isInteractive(stream)) {
+    if (stream && files > 0) stream.write(`Hashing ${files} file(s), ${formatBytes(totalBytes)}.\n`);
     return { advance: () => {}, stop: () => {} };
   }
   const bar = openBar(stream);
   const rate = new RateMeter();
   let doneBytes = 0;
-  const show = () => {
+  const advance = (bytes: number) => {
+    doneBytes += bytes;
+    if (bytes > 0) rate.add(bytes, performance.now());
     const bytesPerSecond = rate.rate(performance.now());
     const left =
       bytesPerSecond === 0 ? "…" : `${formatSeconds((totalBytes - doneBytes) / bytesPerSecond)} left`;
     bar.show(doneBytes, totalBytes, `${formatTransfer({ doneBytes, totalBytes, bytesPerSecond })} | ${left}`);
   };
-  show();
-  return {
-    advance(bytes) {
-      doneBytes += bytes;
-      rate.add(bytes, performance.now());
-      show();
-    },
-    stop: bar.stop,
-  };
+  advance(0);
+  return { advance, stop: bar.stop };
 }
 
 export function formatTransfer(
@@ -58,10 +53,7 @@ export function formatSeconds(seconds: number): string {
 }
 
 /** True for a terminal that can replace a line and that somebody may be watching. */
-export function isInteractive(
-  stream: Terminal["stderr"],
-  env: Readonly<Record<string, string | undefined>> = process.env,
-): boolean {
+export function isInteractive(stream: Terminal["stderr"], env = process.env): boolean {
   return stream.isTTY === true && env.TERM !== "dumb" && !env.CI;
 }
 

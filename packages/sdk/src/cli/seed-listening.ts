@@ -13,20 +13,13 @@ import type { Values } from "./command.ts";
 import type { Output } from "./output.ts";
 
 export const LISTEN_ARGUMENTS = {
-  listen: { type: "string" },
-  "public-address": { type: "string" },
-  "key-file": { type: "string" },
-  searchable: { type: "boolean" },
-} as const;
-
-export const LISTEN_USAGE = `  --listen [IP:]PORT
-                    accept pages on this UDP port without a signaling server, and print the address; 0 picks a free port
-  --public-address IP[:PORT]
-                    the address that pages dial, behind NAT or in a container
-  --key-file FILE   the private key and certificate that keep the address stable, created on first use;
-                    ~/.local/state/rivulet/super-peer-PORT.pem by default
-  --searchable      respond to pages' searches with file names
-`;
+  "listen [IP:]PORT":
+    "accept pages on this UDP port without a signaling server, and print the address; 0 picks a free port",
+  "public-address IP[:PORT]": "the address that pages dial, behind NAT or in a container",
+  "key-file FILE": `the private key and certificate that keep the address stable, created on first use;
+    ~/.local/state/rivulet/super-peer-PORT.pem by default`,
+  searchable: "respond to pages' searches with file names",
+};
 
 export interface Listening extends Omit<ListenerOptions, "certificate"> {
   /** Undefined when the key is for this run only. */

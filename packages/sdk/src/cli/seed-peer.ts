@@ -1,4 +1,3 @@
-import { formatBytes } from "../base/bytes.ts";
 import type { PeerId } from "../base/ids.ts";
 import { GuardedTracker } from "../client/admission/guarded-tracker.ts";
 import { Tokens } from "../client/admission/tokens.ts";
@@ -10,14 +9,13 @@ import { createIdentity } from "../platform/crypto.ts";
 import { hasGzip } from "../platform/gzip.ts";
 import { type NodePlatform, syncSha256 } from "../platform/node/peer-platform.ts";
 import type { TrackerClientOptions } from "../platform/tracker/client.ts";
-import type { OpenTracker } from "../platform/tracker/discovery.ts";
-import { Discovery } from "../platform/tracker/discovery.ts";
+import { Discovery, type OpenTracker } from "../platform/tracker/discovery.ts";
 import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
 import { SwarmSession, type SwarmSessionParts } from "../runtime/swarm-session.ts";
 import { type SwarmOptions, watchToken } from "./node-client.ts";
-import { type Output, problemEvent } from "./output.ts";
+import { type Output, problemEvent, reportStopped } from "./output.ts";
 import type { Listening } from "./seed-listening.ts";
-import { untilSignal } from "./signals.ts";
+import { stopOnSignal } from "./signals.ts";
 
 /** How a seeder meets viewers. */
 export interface SeedNetwork {
@@ -102,7 +100,12 @@ export async function openSeedPeer(parts: SeedPeerParts): Promise<SeedPeer> {
       files,
     });
   let uploadedBytes = 0;
-  const failed = new AbortController();
+  const { stopped, stop } = stopOnSignal();
+  let failure: unknown;
+  const fail = (error: unknown) => {
+    failure ??= error;
+    stop();
+  };
   const reportViewers = (sentence?: string) =>
     report({ type: "viewers", connected: session.peers().length, uploadedBytes }, sentence);
   const signaling = new Discovery(superPeer?.tracker ?? server);
@@ -129,16 +132,16 @@ export async function openSeedPeer(parts: SeedPeerParts): Promise<SeedPeer> {
     onWantFailed: parts.onWantFailed,
     onTracker: () => undefined,
     onRefused: (error) =>
-      error.code === "guard-unavailable" ? failed.abort(error) : report(problemEvent(error), error.message),
+      error.code === "guard-unavailable" ? fail(error) : report(problemEvent(error), error.message),
   });
   return {
     session,
     async run(work) {
-      work?.catch((error: unknown) => failed.abort(error));
-      await untilSignal(failed.signal);
+      work?.catch(fail);
+      await stopped;
       session.close();
-      failed.signal.throwIfAborted();
-      report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
+      if (failure) throw failure;
+      reportStopped(parts.output, uploadedBytes);
     },
   };
 }

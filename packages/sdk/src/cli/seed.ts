@@ -10,20 +10,34 @@ import { loadManifest } from "../client/manifest/manifest-loader.ts";
 import { Geometry } from "../content/geometry.ts";
 import { normalizePath } from "../content/url-path.ts";
 import { resolveFolder } from "../platform/node/list-files.ts";
-import { openNodePlatform, sha256 } from "../platform/node/peer-platform.ts";
+import { sha256 } from "../platform/node/peer-platform.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { parseUrl, webHost } from "../platform/urls.ts";
-import type { UdpListener } from "../platform/webrtc-direct/listener.ts";
-import { type Command, onlyOne, readArguments, type Terminal, type Values } from "./command.ts";
+import { type Call, type Command, describeOptions, onlyOne, type Values } from "./command.ts";
 import { seedLive } from "./live-seed/live-seed.ts";
 import type { StreamUrl } from "./live-seed/stream-finder.ts";
-import { SWARM_ARGUMENTS, SWARM_USAGE, signalOption, swarmOptions } from "./node-client.ts";
+import { SWARM_ARGUMENTS, signalOption, swarmOptions } from "./node-client.ts";
 import { type Output, withOutput } from "./output.ts";
-import { LISTEN_ARGUMENTS, LISTEN_USAGE, listen, readListening, reportAddress } from "./seed-listening.ts";
+import { withPlatform } from "./peer-lifetime.ts";
+import { LISTEN_ARGUMENTS, listen, readListening, reportAddress } from "./seed-listening.ts";
 import { openSeedPeer, type SeedNetwork, type SeedPeer } from "./seed-peer.ts";
-import { SeededFolder, verify } from "./seeded-folder.ts";
+import { SeededFolder } from "./seeded-folder.ts";
 
-const USAGE = `Usage: rivulet seed DIR --manifest FILE --signal URL [OPTIONS]
+const ARGUMENTS = {
+  "manifest FILE": `the output of \`rivulet manifest DIR\`, as a file or a URL; byte-identical to the one that the site serves
+    without DIR, the URL of the live manifest that the pages name`,
+  "playlist URL": "the live playlist or MPD that the players load, for pages that name no manifest",
+  "guard URL":
+    "serve the pages with authHeaders whose manifest is at URL, and only viewers whose token allows it",
+  json: "print events as JSON, one object per line",
+  ...LISTEN_ARGUMENTS,
+  ...SWARM_ARGUMENTS,
+};
+
+export const seedCommand: Command<typeof ARGUMENTS> = {
+  summary: "seed a site's files or a live stream: rivulet seed DIR --manifest FILE",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet seed DIR --manifest FILE --signal URL [OPTIONS]
        rivulet seed DIR --manifest FILE --listen PORT [OPTIONS]
        rivulet seed --playlist URL --signal URL [OPTIONS]
        rivulet seed --manifest URL --signal URL [OPTIONS]
@@ -34,46 +48,12 @@ verified against the manifest before it is uploaded; pieces that do not match ar
 Without DIR, it seeds a live stream: it fetches each segment that its viewers play from the origin once, and serves them all.
 Unless you pass --ice or --relay, only viewers who can reach this machine's own addresses connect.
 
-  --manifest FILE   the output of \`rivulet manifest DIR\`, as a file or a URL; byte-identical to the one that the site serves
-                    without DIR, the URL of the live manifest that the pages name
-  --playlist URL    the live playlist or MPD that the players load, for pages that name no manifest
-  --guard URL       serve the pages with authHeaders whose manifest is at URL, and only viewers whose token allows it
-  --json            print events as JSON, one object per line
-${LISTEN_USAGE}${SWARM_USAGE}  --help            print this help
+${describeOptions(ARGUMENTS)}
 
 Use the same signaling server as the site's pages. If it requires tokens, use --token-file, because tokens expire.
-`;
-
-const ARGUMENTS = {
-  ...SWARM_ARGUMENTS,
-  ...LISTEN_ARGUMENTS,
-  manifest: { type: "string" },
-  playlist: { type: "string" },
-  guard: { type: "string" },
-  json: { type: "boolean" },
-} as const;
-
-export const seedCommand: Command = {
-  summary: "seed a site's files or a live stream: rivulet seed DIR --manifest FILE",
-  usage: USAGE,
-  run(args, terminal) {
-    const { values, positionals } = readArguments(args, ARGUMENTS);
-    const json = values.json === true;
-    return withOutput(terminal, { json }, (output) => {
-      const directory = onlyOne(positionals, "folder");
-      if (directory === undefined) return seedLive(readStream(values), readNetwork(values), output);
-      return seed(readFolder(directory, values), output, json ? undefined : terminal.stderr);
-    });
-  },
+`,
+  run: (call) => withOutput(call, seed),
 };
-
-interface SeedOptions extends SeedNetwork {
-  readonly directory: string;
-  /** A file name or URL. */
-  readonly manifest: string;
-  /** The canonical URL from which guarded pages load the manifest. */
-  readonly guard: string | undefined;
-}
 
 type Given = Values<typeof ARGUMENTS>;
 
@@ -90,15 +70,6 @@ function readNetwork(values: Given): SeedNetwork {
       "Missing signaling server. Pass --signal URL or set RIVULET_SIGNAL, or use --listen PORT, which needs none.",
     );
   return { signal, listening, swarm: swarmOptions(values) };
-}
-
-function readFolder(directory: string, values: Given): SeedOptions {
-  const { manifest, playlist, guard } = values;
-  if (playlist !== undefined)
-    throw badOption(`A live stream needs no folder. Remove "${directory}", or --playlist.`);
-  if (manifest === undefined) throw badOption("Missing manifest. Pass --manifest FILE or URL.");
-  const network = readNetwork(values);
-  return { ...network, directory, manifest, guard: guard && readGuard(guard, network) };
 }
 
 function readStream({ manifest, playlist, guard, searchable }: Given): StreamUrl {
@@ -120,6 +91,7 @@ function readStream({ manifest, playlist, guard, searchable }: Given): StreamUrl
   return { kind, url: new URL(url).href };
 }
 
+/** The canonical URL from which guarded pages load the manifest. */
 function readGuard(text: string, { swarm, listening }: SeedNetwork): string {
   if (!isUrl(text) || !URL.canParse(text))
     throw badOption(`--guard must be the manifest's URL on your site, not "${text}".`);
@@ -133,12 +105,15 @@ function readGuard(text: string, { swarm, listening }: SeedNetwork): string {
 const MAX_CONNECTIONS = 200;
 const UPLOAD_SLOTS = 64;
 
-/** @param progressStream where the progress of verifying the folder is shown */
-async function seed(
-  { directory, manifest: source, guard, ...network }: SeedOptions,
-  output: Output,
-  progressStream: Terminal["stderr"] | undefined,
-): Promise<void> {
+async function seed({ values, positionals, terminal }: Call<typeof ARGUMENTS>, output: Output) {
+  const directory = onlyOne(positionals, "folder");
+  if (directory === undefined) return seedLive(readStream(values), readNetwork(values), output);
+  const source = values.manifest;
+  if (values.playlist !== undefined)
+    throw badOption(`A live stream needs no folder. Remove "${directory}", or --playlist.`);
+  if (source === undefined) throw badOption("Missing manifest. Pass --manifest FILE or URL.");
+  const network = readNetwork(values);
+  const guard = values.guard && readGuard(values.guard, network);
   const { report, print } = output;
   const { listening } = network;
   const { manifest, content } = await load(source);
@@ -152,12 +127,12 @@ async function seed(
     );
   const geometry = new Geometry(manifest);
   const folder = new SeededFolder(await resolveFolder(directory), geometry);
-  const platform = await openNodePlatform();
-  let listener: UdpListener | undefined;
-  try {
+  await withPlatform(async (platform, defer) => {
+    defer(() => folder.close());
     // First, because verifying a large folder takes minutes.
-    listener = listening && (await listen(platform, listening, directory));
-    const { have, ...found } = await verify(folder, geometry, progressStream);
+    const listener = listening && (await listen(platform, listening, directory));
+    defer(() => listener?.close());
+    const { have, ...found } = await folder.verify(!values.json && terminal.stderr);
     // Neither search hits nor file swarms use a `file:` URL.
     const url = isUrl(source) ? source : pathToFileURL(source).href;
     const base = parseUrl(manifest.base ?? "", url)?.href ?? url;
@@ -171,30 +146,20 @@ async function seed(
       output,
       listener,
       files: listening?.searchable ? [...files()] : [],
-      titleOf:
-        guard === undefined
-          ? undefined
-          : (id) => (id === content ? { url: guard, admits: [content] } : undefined),
+      titleOf: guard ? (id) => (id === content ? { url: guard, admits: [content] } : undefined) : undefined,
       options: { maxConnections: MAX_CONNECTIONS, uploadSlots: UPLOAD_SLOTS },
       pieces: { verify: async () => undefined, keep: () => undefined, read: (piece) => folder.read(piece) },
     });
     session.input({ type: "content-added", content, geometry, have, origin: false, host: webHost(base) });
     const running = run();
     const { different, haveBytes, totalBytes } = found;
-    report(
-      { type: "checked", ...found },
-      different.length === 0
-        ? undefined
-        : `${different.length} file(s) differ from the manifest, or are missing: ${someOf(different)}.`,
-    );
+    report({ type: "checked", ...found });
+    if (different.length > 0)
+      print(`${different.length} file(s) differ from the manifest, or are missing: ${someOf(different)}.`);
     if (listener && listening) reportAddress(listener, listening, output);
     print(`Seeding ${formatBytes(haveBytes)} of ${formatBytes(totalBytes)}. Press Ctrl-C to stop.`);
     await running;
-  } finally {
-    listener?.close();
-    await folder.close();
-    await platform.close();
-  }
+  });
 }
 
 const isUrl = (source: string): boolean => /^https?:/.test(source);

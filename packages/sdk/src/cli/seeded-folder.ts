@@ -1,6 +1,6 @@
 import { type FileHandle, open, realpath } from "node:fs/promises";
 import { join, sep } from "node:path";
-import { type Bitfield, emptyBitfield } from "../content/bitfield.ts";
+import { emptyBitfield } from "../content/bitfield.ts";
 import type { Geometry } from "../content/geometry.ts";
 import { matchesPiece } from "../content/piece-hash.ts";
 import { sha256 } from "../platform/node/peer-platform.ts";
@@ -8,47 +8,6 @@ import { readFully } from "../share/terminal/file-reads.ts";
 import { OpenFiles } from "../share/transfer/open-files.ts";
 import type { Terminal } from "./command.ts";
 import { startProgress } from "./progress.ts";
-
-interface VerifiedFolder {
-  readonly have: Bitfield;
-  readonly files: number;
-  readonly totalBytes: number;
-  /** Bytes that match the manifest and are offered to peers. */
-  readonly haveBytes: number;
-  /** Paths of files that differ from the manifest or are missing. */
-  readonly different: readonly string[];
-}
-
-/** Compares all pieces of the folder with the manifest. */
-export async function verify(
-  folder: SeededFolder,
-  geometry: Geometry,
-  progressStream: Terminal["stderr"] | undefined,
-): Promise<VerifiedFolder> {
-  const have = emptyBitfield(geometry);
-  const { first, end } = geometry.indices;
-  const files = end - first;
-  let totalBytes = 0;
-  for (let resource = first; resource < end; resource++) totalBytes += geometry.resource(resource).sizeBytes;
-  const progress = progressStream && startProgress(progressStream, { files, totalBytes });
-  const different: string[] = [];
-  let haveBytes = 0;
-  for (let resource = first; resource < end; resource++) {
-    const pieces = geometry.piecesOf(resource);
-    let valid = 0;
-    for (let piece = pieces.first; piece < pieces.first + pieces.count; piece++) {
-      const bytes = await folder.read(piece);
-      progress?.advance(geometry.length(piece));
-      if (!bytes) continue;
-      have.add(piece);
-      valid++;
-      haveBytes += bytes.byteLength;
-    }
-    if (valid < pieces.count) different.push(geometry.resource(resource).path);
-  }
-  progress?.stop();
-  return { have, files, totalBytes, haveBytes, different };
-}
 
 /** Reads the pieces of a manifest from a folder. */
 export class SeededFolder {
@@ -61,6 +20,27 @@ export class SeededFolder {
   constructor(root: string, geometry: Geometry) {
     this.#root = root;
     this.#geometry = geometry;
+  }
+
+  /** Compares all pieces with the manifest. `different` has the paths of the files that differ or are missing. */
+  async verify(progressStream: Terminal["stderr"] | false) {
+    const geometry = this.#geometry;
+    const files = geometry.indices.end;
+    let totalBytes = 0;
+    for (let resource = 0; resource < files; resource++) totalBytes += geometry.resource(resource).sizeBytes;
+    const progress = startProgress(progressStream, { files, totalBytes });
+    const have = emptyBitfield(geometry);
+    const different = new Set<string>();
+    let haveBytes = 0;
+    for (let piece = 0; piece < geometry.end; piece++) {
+      const bytes = await this.read(piece);
+      if (bytes) have.add(piece);
+      else different.add(geometry.resource(geometry.resourceOf(piece)).path);
+      haveBytes += bytes?.byteLength ?? 0;
+      progress.advance(geometry.length(piece));
+    }
+    progress.stop();
+    return { have, files, totalBytes, haveBytes, different: [...different] };
   }
 
   /** Undefined when the piece is missing or differs from the manifest. */

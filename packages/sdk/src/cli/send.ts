@@ -1,72 +1,52 @@
 import { tmpdir } from "node:os";
 import { formatBytes } from "../base/bytes.ts";
-import { openNodePlatform } from "../platform/node/peer-platform.ts";
 import { badOption } from "../platform/option-rules.ts";
 import { isSafePath } from "../share/format/file-list.ts";
 import { type FileSource, openFileSource } from "../share/terminal/file-source.ts";
 import { openSpooledSource } from "../share/terminal/spooled-source.ts";
 import { type SendingShare, sendShare } from "../share/transfer/send.ts";
 import type { ShareProgress } from "../share/transfer/share.ts";
-import { type Command, readArguments, type Terminal, type Values } from "./command.ts";
+import { type Call, type Command, describeOptions } from "./command.ts";
 import { warnOfBadConnection } from "./connection-warnings.ts";
 import { parsePage } from "./links.ts";
-import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "./node-client.ts";
-import { type Output, problemEvent, withOutput } from "./output.ts";
+import { SWARM_ARGUMENTS, swarmOptions } from "./node-client.ts";
+import { type Output, problemEvent, reportStopped, withOutput } from "./output.ts";
+import { withPlatform } from "./peer-lifetime.ts";
 import { openCode, showCodes } from "./share-codes.ts";
 import { findSignal, passwordFor } from "./share-prompts.ts";
-import { untilSignal } from "./signals.ts";
+import { stopOnSignal } from "./signals.ts";
 import { standardInput } from "./standard-streams.ts";
 
-const USAGE = `Usage: rivulet send FILE... [--page URL] [--code] [--password TEXT | --ask-password] [--once] [OPTIONS]
+const ARGUMENTS = {
+  "page URL": "print a share URL on this page; without it, print a `rivulet get` command",
+  code: "also print a one-time code to read aloud: a number and two words",
+  "password TEXT": "require this password in addition to the link; also RIVULET_PASSWORD",
+  "ask-password": "prompt for the password, without echo",
+  once: "exit when one receiver has everything; the exit code is 1 if a file could not be sent",
+  hidden: "include dotfiles",
+  "name NAME": "the file name for standard input; stdin by default",
+  json: "print events as JSON, one object per line, starting with the link",
+  ...SWARM_ARGUMENTS,
+};
+
+export const sendCommand: Command<typeof ARGUMENTS> = {
+  summary: "share files by link: rivulet send FILE...",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet send FILE... [--page URL] [--code] [--password TEXT | --ask-password] [--once] [OPTIONS]
        COMMAND | rivulet send - [--name NAME] [OPTIONS]
 
 Shares files and folders, prints their link, and seeds until Ctrl-C. Receivers also download from each other. The transfer
 starts while the files are still being hashed. With -, standard input is buffered in TMPDIR and shared as one file.
 
-  --page URL        print a share URL on this page; without it, print a \`rivulet get\` command
-  --code            also print a one-time code to read aloud: a number and two words
-  --password TEXT   require this password in addition to the link; also RIVULET_PASSWORD
-  --ask-password    prompt for the password, without echo
-  --once            exit when one receiver has everything; the exit code is 1 if a file could not be sent
-  --hidden          include dotfiles
-  --name NAME       the file name for standard input; stdin by default
-  --json            print events as JSON, one object per line, starting with the link
-${SWARM_USAGE}  --help            print this help
+${describeOptions(ARGUMENTS)}
 
 Without --signal, the server is read from share.json next to the page: {"signal":"wss://..."}. Dotfiles, unreadable files
 and symbolic links that point outside their folder are skipped.
-`;
-
-const ARGUMENTS = {
-  ...SWARM_ARGUMENTS,
-  page: { type: "string" },
-  code: { type: "boolean" },
-  password: { type: "string" },
-  "ask-password": { type: "boolean" },
-  once: { type: "boolean" },
-  hidden: { type: "boolean" },
-  name: { type: "string" },
-  json: { type: "boolean" },
-} as const;
-
-export const sendCommand: Command = {
-  summary: "share files by link: rivulet send FILE...",
-  usage: USAGE,
-  run(args, terminal) {
-    const { values, positionals } = readArguments(args, ARGUMENTS);
-    return withOutput(terminal, { json: values.json === true }, (output) =>
-      send(positionals, { values, terminal, output }),
-    );
-  },
+`,
+  run: (call) => withOutput(call, send),
 };
 
-interface SendContext {
-  readonly values: Values<typeof ARGUMENTS>;
-  readonly terminal: Terminal;
-  readonly output: Output;
-}
-
-async function send(paths: readonly string[], { values, terminal, output }: SendContext): Promise<number> {
+async function send({ values, positionals: paths, terminal }: Call<typeof ARGUMENTS>, output: Output) {
   if (paths.length === 0) throw badOption("Missing file or folder: rivulet send FILE...");
   const inputName = nameOfInput(paths, values.name);
   const page = parsePage(values.page);
@@ -80,35 +60,34 @@ async function send(paths: readonly string[], { values, terminal, output }: Send
     inputName === undefined
       ? await openFileSource(paths, { hidden: values.hidden === true })
       : await readInput(inputName, output);
-  const platform = await openNodePlatform();
-  try {
+  return withPlatform(async (platform, defer) => {
+    defer(() => source.close());
     const share = await sendShare({ source, settings: { ...options, signal, password }, platform });
+    defer(() => share.stop());
     const link = page === undefined ? share.token : `${Object.assign(new URL(page), { hash: share.token })}`;
     const newCode = () => openCode(link, { signal, token: options.token });
     // Before the link is printed: a server without codes ends the command.
-    const code = values.code
-      ? await newCode().catch((error: unknown) => share.stop().then(() => Promise.reject(error)))
-      : undefined;
+    const code = values.code ? await newCode() : undefined;
     output.result({ type: "link", link, signal }, [
       page === undefined ? `rivulet get ${share.token} --signal ${signal}` : link,
     ]);
     const renew = code && inputName === undefined && process.stdin.isTTY ? newCode : undefined;
-    const endCodes = code && showCodes(code, { page, signal, output, renew });
+    if (code) defer(showCodes(code, { page, signal, output, renew }));
     const leftOut = leftOutSentence(source);
     if (leftOut) output.print(leftOut);
-    const endWarnings = warnOfBadConnection(share, { signal, platform, output });
-    try {
-      const isAll = source.leftOut.length === 0;
-      return await serve(share, { once: values.once === true, isAll, output });
-    } finally {
-      endCodes?.();
-      endWarnings();
-      await share.stop();
-    }
-  } finally {
-    await source.close();
-    await platform.close();
-  }
+    defer(warnOfBadConnection(share, { signal, platform, output }));
+    const { stopped, stop } = stopOnSignal();
+    defer(stop);
+    defer(reportSending(share, output, () => values.once && stop()));
+    const hashed = share.done.then(() => {
+      output.endProgress();
+      output.print("All of it is hashed.");
+      return stopped;
+    });
+    const ending = await Promise.race([stopped, hashed]);
+    reportStopped(output, share.progress.uploadedBytes);
+    return !ending && source.leftOut.length + share.lost.length > 0 ? 1 : 0;
+  });
 }
 
 /**
@@ -146,17 +125,8 @@ export function leftOutSentence({ hiddenCount, skippedLinks }: FileSource): stri
 /** A receiver stays connected for several times as long after it has everything. */
 const CHECK_INTERVAL_MS = 100;
 
-interface ServeOptions {
-  /** Ends when a receiver has everything. */
-  readonly once: boolean;
-  /** No file had to be left out. */
-  readonly isAll: boolean;
-  readonly output: Output;
-}
-
-/** Sends until a signal ends it, or until the first receiver has everything. Resolves with the exit code. */
-async function serve(share: SendingShare, { once, isAll, output }: ServeOptions): Promise<number> {
-  const ended = new AbortController();
+/** Reports files, progress, problems and each receiver that has everything. Returns a function that ends this. */
+function reportSending(share: SendingShare, output: Output, onReceived: () => void): () => void {
   const { totalBytes } = share.progress;
   output.report(
     { type: "files", files: share.files, totalBytes },
@@ -172,31 +142,15 @@ async function serve(share: SendingShare, { once, isAll, output }: ServeOptions)
         { type: "received", receivers: completeReceivers.size, uploadedBytes },
         `${completeReceivers.size} receiver(s) have everything${except}; ${formatBytes(uploadedBytes)} sent.`,
       );
-      if (once) ended.abort();
+      onReceived();
     }
   };
   // A small share is hashed before the listener is there.
   output.showProgress(share.progress);
-  share.on("progress", (progress) => {
-    output.showProgress(progress);
-    checkReceivers(progress);
-  });
+  share.on("progress", output.showProgress);
+  share.on("progress", checkReceivers);
   // No event is emitted when a receiver becomes complete, and it may be gone before the next one.
   const checking = setInterval(() => checkReceivers(share.progress), CHECK_INTERVAL_MS);
   share.on("problem", ({ error }) => output.report(problemEvent(error), error.message));
-  /** Only ever rejects, when hashing fails. */
-  const failed = share.done.then(() => {
-    output.endProgress();
-    output.print("All of it is hashed.");
-    return new Promise<never>(() => undefined);
-  });
-  try {
-    const signal = await Promise.race([untilSignal(ended.signal), failed]);
-    const { uploadedBytes } = share.progress;
-    output.report({ type: "stopped", uploadedBytes }, `Stopped: ${formatBytes(uploadedBytes)} sent.`);
-    return signal === undefined && !(isAll && share.lost.length === 0) ? 1 : 0;
-  } finally {
-    clearInterval(checking);
-    ended.abort();
-  }
+  return () => clearInterval(checking);
 }

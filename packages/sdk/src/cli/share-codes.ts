@@ -64,7 +64,9 @@ export function showCodes(first: ShareCode, { page, signal, output, renew }: Sho
       if (!renew || (await isBackgroundJob()))
         return output.print("The link still works. For a new code, run the command again.");
       output.print("The link still works. Press Enter for a new code.");
-      if (!(await pressesEnter(ended.signal))) return;
+      const pressed = await once(process.stdin.resume(), "data", { signal: ended.signal }).catch(() => false);
+      process.stdin.pause();
+      if (!pressed) return;
     }
   };
   void showUntilAccepted();
@@ -72,17 +74,6 @@ export function showCodes(first: ShareCode, { page, signal, output, renew }: Sho
     ended.abort();
     current.cancel();
   };
-}
-
-async function pressesEnter(signal: AbortSignal): Promise<boolean> {
-  try {
-    await once(process.stdin.resume(), "data", { signal });
-    return true;
-  } catch {
-    return false;
-  } finally {
-    process.stdin.pause();
-  }
 }
 
 function duration(ms: number): string {

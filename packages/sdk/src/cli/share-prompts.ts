@@ -8,8 +8,9 @@ import { second } from "../base/time.ts";
 import { getText, openProxies, proxyFor } from "../platform/node/proxy.ts";
 import { failureReason } from "../platform/node/signaling-sockets.ts";
 import { badOption } from "../platform/option-rules.ts";
+import { parseUrl } from "../platform/urls.ts";
 import type { Terminal } from "./command.ts";
-import { parseSignal, signalOption } from "./node-client.ts";
+import { signalOption } from "./node-client.ts";
 import { EXIT_CODES } from "./signals.ts";
 
 interface PasswordOptions {
@@ -42,10 +43,10 @@ export async function passwordFor(
   // Only now is the echo off.
   stderr.write("Password: ");
   // While `readline` reads from the terminal, Ctrl-C is a character and does not end the program by itself.
-  let isInterrupted = false;
   reader.once("SIGINT", () => {
-    isInterrupted = true;
     reader.close();
+    stderr.write("\n");
+    process.exit(EXIT_CODES.SIGINT);
   });
   try {
     return await new Promise<string>((resolve, reject) => {
@@ -56,7 +57,6 @@ export async function passwordFor(
     reader.close();
     if (input !== process.stdin) input.destroy();
     stderr.write("\n");
-    if (isInterrupted) process.exit(EXIT_CODES.SIGINT);
   }
 }
 
@@ -85,7 +85,7 @@ const TIMEOUT_MS = 5 * second;
 const MAX_BYTES = 64 * 1024;
 
 async function loadSignal(page: string): Promise<string> {
-  const url = URL.canParse("share.json", page) ? new URL("share.json", page) : undefined;
+  const url = parseUrl("share.json", page);
   if (!url || !/^https?:$/.test(url.protocol))
     throw badOption(`The link's page must be an http: or https: URL, not "${page}".`);
   const failure = (why: string, cause?: unknown) =>
@@ -103,13 +103,9 @@ async function loadSignal(page: string): Promise<string> {
   );
   if (status !== 200) throw failure(`returned HTTP ${status}`);
   if (text.length > MAX_BYTES) throw failure("is too large");
-  try {
-    const { signal } = JSON.parse(text) as { readonly signal?: unknown };
-    if (typeof signal !== "string" || signal === "")
-      throw new TypeError("`signal` is not a non-empty string.");
-    // The URL may be relative, if the page's own host is the signaling server.
-    return parseSignal(new URL(signal, url.href.replace(/^http/, "ws")).href, `${url}`);
-  } catch (cause) {
-    throw failure("has no valid `signal` URL", cause);
-  }
+  const signal: unknown = attempt(() => JSON.parse(text).signal);
+  // The URL may be relative, if the page's own host is the signaling server.
+  const server = typeof signal === "string" && signal && parseUrl(signal, url.href.replace(/^http/, "ws"));
+  if (server && /^wss?:$/.test(server.protocol)) return server.href;
+  throw failure("has no valid `signal` URL");
 }

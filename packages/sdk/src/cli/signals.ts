@@ -1,20 +1,22 @@
+import { once } from "node:events";
+
 /** The exit codes by which shells and scripts recognize the signal that ended a program. */
 export const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 
 type EndSignal = keyof typeof EXIT_CODES;
 
-/** Settles with the first SIGINT or SIGTERM, or with undefined when `ended` is aborted. */
-export function untilSignal(ended?: AbortSignal): Promise<EndSignal | undefined> {
-  return new Promise((resolve) => {
-    const settle = (signal?: NodeJS.Signals) => {
-      process.off("SIGINT", settle).off("SIGTERM", settle);
-      ended?.removeEventListener("abort", onAbort);
-      resolve(signal as EndSignal | undefined);
-    };
-    const onAbort = () => settle();
-    process.once("SIGINT", settle).once("SIGTERM", settle);
-    ended?.addEventListener("abort", onAbort, { once: true });
-  });
+/** The first SIGINT or SIGTERM, or `stop`, aborts `signal`. `stopped` then has the former's name, or undefined. */
+export function stopOnSignal() {
+  const controller = new AbortController();
+  const { signal } = controller;
+  let ending: EndSignal | undefined;
+  const end = (name?: EndSignal) => {
+    process.off("SIGINT", end).off("SIGTERM", end);
+    ending ??= name;
+    controller.abort();
+  };
+  process.on("SIGINT", end).on("SIGTERM", end);
+  return { signal, stopped: once(signal, "abort").then(() => ending), stop: () => end() };
 }
 
 /** Cleans up when SIGINT or SIGTERM arrives, which then has its usual effect. Returns a function that cancels this. */

@@ -5,7 +5,7 @@ import { decoded } from "../../content/url-path.ts";
 import { openProxies, proxyFor } from "../../platform/node/proxy.ts";
 import { badOption } from "../../platform/option-rules.ts";
 import { parseUrl } from "../../platform/urls.ts";
-import { type Command, readArguments } from "../command.ts";
+import { type Call, type Command, describeOptions } from "../command.ts";
 import { parseSignal, swarmOptions } from "../node-client.ts";
 import { scopeOf } from "./addresses.ts";
 import { CHECK_IDS, type CheckId } from "./checklist.ts";
@@ -13,54 +13,47 @@ import { HttpClient } from "./http-client.ts";
 import { Report, redacted } from "./report.ts";
 import { type CheckPlan, runChecks } from "./run-checks.ts";
 
-const OPTIONS = {
-  signal: { type: "string" },
-  manifest: { type: "string" },
-  "manifest-key": { type: "string" },
-  playlist: { type: "string" },
-  token: { type: "string" },
-  "token-file": { type: "string" },
-  ice: { type: "string", multiple: true },
-  skip: { type: "string", multiple: true },
-  timeout: { type: "string" },
-  json: { type: "boolean" },
-} as const;
-
-type Arguments = ReturnType<typeof readArguments<typeof OPTIONS>>;
-
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const MAX_TIMEOUT_SECONDS = 600;
 
-export const checkCommand: Command = {
+const CHECK_OPTIONS = {
+  "playlist URL": "also test this HLS playlist or MPD, and where its hashes come from",
+  "skip ID...": "leave out a check, such as stun where UDP is blocked; repeatable",
+  "timeout SECONDS": `for each request; ${DEFAULT_TIMEOUT_SECONDS} by default`,
+  json: "print one JSON object per line",
+};
+const PAGE_OPTIONS = {
+  "signal URL": "the signaling server, ws: or wss:",
+  "manifest URL": "the manifest, which may be relative to the page",
+  "manifest-key KEY": "the key that the manifest is signed with",
+  "token TEXT": "the signaling server's access token",
+  "token-file FILE": "a file with that token",
+  "ice URL...": "a STUN or TURN server, such as turn:USER:PASSWORD@turn.example; repeatable",
+};
+const ARGUMENTS = { ...CHECK_OPTIONS, ...PAGE_OPTIONS };
+
+export const checkCommand: Command<typeof ARGUMENTS> = {
   summary: "test a deployed site as a visitor would, and say what to fix",
+  options: ARGUMENTS,
   usage: `Usage: rivulet check URL [OPTIONS]
 
 Tests the page at URL: its tag and scripts, the manifest and a sample of its files, CORS, CSP,
 the signaling server, STUN, TURN, and a transfer between two peers. Exits with 1 if a check fails.
 
-  --playlist URL      also test this HLS playlist or MPD, and where its hashes come from
-  --skip ID           leave out a check, such as stun where UDP is blocked; repeatable
-  --timeout SECONDS   for each request; ${DEFAULT_TIMEOUT_SECONDS} by default
-  --json              print one JSON object per line
+${describeOptions(CHECK_OPTIONS)}
 
 For a page that passes its options in code. They replace those of a tag:
-  --signal URL        the signaling server, ws: or wss:
-  --manifest URL      the manifest, which may be relative to the page
-  --manifest-key KEY  the key that the manifest is signed with
-  --token TEXT        the signaling server's access token
-  --token-file FILE   a file with that token
-  --ice URL           a STUN or TURN server, such as turn:USER:PASSWORD@turn.example; repeatable
+${describeOptions(PAGE_OPTIONS)}
 `,
 
-  async run(args, { stdout }) {
-    const given = readArguments(args, OPTIONS);
+  async run(given) {
     const secrets = new Set<string>();
     const plan = await planOf(given, secrets).catch((error) => {
       throw error instanceof RivuletError
         ? new RivuletError(error.code, redacted(error.message, secrets))
         : error;
     });
-    const report = new Report(stdout, { json: given.values.json === true, secrets });
+    const report = new Report(given.terminal.stdout, { json: given.values.json === true, secrets });
     for await (const result of runChecks(plan)) report.add(result);
     report.end();
     return report.counts.failed > 0 ? 1 : 0;
@@ -68,7 +61,10 @@ For a page that passes its options in code. They replace those of a tag:
 };
 
 /** @param secrets gets what must not be printed */
-async function planOf({ values, positionals }: Arguments, secrets: Set<string>): Promise<CheckPlan> {
+async function planOf(
+  { values, positionals }: Call<typeof ARGUMENTS>,
+  secrets: Set<string>,
+): Promise<CheckPlan> {
   const [text, extra] = positionals;
   if (text === undefined) throw badOption("Missing URL, as in `rivulet check https://www.example/`.");
   if (extra !== undefined) throw badOption("Pass one URL: that of a page.");

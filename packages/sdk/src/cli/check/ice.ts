@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
+import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { second } from "../../base/time.ts";
 import { failureReason } from "../../platform/node/signaling-sockets.ts";
@@ -49,12 +50,8 @@ function serverOf(ice: IceUrl, scope: Scope): TurnServer | Finding {
 function anyOf(findings: readonly Finding[]): Finding {
   const working = findings.filter(({ status }) => status !== "failed");
   const fine = ok(working.map(({ message }) => message).join(" "));
-  return worstOf(
-    findings.map((one) =>
-      one.status === "failed" && working.length > 0 ? warning(one.message, one.fix) : one,
-    ),
-    fine,
-  );
+  const asWarning = (one: Finding) => (one.status === "failed" ? warning(one.message, one.fix) : one);
+  return worstOf(working.length > 0 ? findings.map(asWarning) : findings, fine);
 }
 
 export async function checkStun(setup: Setup, admission: Admission): Promise<Finding> {
@@ -95,9 +92,7 @@ async function tryStun(ice: IceUrl, scope: Scope, timeoutMs: number): Promise<Fi
   try {
     const addresses = await abortable(lookup(server.host, { all: true }), done.signal);
     const each = [4, 6].flatMap((family) => addresses.find((one) => one.family === family) ?? []);
-    const seen = await Promise.any(
-      each.map((address) => bind({ ...address, port: server.port }, done.signal)),
-    );
+    const seen = await Promise.any(each.map((address) => bind(address, server.port, done.signal)));
     return judgeMapping(ice.urls, seen);
   } catch (error) {
     const isSilent = error instanceof AggregateError || done.signal.aborted;
@@ -128,10 +123,7 @@ export function judgeMapping(url: string, { server, local, mapped }: Mapping): F
 }
 
 /** A Binding request (RFC 8489), retransmitted until the signal aborts. */
-function bind(
-  { address, family, port }: { readonly address: string; readonly family: number; readonly port: number },
-  signal: AbortSignal,
-): Promise<Mapping> {
+function bind({ address, family }: LookupAddress, port: number, signal: AbortSignal): Promise<Mapping> {
   return new Promise((resolve, reject) => {
     const socket = createSocket({ type: family === 6 ? "udp6" : "udp4", signal });
     const id = randomBytes(12);

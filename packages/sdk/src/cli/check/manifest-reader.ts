@@ -10,7 +10,7 @@ import { bounded } from "./bounded.ts";
 import { type Finding, fail, failed, stop, warning } from "./checklist.ts";
 import { type HttpResponse, isHtml, serverError } from "./http-client.ts";
 import type { Setup } from "./tag.ts";
-import type { Login } from "./visitor.ts";
+import type { VisitorRequest } from "./visitor.ts";
 
 export interface SiteManifest {
   readonly response: HttpResponse;
@@ -24,14 +24,10 @@ const MAX_PARTS = 4;
 const ATTEMPTS = 4;
 
 /** Loads a manifest or a segment list, and waits a little for a manifest service that is still hashing. */
-export async function fetchHashes(
-  { visitor, options }: Setup,
-  url: URL,
-  { what, login }: { readonly what: string; readonly login: Login | undefined },
-): Promise<HttpResponse> {
+export async function fetchHashes({ visitor, options }: Setup, url: URL, request: VisitorRequest) {
   const reads = options.manifestKey && SIGNATURE_HEADER;
   for (let attempt = 1; ; attempt++) {
-    const response = await visitor.fetch(url, { what, maxBytes: MAX_MANIFEST_BYTES + 1, reads, login });
+    const response = await visitor.fetch(url, { ...request, maxBytes: MAX_MANIFEST_BYTES + 1, reads });
     const { code, message = "" } = response.status === 200 ? {} : serverError(response.body);
     if (code === undefined || code === "not-found") return response;
     if (code === "manifest-preparing" && attempt < ATTEMPTS) await sleep(second);
@@ -76,11 +72,8 @@ export async function readManifest(
   response: HttpResponse,
   wanted: readonly string[],
 ): Promise<SiteManifest> {
-  const { options } = setup;
-  const index = await loadManifestIndex(asManifestFile(response, options.manifestKey)).catch((error) => {
-    if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") throw error;
-    return stop(wrongSignature(response));
-  });
+  const file = asManifestFile(response, setup.options.manifestKey);
+  const index = await loadManifestIndex(file).catch(explainSignature(response));
   const { parts } = index;
   const spread = [0, parts.length - 1, parts.length >> 1].map((at) => parts[at]);
   const chosen = new Set([...wanted.map((url) => index.partFor(url)), ...spread]);
@@ -97,31 +90,26 @@ export async function readManifest(
   return { response, index, lists: [index, ...(await Promise.all(loaded.map(loadPart)))] };
 }
 
-export function wrongSignature({ url, headers }: HttpResponse): Finding {
-  return headers.has(SIGNATURE_HEADER)
-    ? failed(
+/** Handles an error of the page's loader. */
+export function explainSignature({ url, headers }: HttpResponse): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof RivuletError) || error.code !== "manifest-untrusted") throw error;
+    if (headers.has(SIGNATURE_HEADER))
+      fail(
         `${url} is not signed with the page's manifest key.`,
         "Set data-manifest-key to the x of the service's /manifest-key, and keep that key with --manifest-key-file.",
         "signature",
-      )
-    : failed(
-        `The page has a manifest key, but ${url} has no ${SIGNATURE_HEADER} header.`,
-        "Let your proxy pass that header on. For a static manifest, remove data-manifest-key.",
-        "signature",
       );
-}
-
-export interface Listing {
-  readonly list: ManifestIndex;
-  readonly resource: number;
+    fail(
+      `The page has a manifest key, but ${url} has no ${SIGNATURE_HEADER} header.`,
+      "Let your proxy pass that header on. For a static manifest, remove data-manifest-key.",
+      "signature",
+    );
+  };
 }
 
 /** Where each URL is listed, by the page's rules of URL matching. */
-export function findListed(
-  { options, visitor }: Setup,
-  { lists }: SiteManifest,
-  urls: readonly string[],
-): (Listing | undefined)[] {
+export function findListed({ options, visitor }: Setup, { lists }: SiteManifest, urls: readonly string[]) {
   const find = () => {
     const matchers = lists.map(
       ({ content, geometry, base }) =>

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { MIB } from "../../base/bytes.ts";
-import { RivuletError } from "../../base/errors.ts";
 import { second } from "../../base/time.ts";
 import { downloadManifest } from "../../client/manifest/manifest-loader.ts";
 import { serviceUrl } from "../../client/streams/service-offer.ts";
@@ -17,11 +16,11 @@ import { readPlaylist, type Segment } from "./first-segment.ts";
 import { type HttpResponse, isHtml } from "./http-client.ts";
 import {
   asManifestFile,
+  explainSignature,
   fetchHashes,
   findListed,
   readManifest,
   type SiteManifest,
-  wrongSignature,
 } from "./manifest-reader.ts";
 import type { Setup } from "./tag.ts";
 import type { Login, VisitorRequest } from "./visitor.ts";
@@ -99,7 +98,7 @@ export async function checkSegmentHashes(
     return fromService(setup, stream, { service, login: sources.login });
 
   const beside = new URL(`rivulet.json${playlist.search}`, playlist);
-  const response = await fetchHashes(setup, beside, { what: "the manifest", login: undefined });
+  const response = await fetchHashes(setup, beside, { what: "the manifest" });
   if (response.status !== 200 || isHtml(response))
     return failed(
       `Nothing lists the segments: the manifest service ${service ? `does not cover ${playlist.origin}` : "is off"}, and there is no ${beside}`,
@@ -148,11 +147,7 @@ async function fromService(
         `${url} returned HTTP ${response.status}, and no segment list.`,
         "Let your proxy forward /segments.",
       );
-    await downloadManifest(asManifestFile(response, options.manifestKey)).catch((error) => {
-      throw error instanceof RivuletError && error.code === "manifest-untrusted"
-        ? stop(wrongSignature(response))
-        : error;
-    });
+    await downloadManifest(asManifestFile(response, options.manifestKey)).catch(explainSignature(response));
     const { isLive, segments } = parseSegmentList(response.body.toString());
     const listed = segments.find((one) => names.includes(one.url) && one.offset === segment.range?.offset);
     if (!listed && isLive) return ok("The manifest service follows this live stream.");

@@ -1,11 +1,10 @@
 import type { EngineOptions } from "../../engine/options.ts";
-import { openNodePlatform } from "../../platform/node/peer-platform.ts";
 import { fetchThrough, openProxies } from "../../platform/node/proxy.ts";
-import type { UdpListener } from "../../platform/webrtc-direct/listener.ts";
 import type { Output } from "../output.ts";
+import { withPlatform } from "../peer-lifetime.ts";
 import { listen, reportAddress } from "../seed-listening.ts";
 import { openSeedPeer, type SeedNetwork } from "../seed-peer.ts";
-import { StreamFinder, type StreamUrl } from "./stream-finder.ts";
+import type { StreamUrl } from "./stream-finder.ts";
 import { StreamFollower } from "./stream-follower.ts";
 
 const MAX_VIEWERS = 250;
@@ -25,12 +24,11 @@ const LIVE_ENGINE_OPTIONS: Partial<EngineOptions> = {
 export async function seedLive(stream: StreamUrl, network: SeedNetwork, output: Output): Promise<void> {
   const { signal, listening, swarm } = network;
   const fetch = fetchThrough(await openProxies());
-  const platform = await openNodePlatform();
-  const finder = new StreamFinder(stream, signal, platform);
-  const follower = new StreamFollower({ stream, finder, platform, fetch, output });
-  let listener: UdpListener | undefined;
-  try {
-    listener = listening && (await listen(platform, listening, undefined));
+  await withPlatform(async (platform, defer) => {
+    const listener = listening && (await listen(platform, listening, undefined));
+    defer(() => listener?.close());
+    const follower = new StreamFollower({ stream, signal, platform, fetch, output });
+    defer(() => follower.close());
     const { session, run } = await openSeedPeer({
       ...network,
       platform,
@@ -41,7 +39,7 @@ export async function seedLive(stream: StreamUrl, network: SeedNetwork, output: 
       // Viewers elsewhere would fill the site's uplink.
       isLocal: swarm.iceServers.length === 0 && swarm.iceTransportPolicy === "all",
       onManifestService: (info) => {
-        finder.offer.welcomed(info);
+        follower.offer.welcomed(info);
         follower.pollNow();
       },
       pieces: {
@@ -60,9 +58,5 @@ export async function seedLive(stream: StreamUrl, network: SeedNetwork, output: 
     if (listener && listening) reportAddress(listener, listening, output);
     output.print("Segments are fetched only while viewers play them. Press Ctrl-C to stop.");
     await running;
-  } finally {
-    follower.close();
-    listener?.close();
-    await platform.close();
-  }
+  });
 }

@@ -23,22 +23,20 @@ export class SegmentFetches {
     this.#parts = parts;
   }
 
-  start(effect: FetchEffect): void {
+  async start(effect: FetchEffect): Promise<void> {
     const { input, problem } = this.#parts;
     const { fetch } = effect;
     const abort = new AbortController();
     this.#running.set(fetch, abort);
-    void this.#stream(effect, abort.signal)
-      .then(
-        () => input({ type: "origin-done", fetch }),
-        (cause: unknown) => {
-          if (abort.signal.aborted) return;
-          const failure = failureOf(cause);
-          problem(failure.error);
-          input({ type: "origin-failed", fetch, failure });
-        },
-      )
-      .finally(() => this.#running.delete(fetch));
+    try {
+      await this.#stream(effect, abort.signal).finally(() => this.#running.delete(fetch));
+    } catch (cause) {
+      if (abort.signal.aborted) return;
+      const failure = failureOf(cause);
+      problem(failure.error);
+      return input({ type: "origin-failed", fetch, failure });
+    }
+    input({ type: "origin-done", fetch });
   }
 
   cancel(fetch: OriginFetchId): void {

@@ -2,16 +2,16 @@ import { RivuletError } from "../../base/errors.ts";
 import { minute, second } from "../../base/time.ts";
 import { baseOf, ManifestIndex } from "../../client/manifest/manifest-index.ts";
 import { type ManifestFile, serviceMessageOf } from "../../client/manifest/manifest-loader.ts";
+import { ServiceOffer } from "../../client/streams/service-offer.ts";
 import { Geometry } from "../../content/geometry.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import { badOption } from "../../platform/option-rules.ts";
-import type { PeerPlatform } from "../../platform/peer-platform.ts";
 import { deferred, within } from "../../platform/timers.ts";
 import type { SwarmSession } from "../../runtime/swarm-session.ts";
 import { type Output, problemEvent } from "../output.ts";
 import { ManifestPoll } from "./manifest-poll.ts";
 import { SeededStream } from "./seeded-stream.ts";
-import type { StreamFinder, StreamUrl } from "./stream-finder.ts";
+import { findManifestUrl, type StreamSource } from "./stream-finder.ts";
 
 /** A viewer that learns of a segment sooner waits for us, or requests its chain entry from us. */
 const POLL_MS = second / 2;
@@ -20,10 +20,7 @@ const IDLE_POLL_MS = 5 * second;
 /** A problem of one kind is reported at most this often. */
 const REPEAT_MS = minute;
 
-interface StreamFollowerParts {
-  readonly stream: StreamUrl;
-  readonly finder: StreamFinder;
-  readonly platform: Pick<PeerPlatform, "now" | "random" | "hasher">;
+interface StreamFollowerParts extends StreamSource {
   readonly fetch: ManifestFile["fetch"];
   readonly output: Pick<Output, "report">;
 }
@@ -31,6 +28,7 @@ interface StreamFollowerParts {
 /** Polls a live manifest, and seeds whichever stream it serves: before a broadcast none, and after a restart another. */
 export class StreamFollower {
   seeded: SeededStream | undefined;
+  readonly offer = new ServiceOffer();
   readonly #parts: StreamFollowerParts;
   readonly #poll = new ManifestPoll();
   /** By error code. */
@@ -43,14 +41,15 @@ export class StreamFollower {
 
   constructor(parts: StreamFollowerParts) {
     this.#parts = parts;
+    if (!parts.signal || parts.stream.kind === "manifest") this.offer.expectNone();
   }
 
   /** Runs until `close`. @throws RivuletError `bad-option` when the manifest that was named is not live at first. */
   async follow(session: SwarmSession): Promise<void> {
-    const { finder, platform, fetch } = this.#parts;
+    const { platform, fetch } = this.#parts;
     while (!this.#isClosed) {
       this.#pause = deferred();
-      const url = await finder.manifestUrl(session);
+      const url = await findManifestUrl(this.#parts, this.offer, session);
       if (url) await this.#load(session, { url, hasher: platform.hasher, fetch });
       this.#isIdle = session.peers().length === 0;
       await within(this.#isIdle ? IDLE_POLL_MS : POLL_MS, this.#pause.promise);

@@ -3,11 +3,9 @@ import { join } from "node:path";
 import { forEachConcurrently } from "../../base/concurrency.ts";
 import { RivuletError } from "../../base/errors.ts";
 import { isPrecompressed } from "../../base/http.ts";
-import { DiskPace } from "../../platform/node/disk-pace.ts";
-import { listFiles } from "../../platform/node/list-files.ts";
 import { type ListedFile, unreadable } from "../../platform/node/listed-file.ts";
-import { parseInclusion } from "../../platform/node/published-names.ts";
 import { FileChanges } from "../file-changes.ts";
+import { listFolder } from "../manifest-builder.ts";
 import { HtmlPage } from "./html-page.ts";
 import { findOwnServiceWorker, type OwnServiceWorker } from "./own-service-worker.ts";
 import { detectRoot } from "./page-urls.ts";
@@ -41,11 +39,7 @@ const PAGES_AT_ONCE = 8;
 /** Copies the scripts and edits the pages; after an error, no file has changed. */
 export async function prepareSite(options: SiteOptions): Promise<PreparedSite> {
   const { directory, scripts, attributes } = options;
-  const listing = await listFiles({
-    ...options,
-    include: parseInclusion(options.include),
-    pace: new DiskPace(),
-  });
+  const listing = await listFolder(options);
   const files = new Map(listing.files.map((file) => [file.path, file]));
   const pageFiles = pagesAmong(listing.files, directory);
   const surveyed = new Map<string, HtmlPage>();

@@ -3,12 +3,12 @@ import { KIB, MIB } from "../../base/bytes.ts";
 import { normalizePath } from "../../content/url-path.ts";
 import { resolveFolder } from "../../platform/node/list-files.ts";
 import { badOption } from "../../platform/option-rules.ts";
-import { type Command, onlyOne, readArguments } from "../command.ts";
+import { type Command, describeOptions, onlyOne } from "../command.ts";
 import { precompressedNames } from "../file-changes.ts";
 import { globsBelow } from "../folder-globs.ts";
 import { HashCache } from "../hash-cache.ts";
+import { buildManifest } from "../manifest-builder.ts";
 import { manifestLocations, saveManifest } from "../manifest-files.ts";
-import { buildWithProgress } from "../manifest-report.ts";
 import { signalOption } from "../node-client.ts";
 import { printLines } from "../output.ts";
 import { outputLocation } from "../output-file.ts";
@@ -23,41 +23,31 @@ const MIN_LINK_BYTES = MIB;
 /** The manifest of this many small files is about 500 kB. */
 const SPLIT_ABOVE_FILES = 3000;
 
-const USAGE = `Usage: rivulet prepare DIR --signal URL [--mark] [--set NAME=VALUE]... [OPTIONS]
+const ARGUMENTS = {
+  "signal URL": "the signaling server, such as wss://signal.example; also RIVULET_SIGNAL",
+  mark: `let images from ${MIN_IMAGE_BYTES / KIB} KiB and download links from ${MIN_LINK_BYTES / MIB} MiB use peers on a first visit too;
+    they still load without JavaScript, or if rivulet.js fails`,
+  "mark-bytes N": "with --mark: the minimum size for both",
+  "set NAME=VALUE...": "add data-NAME to the tag, for example patience-ms=3000; repeatable",
+  "base PATH": "the URL path that DIR is served under, such as /docs/; detected from the pages by default",
+  "exclude GLOB...": "neither edit nor list matching files; repeatable, as for rivulet manifest",
+  "include GLOB...": "list files that are excluded by default; repeatable",
+  split: `split the manifest into parts, which is the default above ${SPLIT_ABOVE_FILES} files`,
+  "no-split": "write one manifest, as rivulet seed needs it",
+  "no-cache": "hash every file, even if it has not changed",
+};
+
+export const prepareCommand: Command<typeof ARGUMENTS> = {
+  summary: "add Rivulet to a built site: rivulet prepare DIR --signal URL",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet prepare DIR --signal URL [--mark] [--set NAME=VALUE]... [OPTIONS]
 
 Adds Rivulet to the built site in DIR: copies the scripts, puts the script tag into every HTML page, and writes the
 manifest. Run it after each build, as the last step that changes files. Running it twice changes nothing.
 
-  --signal URL      the signaling server, such as wss://signal.example; also RIVULET_SIGNAL
-  --mark            let images from ${MIN_IMAGE_BYTES / KIB} KiB and download links from ${MIN_LINK_BYTES / MIB} MiB use peers on a first visit too;
-                    they still load without JavaScript, or if rivulet.js fails
-  --mark-bytes N    with --mark: the minimum size for both
-  --set NAME=VALUE  add data-NAME to the tag, for example patience-ms=3000; repeatable
-  --base PATH       the URL path that DIR is served under, such as /docs/; detected from the pages by default
-  --exclude GLOB    neither edit nor list matching files; repeatable, as for rivulet manifest
-  --include GLOB    list files that are excluded by default; repeatable
-  --split           split the manifest into parts, which is the default above ${SPLIT_ABOVE_FILES} files
-  --no-split        write one manifest, as rivulet seed needs it
-  --no-cache        hash every file, even if it has not changed
-  --help            print this help
-`;
-
-export const prepareCommand: Command = {
-  summary: "add Rivulet to a built site: rivulet prepare DIR --signal URL",
-  usage: USAGE,
-  async run(args, terminal) {
-    const { values, positionals } = readArguments(args, {
-      signal: { type: "string" },
-      mark: { type: "boolean" },
-      "mark-bytes": { type: "string" },
-      set: { type: "string", multiple: true },
-      base: { type: "string" },
-      exclude: { type: "string", multiple: true },
-      include: { type: "string", multiple: true },
-      split: { type: "boolean" },
-      "no-split": { type: "boolean" },
-      "no-cache": { type: "boolean" },
-    });
+${describeOptions(ARGUMENTS)}
+`,
+  async run({ values, positionals, terminal }) {
     const given = onlyOne(positionals, "folder");
     if (!given) throw badOption("Missing folder: rivulet prepare DIR --signal URL.");
     if (values.split && values["no-split"]) throw badOption("Pass either --split or --no-split.");
@@ -67,8 +57,7 @@ export const prepareCommand: Command = {
       attributes: readTagOptions(signal, values.set ?? []),
       root: values.base === undefined ? undefined : parseRoot(values.base),
       ...parseMarking(values.mark === true, values["mark-bytes"]),
-      exclude: globsBelow(given, values.exclude ?? []),
-      include: globsBelow(given, values.include ?? []),
+      ...globsBelow(given, values),
       directory: await resolveFolder(given),
       scripts: await readScripts(),
     };
@@ -86,19 +75,12 @@ export const prepareCommand: Command = {
 
     const cache = values["no-cache"] ? undefined : await HashCache.open(directory);
     const splitAbove = values["no-split"] ? undefined : values.split ? 0 : SPLIT_ABOVE_FILES;
-    const build = { ...options, omit, cache, splitAbove };
-    const manifest = await buildWithProgress(build, isInteractive(terminal.stderr) && terminal.stderr);
+    const progress = isInteractive(terminal.stderr) && terminal.stderr;
+    const manifest = await buildManifest({ ...options, omit, cache, splitAbove, progress });
     const [isManifestChanged] = await Promise.all([saveManifest(output, manifest), cache?.save()]);
 
-    const outcome = {
-      directory: given,
-      site,
-      manifest,
-      isManifestChanged,
-      scripts: scripts.size,
-      isMarking: values.mark === true,
-    };
-    printLines(terminal.stdout, summaryOf(outcome));
+    const outcome = { directory: given, site, manifest, isManifestChanged, scripts: scripts.size };
+    printLines(terminal.stdout, summaryOf(outcome, values.mark === true));
     const notes = notesOf(outcome);
     if (notes.length > 0) printLines(terminal.stderr, ["", ...notes]);
   },

@@ -12,17 +12,10 @@ export interface Outcome {
   readonly manifest: BuiltManifest;
   readonly isManifestChanged: boolean;
   readonly scripts: number;
-  readonly isMarking: boolean;
 }
 
-export function summaryOf({
-  directory,
-  site,
-  manifest,
-  isManifestChanged,
-  scripts,
-  isMarking,
-}: Outcome): string[] {
+export function summaryOf(outcome: Outcome, isMarking: boolean): string[] {
+  const { directory, site, manifest, isManifestChanged, scripts } = outcome;
   const { pages, root } = site;
   const total = (kind: "images" | "links") => pages.reduce((sum, page) => sum + page[kind], 0);
   const isChanged = isManifestChanged || site.changedScripts > 0 || pages.some((page) => page.isChanged);
@@ -42,20 +35,16 @@ export function summaryOf({
 
 /** What the site's owner should know or do. */
 export function notesOf({ directory, site, manifest }: Outcome): string[] {
-  const pagesByNote = new Map<string, string[]>();
-  for (const { name, notes } of site.pages)
-    for (const note of notes)
-      pagesByNote
-        .set(note, pagesByNote.get(note) ?? [])
-        .get(note)
-        ?.push(name);
+  const notes = new Set(site.pages.flatMap((page) => page.notes));
+  const pagesWith = (note: string) =>
+    site.pages.flatMap((page) => (page.notes.includes(note) ? page.name : []));
   return [
     ...(site.pages.length === 0
       ? [
           `There are no HTML pages in ${directory}. Pass your build's output folder, or add the tag to your templates.`,
         ]
       : []),
-    ...Array.from(pagesByNote, ([note, names]) => `${note} ${someOf(names)}.`),
+    ...Array.from(notes, (note) => `${note} ${someOf(pagesWith(note))}.`),
     ...omissions(manifest, directory),
     ...workerNotes(site),
   ];

@@ -5,48 +5,42 @@ import type { Room } from "../../room/api.ts";
 import { loadMemberKey } from "../../room/key-file.ts";
 import { newRoomLink, readRoomLink } from "../../room/link.ts";
 import { openRoom } from "../../room/room.ts";
-import { type Command, onlyOne, readArguments, type Terminal } from "../command.ts";
+import { type Call, type Command, describeOptions, onlyOne } from "../command.ts";
 import { SERVER_REACHED, serverUnreachable } from "../connection-warnings.ts";
 import { checkLinkIsFor, parsePage } from "../links.ts";
-import { SWARM_ARGUMENTS, SWARM_USAGE, swarmOptions } from "../node-client.ts";
+import { SWARM_ARGUMENTS, swarmOptions } from "../node-client.ts";
 import { findSignal } from "../share-prompts.ts";
-import { untilSignal } from "../signals.ts";
+import { stopOnSignal } from "../signals.ts";
 import { CHAT_HELP, Chat } from "./chat.ts";
 import { RoomFiles } from "./files.ts";
 import { MAX_NAME_LENGTH, MemberNames, nameOf } from "./member-names.ts";
 import { Screen } from "./screen.ts";
 
-const USAGE = `Usage: rivulet room [LINK] [--name TEXT] [--key FILE] [--out DIR] [--page URL] [OPTIONS]
+const ARGUMENTS = {
+  "name TEXT": "your display name, guest by default; also RIVULET_NAME",
+  "key FILE": "your identity, by which members recognise you on a later visit; created if it is missing",
+  "out DIR": "the destination of downloads, the current folder by default; files are never overwritten",
+  "page URL": "print a new room's invite URL on this page; without it, print a `rivulet room` command",
+  ...SWARM_ARGUMENTS,
+};
+
+export const roomCommand: Command<typeof ARGUMENTS> = {
+  summary: "chat and share files: rivulet room [LINK]",
+  options: ARGUMENTS,
+  usage: `Usage: rivulet room [LINK] [--name TEXT] [--key FILE] [--out DIR] [--page URL] [OPTIONS]
 
 Joins a room to chat and share files. Without LINK, creates a room and prints its invite. Type or pipe in these lines:
 
 ${CHAT_HELP.join("\n")}
 
-  --name TEXT       your display name, guest by default; also RIVULET_NAME
-  --key FILE        your identity, by which members recognise you on a later visit; created if it is missing
-  --out DIR         the destination of downloads, the current folder by default; files are never overwritten
-  --page URL        print a new room's invite URL on this page; without it, print a \`rivulet room\` command
-${SWARM_USAGE}  --help            print this help
+${describeOptions(ARGUMENTS)}
 
 LINK is the invite URL, or the token after its #. Without --signal, the server is read from share.json next to the page.
-`;
-
-const ARGUMENTS = {
-  ...SWARM_ARGUMENTS,
-  name: { type: "string" },
-  key: { type: "string" },
-  out: { type: "string" },
-  page: { type: "string" },
-} as const;
-
-export const roomCommand: Command = {
-  summary: "chat and share files: rivulet room [LINK]",
-  usage: USAGE,
+`,
   run: visit,
 };
 
-async function visit(args: readonly string[], { stdout, stderr }: Terminal): Promise<number> {
-  const { values, positionals } = readArguments(args, ARGUMENTS);
+async function visit({ values, positionals, terminal: { stdout, stderr } }: Call<typeof ARGUMENTS>) {
   const link = chooseLink(onlyOne(positionals, "link"), values.page);
   const { page } = readRoomLink(link);
   const name = parseName(values.name);
@@ -61,20 +55,19 @@ async function visit(args: readonly string[], { stdout, stderr }: Terminal): Pro
     screen.notice("Created a room. Invite others with:");
     screen.printLink(page === undefined ? `rivulet room ${link} --signal ${signal}` : link);
   }
-  const quit = new AbortController();
-  const onQuit = () => quit.abort();
+  const quit = stopOnSignal();
   // The reader of a pipe has enough, as in `rivulet room LINK | head -1`; or the terminal's window is closed.
-  stdout.once("error", onQuit);
-  process.once("SIGHUP", onQuit);
+  stdout.once("error", quit.stop);
+  process.once("SIGHUP", quit.stop);
   const names = new MemberNames(room);
   const settings = { ...options, signal, uploadBytesPerSecond, password: undefined };
   const files = new RoomFiles({ room, screen, names, platform, settings, folder: values.out ?? "." });
-  const chat = new Chat({ room, screen, names, files, onQuit });
-  reportProblems(room, { signal, platform, notice: (text) => quit.signal.aborted || screen.notice(text) });
+  const chat = new Chat({ room, screen, names, files, onQuit: quit.stop });
+  reportProblems(room, { signal, platform }, (text) => quit.signal.aborted || screen.notice(text));
   try {
-    return await converse({ room, screen, chat, files, quit: quit.signal });
+    return await converse({ room, screen, chat, files, quit });
   } finally {
-    quit.abort();
+    quit.stop();
     screen.close();
     await Promise.all([files.close(), room.leave()]);
   }
@@ -85,17 +78,17 @@ interface Conversation {
   readonly screen: Screen;
   readonly chat: Chat;
   readonly files: RoomFiles;
-  readonly quit: AbortSignal;
+  readonly quit: ReturnType<typeof stopOnSignal>;
 }
 
 /** Enters lines until the input ends, the user quits, or the room refuses. Resolves with the exit code. */
-function converse({ room, screen, chat, files, quit }: Conversation): Promise<number> {
+async function converse({ room, screen, chat, files, quit }: Conversation): Promise<number> {
   const isTyped = process.stdin.isTTY === true;
   let exitCode = 0;
   const enter = (line: string) =>
     chat.enter(line).catch((error: unknown) => {
       if (!(error instanceof RivuletError)) throw error;
-      if (quit.aborted) return;
+      if (quit.signal.aborted) return;
       screen.notice(error.message);
       if (!isTyped) exitCode = 1;
     });
@@ -112,17 +105,12 @@ function converse({ room, screen, chat, files, quit }: Conversation): Promise<nu
     await joined;
     for await (const line of screen.lines) {
       await enter(line);
-      if (quit.aborted) return;
+      if (quit.signal.aborted) return;
     }
-    if (!quit.aborted) await files.handOver();
+    if (!quit.signal.aborted) await files.handOver();
   };
-  return new Promise((resolve, reject) => {
-    joined.catch(reject);
-    Promise.race([untilSignal(quit), isTyped ? readTyped() : readPiped()]).then(
-      (signal) => resolve(signal ? 0 : exitCode),
-      reject,
-    );
-  });
+  const reading = isTyped ? readTyped() : readPiped();
+  return (await Promise.race([quit.stopped, reading, joined.then(() => reading)])) ? 0 : exitCode;
 }
 
 function chooseLink(link: string | undefined, page: string | undefined): string {
@@ -142,11 +130,8 @@ function parseName(given: string | undefined): string {
 /** Says what goes wrong, with the reasons that Node.js knows and a page does not. */
 function reportProblems(
   room: Room,
-  {
-    signal,
-    platform,
-    notice,
-  }: { readonly signal: string; readonly platform: NodePlatform; notice(text: string): void },
+  { signal, platform }: { readonly signal: string; readonly platform: NodePlatform },
+  notice: (text: string) => void,
 ): void {
   // An error that ends the room is printed at the exit, and by then `notice` is silent.
   const noticeSoon = (text: string) => setImmediate(notice, text);

@@ -5,11 +5,10 @@ import { second } from "../../base/time.ts";
 import { isVanished } from "../../platform/node/list-files.ts";
 import type { Terminal } from "../command.ts";
 import type { HashCache } from "../hash-cache.ts";
-import type { BuildOptions, Uploads } from "../manifest-builder.ts";
+import { type BuildOptions, buildManifest, type Uploads } from "../manifest-builder.ts";
 import { saveManifest } from "../manifest-files.ts";
-import { buildWithProgress } from "../manifest-report.ts";
 import { printLines } from "../output.ts";
-import { untilSignal } from "../signals.ts";
+import { stopOnSignal } from "../signals.ts";
 import { QUIET_MS, UploadTracker } from "./upload-tracker.ts";
 
 const MIN_PAUSE_MS = second / 2;
@@ -30,8 +29,7 @@ interface WatchOptions extends BuildOptions {
 export async function watchUploads(options: WatchOptions, { stderr }: Terminal): Promise<void> {
   const { cache, output } = options;
   const tracker = new UploadTracker();
-  const stopped = new AbortController();
-  const signalled = untilSignal(stopped.signal).then(() => stopped.abort());
+  const { signal, stopped, stop } = stopOnSignal();
   let problems = new Set<string>();
   let hasWritten = false;
   let firstScanEndMs = Number.POSITIVE_INFINITY;
@@ -54,11 +52,11 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
       const onPlan = () => {
         scanMs = performance.now() - startMs;
       };
-      const built = await buildWithProgress({ ...options, uploads, onPlan }, !hasWritten && stderr);
+      const built = await buildManifest({ ...options, uploads, onPlan, progress: !hasWritten && stderr });
       // After a restart, the existing manifest must not lose the files that have yet to prove complete.
       const isEarly = !hasWritten && tracker.waiting > 0 && startMs < firstScanEndMs + QUIET_MS;
       firstScanEndMs = Math.min(firstScanEndMs, performance.now());
-      if (isEarly || stopped.signal.aborted) return scanMs;
+      if (isEarly || signal.aborted) return scanMs;
       if ((await saveManifest(output, built)) || !hasWritten)
         printLines(stderr, [`${built.files} file(s), ${formatBytes(built.totalBytes)} in ${output}.`]);
       hasWritten = true;
@@ -73,13 +71,13 @@ export async function watchUploads(options: WatchOptions, { stderr }: Terminal):
 
   printLines(stderr, [`Watching ${options.directory} for uploads. Press Ctrl-C to stop.`]);
   try {
-    while (!stopped.signal.aborted) {
+    while (!signal.aborted) {
       // A signal does not wait for a large file to be hashed.
-      const scanMs = (await Promise.race([update(), signalled])) ?? 0;
+      const scanMs = await Promise.race([update(), stopped.then(() => 0)]);
       const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * scanMs);
-      await setTimeout(pauseMs, undefined, { signal: stopped.signal }).catch(() => {});
+      await setTimeout(pauseMs, undefined, { signal }).catch(() => {});
     }
   } finally {
-    stopped.abort();
+    stop();
   }
 }

@@ -12,7 +12,7 @@ import { deferred, sleep, within } from "../../platform/timers.ts";
 import type { Terminal } from "../command.ts";
 import type { PublishedFolder } from "../manifest-builder.ts";
 import { outputLocation } from "../output-file.ts";
-import { untilSignal } from "../signals.ts";
+import { stopOnSignal } from "../signals.ts";
 import { isPlaylist } from "./playlists.ts";
 import { SegmentFolder } from "./segment-folder.ts";
 
@@ -37,18 +37,13 @@ export async function runWatch(options: WatchOptions, { stderr }: Terminal): Pro
   const limits = keep === undefined ? {} : { keep };
   const folder = new SegmentFolder({ ...options, directory, output, limits, report: print }, manifest);
 
-  const stop = new AbortController();
-  void untilSignal(stop.signal).then(() => stop.abort());
-  try {
-    const action = earlier ? "resumes" : "starts";
-    print(
-      `Watching ${options.directory}: ${output} ${action} the live stream ${manifest.stream}. Press Ctrl-C to stop.`,
-    );
-    await watchFolder(folder, { signal: stop.signal });
-    print(`Stopped. ${output} lists ${manifest.size} file(s), and the next run resumes its stream.`);
-  } finally {
-    stop.abort();
-  }
+  const { signal, stop } = stopOnSignal();
+  const action = earlier ? "resumes" : "starts";
+  print(
+    `Watching ${options.directory}: ${output} ${action} the live stream ${manifest.stream}. Press Ctrl-C to stop.`,
+  );
+  await watchFolder(folder, { signal }).finally(stop);
+  print(`Stopped. ${output} lists ${manifest.size} file(s), and the next run resumes its stream.`);
 }
 
 /**
@@ -133,14 +128,10 @@ export class PlaylistEvents {
   readonly #watchers = new Map<string, ReturnType<WatchFunction>>();
 
   /** `onFile` is told of every file, by its absolute name. */
-  constructor(
-    onPlaylist: () => void,
-    watchFunction: WatchFunction = watch,
-    onFile?: (location: string) => void,
-  ) {
+  constructor(onPlaylist: () => void, watcher: WatchFunction = watch, onFile?: (location: string) => void) {
     this.#onFile = onFile;
     this.#onPlaylist = onPlaylist;
-    this.#watch = watchFunction;
+    this.#watch = watcher;
   }
 
   /** Watches these folders instead of the earlier ones. */
