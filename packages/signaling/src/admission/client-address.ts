@@ -1,6 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { BlockList, isIPv4, isIPv6 } from "node:net";
-import { RivuletError } from "@rivulet/sdk/protocol";
+import ipaddr from "ipaddr.js";
+import { MAX_HOPS, trustedProxy } from "../config/option-kinds.ts";
+import { badOption } from "../config/option-names.ts";
 
 /**
  * The rate-limit key of an address. IPv4 is counted by address, also when it is mapped
@@ -9,14 +11,14 @@ import { RivuletError } from "@rivulet/sdk/protocol";
  */
 export function addressKey(address: string): string {
   const plain = plainAddress(address) ?? address;
-  return isIPv6(plain) ? `${groups(plain).slice(0, 4).join(":")}::/64` : plain;
+  return isIPv6(plain) ? `${firstGroups(plain, 4)}::/64` : plain;
 }
 
 /** Roughly the network of an address: the first 16 bits of IPv4, and of IPv6 the first 32, a provider's. */
 export function addressGroup(address: string): string {
   const plain = plainAddress(address) ?? "";
   if (isIPv4(plain)) return `${plain.split(".").slice(0, 2).join(".")}.0.0/16`;
-  return plain === "" ? "" : `${groups(plain).slice(0, 2).join(":")}::/32`;
+  return plain === "" ? "" : `${firstGroups(plain, 2)}::/32`;
 }
 
 /** An address without its zone, and IPv4 that is mapped into IPv6 as IPv4; undefined for a string that is not an address. */
@@ -24,39 +26,22 @@ export function plainAddress(text: string): string | undefined {
   const bare = text.split("%")[0] ?? "";
   if (isIPv4(bare)) return bare;
   if (!isIPv6(bare)) return undefined;
-  const all = groups(bare);
-  const isMapped = all.slice(0, 5).every((group) => group === "0") && all[5] === "ffff";
-  return isMapped ? all.slice(6).flatMap(bytesOf).join(".") : bare;
+  const address = parseIPv6(bare);
+  return address.isIPv4MappedAddress() ? address.toIPv4Address().toString() : bare;
 }
 
 /** The 4 or 16 bytes of an address. */
 export function addressBytes(address: string): number[] {
-  return isIPv4(address)
-    ? address.split(".").map(Number)
-    : groups(address.replace(/%.*/, "")).flatMap(bytesOf);
+  return (isIPv4(address) ? ipaddr.IPv4.parse(address) : parseIPv6(address)).toByteArray();
 }
 
-/** The eight groups of an IPv6 address, with the zeros that `::` leaves out. IPv4 at its end makes two groups. */
-function groups(address: string): string[] {
-  const [head = "", tail] = address.split("::");
-  const before = groupsOf(head);
-  const after = groupsOf(tail ?? "");
-  const missing = Math.max(0, 8 - before.length - after.length);
-  const zeros = Array.from({ length: missing }, () => "0");
-  return [...before, ...zeros, ...after].map((group) => group.toLowerCase().replace(/^0+(?=.)/, ""));
+/** Drops the zone. ipaddr.js would read `::192.0.2.7` as if it were mapped IPv4. */
+export function parseIPv6(address: string): ipaddr.IPv6 {
+  return ipaddr.IPv6.parse(address.replace(/%.*/, "").replace(/^::(?=\d+\.)/, "::0:"));
 }
 
-function groupsOf(part: string): string[] {
-  return (part === "" ? [] : part.split(":")).flatMap((group) => {
-    if (!group.includes(".")) return group;
-    const [a = 0, b = 0, c = 0, d = 0] = group.split(".").map(Number);
-    return [a * 256 + b, c * 256 + d].map((pair) => pair.toString(16));
-  });
-}
-
-function bytesOf(group: string): number[] {
-  const value = Number.parseInt(group, 16);
-  return [value >> 8, value & 0xff];
+function firstGroups(address: string, count: number): string {
+  return parseIPv6(address).toNormalizedString().split(":", count).join(":");
 }
 
 /** Where a connection comes from. */
@@ -66,9 +51,6 @@ interface ClientAddress {
   /** Whether the socket's own peer is a trusted proxy, so that its other headers can be trusted too. */
   readonly throughProxy: boolean;
 }
-
-/** How many entries of the header are read, from its end. Nobody has more proxies in a row. */
-const MAX_ENTRIES = 32;
 
 const NAMED_RANGES: Readonly<Record<string, readonly string[]>> = {
   // RFC 1122 §3.2.1.3, RFC 4291 §2.5.3
@@ -97,16 +79,20 @@ export class TrustedProxies {
 
   /** @throws RivuletError `bad-option` for an invalid entry, and for a number that is not the only entry. */
   constructor(entries: readonly string[]) {
-    const [first, ...rest] = entries;
-    if (first !== undefined && rest.length === 0 && /^\d+$/.test(first)) {
-      this.#hops = Number(first);
-      if (this.#hops < 1 || this.#hops > MAX_ENTRIES) throw badEntry(first);
-      return;
-    }
     for (const entry of entries) {
-      const ranges = Object.hasOwn(NAMED_RANGES, entry) ? (NAMED_RANGES[entry] ?? []) : [entry];
-      for (const range of ranges) this.#trust(range);
+      const isCount = /^\d+$/.test(entry);
+      if (trustedProxy(entry) !== entry || (isCount && entries.length > 1))
+        throw badOption(`"${entry}" is not a valid entry of trustProxy.`);
+      if (isCount) this.#hops = Number(entry);
+      else for (const range of NAMED_RANGES[entry] ?? [entry]) this.#trust(range);
     }
+  }
+
+  #trust(range: string): void {
+    const [address = "", bits] = range.split("/");
+    const family = isIPv4(address) ? "ipv4" : "ipv6";
+    if (bits === undefined) this.#trusted.addAddress(address, family);
+    else this.#trusted.addSubnet(address, Number(bits), family);
   }
 
   /** `remote` is the socket's peer, `forwarded` the header's value. Never throws, whatever they contain. */
@@ -117,7 +103,7 @@ export class TrustedProxies {
     let address = peer;
     for (const entry of forwarded
       .split(",")
-      .slice(-(this.#hops ?? MAX_ENTRIES))
+      .slice(-(this.#hops ?? MAX_HOPS))
       .reverse()) {
       const next = entryAddress(entry);
       if (next === undefined) break;
@@ -130,20 +116,6 @@ export class TrustedProxies {
   #trusts(address: string): boolean {
     return address !== "" && this.#trusted.check(address, isIPv4(address) ? "ipv4" : "ipv6");
   }
-
-  #trust(range: string): void {
-    const [address = "", bits, ...rest] = range.split("/");
-    const plain = plainAddress(address);
-    // A range of IPv4 that is mapped into IPv6 would need another prefix length; nobody writes one.
-    if (plain === undefined || rest.length > 0 || address.includes("%")) throw badEntry(range);
-    if (bits !== undefined && plain !== address) throw badEntry(range);
-    const family = isIPv4(plain) ? "ipv4" : "ipv6";
-    const most = family === "ipv4" ? 32 : 128;
-    if (bits === undefined) this.#trusted.addAddress(plain, family);
-    else if (/^\d{1,3}$/.test(bits) && Number(bits) <= most) {
-      this.#trusted.addSubnet(plain, Number(bits), family);
-    } else throw badEntry(range);
-  }
 }
 
 /** `192.0.2.7`, `192.0.2.7:5678`, `2001:db8::7`, `[2001:db8::7]`, `[2001:db8::7]:443`; undefined for anything else. */
@@ -152,13 +124,6 @@ function entryAddress(entry: string): string | undefined {
   const bracketed = /^\[([^\]]+)\](?::\d{1,5})?$/.exec(text)?.[1];
   if (bracketed !== undefined) return isIPv4(bracketed) ? undefined : plainAddress(bracketed);
   return plainAddress(/^([\d.]+):\d{1,5}$/.exec(text)?.[1] ?? text);
-}
-
-function badEntry(entry: string): RivuletError {
-  return new RivuletError(
-    "bad-option",
-    `A trusted proxy must be an address, a CIDR range, "loopback", "private", or a single hop count from 1 to ${MAX_ENTRIES}, not "${entry}".`,
-  );
 }
 
 /** More clients than one household tests a site with. A public site soon has as many. */

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import ipaddr from "ipaddr.js";
 import { readRedisUrl } from "./redis-url.ts";
 
 interface RowBase {
@@ -204,16 +205,18 @@ export const keySetLocation: ReadText = (text) => {
   return protocol === "https:" || (protocol === "http:" && isLocal) ? text : undefined;
 };
 
-const MAX_HOPS = 32;
+/** How many entries of X-Forwarded-For are read, from its end. Nobody has more proxies in a row. */
+export const MAX_HOPS = 32;
 
 /** `loopback`, `private`, an address, a CIDR range, or a number of hops. */
 export const trustedProxy: ReadText = (written) => {
   const text = written.toLowerCase();
-  if (text === "loopback" || text === "private" || isIP(text) !== 0) return text;
+  if (text === "loopback" || text === "private" || (isIP(text) !== 0 && !text.includes("%"))) return text;
   if (/^[1-9]\d?$/.test(text)) return Number(text) <= MAX_HOPS ? text : undefined;
-  const [, address = "", bits = ""] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
-  const family = isIP(address);
-  return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128) ? text : undefined;
+  const [, address = ""] = /^([^/%]+)\/\d{1,3}$/.exec(text) ?? [];
+  if (isIP(address) === 0 || !ipaddr.isValidCIDR(text)) return undefined;
+  // A range of IPv4 that is mapped into IPv6 would need another prefix length; nobody writes one.
+  return ipaddr.parse(address).range() === "ipv4Mapped" ? undefined : text;
 };
 
 /** A header's name (RFC 9110 §5.1), in lower case as Node has it. */

@@ -1,8 +1,9 @@
 import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
-import { BlockList, isIP, isIPv4, isIPv6, type LookupFunction } from "node:net";
+import { isIP, isIPv4, isIPv6, type LookupFunction } from "node:net";
 import { second } from "@rivulet/sdk/protocol";
-import { addressBytes } from "../../admission/client-address.ts";
+import ipaddr from "ipaddr.js";
+import { addressBytes, parseIPv6 } from "../../admission/client-address.ts";
 import { nodeClock, within } from "./clock.ts";
 
 /** All addresses of a name; rejects when it has none. */
@@ -33,7 +34,8 @@ export function pinnedLookup(options: {
     // A single private address is enough to refuse the name: it is either a mistake or a trap.
     if (!allowPrivate)
       for (const { address } of addresses)
-        if (!(await isAllowed(address, resolve))) throw refusal(`${hostname} leads to ${address}`);
+        if (!(await isAllowed(address, resolve)))
+          throw Object.assign(new Error(`${hostname} leads to ${address}`), { code: ADDRESS_REFUSED });
     if (addresses.length === 0) throw new Error(`${hostname} has no address`);
     return addresses;
   };
@@ -56,84 +58,28 @@ export function pinnedLookup(options: {
 /** In a network with its own prefix for NAT64, an IPv6 address that looks public may stand for a private IPv4 address. */
 async function isAllowed(address: string, resolve: Resolve): Promise<boolean> {
   const isPublic = isPublicAddress(address);
-  if (!isIPv6(address) || !(isPublic || localNat64.check(address, "ipv6"))) return isPublic;
+  if (!isIPv6(address) || !(isPublic || parseIPv6(address).match(LOCAL_NAT64))) return isPublic;
   const behind = await ipv4Behind(address, resolve);
   return behind === undefined ? isPublic : isPublicAddress(behind);
 }
 
-function refusal(message: string): Error {
-  return Object.assign(new Error(message), { code: ADDRESS_REFUSED });
-}
-
-/*
- * SSRF protection. Otherwise anyone who names a URL could reach what only this machine can: its own loopback, the machines
- * beside it, and the metadata service of its cloud (169.254.169.254). The ranges are IANA's special-purpose registries
- * (RFC 6890).
- */
-
-const SPECIAL_IPV4: readonly (readonly [network: string, prefix: number])[] = [
-  ["0.0.0.0", 8],
-  ["10.0.0.0", 8],
-  // carrier-grade NAT
-  ["100.64.0.0", 10],
-  ["127.0.0.0", 8],
-  ["169.254.0.0", 16],
-  ["172.16.0.0", 12],
-  ["192.0.0.0", 24],
-  ["192.0.2.0", 24],
-  // relays of 6to4
-  ["192.88.99.0", 24],
-  ["192.168.0.0", 16],
-  ["198.18.0.0", 15],
-  ["198.51.100.0", 24],
-  ["203.0.113.0", 24],
-  // multicast, and the reserved range with the broadcast address
-  ["224.0.0.0", 4],
-  ["240.0.0.0", 4],
-];
-
-/**
- * The prefix under which networks with IPv6 only reach IPv4. The IPv4 address is in the last 32 bits (RFC 6052 §2.1), and
- * its special ranges are special here too.
- */
-const NAT64 = "64:ff9b::";
-const NAT64_PREFIX = 96;
-
-/**
- * Global unicast, and NAT64. Everything else needs no list to be refused: loopback, link-local, unique local, multicast,
- * and mapped IPv4 (::ffff:0:0/96).
- */
-const GLOBAL_IPV6: readonly (readonly [network: string, prefix: number])[] = [
-  ["2000::", 3],
-  [NAT64, NAT64_PREFIX],
-];
-
-const SPECIAL_IPV6: readonly (readonly [network: string, prefix: number])[] = [
-  // protocol assignments, among them Teredo, which carries an IPv4 address
-  ["2001::", 23],
-  ["2001:db8::", 32],
-  // 6to4, which carries one as well
-  ["2002::", 16],
-  ["3fff::", 20],
-];
-
-const special = new BlockList();
-for (const [network, prefix] of SPECIAL_IPV4) {
-  special.addSubnet(network, prefix, "ipv4");
-  special.addSubnet(NAT64 + network, NAT64_PREFIX + prefix, "ipv6");
-}
-for (const [network, prefix] of SPECIAL_IPV6) special.addSubnet(network, prefix, "ipv6");
-const global6 = new BlockList();
-for (const [network, prefix] of GLOBAL_IPV6) global6.addSubnet(network, prefix, "ipv6");
-
+const GLOBAL_UNICAST = ipaddr.IPv6.parseCIDR("2000::/3");
+/** The prefix under which networks with IPv6 only reach IPv4, whose address is in the last 32 bits (RFC 6052 §2.1). */
+const NAT64 = ipaddr.IPv6.parseCIDR("64:ff9b::/96");
 /** NAT64 prefixes for local use (RFC 8215). Only the network knows which IPv4 address is behind an address there. */
-const localNat64 = new BlockList();
-localNat64.addSubnet("64:ff9b:1::", 48, "ipv6");
+const LOCAL_NAT64 = ipaddr.IPv6.parseCIDR("64:ff9b:1::/48");
 
-/** Whether a string is an address that is the same machine for everybody on the Internet. */
-export function isPublicAddress(address: string): boolean {
-  if (isIPv4(address)) return !special.check(address, "ipv4");
-  return isIPv6(address) && global6.check(address, "ipv6") && !special.check(address, "ipv6");
+/**
+ * SSRF protection: whether a string is an address outside IANA's special-purpose registries (RFC 6890). Otherwise anyone
+ * who names a URL could reach what only this machine can: its own loopback, the machines beside it, and the metadata
+ * service of its cloud (169.254.169.254). Mapped IPv4, Teredo and 6to4 carry an IPv4 address, and are refused too.
+ */
+export function isPublicAddress(text: string): boolean {
+  if (isIPv4(text)) return ipaddr.IPv4.parse(text).range() === "unicast";
+  if (!isIPv6(text)) return false;
+  const address = parseIPv6(text);
+  if (address.match(NAT64)) return isPublicAddress(address.toByteArray().slice(-4).join("."));
+  return address.match(GLOBAL_UNICAST) && address.range() === "unicast";
 }
 
 /** This name has IPv4 addresses only. An IPv6 address for it shows the network's NAT64 prefix (RFC 7050). */
