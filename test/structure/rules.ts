@@ -19,12 +19,12 @@ const SDK_FLOORS: Floors = [
   ["index.ts"],
 ];
 const SIGNALING_FLOORS: Floors = [
-  ["json", "files"],
+  ["json", "files", "maps.ts"],
   ["config"],
   ["monitoring", "admission"],
   ["outgoing.ts", "random-set.ts", "reloading"],
   ["ports.ts", "api.ts"],
-  ["connections.ts", "service.ts"],
+  ["connections.ts", "service.ts", "swarm-table.ts"],
   ["rivulet", "webtorrent"],
   ["cluster", "http"],
   ["core.ts"],

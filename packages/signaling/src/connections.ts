@@ -146,11 +146,15 @@ export class Connections {
       code: "token-expired",
       message: "The token has expired; reconnect with a new one.",
     } as const;
-    return [
-      ...this.#ungreeted(now).flatMap((id) => this.#close(id, late, now)),
-      ...this.#withExpiredToken(now).flatMap((id) => this.#close(id, expired, now)),
-      ...Object.values(protocols).flatMap((handler) => handler.sweep(now)),
-    ];
+    const outgoing: Outgoing[] = [];
+    for (const [id, greetBy] of this.#greetBy) {
+      const connection = this.#connections.get(id);
+      if (!connection || this.#handlerOf(connection).isGreeted(id)) this.#greetBy.delete(id);
+      else if (greetBy > now) break;
+      else outgoing.push(...this.#close(id, late, now));
+    }
+    for (const [id, at] of this.#expiresAt) if (at <= now) outgoing.push(...this.#close(id, expired, now));
+    return [...outgoing, ...Object.values(protocols).flatMap((handler) => handler.sweep(now))];
   }
 
   /** The connection is closed, by either side. */
@@ -167,11 +171,7 @@ export class Connections {
 
   /** Disconnects this many clients of a server that is about to stop, the oldest connections first. */
   drain(count: number, now: number): Outgoing[] {
-    const leaving: ConnectionId[] = [];
-    for (const id of this.#connections.keys()) {
-      if (leaving.length >= count) break;
-      leaving.push(id);
-    }
+    const leaving = [...this.#connections.keys()].slice(0, count);
     const message = "The server is shutting down; reconnect.";
     return leaving.flatMap((id) => this.#close(id, { reason: "draining", code: "draining", message }, now));
   }
@@ -189,22 +189,6 @@ export class Connections {
 
   #handlerOf({ protocol }: Connection): ProtocolHandler {
     return this.#parts.protocols[protocol];
-  }
-
-  /** Connections whose client has not identified itself in time. Those that have are not looked at again. */
-  #ungreeted(now: number): ConnectionId[] {
-    const late: ConnectionId[] = [];
-    for (const [id, greetBy] of this.#greetBy) {
-      const connection = this.#connections.get(id);
-      if (!connection || this.#handlerOf(connection).isGreeted(id)) this.#greetBy.delete(id);
-      else if (greetBy > now) break;
-      else late.push(id);
-    }
-    return late;
-  }
-
-  #withExpiredToken(now: number): ConnectionId[] {
-    return [...this.#expiresAt].filter(([, expiresAt]) => expiresAt <= now).map(([id]) => id);
   }
 
   /** Sends the error before it closes, for clients that do not read close codes. */

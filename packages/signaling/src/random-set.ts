@@ -2,11 +2,16 @@ import type { Random } from "@rivulet/sdk/protocol";
 
 /**
  * A set from which items are drawn at random, however many it has. An item keeps its own position, because a `Map` from
- * items to positions would take more memory than the rest of a member. For items that are in several such sets, a
- * subclass keeps the position in another field.
+ * items to positions would take more memory than the rest of a member. An item that is in several such sets has a
+ * field for each.
  */
-export class RandomSet<Item extends { position: number }> {
+export class RandomSet<Item extends Record<Field, number>, Field extends string = "position"> {
   readonly #items: Item[] = [];
+  readonly #field: Field;
+
+  constructor(field = "position" as Field) {
+    this.#field = field;
+  }
 
   get size(): number {
     return this.#items.length;
@@ -18,7 +23,7 @@ export class RandomSet<Item extends { position: number }> {
   }
 
   has(item: Item): boolean {
-    return this.#items[this.positionOf(item)] === item;
+    return this.#items[item[this.#field]] === item;
   }
 
   add(item: Item): void {
@@ -29,7 +34,7 @@ export class RandomSet<Item extends { position: number }> {
   delete(item: Item): boolean {
     if (!this.has(item)) return false;
     const last = this.#items.pop();
-    if (last !== undefined && last !== item) this.#putAt(last, this.positionOf(item));
+    if (last !== undefined && last !== item) this.#putAt(last, item[this.#field]);
     return true;
   }
 
@@ -49,15 +54,7 @@ export class RandomSet<Item extends { position: number }> {
 
   #putAt(item: Item, position: number): void {
     this.#items[position] = item;
-    this.setPosition(item, position);
-  }
-
-  protected positionOf(item: Item): number {
-    return item.position;
-  }
-
-  protected setPosition(item: Item, position: number): void {
-    item.position = position;
+    (item as Record<Field, number>)[this.#field] = position;
   }
 }
 

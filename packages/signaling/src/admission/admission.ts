@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { SignalErrorCode } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../config/options.ts";
 import { PageOriginList } from "../config/page-origin.ts";
+import { CountMap } from "../maps.ts";
 import { addressGroup, addressKey, TrustedProxies } from "./client-address.ts";
 import type { Caller } from "./permissions.ts";
 import {
@@ -168,7 +169,7 @@ export class SocketGuard {
   readonly most: number;
   readonly #mostOf: (address: string) => number;
   readonly #closeIdle: () => void;
-  readonly #open = new Map<string, number>();
+  readonly #open = new CountMap();
   #sockets = 0;
 
   constructor({ maxConnections, maxConnectionsPerAddress, scaleOf = UNSCALED, closeIdle }: SocketGuardParts) {
@@ -185,24 +186,20 @@ export class SocketGuard {
 
   admit(socket: GuardedSocket): void {
     const address = addressKey(socket.remoteAddress ?? "");
-    const open = this.#open.get(address) ?? 0;
+    const open = this.#open.of(address);
     const mostOfAddress = this.#mostOf(address);
     if (open >= mostOfAddress) {
       socket.destroy();
       return;
     }
-    this.#open.set(address, open + 1);
+    this.#open.add(address);
     this.#sockets += 1;
     const isNearlyFull =
       open + 1 > mostOfAddress - ADDRESS_HEADROOM / 2 || this.#sockets > this.most - HEADROOM / 2;
     if (isNearlyFull) this.#closeIdle();
-    socket.on("close", () => this.#closed(address));
-  }
-
-  #closed(address: string): void {
-    this.#sockets -= 1;
-    const open = (this.#open.get(address) ?? 1) - 1;
-    if (open > 0) this.#open.set(address, open);
-    else this.#open.delete(address);
+    socket.on("close", () => {
+      this.#sockets -= 1;
+      this.#open.add(address, -1);
+    });
   }
 }

@@ -229,47 +229,6 @@ function limitsOf(options: AllowanceOptions, connections: number): AllowanceLimi
   };
 }
 
-export type SwarmBudgetOptions = Pick<SignalingOptions, "maxRooms" | "maxRoomsPerAddress">;
-
-/**
- * How many swarms there may be, and how many of them one address may open, so that no address can take them all. A
- * swarm counts for the address that opened it for as long as the swarm exists.
- */
-export class SwarmBudget {
-  readonly #limits: SwarmBudgetOptions;
-  readonly #byAddress = new Map<string, number>();
-  #swarms = 0;
-
-  constructor(limits: SwarmBudgetOptions) {
-    this.#limits = limits;
-  }
-
-  /** Why this address cannot open one more; undefined when it can. `share`: how much of the limits applies. */
-  refusal(address: string, share = 1): string | undefined {
-    const { maxRooms, maxRoomsPerAddress } = this.#limits;
-    if (this.#swarms >= maxRooms * share)
-      return `The server has reached its limit of ${maxRooms} swarms; try again later.`;
-    if (this.#openedBy(address) < maxRoomsPerAddress * share) return undefined;
-    return `Your address has reached its limit of ${maxRoomsPerAddress} created swarms; leave one first.`;
-  }
-
-  opened(address: string): void {
-    this.#swarms += 1;
-    this.#byAddress.set(address, this.#openedBy(address) + 1);
-  }
-
-  closed(address: string): void {
-    this.#swarms -= 1;
-    const left = this.#openedBy(address) - 1;
-    if (left > 0) this.#byAddress.set(address, left);
-    else this.#byAddress.delete(address);
-  }
-
-  #openedBy(address: string): number {
-    return this.#byAddress.get(address) ?? 0;
-  }
-}
-
 /** How many addresses are remembered. */
 const MAX_ADDRESSES = 10_000;
 

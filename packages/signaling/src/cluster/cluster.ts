@@ -1,3 +1,4 @@
+import { ensure } from "../maps.ts";
 import type { ClusterStats } from "../monitoring/counts.ts";
 import type { Outgoing } from "../outgoing.ts";
 import { type ClusterPort, type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
@@ -15,10 +16,17 @@ import {
   type SwarmVersion,
 } from "./messages.ts";
 import { type ClusterSwarms, chunks, OwnSwarms } from "./own-swarms.ts";
-import { type RemoteProcess, RemoteProcesses } from "./remote-swarms.ts";
+import { RemoteProcess } from "./remote-swarms.ts";
 
 /** In this many beats all swarms are compared once with those of the other processes, which reveals lost messages. */
 const COMPARISON_BEATS = 30;
+/**
+ * Beats without a message after which another process is taken for dead. These are beats of this process rather than
+ * milliseconds: a process that was stopped for a while itself must not take all others for dead.
+ */
+const MAX_SILENT_BEATS = 3;
+/** More processes than this on one backplane are an error, and would take memory without bound. */
+const MAX_PROCESSES = 64;
 
 interface ClusterOptions {
   /** 16 lower-case hex digits, drawn at each start: a restarted process counts as another one. */
@@ -45,7 +53,8 @@ export class Cluster implements ClusterPort {
   readonly #channels: Channels;
   readonly #swarms: ClusterSwarms;
   readonly #own = new OwnSwarms();
-  readonly #processes = new RemoteProcesses();
+  /** The other processes that are alive. */
+  readonly #processes = new Map<ProcessId, RemoteProcess>();
   /** Members that other processes are to publish again. */
   readonly #repeats = new Map<ProcessId, SwarmMember[]>();
   /** Own swarms that are still to be compared in this round. */
@@ -77,7 +86,10 @@ export class Cluster implements ClusterPort {
     if (!this.#own.has(swarm)) return;
     this.#sendNews();
     this.#own.close(swarm);
-    this.#processes.forgetSwarm(swarm);
+    for (const process of this.#processes.values()) {
+      process.swarms.delete(swarm);
+      process.markCurrent(swarm);
+    }
     this.#effects.push({ type: "unsubscribe", channel: this.#channels.swarm(swarm) });
   }
 
@@ -105,7 +117,7 @@ export class Cluster implements ClusterPort {
   }
 
   others(): number {
-    return this.#isUp ? this.#processes.count : 0;
+    return this.#isUp ? this.#processes.size : 0;
   }
 
   /** To be called when the backplane is connected and all subscriptions are active. Messages may have been lost before. */
@@ -114,7 +126,7 @@ export class Cluster implements ClusterPort {
     this.#isUp = true;
     this.#epoch += 1;
     this.#sendBeat();
-    for (const process of this.#processes.all) this.#compare(process, this.#own.names);
+    for (const process of this.#processes.values()) this.#compare(process, this.#own.names);
   }
 
   /** The members at other processes are kept until those have been silent for too long. */
@@ -134,9 +146,10 @@ export class Cluster implements ClusterPort {
     // Its own messages come back to each process.
     if (this.#hasLeft || text.startsWith(messageStart(this.#id))) return [];
     const received = decodeClusterMessage(text, this.#channels.scopeOf(channel));
-    const process =
-      received && received.sender !== this.#id ? this.#processes.receivedFrom(received.sender) : undefined;
-    if (!received || !process) return [];
+    if (!received || received.sender === this.#id) return [];
+    if (!this.#processes.has(received.sender) && this.#processes.size >= MAX_PROCESSES) return [];
+    const process = ensure(this.#processes, received.sender, () => new RemoteProcess(received.sender));
+    process.silentBeats = 0;
     this.#received += 1;
     const outgoing = this.#handle(process, received.message, { swarm: this.#channels.swarmOf(channel), now });
     this.#requestSnapshots(process);
@@ -145,14 +158,17 @@ export class Cluster implements ClusterPort {
 
   /** To be called about once a second. */
   tick(): void {
-    for (const { id } of this.#processes.beat()) this.#lost(id);
+    for (const process of this.#processes.values()) {
+      process.beat();
+      if (process.silentBeats > MAX_SILENT_BEATS) this.#lost(process);
+    }
     this.#own.beat();
     this.#sendBeat();
     if (this.#uncompared.length === 0) this.#uncompared = [...this.#own.names];
     const swarms = this.#uncompared
       .splice(0, Math.ceil(this.#own.count / COMPARISON_BEATS))
       .filter((swarm) => this.#own.has(swarm));
-    for (const process of this.#processes.all) {
+    for (const process of this.#processes.values()) {
       this.#requestSnapshots(process);
       this.#compare(process, swarms);
     }
@@ -190,7 +206,7 @@ export class Cluster implements ClusterPort {
   }
 
   stats(): ClusterStats {
-    const { count: processes } = this.#processes;
+    const { size: processes } = this.#processes;
     return { isUp: this.#isUp, processes, published: this.#published, received: this.#received };
   }
 
@@ -206,7 +222,7 @@ export class Cluster implements ClusterPort {
         process.epoch = message.epoch;
         return [];
       case "goodbye":
-        this.#lost(process.id);
+        this.#lost(process);
         return [];
       case "who":
         if (swarm !== undefined) this.#own.requestSnapshot(swarm);
@@ -276,13 +292,11 @@ export class Cluster implements ClusterPort {
     }
   }
 
-  #lost(id: ProcessId): void {
-    const process = this.#processes.remove(id);
-    if (!process) return;
+  #lost({ id, swarms }: RemoteProcess): void {
+    this.#processes.delete(id);
     this.#repeats.delete(id);
     this.#swarms.lost(id);
-    for (const [swarm, { peers }] of process.swarms)
-      for (const peer of peers) this.#requestRepeat(swarm, peer);
+    for (const [swarm, { peers }] of swarms) for (const peer of peers) this.#requestRepeat(swarm, peer);
   }
 
   /**
@@ -292,11 +306,8 @@ export class Cluster implements ClusterPort {
    */
   #requestRepeat(swarm: string, peer: string): void {
     if (!swarm.startsWith(SWARM_PREFIX.rivulet)) return;
-    for (const { id } of this.#processes.with(swarm, peer)) {
-      const members = this.#repeats.get(id) ?? [];
-      members.push([swarm, peer]);
-      this.#repeats.set(id, members);
-    }
+    for (const { id, swarms } of this.#processes.values())
+      if (swarms.get(swarm)?.peers.has(peer)) ensure(this.#repeats, id, () => []).push([swarm, peer]);
   }
 
   #repeat(members: readonly SwarmMember[], now: number): void {

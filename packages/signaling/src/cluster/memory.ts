@@ -1,4 +1,4 @@
-import type { Backplane, BackplaneEvents, ConnectBackplane } from "./backplane.ts";
+import type { Backplane, ConnectBackplane } from "./backplane.ts";
 
 /** A backplane within one process, for several servers that are embedded in it. */
 export class MemoryHub {
@@ -6,9 +6,27 @@ export class MemoryHub {
 
   /** To be passed to each of the servers. */
   readonly connect: ConnectBackplane = (events) => {
-    const backplane = new MemoryBackplane(this, events);
+    const channels = new Set<string>();
+    const isOpen = (): boolean => this.#backplanes.has(backplane);
+    // Immediates keep their order, and let sockets be read in between.
+    const later = (emit: () => void) => setImmediate(() => isOpen() && emit());
+    const backplane: MemoryBackplane = {
+      publish: (channel, text) => {
+        if (isOpen()) this.publish(channel, text);
+      },
+      subscribe: (channel) => {
+        channels.add(channel);
+        later(() => events.onSubscribed(channel));
+      },
+      unsubscribe: (channel) => void channels.delete(channel),
+      close: async () => this.remove(backplane),
+      // Subscriptions count as they are when the message is published, not when it arrives.
+      receive: (channel, text) => {
+        if (channels.has(channel)) later(() => events.onMessage(channel, text));
+      },
+    };
     this.#backplanes.add(backplane);
-    backplane.later(() => events.onUp());
+    later(() => events.onUp());
     return backplane;
   };
 
@@ -21,44 +39,6 @@ export class MemoryHub {
   }
 }
 
-class MemoryBackplane implements Backplane {
-  readonly #hub: MemoryHub;
-  readonly #events: BackplaneEvents;
-  readonly #channels = new Set<string>();
-  #isClosed = false;
-
-  constructor(hub: MemoryHub, events: BackplaneEvents) {
-    this.#hub = hub;
-    this.#events = events;
-  }
-
-  publish(channel: string, text: string): void {
-    if (!this.#isClosed) this.#hub.publish(channel, text);
-  }
-
-  subscribe(channel: string): void {
-    this.#channels.add(channel);
-    this.later(() => this.#events.onSubscribed(channel));
-  }
-
-  unsubscribe(channel: string): void {
-    this.#channels.delete(channel);
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#hub.remove(this);
-  }
-
-  /** Subscriptions count as they are when the message is published, not when it arrives. */
-  receive(channel: string, text: string): void {
-    if (this.#channels.has(channel)) this.later(() => this.#events.onMessage(channel, text));
-  }
-
-  /** Immediates keep their order, and let sockets be read in between. */
-  later(emit: () => void): void {
-    setImmediate(() => {
-      if (!this.#isClosed) emit();
-    });
-  }
+interface MemoryBackplane extends Backplane {
+  receive(channel: string, text: string): void;
 }

@@ -1,64 +1,6 @@
+import { ensure } from "../maps.ts";
 import type { ProcessId } from "../ports.ts";
 import type { News, Put, Snapshot } from "./messages.ts";
-
-/** Beats without a message after which another process is taken for dead. */
-const MAX_SILENT_BEATS = 3;
-/** More processes than this on one backplane are an error, and would take memory without bound. */
-const MAX_PROCESSES = 64;
-
-/** The other processes that are alive. */
-export class RemoteProcesses {
-  readonly #processes = new Map<ProcessId, RemoteProcess>();
-
-  get all(): Iterable<RemoteProcess> {
-    return this.#processes.values();
-  }
-
-  get count(): number {
-    return this.#processes.size;
-  }
-
-  has(id: ProcessId): boolean {
-    return this.#processes.has(id);
-  }
-
-  /** The process that a message came from; undefined when there are too many of them. */
-  receivedFrom(id: ProcessId): RemoteProcess | undefined {
-    const known = this.#processes.get(id);
-    if (!known && this.#processes.size >= MAX_PROCESSES) return undefined;
-    const process = known ?? new RemoteProcess(id);
-    this.#processes.set(id, process);
-    process.silentBeats = 0;
-    return process;
-  }
-
-  /**
-   * Returns the processes that have been silent for too long. This is counted in beats of this process rather than in
-   * milliseconds: a process that was stopped for a while itself must not take all others for dead.
-   */
-  beat(): RemoteProcess[] {
-    for (const process of this.#processes.values()) process.beat();
-    return [...this.#processes.values()].filter(({ silentBeats }) => silentBeats > MAX_SILENT_BEATS);
-  }
-
-  remove(id: ProcessId): RemoteProcess | undefined {
-    const process = this.#processes.get(id);
-    this.#processes.delete(id);
-    return process;
-  }
-
-  forgetSwarm(swarm: string): void {
-    for (const process of this.#processes.values()) {
-      process.swarms.delete(swarm);
-      process.markCurrent(swarm);
-    }
-  }
-
-  /** The processes that have this peer as a member of the swarm. */
-  with(swarm: string, peer: string): RemoteProcess[] {
-    return [...this.#processes.values()].filter(({ swarms }) => swarms.get(swarm)?.peers.has(peer));
-  }
-}
 
 /** Beats between two requests for the same snapshot. */
 const REQUEST_AGAIN_BEATS = 2;
@@ -79,9 +21,7 @@ export class RemoteProcess {
   }
 
   swarm(name: string): RemoteSwarm {
-    const swarm = this.swarms.get(name) ?? new RemoteSwarm();
-    this.swarms.set(name, swarm);
-    return swarm;
+    return ensure(this.swarms, name, () => new RemoteSwarm());
   }
 
   markOutdated(swarm: string): void {

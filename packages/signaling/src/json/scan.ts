@@ -11,14 +11,15 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-const MINUS = 0x2d;
 const LOWER_U = 0x75;
 
-/** The characters that make a whole escape after a backslash: `"\/bfnrt`. */
-const SIMPLE_ESCAPES = tableOf([0x22, 0x5c, 0x2f, 0x62, 0x66, 0x6e, 0x72, 0x74]);
-const LITERALS: ReadonlyMap<number, Buffer> = new Map(
-  ["true", "false", "null"].map((word) => [word.charCodeAt(0), Buffer.from(word)] as const),
+/** The characters that make a whole escape after a backslash. */
+const SIMPLE_ESCAPES = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(Buffer.from('"\\/bfnrt').includes(byte)),
 );
+const SCALAR = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+const IN_SCALAR: ReadonlySet<number | undefined> = new Set(Buffer.from("0123456789+-.Etruefalsenull"));
+const DECODER = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** `\r\n` as it is written in a string, read as a little-endian word. It ends every line of a session description. */
 const LINE_END = 0x6e5c725c;
@@ -45,12 +46,6 @@ function isHexDigit(byte: number | undefined): boolean {
   return isDigit(byte) || (byte !== undefined && (byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x66);
 }
 
-function tableOf(bytes: readonly number[]): Uint8Array {
-  const table = new Uint8Array(256);
-  for (const byte of bytes) table[byte] = 1;
-  return table;
-}
-
 /** Returned instead of the end of a value that is not JSON. */
 export const MALFORMED = -1;
 
@@ -68,7 +63,7 @@ export interface JsonVisitor<Context> {
 /**
  * A strict scanner over JSON in valid UTF-8. An announce contains up to ten session descriptions of a kilobyte each,
  * which are passed on as they are: they have to be valid JSON, but need not become strings. `Context` tells the visitor
- * where in the message it is. Scanning allocates nothing.
+ * where in the message it is. Scanning strings and integers allocates nothing.
  */
 export class JsonScanner<Context> {
   readonly #bytes: Uint8Array;
@@ -111,21 +106,13 @@ export class JsonScanner<Context> {
     return this.#bytes[at] === OPEN_BRACKET;
   }
 
-  isString(at: number): boolean {
-    return this.#bytes[at] === QUOTE;
-  }
-
   /** Skips any value. */
   skip(start: number, depth: number): number {
     const byte = this.#bytes[start];
     if (byte === QUOTE) return this.#string(start);
     if (byte === OPEN_BRACE) return this.object(start, undefined, depth);
     if (byte === OPEN_BRACKET) return this.array(start, undefined, depth);
-    if (byte === MINUS || isDigit(byte)) return this.#number(start);
-    const literal = byte === undefined ? undefined : LITERALS.get(byte);
-    if (!literal) return MALFORMED;
-    for (let n = 1; n < literal.length; n++) if (this.#bytes[start + n] !== literal[n]) return MALFORMED;
-    return start + literal.length;
+    return this.#scalar(start);
   }
 
   /** Reads an object with the visitor; without a context its members are skipped. */
@@ -200,31 +187,15 @@ export class JsonScanner<Context> {
     return true;
   }
 
-  #number(start: number): number {
-    let at = this.#bytes[start] === MINUS ? start + 1 : start;
-    const isZero = this.#bytes[at] === 0x30;
-    const integerEnd = this.#digits(at);
-    if (integerEnd === at || (isZero && integerEnd > at + 1)) return MALFORMED;
-    at = integerEnd;
-    if (this.#bytes[at] === 0x2e) {
-      const end = this.#digits(at + 1);
-      if (end === at + 1) return MALFORMED;
-      at = end;
-    }
-    if (this.#bytes[at] === 0x65 || this.#bytes[at] === 0x45) {
-      const sign = this.#bytes[at + 1];
-      const digits = sign === 0x2b || sign === MINUS ? at + 2 : at + 1;
-      const end = this.#digits(digits);
-      if (end === digits) return MALFORMED;
-      at = end;
-    }
-    return at;
-  }
-
-  #digits(start: number): number {
-    let at = start;
-    while (isDigit(this.#bytes[at])) at += 1;
-    return at;
+  /** A number or a literal. Nearly all are plain integers, which need no string. */
+  #scalar(start: number): number {
+    const bytes = this.#bytes;
+    let end = start;
+    let isDigits = true;
+    for (; end < bytes.length && IN_SCALAR.has(bytes[end]); end++) isDigits &&= isDigit(bytes[end]);
+    if (end === start) return MALFORMED;
+    const isInteger = isDigits && (bytes[start] !== 0x30 || end === start + 1);
+    return isInteger || SCALAR.test(DECODER.decode(this.part(start, end))) ? end : MALFORMED;
   }
 }
 
@@ -256,6 +227,11 @@ export class NameTable<Name extends string> {
       if (n === length) return name;
     }
     return this.#findEscaped(bytes, start, end);
+  }
+
+  /** The same for any value that the scanner has read. */
+  findValue(bytes: Buffer, start: number, end: number): Name | undefined {
+    return end !== MALFORMED && bytes[start] === QUOTE ? this.find(bytes, start + 1, end - 1) : undefined;
   }
 
   #findEscaped(bytes: Buffer, start: number, end: number): Name | undefined {

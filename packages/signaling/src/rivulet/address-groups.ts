@@ -25,15 +25,15 @@ interface Counted extends Placement {
 }
 
 /** The members of one swarm at one address. Seeders join its group, but are no reason for one. */
-interface Tally {
-  members: number;
-  viewers: number;
-  grouped: number;
-  stranded: number;
+class Tally {
+  members = 0;
+  viewers = 0;
+  grouped = 0;
+  stranded = 0;
   /** Those that are not stranded and accept connections, with seeders. */
-  listable: number;
+  listable = 0;
   /** Those in neither state that are connected to this process. */
-  waiting: number;
+  waiting = 0;
 }
 
 /** Counts a swarm's members by public address, to find the offices among them. */
@@ -42,14 +42,7 @@ export class AddressCensus {
 
   count({ address, siteGroup, isStranded, isSeeder, isFull, home }: Counted, change: 1 | -1): void {
     if (!address || (siteGroup !== undefined && !isAddressGroup(siteGroup))) return;
-    const tally = this.#tallies.get(address) ?? {
-      members: 0,
-      viewers: 0,
-      grouped: 0,
-      stranded: 0,
-      listable: 0,
-      waiting: 0,
-    };
+    const tally = this.#tallies.get(address) ?? new Tally();
     tally.members += change;
     if (!isSeeder) tally.viewers += change;
     if (!isStranded && !isFull) tally.listable += change;

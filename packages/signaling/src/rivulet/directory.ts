@@ -1,23 +1,25 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   ADDRESS_GROUP,
   type AnnounceMessage,
   type ContentId,
   type PeerId,
   type PeerListing,
-  type SignalErrorCode,
 } from "@rivulet/sdk/protocol";
-import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
 import { DEFAULTS } from "../config/assemble.ts";
 import type { SignalingOptions } from "../config/options.ts";
+import { ListMap } from "../maps.ts";
+import type { Refusal } from "../outgoing.ts";
 import { type ClusterPort, type Entry, NO_CLUSTER, type ProcessId, SWARM_PREFIX } from "../ports.ts";
+import { type SwarmLimits, SwarmTable } from "../swarm-table.ts";
 import { addressGroupOf, isAddressGroup, type Placement } from "./address-groups.ts";
-import { type Gate, isSameGate } from "./gate.ts";
+import type { Gate } from "./gate.ts";
 import { formatMember, hasNews, parseMember } from "./member-entry.ts";
 import { isCandidate, isNear, type PeerChoice, playsFor } from "./peer-selection.ts";
 import { type Member, parseCoverage, Swarm } from "./swarm.ts";
 
-export type DirectoryLimits = SwarmBudgetOptions &
-  Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer" | "maxPeersPerReply"> &
+export type DirectoryLimits = SwarmLimits &
+  Pick<SignalingOptions, "maxPeersPerReply"> &
   Partial<Pick<SignalingOptions, "minAddressGroup">>;
 
 /** The peer that announces, as the server knows it. */
@@ -45,7 +47,7 @@ export interface Listing {
 
 type AnnounceResult =
   | ({ readonly outcome: "listed" } & Listing)
-  | { readonly outcome: "refused"; readonly code: SignalErrorCode; readonly message: string };
+  | ({ readonly outcome: "refused" } & Refusal);
 
 /** File swarms are refused beyond this share of each limit on swarms, so that they never crowd out a manifest. */
 const FILE_SHARE = 1 / 2;
@@ -53,14 +55,13 @@ const FILE_SHARE = 1 / 2;
 /** Any client can claim to be a seeder, so only this many of a site group's are listed first. */
 const MAX_FIRST_SEEDERS = 2;
 
-/** Who is in which swarm. A swarm exists exactly as long as a member of it is connected to this process. */
+/** Who is in which swarm. */
 export class Directory {
   readonly #limits: DirectoryLimits;
   readonly #choose: PeerChoice;
   readonly #cluster: ClusterPort;
-  readonly #swarms = new Map<ContentId, Swarm>();
-  readonly #budget: SwarmBudget;
-  readonly #contentsOf = new Map<PeerId, readonly ContentId[]>();
+  readonly #swarms: SwarmTable<ContentId, Swarm>;
+  readonly #contentsOf = new ListMap<PeerId, ContentId>();
   #members = 0;
   /** Called when a swarm has grown or shrunk past a size at which the standing of members changes. */
   onThreshold: (content: ContentId, change: "grown" | "shrunk") => void = () => {};
@@ -69,7 +70,7 @@ export class Directory {
 
   constructor(limits: DirectoryLimits, choose: PeerChoice, cluster: ClusterPort = NO_CLUSTER) {
     this.#limits = limits;
-    this.#budget = new SwarmBudget(limits);
+    this.#swarms = new SwarmTable(limits, cluster);
     this.#choose = choose;
     this.#cluster = cluster;
   }
@@ -90,18 +91,23 @@ export class Directory {
 
   /** Joins a swarm or updates a member, and chooses peers for the response. */
   announce(announcer: Announcer, message: Omit<AnnounceMessage, "type">, now: number): AnnounceResult {
-    const { peer, group, isSuperPeer, isSeeder, gate } = announcer;
+    const { peer, address, group, isSuperPeer, isSeeder, gate } = announcer;
     const { content, want, complete, have, free, title, nat, playing } = message;
-    const refusal = this.#refusal(announcer, message);
-    if (refusal) return refusal;
-    const swarm = this.#swarms.get(content) ?? this.#create(content, announcer.address);
+    const found = this.#swarms.get(content);
+    // The limits are for new members: one that is in the swarm already may always announce again.
+    if (!found?.get(peer)) {
+      const client = { address, held: this.contentsOf(peer).length };
+      const refusal = this.#swarms.refusal(client, found?.localSize, message.file ? FILE_SHARE : 1);
+      if (refusal) return { outcome: "refused", ...refusal };
+    }
+    const swarm = found ?? this.#swarms.open(content, SWARM_PREFIX.rivulet + content, new Swarm(address));
     const { siteGroup, isStranded } = this.#place(announcer, message, now);
     const known = swarm.get(peer);
     const wasHere = known !== undefined && known.home === undefined;
     const member: Member = {
       peer,
       group,
-      address: announcer.isUngrouped ? undefined : announcer.address || undefined,
+      address: announcer.isUngrouped ? undefined : address || undefined,
       siteGroup,
       isStranded,
       isSuperPeer,
@@ -125,7 +131,7 @@ export class Directory {
     this.#put(content, swarm, member);
     if (!wasHere) {
       this.#members += 1;
-      this.#contentsOf.set(peer, [...(this.#contentsOf.get(peer) ?? []), content]);
+      this.#contentsOf.add(peer, content);
     }
     if (!known || hasNews(known, member)) this.#publish(content, member, now);
     this.#groupByAddress(swarm, member, now);
@@ -219,7 +225,9 @@ export class Directory {
 
   /** Changes the gate of a peer that is connected here, in all its swarms. */
   setGate(peer: PeerId, gate: Gate | undefined, now: number): void {
-    this.#change(peer, now, (known) => (isSameGate(known.gate, gate) ? undefined : { ...known, gate }));
+    this.#change(peer, now, (known) =>
+      isDeepStrictEqual(known.gate, gate) ? undefined : { ...known, gate },
+    );
   }
 
   #change(peer: PeerId, now: number, changed: (known: Member) => Member | undefined): void {
@@ -255,57 +263,25 @@ export class Directory {
     if (isTooFew || swarm.size === 1) this.onThreshold(content, "shrunk");
   }
 
-  /** The limits are for new members: one that is in the swarm already may always announce again. */
-  #refusal(
-    { peer, address }: Announcer,
-    { content, file }: Pick<AnnounceMessage, "content" | "file">,
-  ): AnnounceResult | undefined {
-    const swarm = this.#swarms.get(content);
-    if (swarm?.get(peer)) return undefined;
-    const { maxMembersPerRoom, maxRoomsPerPeer } = this.#limits;
-    const share = file ? FILE_SHARE : 1;
-    if ((this.#contentsOf.get(peer)?.length ?? 0) >= maxRoomsPerPeer * share) {
-      return refused("too-many-rooms", `A peer may join at most ${maxRoomsPerPeer} swarms; leave one first.`);
-    }
-    if (swarm && swarm.localSize >= maxMembersPerRoom) {
-      return refused("room-full", `This swarm is full (${maxMembersPerRoom} members); try again later.`);
-    }
-    const overBudget = swarm ? undefined : this.#budget.refusal(address, share);
-    return overBudget === undefined ? undefined : refused("too-many-rooms", overBudget);
-  }
-
-  #create(content: ContentId, address: string): Swarm {
-    const swarm = new Swarm(address);
-    this.#swarms.set(content, swarm);
-    this.#budget.opened(address);
-    this.#cluster.opened(SWARM_PREFIX.rivulet + content);
-    return swarm;
-  }
-
   leave(peer: PeerId, content: ContentId): void {
     const swarm = this.#swarms.get(content);
     const member = swarm?.get(peer);
     if (!swarm || !member || member.home !== undefined) return;
     this.#remove(content, swarm, member);
     this.#members -= 1;
-    const contents = this.#contentsOf.get(peer)?.filter((other) => other !== content) ?? [];
-    if (contents.length === 0) this.#contentsOf.delete(peer);
-    else this.#contentsOf.set(peer, contents);
+    this.#contentsOf.remove(peer, content);
     if (!member.isLocalOnly) this.#cluster.gone(SWARM_PREFIX.rivulet + content, peer);
-    if (swarm.localSize > 0) return;
-    this.#swarms.delete(content);
-    this.#budget.closed(swarm.openedBy);
-    this.#cluster.emptied(SWARM_PREFIX.rivulet + content);
+    this.#swarms.closeIfEmpty(content, SWARM_PREFIX.rivulet + content);
   }
 
   /** Leaves every swarm. */
   forget(peer: PeerId): void {
-    for (const content of this.#contentsOf.get(peer) ?? []) this.leave(peer, content);
+    for (const content of this.#contentsOf.of(peer)) this.leave(peer, content);
   }
 
   /** The swarms of a peer that is connected here. */
   contentsOf(peer: PeerId): readonly ContentId[] {
-    return this.#contentsOf.get(peer) ?? [];
+    return this.#contentsOf.of(peer);
   }
 
   /** A member, whichever process it is connected to. */
@@ -377,8 +353,4 @@ function firstSeeders({ seeders }: Swarm, asker: Member): Member[] {
     .filter((seeder) => seeder === asker || seeder.free !== 0)
     .sort((a, b) => Number(b.isSuperPeer) - Number(a.isSuperPeer) || a.since - b.since)
     .slice(0, MAX_FIRST_SEEDERS);
-}
-
-function refused(code: SignalErrorCode, message: string): AnnounceResult {
-  return { outcome: "refused", code, message };
 }

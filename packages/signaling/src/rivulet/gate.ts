@@ -31,10 +31,6 @@ function lotOf(peer: PeerId): number {
   return (100 * Number.parseInt(peer.slice(0, 8), 16)) / 2 ** 32;
 }
 
-export function isSameGate(a: Gate | undefined, b: Gate | undefined): boolean {
-  return a?.site === b?.site && a?.minViewers === b?.minViewers && a?.isBarred === b?.isBarred;
-}
-
 const BARRED: Gate = { site: "", minViewers: 0, isBarred: true };
 
 /** A gate as another process sent it. One that cannot be read is still a restriction. */
@@ -43,15 +39,4 @@ export function parseGate(value: unknown): Gate | undefined {
   const { site, minViewers, isBarred }: Record<string, unknown> = { ...Object(value) };
   const isValid = typeof site === "string" && typeof minViewers === "number" && typeof isBarred === "boolean";
   return isValid ? { site, minViewers, isBarred } : BARRED;
-}
-
-export function isSamePolicy(a: SitePolicy, b: SitePolicy): boolean {
-  return (
-    a.mode === b.mode &&
-    a.sharePercent === b.sharePercent &&
-    a.controlPercent === b.controlPercent &&
-    a.uploads === b.uploads &&
-    a.minViewers === b.minViewers &&
-    a.bySiteGroup === b.bySiteGroup
-  );
 }

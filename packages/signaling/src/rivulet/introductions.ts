@@ -124,41 +124,11 @@ export function introductionOf({ to, content, dial, signal }: IntroduceMessage):
   return { to, content, dial, rest, step: stepOf(signal) };
 }
 
-/*
- * How the SDK writes an introduction:
- *
- *   {"type":"introduce","to":"<32>","content":"<64>","dial":"<16>","signal":{…}}
- */
-const TO = fieldAt(0, `{"type":"introduce","to":"`, 32);
-const CONTENT = fieldAt(TO.end, `","content":"`, 64);
-const DIAL = fieldAt(CONTENT.end, `","dial":"`, 16);
-const SIGNAL = fieldAt(DIAL.end, `","signal":`, 0);
+/** How the SDK begins an introduction. The signal and a closing brace follow. */
+const HEAD = /^\{"type":"introduce","to":"(.{32})","content":"(.{64})","dial":"([0-9a-f]{16})","signal":$/s;
+const TO_END = '{"type":"introduce","to":"'.length + 32;
+const SIGNAL_START = TO_END + '","content":"","dial":"","signal":'.length + 64 + 16;
 const CLOSE_BRACE = 0x7d;
-
-/** Where a value is, and the bytes before it. */
-interface Field {
-  readonly before: Uint8Array;
-  readonly start: number;
-  readonly end: number;
-}
-
-function fieldAt(at: number, before: string, length: number): Field {
-  return { before: wireBytes(before), start: at + before.length, end: at + before.length + length };
-}
-
-function has(bytes: Uint8Array, { before, start }: Field): boolean {
-  const at = start - before.length;
-  for (let n = 0; n < before.length; n++) if (bytes[at + n] !== before[n]) return false;
-  return true;
-}
-
-function isLowerHex(bytes: Uint8Array, { start, end }: Field): boolean {
-  for (let at = start; at < end; at++) {
-    const byte = bytes[at] ?? 0;
-    if (!(byte >= 0x30 && byte <= 0x39) && !(byte >= 0x61 && byte <= 0x66)) return false;
-  }
-  return true;
-}
 
 type Context = "signal" | "within";
 
@@ -173,21 +143,14 @@ const STEPS = new NameTable(["offer", "answer", "candidate"]);
  */
 export function scanIntroduction(bytes: Buffer): Introduction | undefined {
   const signalEnd = bytes.length - 1;
-  const signalBytes = signalEnd - SIGNAL.start;
+  const signalBytes = signalEnd - SIGNAL_START;
   if (signalBytes <= 0 || signalBytes > MAX_SIGNAL_BYTES || bytes[signalEnd] !== CLOSE_BRACE)
     return undefined;
-  const isLaidOut = has(bytes, TO) && has(bytes, CONTENT) && has(bytes, DIAL) && has(bytes, SIGNAL);
-  if (!isLaidOut || !isLowerHex(bytes, DIAL)) return undefined;
+  const [, to, content, dial] = HEAD.exec(bytes.toString("latin1", 0, SIGNAL_START)) ?? [];
+  if (!to || !content || !dial) return undefined;
   const signal = new SignalScan(bytes);
-  if (signal.scanner.object(SIGNAL.start, "signal", 1) !== signalEnd) return undefined;
-  const head = bytes.toString("latin1", 0, DIAL.end);
-  return {
-    to: head.slice(TO.start, TO.end),
-    content: head.slice(CONTENT.start, CONTENT.end),
-    dial: head.slice(DIAL.start, DIAL.end),
-    rest: signal.scanner.part(TO.end, bytes.length),
-    step: signal.step,
-  };
+  if (signal.scanner.object(SIGNAL_START, "signal", 1) !== signalEnd) return undefined;
+  return { to, content, dial, rest: signal.scanner.part(TO_END, bytes.length), step: signal.step };
 }
 
 /** Checks a signal's names and depth, and finds its type. */
@@ -205,22 +168,13 @@ class SignalScan implements JsonVisitor<Context> {
     const { nameStart, nameEnd } = this.scanner;
     if (POISONED.find(this.#bytes, nameStart, nameEnd) !== undefined) return MALFORMED;
     const isType = context === "signal" && TYPE.find(this.#bytes, nameStart, nameEnd) !== undefined;
-    const end = this.#value(start, depth);
-    if (isType && end !== MALFORMED) this.step = this.#stepOf(start, end);
+    const end = this.item(context, start, depth);
+    if (isType) this.step = STEPS.findValue(this.#bytes, start, end) ?? "other";
     return end;
   }
 
-  item(_context: Context, start: number, depth: number): number {
-    return this.#value(start, depth);
-  }
-
-  #stepOf(start: number, end: number): IntroductionStep {
-    if (!this.scanner.isString(start)) return "other";
-    return STEPS.find(this.#bytes, start + 1, end - 1) ?? "other";
-  }
-
   /** A value within the signal, which itself is the first of `MAX_SIGNAL_DEPTH` levels. */
-  #value(start: number, depth: number): number {
+  item(_context: Context, start: number, depth: number): number {
     const isObject = this.scanner.isObject(start);
     if (!isObject && !this.scanner.isArray(start)) return this.scanner.skip(start, depth);
     if (depth > MAX_SIGNAL_DEPTH) return MALFORMED;

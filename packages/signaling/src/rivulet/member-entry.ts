@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
 import { decodePlaying, parseNatKind, parsePeerId } from "@rivulet/sdk/protocol";
 import { ifValid } from "../json/read.ts";
 import type { Entry, ProcessId } from "../ports.ts";
-import { isSameGate, parseGate } from "./gate.ts";
+import { parseGate } from "./gate.ts";
 import { formatCoverage, type Member, parseCoverage } from "./swarm.ts";
 
 /** Whether anything has changed that other processes have to know. */
@@ -14,11 +15,9 @@ export function hasNews(before: Member, after: Member): boolean {
     before.complete !== after.complete ||
     before.free !== after.free ||
     before.nat !== after.nat ||
-    before.playing?.track !== after.playing?.track ||
-    before.playing?.segment !== after.playing?.segment ||
-    before.have?.high !== after.have?.high ||
-    before.have?.low !== after.have?.low ||
-    !isSameGate(before.gate, after.gate)
+    !isDeepStrictEqual(before.playing, after.playing) ||
+    !isDeepStrictEqual(before.have, after.have) ||
+    !isDeepStrictEqual(before.gate, after.gate)
   );
 }
 

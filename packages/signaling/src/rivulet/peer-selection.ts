@@ -1,4 +1,4 @@
-import { directRoute, minute, type PeerId, type Random } from "@rivulet/sdk/protocol";
+import { directRoute, minute, type Random } from "@rivulet/sdk/protocol";
 import { randomOrder } from "../random-set.ts";
 import { gain, type Member, type Swarm } from "./swarm.ts";
 
@@ -40,10 +40,10 @@ export function rankedPeers({
     const byChance = firstOf(candidates(swarm, member, random), Math.ceil(want * randomShare)).filter(
       isReachable,
     );
-    const taken = peersOf(byChance);
+    const taken = new Set(byChance);
     const size = Math.max(LEAST_SAMPLE, SAMPLE_FACTOR * want);
     const ranked = sampled(swarm, { asker: member, size, random })
-      .filter((other) => !taken.has(other.peer) && isReachable(other))
+      .filter((other) => !taken.has(other) && isReachable(other))
       .map((other) => ({ other, worth: worthOf(other, member, now) }))
       .sort((a, b) => b.worth - a.worth)
       .map(({ other }) => other);
@@ -70,9 +70,9 @@ function sampled(
       if (near.length >= size / 2) break;
     }
   }
-  const known = peersOf(near);
+  const known = new Set(near);
   const far = firstOf(candidates(swarm, asker, random), size - near.length);
-  return [...near, ...far.filter((other) => !known.has(other.peer))];
+  return [...near, ...far.filter((other) => !known.has(other))];
 }
 
 /** More free connections than this make a peer no better. */
@@ -156,10 +156,4 @@ function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
     }
   }
   return first;
-}
-
-function peersOf(members: readonly Member[]): Set<PeerId> {
-  const peers = new Set<PeerId>();
-  for (const { peer } of members) peers.add(peer);
-  return peers;
 }

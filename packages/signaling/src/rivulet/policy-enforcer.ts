@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   type ContentId,
   type HelloMessage,
@@ -10,7 +11,7 @@ import type { Caller } from "../admission/permissions.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
 import type { ProtocolParts } from "../service.ts";
 import type { Directory } from "./directory.ts";
-import { type Gate, gateOf, isSamePolicy, type Page } from "./gate.ts";
+import { type Gate, gateOf, type Page } from "./gate.ts";
 import { kindOf } from "./sessions.ts";
 
 /** The time between two calls of `step` while there is work. */
@@ -159,7 +160,7 @@ export class PolicyEnforcer {
         return;
       }
       const policy = this.#policyOf(page.caller);
-      if (isSamePolicy(policy, page.policy)) continue;
+      if (isDeepStrictEqual(policy, page.policy)) continue;
       page.policy = policy;
       page.gate = gateOf(page, policy);
       directory.setGate(page.peer, page.gate, now);
@@ -188,7 +189,7 @@ export class PolicyEnforcer {
   #tell(page: OpenPage, now: number): Outgoing[] {
     const { directory, options } = this.#parts;
     const { peer, connection, policy, followsPolicy } = page;
-    const isNew = followsPolicy && !isSamePolicy(policy, page.told);
+    const isNew = followsPolicy && !isDeepStrictEqual(policy, page.told);
     const outgoing = isNew ? send(connection, { type: "policy", policy }) : [];
     page.told = policy;
     this.#due.delete(page);

@@ -1,3 +1,4 @@
+import { CountMap } from "../maps.ts";
 import type { ProcessId } from "../ports.ts";
 import type { Gate } from "./gate.ts";
 
@@ -21,7 +22,7 @@ interface Sampled {
  */
 export class ReplicatedSample {
   /** By `kindOf`. */
-  readonly #sizes = new Map<string, number>();
+  readonly #sizes = new CountMap();
 
   /** Whether a member here is replicated from now on. `known`: what the swarm had of it. Nobody leaves the sample. */
   admits(member: Sampled, known: Sampled | undefined): boolean {
@@ -30,15 +31,12 @@ export class ReplicatedSample {
     if (member.siteGroup !== undefined || member.isSuperPeer) return true;
     // Every process must see that `minViewers` is reached.
     const limit = member.isSeeder ? SEEDER_SAMPLE_SIZE : Math.max(SAMPLE_SIZE, member.gate?.minViewers ?? 0);
-    return (this.#sizes.get(kindOf(member)) ?? 0) < limit;
+    return this.#sizes.of(kindOf(member)) < limit;
   }
 
   count(member: Sampled, change: 1 | -1): void {
     if (member.home !== undefined || member.isLocalOnly || member.siteGroup !== undefined) return;
-    const kind = kindOf(member);
-    const size = (this.#sizes.get(kind) ?? 0) + change;
-    if (size > 0) this.#sizes.set(kind, size);
-    else this.#sizes.delete(kind);
+    this.#sizes.add(kindOf(member), change);
   }
 }
 

@@ -1,4 +1,5 @@
 import type { NatKind, PeerId, Playing, Random, Title } from "@rivulet/sdk/protocol";
+import { CountMap, ensure } from "../maps.ts";
 import type { ProcessId } from "../ports.ts";
 import { RandomSet, randomOrder } from "../random-set.ts";
 import { AddressCensus, type Placement } from "./address-groups.ts";
@@ -40,7 +41,7 @@ export interface Member extends Placement {
   told?: Standing | undefined;
   /** For the swarm's `RandomSet`. */
   position: number;
-  /** For the `Group`. */
+  /** For that of its `group`. */
   positionInGroup: number;
 }
 
@@ -49,16 +50,6 @@ export interface Member extends Placement {
  * reports whether there would have been a peer.
  */
 export type Standing = "open" | "few" | "alone" | "barred";
-
-class Group extends RandomSet<Member> {
-  protected override positionOf(member: Member): number {
-    return member.positionInGroup;
-  }
-
-  protected override setPosition(member: Member, position: number): void {
-    member.positionInGroup = position;
-  }
-}
 
 /**
  * The members of one swarm, which can be drawn at random from all, or from one group of nearby ones. Members of a site
@@ -70,9 +61,9 @@ export class Swarm {
   readonly #members = new Map<string, Member>();
   readonly #incomplete = new RandomSet<Member>();
   readonly #complete = new RandomSet<Member>();
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new Map<string, RandomSet<Member, "positionInGroup">>();
   /** The members with a gate, by site. */
-  #viewers: Map<string, number> | undefined;
+  #viewers: CountMap | undefined;
   #siteGroups: Map<string, Swarm> | undefined;
   /** In a site group's swarm: the one that it is a part of, and its own seeders. */
   readonly #part: { readonly whole: Swarm; readonly seeders: Set<Member> } | undefined;
@@ -185,16 +176,12 @@ export class Swarm {
     if (member.gate?.isBarred) return;
     if (!this.#part && member.siteGroup !== undefined) {
       this.#siteGroups ??= new Map();
-      const part = this.#siteGroups.get(member.siteGroup) ?? new Swarm(this.openedBy, this);
-      this.#siteGroups.set(member.siteGroup, part);
-      part.put(member);
+      ensure(this.#siteGroups, member.siteGroup, () => new Swarm(this.openedBy, this)).put(member);
       return;
     }
     if (member.isSeeder) this.#part?.seeders.add(member);
     this.#setOf(member).add(member);
-    const group = this.#groups.get(member.group) ?? new Group();
-    this.#groups.set(member.group, group);
-    group.add(member);
+    ensure(this.#groups, member.group, () => new RandomSet("positionInGroup")).add(member);
   }
 
   remove(peer: PeerId): boolean {
@@ -223,10 +210,8 @@ export class Swarm {
     this.addresses.count(member, change);
     this.sample.count(member, change);
     if (!gate) return;
-    const viewers = this.viewersOf(gate) + change;
-    this.#viewers ??= new Map();
-    if (viewers > 0) this.#viewers.set(gate.site, viewers);
-    else this.#viewers.delete(gate.site);
+    this.#viewers ??= new CountMap();
+    this.#viewers.add(gate.site, change);
   }
 
   #setOf({ complete }: Member): RandomSet<Member> {

@@ -27,6 +27,10 @@ interface TrackerParts extends ProtocolParts {
 const INTERVALS_TO_EXPIRE = 2.5;
 /** libtorrent announces every five minutes, however often it is asked to (its `min_announce_interval`). */
 const SOONEST_EXPIRY_MS = 6 * minute;
+const NOT_ALLOWED: Refusal = {
+  code: "content-not-allowed",
+  message: "The token does not allow this info hash.",
+};
 
 /** The WebTorrent tracker protocol over WebSocket. See docs/signaling/webtorrent.md. */
 export class WebTorrentHandler implements ProtocolHandler {
@@ -59,7 +63,8 @@ export class WebTorrentHandler implements ProtocolHandler {
     const { message } = read;
     switch (message.type) {
       case "announce":
-        if (!isAllowed(caller, message.infoHash)) return this.#notAllowed(connection, message.infoHash);
+        if (!isAllowed(caller, message.infoHash))
+          return this.#refuse(connection, { ...NOT_ALLOWED, infoHash: message.infoHash });
         return this.#announce(connection, message, now);
       case "answer":
         return this.#answer(connection, message, now);
@@ -88,10 +93,7 @@ export class WebTorrentHandler implements ProtocolHandler {
       held: identities.held(connection),
       now,
     });
-    if (joined.outcome === "refused") {
-      const { code, message: text } = joined;
-      return this.#refuse(connection, { code, message: text, infoHash });
-    }
+    if ("code" in joined) return this.#refuse(connection, { ...joined, infoHash });
     const { swarm, member } = joined;
     if (message.event === "completed" && wasSeeder === false) swarm.downloaded += 1;
     counts.webtorrent.announces += 1;
@@ -126,18 +128,18 @@ export class WebTorrentHandler implements ProtocolHandler {
 
   #answer(connection: ConnectionId, message: AnswerMessage, now: number): Outgoing[] {
     const identity = this.#parts.identities.on(connection, message.peerId);
-    if (!identity) {
-      const text = "This connection has not announced that peer id.";
-      const { infoHash } = message;
-      return this.#refuse(connection, { code: "not-a-member", message: text, infoHash });
-    }
-    const result = this.#parts.offers.answer(identity, message, now);
-    return "refusal" in result ? this.#refuse(connection, result.refusal) : result.outgoing;
+    const outgoing = identity && this.#parts.offers.answer(identity, message, now);
+    if (outgoing) return outgoing;
+    const refusal: Refusal = identity
+      ? { code: "unknown-peer", message: "No pending offer matches this answer." }
+      : { code: "not-a-member", message: "This connection has not announced that peer id." };
+    return this.#refuse(connection, { ...refusal, infoHash: message.infoHash });
   }
 
   #scrape(connection: ConnectionId, caller: Caller, { infoHashes }: ScrapeMessage): Outgoing[] {
     const foreign = infoHashes.find((infoHash) => !isAllowed(caller, infoHash));
-    if (foreign !== undefined) return this.#notAllowed(connection, foreign, "scrape");
+    if (foreign !== undefined)
+      return this.#refuse(connection, { ...NOT_ALLOWED, action: "scrape", infoHash: foreign });
     const files = infoHashes.map((infoHash) => ({ infoHash, swarm: this.#parts.swarms.get(infoHash) }));
     return [sending(connection, scrapeReply(files, this.#intervalSeconds))];
   }
@@ -172,15 +174,6 @@ export class WebTorrentHandler implements ProtocolHandler {
     for (const { memberships } of this.#parts.identities.of(connection))
       for (const [infoHash] of memberships.entries) return infoHash;
     return undefined;
-  }
-
-  #notAllowed(
-    connection: ConnectionId,
-    infoHash: BinaryId,
-    action: "announce" | "scrape" = "announce",
-  ): Outgoing[] {
-    const message = "The token does not allow this info hash.";
-    return this.#refuse(connection, { code: "content-not-allowed", message, action, infoHash });
   }
 
   /** Refuses a message, and counts it. */

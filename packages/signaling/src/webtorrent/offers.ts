@@ -1,13 +1,7 @@
 import { asWireText, joined, type Outgoing, type WireMessage } from "../outgoing.ts";
 import type { Entry, ProcessId } from "../ports.ts";
 import type { ProtocolParts } from "../service.ts";
-import {
-  type AnnounceMessage,
-  type AnswerMessage,
-  type BinaryId,
-  isBinaryId,
-  type TrackerRefusal,
-} from "./messages.ts";
+import { type AnnounceMessage, type AnswerMessage, type BinaryId, isBinaryId } from "./messages.ts";
 import { idHash } from "./parse.ts";
 import type { Identities, Identity } from "./peers.ts";
 import type { MemberLocation, Swarm, SwarmMember } from "./swarm.ts";
@@ -66,36 +60,20 @@ export class OfferCarrier {
     }
   }
 
-  /** Passes on one answer for each offer, from the peer that received it to the one that made it. */
-  answer(
-    identity: Identity,
-    message: AnswerMessage,
-    now: number,
-  ): { readonly outgoing: Outgoing[] } | { readonly refusal: TrackerRefusal } {
-    const { infoHash, toPeerId, offerId, answer, offerIdText } = message;
+  /** Passes on one answer for each offer, from the peer that received it to the one that made it. Undefined without such an offer. */
+  answer(identity: Identity, message: AnswerMessage, now: number): Outgoing[] | undefined {
+    const { infoHash, toPeerId, offerId } = message;
     const { swarms, cluster } = this.#parts;
     // Even when the swarm is gone, or the peer has left it, offers that it received can still be answered.
     const swarm = swarms.get(infoHash);
-    const parts = {
-      infoHash: swarm?.text ?? idText(infoHash),
-      peerId: identity.peerText,
-      answer,
-      offerId: offerIdText,
-    };
-    const text = answerText(parts);
+    const text = answerText(swarm?.text ?? idText(infoHash), identity.peerText, message);
     const location = { kind: "here", number: identity.number } as const;
     const delivery = this.#toOfferer({ toPeerId, offerId, from: location, text, now });
-    if (delivery) return { outgoing: [delivery] };
+    if (delivery) return [delivery];
     const homes = swarm?.homesOf(toPeerId) ?? [];
     const payload = { kind: "answer", from: identity.number, toPeerId, offerId, text: joined(text) };
     const carried = [...homes].filter((home) => cluster.carry(home, payload));
-    if (carried.length > 0) return { outgoing: [] };
-    const refusal = {
-      code: "unknown-peer",
-      message: "No pending offer matches this answer.",
-      infoHash,
-    } as const;
-    return { refusal };
+    return carried.length > 0 ? [] : undefined;
   }
 
   /** A payload from another process (`ClusterPort.carry`). The members that it names may have left. */

@@ -57,21 +57,10 @@ function readAnnounce(fields: MessageFields): Read<AnnounceMessage | AnswerMessa
   if (event === undefined) return refused("malformed", `"event" has an unknown value.`, about);
   const { offers } = fields;
   if (!offers) return refused("malformed", `"offers" must be a list of {offer, offer_id}.`, about);
-  return {
-    message: {
-      type: "announce",
-      infoHash,
-      peerId,
-      event,
-      isSeeder: hasNothingLeft(fields.value(fields.left)),
-      offers,
-    },
-  };
-}
-
-/** WebTorrent sends null before it knows the length. */
-function hasNothingLeft(left: unknown): boolean | undefined {
-  return left === undefined || left === null ? undefined : left === 0 || left === "0";
+  const left = fields.value(fields.left);
+  // WebTorrent sends null before it knows the length.
+  const isSeeder = left === undefined || left === null ? undefined : left === 0 || left === "0";
+  return { message: { type: "announce", infoHash, peerId, event, isSeeder, offers } };
 }
 
 function readAnswer(
@@ -202,7 +191,7 @@ class MessageFields implements JsonVisitor<Context> {
     if (name === "offers") return this.#readOffers(start, depth);
     const end = this.#scanner.skip(start, depth);
     if (name === "answer") this.answer = this.#textUnlessNull(start, end);
-    else if (name === "action") this.action = this.#actionIn(start, end);
+    else if (name === "action") this.action = ACTIONS.findValue(this.#bytes, start, end);
     else if (name === "info_hash") this.infoHash = { start, end };
     else if (name === "peer_id") this.peerId = { start, end };
     else if (name === "to_peer_id") this.toPeerId = { start, end };
@@ -210,11 +199,6 @@ class MessageFields implements JsonVisitor<Context> {
     else if (name === "event") this.event = { start, end };
     else if (name === "left") this.left = { start, end };
     return end;
-  }
-
-  #actionIn(start: number, end: number): MessageFields["action"] {
-    if (end === MALFORMED || !this.#scanner.isString(start)) return undefined;
-    return ACTIONS.find(this.#bytes, start + 1, end - 1);
   }
 
   #readOffers(start: number, depth: number): number {

@@ -1,4 +1,5 @@
 import type { Random } from "@rivulet/sdk/protocol";
+import { ListMap } from "../maps.ts";
 import type { WireText } from "../outgoing.ts";
 import type { ProcessId } from "../ports.ts";
 import { RandomSet } from "../random-set.ts";
@@ -31,7 +32,7 @@ export class Swarm {
   /** Members that are connected to other processes, by process and number. */
   readonly #elsewhere = new Map<string, SwarmMember>();
   /** The same by peer id, so that an answer finds its way without a search. Most swarms never need it. */
-  #elsewhereById: Map<BinaryId, readonly SwarmMember[]> | undefined;
+  #elsewhereById: ListMap<BinaryId, SwarmMember> | undefined;
   /** How many members have reported a completed download since the swarm was created. */
   downloaded = 0;
 
@@ -86,17 +87,15 @@ export class Swarm {
     this.#setOf(member).add(member);
     if (member.location.kind === "here") return;
     this.#elsewhere.set(locationKey(member.location), member);
-    this.#elsewhereById ??= new Map();
-    this.#elsewhereById.set(member.peerId, [...(this.#elsewhereById.get(member.peerId) ?? []), member]);
+    this.#elsewhereById ??= new ListMap();
+    this.#elsewhereById.add(member.peerId, member);
   }
 
   remove(member: SwarmMember): void {
     this.#setOf(member).delete(member);
     if (member.location.kind === "here") return;
     this.#elsewhere.delete(locationKey(member.location));
-    const others = this.#elsewhereById?.get(member.peerId)?.filter((other) => other !== member) ?? [];
-    if (others.length > 0) this.#elsewhereById?.set(member.peerId, others);
-    else this.#elsewhereById?.delete(member.peerId);
+    this.#elsewhereById?.remove(member.peerId, member);
   }
 
   /**

@@ -1,13 +1,10 @@
-import type { SignalErrorCode } from "@rivulet/sdk/protocol";
-import { SwarmBudget, type SwarmBudgetOptions } from "../admission/rate-limits.ts";
-import type { SignalingOptions } from "../config/options.ts";
+import type { Refusal } from "../outgoing.ts";
 import { type ClusterPort, type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
+import { type SwarmLimits, SwarmTable } from "../swarm-table.ts";
 import { type BinaryId, bytesOfHex, hexOf, isBinaryId } from "./messages.ts";
 import type { Identity } from "./peers.ts";
 import { Swarm, type SwarmMember } from "./swarm.ts";
 import { idText } from "./write.ts";
-
-type SwarmLimits = SwarmBudgetOptions & Pick<SignalingOptions, "maxMembersPerRoom" | "maxRoomsPerPeer">;
 
 interface Joining {
   readonly infoHash: BinaryId;
@@ -17,21 +14,18 @@ interface Joining {
   readonly now: number;
 }
 
-type Joined =
-  | { readonly outcome: "joined"; readonly swarm: Swarm; readonly member: SwarmMember }
-  | { readonly outcome: "refused"; readonly code: SignalErrorCode; readonly message: string };
+type Joined = { readonly swarm: Swarm; readonly member: SwarmMember } | Refusal;
 
-/** Who is in which swarm. A swarm exists exactly as long as a member of it is connected to this process. */
+/** Who is in which swarm. */
 export class Swarms {
   readonly #limits: SwarmLimits;
   readonly #cluster: ClusterPort;
-  readonly #budget: SwarmBudget;
-  readonly #swarms = new Map<BinaryId, Swarm>();
+  readonly #swarms: SwarmTable<BinaryId, Swarm>;
   #members = 0;
 
   constructor(limits: SwarmLimits, cluster: ClusterPort) {
     this.#limits = limits;
-    this.#budget = new SwarmBudget(limits);
+    this.#swarms = new SwarmTable(limits, cluster);
     this.#cluster = cluster;
   }
 
@@ -53,8 +47,9 @@ export class Swarms {
     const known = identity.memberships.get(infoHash);
     const swarm = this.#swarms.get(infoHash);
     if (known) known.announcedAt = now;
-    if (known && swarm && known.isSeeder === isSeeder) return { outcome: "joined", swarm, member: known };
-    const refusal = known ? undefined : this.#refusal(identity, held, swarm);
+    if (known && swarm && known.isSeeder === isSeeder) return { swarm, member: known };
+    const { address } = identity;
+    const refusal = known ? undefined : this.#swarms.refusal({ address, held }, swarm?.size);
     if (refusal) return refusal;
     if (known && swarm) swarm.remove(known);
     const member: SwarmMember = {
@@ -64,33 +59,13 @@ export class Swarms {
       announcedAt: now,
       position: 0,
     };
-    const joined = swarm ?? this.#create(infoHash, identity.address);
+    const joined =
+      swarm ?? this.#swarms.open(infoHash, keyOf(infoHash), new Swarm(infoHash, idText(infoHash), address));
     joined.add(member);
     identity.memberships.set(joined.infoHash, member);
     if (!known) this.#members += 1;
     this.#cluster.put(keyOf(infoHash), String(identity.number), entryOf(member));
-    return { outcome: "joined", swarm: joined, member };
-  }
-
-  #refusal({ address }: Identity, held: number, swarm: Swarm | undefined): Joined | undefined {
-    const { maxMembersPerRoom, maxRoomsPerPeer } = this.#limits;
-    if (held >= maxRoomsPerPeer)
-      return refused(
-        "too-many-rooms",
-        `A connection may join at most ${maxRoomsPerPeer} swarms; leave one first.`,
-      );
-    if (swarm && swarm.size >= maxMembersPerRoom)
-      return refused("room-full", `This swarm is full (${maxMembersPerRoom} members); try again later.`);
-    const overBudget = swarm ? undefined : this.#budget.refusal(address);
-    return overBudget === undefined ? undefined : refused("too-many-rooms", overBudget);
-  }
-
-  #create(infoHash: BinaryId, address: string): Swarm {
-    const swarm = new Swarm(infoHash, idText(infoHash), address);
-    this.#swarms.set(infoHash, swarm);
-    this.#budget.opened(address);
-    this.#cluster.opened(keyOf(infoHash));
-    return swarm;
+    return { swarm: joined, member };
   }
 
   leave(identity: Identity, infoHash: BinaryId): void {
@@ -101,10 +76,7 @@ export class Swarms {
     swarm.remove(member);
     this.#members -= 1;
     this.#cluster.gone(keyOf(infoHash), String(identity.number));
-    if (swarm.localSize > 0) return;
-    this.#swarms.delete(infoHash);
-    this.#budget.closed(swarm.openedBy);
-    this.#cluster.emptied(keyOf(infoHash));
+    this.#swarms.closeIfEmpty(infoHash, keyOf(infoHash));
   }
 
   /** Leaves every swarm. */
@@ -148,10 +120,6 @@ export class Swarms {
       for (const member of swarm.elsewhere)
         if (member.location.kind === "elsewhere" && member.location.home === home) swarm.remove(member);
   }
-}
-
-function refused(code: SignalErrorCode, message: string): Joined {
-  return { outcome: "refused", code, message };
 }
 
 function keyOf(infoHash: BinaryId): string {

@@ -1,5 +1,5 @@
 import { asWireText, type WireMessage, type WireText, wireBytes, wireText } from "../outgoing.ts";
-import type { BinaryId, Offer, TrackerRefusal } from "./messages.ts";
+import type { AnswerMessage, BinaryId, Offer, TrackerRefusal } from "./messages.ts";
 import type { Swarm } from "./swarm.ts";
 
 /** An id as it is written in a message. */
@@ -32,15 +32,9 @@ export function offerText(head: Uint8Array, { offer, idText }: Pick<Offer, "offe
 }
 
 /** server -> client: the answer to an offer. */
-export function answerText(parts: {
-  readonly infoHash: WireText;
-  readonly peerId: WireText;
-  readonly answer: Uint8Array;
-  readonly offerId: Uint8Array;
-}): WireMessage {
-  const { infoHash, peerId, answer, offerId } = parts;
+export function answerText(infoHash: WireText, peerId: WireText, message: AnswerMessage): WireMessage {
   const head = asWireText(`{"action":"announce","info_hash":${infoHash},"peer_id":${peerId},"answer":`);
-  return [head, answer, OFFER_ID, offerId, END];
+  return [head, message.answer, OFFER_ID, message.offerIdText, END];
 }
 
 /** server -> client: the reply to a scrape. All counts of an unknown swarm are 0. */

@@ -1,7 +1,7 @@
+import { isDeepStrictEqual } from "node:util";
 import { OPEN_POLICY, type SitePolicy } from "@rivulet/sdk/protocol";
 import type { SitePolicies } from "../../api.ts";
 import { PageOriginList } from "../../config/page-origin.ts";
-import { isSamePolicy } from "../../rivulet/gate.ts";
 
 /** What an operator sets for a site. */
 export type PolicyFields = Omit<SitePolicy, "bySiteGroup">;
@@ -29,6 +29,6 @@ export class PolicyTable {
     const policy = { ...OPEN_POLICY, ...this.#entries.get(ALL_SITES) };
     for (const [sites, fields] of this.#patterns) if (sites.has(site)) Object.assign(policy, fields);
     Object.assign(policy, this.#entries.get(site));
-    return isSamePolicy(policy, OPEN_POLICY) ? OPEN_POLICY : policy;
+    return isDeepStrictEqual(policy, OPEN_POLICY) ? OPEN_POLICY : policy;
   }
 }

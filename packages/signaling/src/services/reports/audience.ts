@@ -2,6 +2,7 @@ import { type ReportMessage, type SitePolicy, second, type VisitGroup } from "@r
 import type { Caller } from "../../admission/permissions.ts";
 import type { LimitScale } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
+import { CountMap, ensure } from "../../maps.ts";
 import type { AudienceStatus, Selection } from "../../monitoring/status.ts";
 import type { ConnectionId } from "../../outgoing.ts";
 import type { Runtime } from "../../ports.ts";
@@ -80,9 +81,9 @@ export class Audience {
   }
 
   receive(connection: ConnectionId, received: ReceivedReport, now: number): void {
-    if (this.reportMs === undefined) return;
-    const reporter = this.#reporters.get(connection) ?? reporterOf(received.caller, this.reportMs);
-    this.#reporters.set(connection, reporter);
+    const { reportMs } = this;
+    if (reportMs === undefined) return;
+    const reporter = ensure(this.#reporters, connection, () => reporterOf(received.caller, reportMs));
     const result = this.#judge(reporter, received, now);
     this.count(result);
     if (result !== "accepted") return;
@@ -188,22 +189,21 @@ export class Audience {
   }
 
   #viewersByRow(): Map<LedgerRow, number> {
-    const viewers = new Map<LedgerRow, number>();
+    const viewers = new CountMap<LedgerRow>();
     for (const reporter of this.#reporters.values())
-      if (reporter.visit) increase(viewers, this.ledger.rowOf(reporter), 1);
+      if (reporter.visit) viewers.add(this.ledger.rowOf(reporter));
     return viewers;
   }
 
   #weights(): Weights {
-    const pages = new Map<string, number>();
+    const pages = new CountMap();
     const viewers = [...this.#reporters.values()].filter(({ visit, site }) => visit && site !== "");
-    for (const { address } of viewers) increase(pages, address, 1);
-    const weights = { sites: new Map<string, number>(), titles: new Map<string, number>() };
+    for (const { address } of viewers) pages.add(address);
+    const weights = { sites: new CountMap(), titles: new CountMap() };
     for (const viewer of viewers) {
-      const weight = 1 / (pages.get(viewer.address) ?? 1);
-      increase(weights.sites, viewer.site, weight);
-      if (viewer.title !== "" && this.ledger.hasSite(viewer.site))
-        increase(weights.titles, keyOf(viewer), weight);
+      const weight = 1 / pages.of(viewer.address);
+      weights.sites.add(viewer.site, weight);
+      if (viewer.title !== "" && this.ledger.hasSite(viewer.site)) weights.titles.add(keyOf(viewer), weight);
     }
     return weights;
   }
@@ -220,8 +220,4 @@ function viewerOf({ site }: Reporter, row: LedgerRow, group: VisitGroup): Viewer
 
 function isCompared(group: VisitGroup): group is "treatment" | "control" {
   return group === "treatment" || group === "control";
-}
-
-function increase<Key>(counts: Map<Key, number>, key: Key, by: number): void {
-  counts.set(key, (counts.get(key) ?? 0) + by);
 }

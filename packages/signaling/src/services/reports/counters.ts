@@ -1,4 +1,5 @@
 import { minute, type VisitGroup } from "@rivulet/sdk/protocol";
+import { ensure } from "../../maps.ts";
 import { WordCounts } from "../../monitoring/counts.ts";
 import type { Weights } from "./ledger.ts";
 import { keyOf, type Place } from "./names.ts";
@@ -78,7 +79,5 @@ export class Counters {
 }
 
 function counterOf(counters: Map<string, Counter>, key: string, labels: Counter["labels"]): Counter {
-  const counter = counters.get(key) ?? { labels, tally: emptyTally(), viewers: 0 };
-  counters.set(key, counter);
-  return counter;
+  return ensure(counters, key, () => ({ labels, tally: emptyTally(), viewers: 0 }));
 }

@@ -1,4 +1,5 @@
 import { minute } from "@rivulet/sdk/protocol";
+import { ensure } from "../../maps.ts";
 import type { Selection } from "../../monitoring/status.ts";
 import { addTo, emptyTally, type Tally } from "./tally.ts";
 
@@ -29,12 +30,12 @@ export class History {
   readonly #steps: Record<Period, Map<number, Tally>> = { hour: new Map(), day: new Map() };
 
   add(tally: Tally, time: number): void {
-    for (const period of PERIOD_NAMES) this.#addStep(period, stepAt(period, time), tally);
+    for (const period of PERIOD_NAMES) addStep(this.#steps[period], stepAt(period, time), tally);
   }
 
   merge(other: Readonly<Record<Period, Steps>>): void {
     for (const period of PERIOD_NAMES)
-      for (const [at, tally] of other[period]) this.#addStep(period, at, tally);
+      for (const [at, tally] of other[period]) addStep(this.#steps[period], at, tally);
   }
 
   read(now: number): Record<Period, Steps> {
@@ -54,10 +55,8 @@ export class History {
   get isEmpty(): boolean {
     return this.#steps.day.size === 0;
   }
+}
 
-  #addStep(period: Period, at: number, tally: Tally): void {
-    const sum = this.#steps[period].get(at) ?? emptyTally();
-    this.#steps[period].set(at, sum);
-    addTo(sum, tally);
-  }
+export function addStep(steps: Map<number, Tally>, at: number, tally: Tally): void {
+  addTo(ensure(steps, at, emptyTally), tally);
 }

@@ -1,3 +1,4 @@
+import { ensure } from "../../maps.ts";
 import type { ConnectionId } from "../../outgoing.ts";
 import { History, type Period, type Steps } from "./history.ts";
 import { keyOf, type Place, type Publicity } from "./names.ts";
@@ -11,7 +12,7 @@ export const MAX_TITLES = 150;
 export interface LedgerRow extends Place, Publicity {
   readonly history: History;
   /** The connection that last reported this title. */
-  reporter: ConnectionId | undefined;
+  reporter?: ConnectionId;
 }
 
 /** A row on its way from a process that stops to one that continues. */
@@ -66,13 +67,8 @@ export class Ledger {
   rowOf(place: Place): LedgerRow {
     const site = this.#sites.has(place.site) ? place.site : "";
     const title = site !== "" && this.#titles.has(keyOf(place)) ? place.title : "";
-    const key = keyOf({ site, title });
-    let row = this.#rows.get(key);
-    if (!row) {
-      row = { site, title, history: new History(), isShared: false, marks: 0, reporter: undefined };
-      this.#rows.set(key, row);
-    }
-    return row;
+    const create = () => ({ site, title, history: new History(), isShared: false, marks: 0 });
+    return ensure(this.#rows, keyOf({ site, title }), create);
   }
 
   /** Gives the rows to the largest audiences, and forgets what is too old. */

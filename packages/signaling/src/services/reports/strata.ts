@@ -1,5 +1,6 @@
+import { ensure } from "../../maps.ts";
 import { DAY_MS, HOUR_MS } from "./history.ts";
-import { AT, addTo, bitrateOf, type Tally } from "./tally.ts";
+import { addTo, bitrateOf, COUNTS, deliveryOf, type Tally } from "./tally.ts";
 import { SUMS_LENGTH, sumsOf, type VisitFigures } from "./verdict.ts";
 
 /** The compared visits that began on one site in one hour. */
@@ -22,17 +23,9 @@ export class Strata {
 
   at(site: string, time: number): Stratum {
     const hour = time - (time % HOUR_MS);
-    const key = `${site} ${hour}`;
     const none = () => new Array<number>(SUMS_LENGTH).fill(0);
-    const stratum = this.#strata.get(key) ?? {
-      site,
-      hour,
-      reportedAt: 0,
-      treatment: none(),
-      control: none(),
-    };
-    this.#strata.set(key, stratum);
-    return stratum;
+    const create = () => ({ site, hour, reportedAt: 0, treatment: none(), control: none() });
+    return ensure(this.#strata, `${site} ${hour}`, create);
   }
 
   merge({ site, hour, reportedAt, treatment, control }: Stratum): void {
@@ -49,20 +42,13 @@ export class Strata {
   }
 }
 
-const NOTHING: VisitFigures = {
-  originDecodedBytes: 0,
-  peerBytes: 0,
-  storeBytes: 0,
-  playedMs: 0,
-  stalledMs: 0,
-};
-
 /** One visit in its stratum. Each report replaces what it added before, so it counts once, and while it lasts. */
 export class ComparedVisit {
   readonly #stratum: Stratum;
   readonly #sums: number[];
-  #figures = NOTHING;
-  #ratedMs = 0;
+  /** Only the start of a tally, as each visit has one. */
+  readonly #counts: Tally = COUNTS.map(() => 0);
+  #figures: VisitFigures = deliveryOf(this.#counts);
 
   constructor(stratum: Stratum, group: "treatment" | "control") {
     this.#stratum = stratum;
@@ -72,17 +58,10 @@ export class ComparedVisit {
 
   add(tally: Tally, first: Pick<VisitFigures, "startMs" | "lcpMs">, time: number): void {
     const old = this.#figures;
-    const sum = (name: Exclude<keyof VisitFigures, "bitrate">) => (old[name] ?? 0) + (tally[AT[name]] ?? 0);
-    const ratedMs = tally[AT.ratedMs] ?? 0;
-    const bits = (old.bitrate ?? 0) * this.#ratedMs + (bitrateOf(tally) ?? 0) * ratedMs;
-    this.#ratedMs += ratedMs;
+    addTo(this.#counts, tally);
     this.#figures = {
-      originDecodedBytes: sum("originDecodedBytes"),
-      peerBytes: sum("peerBytes"),
-      storeBytes: sum("storeBytes"),
-      playedMs: sum("playedMs"),
-      stalledMs: sum("stalledMs"),
-      bitrate: this.#ratedMs > 0 ? bits / this.#ratedMs : undefined,
+      ...deliveryOf(this.#counts),
+      bitrate: bitrateOf(this.#counts),
       startMs: old.startMs ?? first.startMs,
       lcpMs: old.lcpMs ?? first.lcpMs,
     };

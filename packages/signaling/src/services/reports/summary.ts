@@ -1,10 +1,11 @@
 import type { SitePolicy } from "@rivulet/sdk/protocol";
+import { ensure } from "../../maps.ts";
 import type { AudienceStatus, Row, Selection, Step } from "../../monitoring/status.ts";
-import { firstStep, PERIODS, type Period, stepAt } from "./history.ts";
+import { addStep, firstStep, PERIODS, type Period, stepAt } from "./history.ts";
 import type { Ledger, LedgerRow } from "./ledger.ts";
 import { keyOf, type Place, type Publicity, shownTitle } from "./names.ts";
 import { Strata, type Stratum } from "./strata.ts";
-import { AT, addTo, emptyTally, type Tally, totalsOf } from "./tally.ts";
+import { AT, addTo, deliveryOf, emptyTally, type Tally, totalsOf } from "./tally.ts";
 import { verdictOf } from "./verdict.ts";
 
 /** What one process contributes to a status. Its size does not depend on the number of viewers. */
@@ -48,12 +49,6 @@ export function partOf(selection: Selection, { ledger, viewers, now }: PartSourc
     return { site, title, isShared, marks, viewers: viewers.get(row) ?? 0, tally };
   });
   return { rows, series: [...series], strata: ledger.strata.all.filter((one) => isOfSite(selection, one)) };
-}
-
-function addStep(series: Map<number, Tally>, at: number, step: Tally): void {
-  const sum = series.get(at) ?? emptyTally();
-  series.set(at, sum);
-  addTo(sum, step);
 }
 
 interface StatusSource {
@@ -100,8 +95,7 @@ function isOnlyPassedThrough({ viewers, tally }: PartRow): boolean {
 function merged(rows: readonly PartRow[]): PartRow[] {
   const byPlace = new Map<string, PartRow>();
   for (const row of rows) {
-    const sum = byPlace.get(keyOf(row)) ?? { ...row, viewers: 0, tally: emptyTally() };
-    byPlace.set(keyOf(row), sum);
+    const sum = ensure(byPlace, keyOf(row), () => ({ ...row, viewers: 0, tally: emptyTally() }));
     sum.viewers += row.viewers;
     sum.isShared ||= row.isShared;
     sum.marks |= row.marks;
@@ -126,16 +120,8 @@ function seriesOf(
   for (let at = firstStep(period, now); at <= last; at += stepMs) {
     const tally = tallies.get(at);
     if (!tally && steps.length === 0 && at < last) continue;
-    const read = (slot: number) => tally?.[slot] ?? 0;
-    steps.push({
-      at,
-      viewers: at === last ? viewers : Math.round((10 * read(AT.viewerMs)) / stepMs) / 10,
-      originDecodedBytes: read(AT.originDecodedBytes),
-      peerBytes: read(AT.peerBytes),
-      storeBytes: read(AT.storeBytes),
-      playedMs: read(AT.playedMs),
-      stalledMs: read(AT.stalledMs),
-    });
+    const mean = Math.round((10 * (tally?.[AT.viewerMs] ?? 0)) / stepMs) / 10;
+    steps.push({ at, viewers: at === last ? viewers : mean, ...deliveryOf(tally ?? []) });
   }
   return steps;
 }

@@ -1,10 +1,4 @@
-import {
-  FALLBACK_REASONS,
-  REPORT_COUNTS,
-  type ReportMessage,
-  VISIT_GROUPS,
-  type VisitGroup,
-} from "@rivulet/sdk/protocol";
+import { FALLBACK_REASONS, REPORT_COUNTS, type ReportMessage, VISIT_GROUPS } from "@rivulet/sdk/protocol";
 import type { Percentiles, Totals } from "../../monitoring/status.ts";
 
 /** Reports added up, as a list of `TALLY_LENGTH` numbers. Tallies are merged element by element. */
@@ -17,7 +11,7 @@ export const BUCKETS_MS: readonly number[] = [
 ];
 const LONGEST_MS = Math.max(...BUCKETS_MS);
 
-const COUNTS = [
+export const COUNTS = [
   ...REPORT_COUNTS,
   "playedMs",
   "stalledMs",
@@ -95,16 +89,23 @@ export function bucketsOf(tally: Tally, name: HistogramName): number[] {
   return tally.slice(AT[name] + 1, AT[name] + 1 + BUCKETS_MS.length);
 }
 
+function read<Name extends string>(tally: Tally, names: readonly Name[], at: Record<Name, number>) {
+  return Object.fromEntries(names.map((name) => [name, tally[at[name]] ?? 0])) as Record<Name, number>;
+}
+
+/** The bytes by source, and the time watched. */
+export function deliveryOf(tally: Tally) {
+  return read(tally, ["originDecodedBytes", "peerBytes", "storeBytes", "playedMs", "stalledMs"], AT);
+}
+
 export function totalsOf(tally: Tally, viewers: number): Totals {
-  const read = <Name extends string>(names: readonly Name[], at: Readonly<Record<Name, number>>) =>
-    Object.fromEntries(names.map((name) => [name, tally[at[name]] ?? 0])) as Record<Name, number>;
-  const counts = read([...REPORT_COUNTS, "playedMs", "stalledMs", "stalls"], AT);
+  const counts = read(tally, [...REPORT_COUNTS, "playedMs", "stalledMs", "stalls"], AT);
   const bitrate = bitrateOf(tally);
   const [startMs, lcpMs] = HISTOGRAMS.map((name) => percentilesOf(tally, name));
   return {
     viewers,
-    visits: read<VisitGroup>(VISIT_GROUPS, AT.visits),
-    originBytes: read(FALLBACK_REASONS, AT.reason),
+    visits: read(tally, VISIT_GROUPS, AT.visits),
+    originBytes: read(tally, FALLBACK_REASONS, AT.reason),
     ...counts,
     // A dial may have begun before the period.
     dialsOpened: Math.min(counts.dialsOpened, counts.dials),

@@ -2,6 +2,7 @@ import type { Random } from "@rivulet/sdk/protocol";
 import { addressKey, plainAddress } from "../../admission/client-address.ts";
 import { type LimitScale, TokenBucket, UNSCALED } from "../../admission/rate-limits.ts";
 import type { SignalingOptions } from "../../config/options.ts";
+import { ensure } from "../../maps.ts";
 import { decodeBindingRequest, encodeBindingResponse } from "./binding.ts";
 
 export type StunRates = Pick<SignalingOptions, "stunRate" | "stunAddressRate">;
@@ -66,9 +67,7 @@ export class StunResponder {
     for (const character of addressKey(address)) hash = Math.imul(hash ^ character.charCodeAt(0), FNV_PRIME);
     const index = Math.imul(hash ^ (hash >>> 15), FNV_PRIME) >>> (32 - BUCKET_BITS);
     const perSecond = this.#rates.stunAddressRate;
-    const bucket =
-      this.#buckets.get(index) ?? new TokenBucket({ perSecond, burst: ADDRESS_BURST_SECONDS * perSecond });
-    this.#buckets.set(index, bucket);
-    return bucket;
+    const burst = ADDRESS_BURST_SECONDS * perSecond;
+    return ensure(this.#buckets, index, () => new TokenBucket({ perSecond, burst }));
   }
 }
