@@ -33,31 +33,3 @@ export function parseLiveStream(value: unknown): LiveStream {
     throw malformed(`"live.next" must be a piece number`);
   return { stream, nextPiece: next, ...(chain !== undefined && { chain }) };
 }
-
-/**
- * Checks the piece numbers of a live manifest's resources, one after the other. If numbers were used twice or out of
- * order, a piece could have two hashes.
- */
-export class PieceNumbers {
-  #end = 0;
-
-  /**
-   * Returns the number of a resource's first piece.
-   * @throws RivuletError `manifest-malformed`
-   */
-  take(first: unknown, resource: { readonly pieceCount: number; readonly where: string }): number {
-    const { pieceCount, where } = resource;
-    if (!isNonNegativeInteger(first) || first + pieceCount > MAX_STREAM_PIECES)
-      throw malformed(`${where}.first must be the number of its first piece in the live stream`);
-    if (first < this.#end)
-      throw malformed(`${where}.first must not be below ${this.#end}, where the resource before it ends`);
-    this.#end = first + pieceCount;
-    return first;
-  }
-
-  /** @throws RivuletError `manifest-malformed` when the next pieces would get numbers that are already used. */
-  end({ nextPiece }: LiveStream): void {
-    if (nextPiece !== undefined && nextPiece < this.#end)
-      throw malformed(`"live.next" must not be below ${this.#end}, where the last resource ends`);
-  }
-}

@@ -8,8 +8,8 @@ import {
   MAX_RESOURCES,
   MIN_PIECE_BYTES,
 } from "./limits.ts";
-import { formatLiveStream, type LiveStream, PieceNumbers, parseLiveStream } from "./live-stream.ts";
-import { isNonNegativeInteger, malformed, record, tooLarge } from "./manifest-fields.ts";
+import { formatLiveStream, type LiveStream, MAX_STREAM_PIECES, parseLiveStream } from "./live-stream.ts";
+import { isNonNegativeInteger, malformed, parseRecord, record, tooLarge } from "./manifest-fields.ts";
 import { formatParts, type ManifestPart, parseParts } from "./manifest-parts.ts";
 
 const MANIFEST_VERSION = 1;
@@ -119,13 +119,7 @@ export function joinManifest(manifest: Omit<Manifest, "resources">, lines: reado
  */
 export function parseManifest(text: string): Manifest {
   if (text.length > MAX_MANIFEST_BYTES) throw tooLarge("The manifest", MAX_MANIFEST_BYTES, "characters");
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (cause) {
-    throw malformed("it is not JSON", cause);
-  }
-  const { rivulet, base, live, volatile, parts, resources } = record(json, "it");
+  const { rivulet, base, live, volatile, parts, resources } = parseRecord(text);
   if (rivulet !== MANIFEST_VERSION)
     throw malformed(`"rivulet" must be the format version ${MANIFEST_VERSION}`);
   if (base !== undefined && typeof base !== "string") throw malformed(`"base" must be a string`);
@@ -139,48 +133,46 @@ export function parseManifest(text: string): Manifest {
       ...(parts !== undefined && { parts: parseParts(parts) }),
     };
   const stream = parseLiveStream(live);
-  const numbers = new PieceNumbers();
-  const listed = parseResources(resources, numbers);
-  numbers.end(stream);
-  return { base, live: stream, resources: listed };
+  return { base, live: stream, resources: parseResources(resources, stream) };
 }
 
-function parseResources(values: readonly unknown[], numbers: PieceNumbers | undefined): Resource[] {
+function parseResources(values: readonly unknown[], live: LiveStream | undefined): Resource[] {
   const seen = new Set<string>();
   let pieces = 0;
-  return values.map((value, index) => {
+  let end = 0;
+  const resources = values.map((value, index) => {
     const where = `resources[${index}]`;
-    const resource = parseResource(value, where, numbers);
+    const fields = record(value, where);
+    const resource = parseResource(fields, where);
     if (seen.has(resource.path)) throw malformed(`${where}.path "${resource.path}" appears twice`);
     seen.add(resource.path);
     pieces += pieceCount(resource);
     if (pieces > MAX_PIECES) throw tooLarge("The manifest", MAX_PIECES, "pieces");
-    return resource;
+    const { first } = fields;
+    if (!live && first !== undefined) throw malformed(`${where}.first is for live manifests only`);
+    if (!live) return resource;
+    if (!isNonNegativeInteger(first) || first + pieceCount(resource) > MAX_STREAM_PIECES)
+      throw malformed(`${where}.first must be the number of its first piece in the live stream`);
+    // If numbers were used twice or out of order, a piece could have two hashes.
+    if (first < end)
+      throw malformed(`${where}.first must not be below ${end}, where the resource before it ends`);
+    end = first + pieceCount(resource);
+    return { ...resource, firstPiece: first };
   });
+  if ((live?.nextPiece ?? end) < end)
+    throw malformed(`"live.next" must not be below ${end}, where the last resource ends`);
+  return resources;
 }
 
-function parseResource(value: unknown, where: string, numbers: PieceNumbers | undefined): Resource {
-  const fields = record(value, where);
-  const { path, first } = fields;
+function parseResource(fields: Readonly<Record<string, unknown>>, where: string): Resource {
+  const { path, pieces, leaves, cidVersion } = fields;
   if (typeof path !== "string" || path.length > MAX_PATH_LENGTH || !isBelowBase(path))
     throw malformed(
       `${where}.path must be percent-encoded, stay below the base, and have 1 to ${MAX_PATH_LENGTH} characters`,
     );
-  if (numbers === undefined && first !== undefined)
-    throw malformed(`${where}.first is for live manifests only`);
-  const isOfLeaves = fields.pieces === undefined && fields.leaves !== undefined;
-  const file = isOfLeaves ? parseLeafHashes(fields, where) : parseFileHashes(fields, where);
-  return {
-    path,
-    ...file,
-    ...(numbers && { firstPiece: numbers.take(first, { pieceCount: pieceCount(file), where }) }),
-  };
-}
-
-function parseLeafHashes(fields: Readonly<Record<string, unknown>>, where: string): Omit<Resource, "path"> {
-  const { cidVersion, leaves } = fields;
+  if (pieces !== undefined || leaves === undefined) return { path, ...parseFileHashes(fields, where) };
   if (cidVersion !== 0 && cidVersion !== 1) throw malformed(`${where}.cidVersion must be 0 or 1`);
-  return { ...parseFileHashes({ ...fields, pieces: leaves }, where), dagPb: { cidVersion } };
+  return { path, ...parseFileHashes({ ...fields, pieces: leaves }, where), dagPb: { cidVersion } };
 }
 
 /** @throws RivuletError `manifest-too-large` or `manifest-malformed`. */

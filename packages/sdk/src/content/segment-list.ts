@@ -1,6 +1,6 @@
 import { MAX_PATH_LENGTH } from "./limits.ts";
 import { type FileHashes, formatHashes, parseFileHashes } from "./manifest.ts";
-import { isNonNegativeInteger, malformed, record, tooLarge } from "./manifest-fields.ts";
+import { isNonNegativeInteger, malformed, parseRecord, record, tooLarge } from "./manifest-fields.ts";
 
 const SEGMENT_LIST_VERSION = 1;
 export const MAX_LISTED_SEGMENTS = 64;
@@ -42,13 +42,7 @@ export function formatSegmentList({ isLive, segments }: SegmentList): string {
 
 /** @throws RivuletError `manifest-too-large` or `manifest-malformed`, whose message names the field. */
 export function parseSegmentList(text: string): SegmentList {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (cause) {
-    throw malformed("it is not JSON", cause);
-  }
-  const { rivuletSegments, live, segments } = record(json, "it");
+  const { rivuletSegments, live, segments } = parseRecord(text);
   if (rivuletSegments !== SEGMENT_LIST_VERSION)
     throw malformed(`"rivuletSegments" must be the format version ${SEGMENT_LIST_VERSION}`);
   if (!Array.isArray(segments)) throw malformed(`"segments" must be an array`);

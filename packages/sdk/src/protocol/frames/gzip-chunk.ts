@@ -1,5 +1,6 @@
 import { MAX_CHUNK_BYTES } from "../limits.ts";
 import type { Payload } from "../payload.ts";
+import { chunk } from "./chunk.ts";
 import { type FrameCodec, type FrameHeader, malformed } from "./wire.ts";
 
 /*
@@ -24,10 +25,7 @@ const MIN_GZIP_BYTES = 20;
 export const gzipChunk: FrameCodec<GzipChunkFrame> = {
   type: "gzip-chunk",
   code: 0x1c,
-  write: (body, { piece, offset, data }) => {
-    if (!(data instanceof Uint8Array)) throw new TypeError("Only bytes are sent.");
-    body.uint(4, piece).uint(4, offset).raw(data);
-  },
+  write: (body, frame) => chunk.write(body, { ...frame, type: "chunk" }),
   read: (body) => {
     const [piece, offset, data] = [body.uint(4), body.uint(4), body.raw(body.left)];
     const length = data.byteLength < MIN_GZIP_BYTES ? 0 : inflatedLength(data);

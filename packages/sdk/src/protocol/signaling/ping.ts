@@ -36,7 +36,3 @@ export function decodePingMessage(fields: Fields): PingMessage {
   const readCause = (value: unknown) => UNREACHABLE_CAUSES.find((cause) => cause === value) ?? "other";
   return { type: "ping", ...fields.maybe("unreachable", readCause) };
 }
-
-export function decodePongMessage(): PongMessage {
-  return { type: "pong" };
-}

@@ -6,7 +6,7 @@ import { decodeIceMessage, type IceMessage } from "./ice.ts";
 import { decodeIntroducedMessage, type IntroducedMessage } from "./introduce.ts";
 import { MAX_SIGNAL_MESSAGE_BYTES } from "./limits.ts";
 import { decodePeersMessage, type PeersMessage } from "./peers.ts";
-import { decodePongMessage, type PongMessage } from "./ping.ts";
+import type { PongMessage } from "./ping.ts";
 import { decodePolicyMessage, type PolicyMessage } from "./policy.ts";
 import { decodeVouchedMessage, type VouchedMessage } from "./vouch.ts";
 import { decodeWelcomeMessage, type WelcomeMessage } from "./welcome.ts";
@@ -43,7 +43,7 @@ export function decodeServerMessage(text: string, maxBytes = MAX_SIGNAL_MESSAGE_
     case "ice":
       return decodeIceMessage(fields);
     case "pong":
-      return decodePongMessage();
+      return { type };
     case "policy":
       return decodePolicyMessage(fields);
     case "vouched":
