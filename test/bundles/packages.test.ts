@@ -24,7 +24,6 @@ const SERVER_PARTS = [
   "jose",
   "jsonc-parser",
   "lru-cache",
-  "mpd-parser",
   "pino",
   "prom-client",
   "redis",

@@ -32,19 +32,19 @@ const LISTED_EARLY_MS = second;
 
 /** Where a Representation's segments are, if on an allowed origin: a list is judged by its first one. */
 export function firstUrl(source: Source, origins: AllowedOrigins): URL | undefined {
-  const { addressing, list } = source.representation;
-  if (addressing.media === undefined) return resolve(list?.[0]?.attributes.media ?? "", source, origins);
+  const { attributes, list } = source.representation.addressing;
+  if (attributes.media === undefined) return resolve(list?.[0]?.attributes.media ?? "", source, origins);
   // A number in the host or port could lead to any server; unreplaced, it makes a host that is not allowed.
-  const isFixed = resolve(fill(addressing.media, source), source, origins) !== undefined;
+  const isFixed = resolve(fill(attributes.media, source), source, origins) !== undefined;
   return isFixed
-    ? resolve(fill(addressing.media, source, { Number: 0, Time: 0n }), source, origins)
+    ? resolve(fill(attributes.media, source, { Number: 0, Time: 0n }), source, origins)
     : undefined;
 }
 
 export function initOf(source: Source, origins: AllowedOrigins): Section | undefined {
-  const { sourceURL, range } = source.representation.addressing.initialization ?? {};
+  const { sourceURL, range } = source.representation.addressing.initialization;
   if (sourceURL === undefined && range === undefined) return undefined;
-  const isTemplate = source.representation.addressing.media !== undefined;
+  const isTemplate = source.representation.addressing.attributes.media !== undefined;
   const url = resolve(isTemplate ? fill(sourceURL ?? "", source) : (sourceURL ?? ""), source, origins);
   return url && { url, range: rangeOf(range) };
 }
@@ -55,11 +55,15 @@ export function listedSpan(
   origins: AllowedOrigins,
   window: Window | undefined,
 ): Span | undefined {
-  const { representation } = source;
-  const { addressing, list, startMs, endMs, isLowLatency } = representation;
-  const { media, timescale = 1, presentationTimeOffset = 0, startNumber = 1, duration } = addressing;
+  const { addressing, startMs, endMs, isLowLatency } = source.representation;
+  const { attributes, list } = addressing;
+  const { media } = attributes;
   if (media === undefined && !list) return undefined;
-  const numbers = [timescale, presentationTimeOffset, startNumber, duration ?? 0, startMs];
+  const integer = (name: string, absent: string) => Number.parseInt(attributes[name] ?? absent, 10);
+  const [timescale, startNumber] = [integer("timescale", "1"), integer("startNumber", "1")];
+  const presentationTimeOffset = integer("presentationTimeOffset", "0");
+  const duration = integer("duration", "0") || 0;
+  const numbers = [timescale, presentationTimeOffset, startNumber, duration, startMs];
   if (!numbers.every((value) => value >= 0 && value < 2 ** 64) || timescale === 0 || Number.isNaN(endMs))
     throw new MpdError(
       "playlist-malformed",
@@ -68,8 +72,8 @@ export function listedSpan(
   const origin = BigInt(presentationTimeOffset);
   const toMs = (ticks: number) => (ticks * second) / timescale;
   // Without durations there is one segment (ISO/IEC 23009-1 §5.3.9.2.1).
-  const isTimed = representation.timeline !== undefined || Boolean(duration);
-  const timeline = representation.timeline ?? Timeline.regular(origin, Math.ceil(duration ?? 0));
+  const isTimed = addressing.timeline !== undefined || Boolean(duration);
+  const timeline = addressing.timeline ?? Timeline.regular(origin, duration);
   const timesAt = (index: number) => {
     const { time, duration: ticks } = timeline.at(index);
     return { time, startMs: startMs + toMs(Number(time - origin)), durationMs: toMs(ticks) };
@@ -79,7 +83,7 @@ export function listedSpan(
     return Math.min(endMs, times.startMs + times.durationMs);
   };
 
-  const numbered = Number(addressing.endNumber) - startNumber + 1;
+  const numbered = Number(attributes.endNumber) - startNumber + 1;
   let end = Math.min(
     list?.length ?? (isTimed ? timeline.length : 1),
     timeline.length,
@@ -115,26 +119,6 @@ export function listedSpan(
       const url = new URL(uri.replace(/#.*/s, ""), source.baseUrl);
       return { url, range: rangeOf(entry?.mediaRange), durationMs, init };
     },
-  };
-}
-
-/** The segments of a single file: those of its index, or else the whole file as one. */
-export function singleFileSpan(
-  { startMs, endMs }: Representation,
-  file: { readonly url: URL; readonly init: Section | undefined },
-  index: { readonly range: ByteRange; readonly subsegments: readonly ByteRange[] } | undefined,
-): Span {
-  const { url, init } = file;
-  if (!index) {
-    const durationMs = Number.isFinite(endMs) ? endMs - startMs : 0;
-    const whole = { url, durationMs, init };
-    return { inits: init ? [init] : [], length: 1, at: () => whole };
-  }
-  const { subsegments } = index;
-  return {
-    inits: [...(init ? [init] : []), { url, range: index.range }],
-    length: subsegments.length,
-    at: (position) => ({ url, range: subsegments[position], init }),
   };
 }
 

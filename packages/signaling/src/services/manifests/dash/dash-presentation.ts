@@ -33,7 +33,7 @@ export function openDash(document: PlaylistDocument, parts: ReaderParts): Promis
       const readings: Promise<TrackReading | Failure>[] = [];
       for (const track of wanted.flatMap(({ id }) => tracks.get(id) ?? [])) {
         if (readings.length > 0) await setImmediate();
-        readings.push(refusing(url, () => readTrack(track, { mpd, nowMs: originTimeMs }, parts)));
+        readings.push(refusing(url, () => readTrack(track, { mpd, originTimeMs }, parts)));
       }
       return readingsOf(await Promise.all(readings));
     };

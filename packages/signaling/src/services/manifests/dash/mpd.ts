@@ -1,8 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { MIB } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
-// @ts-expect-error It has no type declarations; `MpdParser` below has what is used.
-import untypedParser from "mpd-parser";
 import type { TrackKind } from "../presentation.ts";
 import { MpdError } from "./mpd-error.ts";
 import { Timeline } from "./timeline.ts";
@@ -30,75 +28,44 @@ export interface Representation {
   /** Segments are announced before they are complete. */
   readonly isLowLatency: boolean;
   readonly addressing: Addressing;
+}
+
+/** A `SegmentTemplate`, `SegmentList` or `SegmentBase`, merged with those above it. */
+interface Addressing {
+  readonly attributes: Attributes;
+  readonly initialization: Attributes;
   readonly timeline: Timeline | undefined;
   /** The `SegmentURL` elements of a `SegmentList`. */
   readonly list: readonly XmlElement[] | undefined;
 }
 
-/** The attributes of `SegmentTemplate`, `SegmentList` or `SegmentBase`. */
-interface Addressing {
-  readonly media?: string;
-  readonly initialization?: { readonly sourceURL?: string; readonly range?: string };
-  readonly indexRange?: string;
-  readonly timescale?: number;
-  readonly duration?: number;
-  readonly presentationTimeOffset?: number;
-  readonly startNumber?: number;
-  readonly endNumber?: string;
+type Attributes = XmlElement["attributes"];
+
+/** What an element passes on to those within it. */
+interface Scope {
+  readonly attributes: Attributes;
+  /** One for each combination of `BaseURL`s, with the attributes of the innermost. */
+  readonly bases: readonly { readonly url: string; readonly attributes?: Attributes }[];
+  /** In the order of `ADDRESSINGS`. */
+  readonly addressings: readonly (Addressing | undefined)[];
 }
 
-interface Availability {
-  readonly availabilityTimeOffset?: string;
-  readonly availabilityTimeComplete?: string;
-}
-
-/** What mpd-parser reads of a DOM element. */
-interface DomElement {
-  readonly tagName: string;
-  readonly attributes: readonly { readonly name: string; readonly value: string | undefined }[];
-  readonly childNodes: readonly DomElement[];
-  readonly textContent: string;
-}
-
-/** A Representation under one `BaseURL`. Times are in seconds. `…Ref`: see `Lifted`. */
-interface Inherited {
-  readonly attributes: Availability & {
-    readonly baseUrl: string;
-    readonly periodRef: string;
-    readonly representationRef?: string;
-    readonly periodStart: number | null;
-    readonly periodDuration?: number;
-    readonly type: string;
-    readonly mediaPresentationDuration?: number;
-    readonly availabilityStartTime?: number;
-    readonly timeShiftBufferDepth?: number;
-    readonly id?: string;
-    readonly bandwidth?: number;
-    readonly contentType?: string;
-    readonly mimeType?: string;
-    readonly codecs?: string;
-  };
-  readonly segmentInfo: Partial<
-    Record<
-      "template" | "list" | "base",
-      Addressing & Availability & { timelineRef?: string; listRef?: string }
-    >
-  >;
-}
-
-interface MpdParser {
-  inheritAttributes(mpd: DomElement, options: { manifestUri: string }): { representationInfo: Inherited[] };
-}
-
-const mpdParser: MpdParser = untypedParser;
+/** The first that a Representation has or inherits counts. */
+const ADDRESSINGS = ["SegmentTemplate", "SegmentList", "SegmentBase"];
+const NO_ADDRESSING: Addressing = {
+  attributes: {},
+  initialization: {},
+  timeline: undefined,
+  list: undefined,
+};
 
 /** Representations of all periods, counted once for each combination of `BaseURL`s. */
 const MAX_REPRESENTATIONS = 5000;
 const MAX_BASE_URL_CHARACTERS = 8 * MIB;
 
 /**
- * mpd-parser resolves inheritance, `BaseURL`s, period starts, dates and durations. Its own segment lists are not used: it
- * expands all of them without a limit, and rounds times above 2^53.
+ * Resolves inheritance, `BaseURL`s and the times of periods. Not by mpd-parser, which expands all segment lists without a
+ * limit, and rounds times above 2^53.
  * @throws MpdError
  */
 export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
@@ -106,54 +73,36 @@ export async function parseMpd(text: string, foundAt: URL): Promise<Mpd> {
   checkExpansion(root, foundAt);
   const written = root.children.find(({ name }) => name === "Location")?.text;
   const location = written && URL.canParse(written, foundAt) ? new URL(written, foundAt) : undefined;
-  const lifted = new Lifted();
-  const dom = lifted.toDom(root);
   // At first, Shaka Player resolves URLs against `Location`, and dash.js against the MPD's own URL.
   const isMoved = location?.protocol.startsWith("http") && folderOf(location) !== folderOf(foundAt);
   const roots = location && isMoved ? [foundAt, location] : [foundAt];
-  if (root.attributes.type === "dynamic") roots.reverse();
-  const inherited: Inherited[] = [];
-  for (const { href } of roots) {
-    await setImmediate();
-    inherited.push(...inherit(dom, href));
-  }
-  const { type, availabilityStartTime, timeShiftBufferDepth } = inherited[0]?.attributes ?? {};
-  const live =
-    type === "dynamic"
-      ? {
-          startMs: (availabilityStartTime ?? 0) * second,
-          timeShiftMs: (timeShiftBufferDepth || Number.POSITIVE_INFINITY) * second,
-        }
-      : undefined;
-  if (Number.isNaN(live?.startMs))
-    throw new MpdError("playlist-malformed", "has an invalid availabilityStartTime");
-  return {
-    live,
-    isVod: !live && availabilityStartTime === undefined,
-    periods: periodsOf(inherited, lifted).map((period) => period.filter((one) => hasFile(one, roots))),
-    hasXlink,
-  };
+  const isLive = root.attributes.type === "dynamic";
+  if (isLive) roots.reverse();
+  await setImmediate();
+  const scope = enter(root, {
+    attributes: {},
+    bases: roots.map(({ href }) => ({ url: href })),
+    addressings: [],
+  });
+  const periods = periodsOf(root, scope).map((period) => period.filter((one) => hasFile(one, roots)));
+  if (periods.length === 0) throw new MpdError("playlist-malformed", "has no Period");
+  const { availabilityStartTime: date, timeShiftBufferDepth } = root.attributes;
+  if (!isLive) return { live: undefined, isVod: date === undefined, periods, hasXlink };
+  // Players read a time without a zone as UTC.
+  const startMs = date === undefined ? 0 : Date.parse(date.replace(/T[\d:.]+$/, "$&Z"));
+  if (Number.isNaN(startMs)) throw new MpdError("playlist-malformed", "has an invalid availabilityStartTime");
+  const timeShiftMs = (secondsOf(timeShiftBufferDepth) || Number.POSITIVE_INFINITY) * second;
+  return { live: { startMs, timeShiftMs }, isVod: false, periods, hasXlink };
 }
 
 /** Without a template or a list, the base URL has to name the file. */
-function hasFile(
-  { addressing, list, baseUrls: [baseUrl = ""] }: Representation,
-  roots: readonly URL[],
-): boolean {
-  if (addressing.media !== undefined || list) return true;
+function hasFile({ addressing, baseUrls: [baseUrl = ""] }: Representation, roots: readonly URL[]): boolean {
+  if (addressing.attributes.media !== undefined || addressing.list) return true;
   return !baseUrl.endsWith("/") && !roots.some(({ href }) => href === baseUrl);
 }
 
 function folderOf({ origin, pathname }: URL): string {
   return origin + pathname.slice(0, pathname.lastIndexOf("/"));
-}
-
-function inherit(dom: DomElement, manifestUri: string): readonly Inherited[] {
-  try {
-    return mpdParser.inheritAttributes(dom, { manifestUri }).representationInfo;
-  } catch {
-    throw new MpdError("playlist-malformed", "has no Period, or an invalid BaseURL");
-  }
 }
 
 const LEVELS: readonly string[] = ["MPD", "Period", "AdaptationSet", "Representation"];
@@ -179,101 +128,91 @@ function checkExpansion(root: XmlElement, foundAt: URL): void {
   visit(root, 0, { count: 1, length: foundAt.href.length });
 }
 
-/** Long lists stay out of the DOM. An attribute with their index is inherited in their place. */
-class Lifted {
-  readonly timelines: Timeline[] = [];
-  readonly lists: (readonly XmlElement[])[] = [];
-  #serial = 0;
-
-  toDom({ name, attributes, children, text }: XmlElement): DomElement {
-    const refs: Record<string, string> = {};
-    const timeline = children.find((child) => child.name === "SegmentTimeline");
-    const list = children.filter((child) => child.name === "SegmentURL");
-    if (timeline) refs.timelineRef = String(this.timelines.push(Timeline.of(timeline)) - 1);
-    if (list.length > 0) refs.listRef = String(this.lists.push(list) - 1);
-    if (name === "Representation") refs.representationRef = String(this.#serial++);
-    const childNodes = children
-      .filter((child) => child.name !== "SegmentTimeline" && child.name !== "SegmentURL")
-      .map((child) => this.toDom(child));
-    return element(
-      name,
-      { ...attributes, ...refs },
-      name === "Period" ? this.#marked(childNodes) : childNodes,
-      text,
-    );
-  }
-
-  /** Names the period in its AdaptationSets. One is added, so that an empty period still ends the one before it. */
-  #marked(childNodes: readonly DomElement[]): readonly DomElement[] {
-    const mark = { name: "periodRef", value: String(this.#serial++) };
-    const placeholder = element("AdaptationSet", {}, [element("Representation", {}, [])]);
-    return [...childNodes, placeholder].map((child) =>
-      child.tagName === "AdaptationSet" ? { ...child, attributes: [...child.attributes, mark] } : child,
-    );
-  }
+function named({ children }: XmlElement, name: string): XmlElement[] {
+  return children.filter((child) => child.name === name);
 }
 
-function element(
-  tagName: string,
-  attributes: XmlElement["attributes"],
-  childNodes: readonly DomElement[],
-  textContent = "",
-): DomElement {
+function enter(element: XmlElement, outer: Scope): Scope {
+  const own = named(element, "BaseURL");
+  const bases = outer.bases.flatMap(({ url }) =>
+    own.map(({ text, attributes }) => ({
+      url: URL.canParse(text, url) ? new URL(text, url).href : text,
+      attributes,
+    })),
+  );
+  const addressings = ADDRESSINGS.map((name, at) => {
+    const [child] = named(element, name);
+    return child ? addressingOf(child, outer.addressings[at]) : outer.addressings[at];
+  });
+  // A period's id is not that of its Representations.
+  const attributes = { ...outer.attributes, ...(element.name !== "Period" && element.attributes) };
+  return { attributes, bases: own.length > 0 ? bases : outer.bases, addressings };
+}
+
+function addressingOf(element: XmlElement, outer = NO_ADDRESSING): Addressing {
+  const sourceURL = element.attributes.initialization;
+  const initialization = named(element, "Initialization")[0]?.attributes ?? (sourceURL ? { sourceURL } : {});
+  const [timeline] = named(element, "SegmentTimeline");
+  const list = element.name === "SegmentList" ? named(element, "SegmentURL") : undefined;
   return {
-    tagName,
-    attributes: Object.entries(attributes).map(([name, value]) => ({ name, value })),
-    childNodes,
-    textContent,
+    attributes: { ...outer.attributes, ...element.attributes },
+    initialization: { ...outer.initialization, ...initialization },
+    timeline: timeline ? Timeline.of(timeline) : outer.timeline,
+    list: list?.length ? list : (outer.list ?? list),
   };
 }
 
-function periodsOf(inherited: readonly Inherited[], lifted: Lifted): readonly (readonly Representation[])[] {
-  const periods = grouped(inherited, ({ attributes }) => attributes.periodRef);
-  return periods.map((period, index) => {
-    const { periodStart, periodDuration, mediaPresentationDuration } = period[0].attributes;
-    const start = periodStart ?? 0;
-    const ownEnd = periodDuration === undefined ? undefined : start + periodDuration;
-    const end = periods[index + 1]?.[0].attributes.periodStart ?? ownEnd ?? mediaPresentationDuration;
+/** A period without `start` begins where the one before it ends (ISO/IEC 23009-1 §5.3.2.1). */
+function periodsOf(root: XmlElement, outer: Scope): Representation[][] {
+  let ownEnd: number | undefined;
+  return named(root, "Period").map((period, index, all) => {
+    const start = secondsOf(period.attributes.start) ?? ownEnd ?? 0;
+    const { duration } = period.attributes;
+    const seconds = Number.parseInt(duration ?? "", 10) || secondsOf(duration);
+    ownEnd = seconds === undefined ? undefined : start + seconds;
+    const end =
+      secondsOf(all[index + 1]?.attributes.start) ??
+      ownEnd ??
+      secondsOf(root.attributes.mediaPresentationDuration);
     const endMs = Math.min(end ?? Number.POSITIVE_INFINITY, ownEnd ?? Number.POSITIVE_INFINITY) * second;
-    return grouped(period, ({ attributes }) => attributes.representationRef).flatMap((alternatives) => {
-      const [{ attributes, segmentInfo }] = alternatives;
-      const kind = kindOf(attributes);
-      if (!kind || attributes.representationRef === undefined) return [];
-      const addressing = segmentInfo.template ?? segmentInfo.list ?? segmentInfo.base ?? {};
-      return {
-        id: attributes.id ?? "",
-        kind,
-        bandwidth: attributes.bandwidth || undefined,
-        baseUrls: [...new Set(alternatives.map((one) => one.attributes.baseUrl))],
-        startMs: start * second,
-        endMs,
-        isLowLatency: [attributes, addressing].some(
-          (one) =>
-            Number.parseFloat(one.availabilityTimeOffset ?? "0") !== 0 ||
-            one.availabilityTimeComplete === "false",
-        ),
-        addressing,
-        timeline: lifted.timelines[Number(addressing.timelineRef)],
-        list: addressing === segmentInfo.list ? (lifted.lists[Number(addressing.listRef)] ?? []) : undefined,
-      };
+    const ofPeriod = enter(period, outer);
+    return named(period, "AdaptationSet").flatMap((set) => {
+      const ofSet = enter(set, ofPeriod);
+      return named(set, "Representation").flatMap(
+        (one) => representationOf(enter(one, ofSet), start * second, endMs) ?? [],
+      );
     });
   });
 }
 
+function representationOf(scope: Scope, startMs: number, endMs: number): Representation | undefined {
+  const attributes = { ...scope.attributes, ...scope.bases[0]?.attributes };
+  const addressing = scope.addressings.find(Boolean) ?? NO_ADDRESSING;
+  const isLowLatency = [attributes, addressing.attributes].some(
+    ({ availabilityTimeOffset = "0", availabilityTimeComplete }) =>
+      Number.parseFloat(availabilityTimeOffset) !== 0 || availabilityTimeComplete === "false",
+  );
+  const kind = kindOf(attributes);
+  const { id = "" } = attributes;
+  const bandwidth = Number.parseInt(attributes.bandwidth ?? "", 10) || undefined;
+  const baseUrls = [...new Set(scope.bases.map(({ url }) => url))];
+  return kind && { id, kind, bandwidth, baseUrls, startMs, endMs, isLowLatency, addressing };
+}
+
+const DURATION = /P(?:(\d*)Y)?(?:(\d*)M)?(?:(\d*)D)?(?:T(?:(\d*)H)?(?:(\d*)M)?(?:([\d.]*)S)?)?/;
+const UNIT_SECONDS = [365 * 86_400, 30 * 86_400, 86_400, 3600, 60, 1];
+
+/** An `xs:duration`; 0 if it is malformed. */
+function secondsOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const [, ...counts] = DURATION.exec(text) ?? [];
+  return UNIT_SECONDS.reduce((sum, unit, at) => sum + unit * Number.parseFloat(counts[at] || "0"), 0);
+}
+
 /** Undefined for thumbnails, which players do not load as segments. */
-function kindOf({ contentType, mimeType = "", codecs = "" }: Inherited["attributes"]): TrackKind | undefined {
+function kindOf({ contentType, mimeType = "", codecs = "" }: Attributes): TrackKind | undefined {
   const type = contentType ?? mimeType.replace(/\/.*/s, "");
   if (type === "image") return undefined;
   if (type === "text" || type === "application" || /^(stpp|wvtt)/.test(codecs)) return "text";
   return type === "audio" ? "audio" : "video";
-}
-
-function grouped<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): [Item, ...Item[]][] {
-  const groups = new Map<unknown, [Item, ...Item[]]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    if (group) group.push(item);
-    else groups.set(keyOf(item), [item]);
-  }
-  return [...groups.values()];
 }

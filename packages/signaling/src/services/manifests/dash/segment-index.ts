@@ -1,3 +1,4 @@
+import { ifValid } from "../../../json/read.ts";
 import type { ByteRange } from "../presentation.ts";
 
 /**
@@ -5,7 +6,7 @@ import type { ByteRange } from "../presentation.ts";
  * Undefined if there is none, or it is truncated or refers to further indexes.
  */
 export function readSidx(bytes: Buffer, offset: number): readonly ByteRange[] | undefined {
-  return unlessTruncated(() => {
+  return ifValid(() => {
     let box = 0;
     while (bytes.toString("latin1", box + 4, box + 8) !== "sidx") box += Math.max(8, bytes.readUInt32BE(box));
     const isLarge = bytes.readUInt32BE(box) === 1;
@@ -38,7 +39,7 @@ const ID = {
 
 /** Reads the `Cues` of a WebM file. `head`: the start of the file. The last subsegment ends with the `Segment` element. */
 export function readCues(bytes: Buffer, head: Buffer): readonly ByteRange[] | undefined {
-  return unlessTruncated(() => {
+  return ifValid(() => {
     const segment = child(head, ID.segment);
     const positions: number[] = [];
     for (const { id, data } of elements(child(bytes, ID.cues).data)) {
@@ -88,13 +89,4 @@ function child(bytes: Buffer, id: number): EbmlElement {
 
 function integer(bytes: Buffer, high = 0): number {
   return bytes.reduce((value, byte) => value * 256 + byte, high);
-}
-
-function unlessTruncated<Result>(read: () => Result): Result | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof RangeError) return undefined;
-    throw error;
-  }
 }

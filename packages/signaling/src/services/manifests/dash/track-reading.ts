@@ -1,16 +1,7 @@
 import { MIB } from "@rivulet/sdk/content";
 import { type Failure, isTransient } from "../failure.ts";
 import { lazySegments, type ReaderParts, type Section, type TrackReading } from "../presentation.ts";
-import {
-  firstUrl,
-  initOf,
-  listedSpan,
-  rangeOf,
-  type Source,
-  type Span,
-  singleFileSpan,
-  type Window,
-} from "./addressing.ts";
+import { firstUrl, initOf, listedSpan, rangeOf, type Source, type Span, type Window } from "./addressing.ts";
 import type { Mpd } from "./mpd.ts";
 import { MpdError } from "./mpd-error.ts";
 import { readCues, readSidx } from "./segment-index.ts";
@@ -26,24 +17,19 @@ const MAX_INDEXES = 100;
 /** A `sidx` has at most 65,535 entries of 12 bytes. */
 const MAX_INDEX_BYTES = MIB;
 
-/** An MPD at one moment. */
-export interface MpdState {
-  readonly mpd: Mpd;
-  /** The origin's wall clock. */
-  readonly nowMs: number;
-}
-
-/** @throws MpdError */
+/** `originTimeMs`: the origin's wall clock. @throws MpdError */
 export async function readTrack(
   { track, sources }: DashTrack,
-  state: MpdState,
+  { mpd, originTimeMs }: { readonly mpd: Mpd; readonly originTimeMs: number },
   parts: ReaderParts,
 ): Promise<TrackReading | Failure> {
-  const { mpd } = state;
   const { live } = mpd;
-  if (sources.filter(({ representation }) => representation.addressing.indexRange).length > MAX_INDEXES)
+  if (
+    sources.filter(({ representation }) => representation.addressing.attributes.indexRange).length >
+    MAX_INDEXES
+  )
     throw new MpdError("too-many-segments", `has more than ${MAX_INDEXES} periods with a SegmentBase`);
-  const nowMs = state.nowMs - (live?.startMs ?? 0);
+  const nowMs = originTimeMs - (live?.startMs ?? 0);
   const window: Window | undefined = live && { nowMs, fromMs: nowMs - live.timeShiftMs };
   const spans: { readonly span: Span; readonly firstIndex: number }[] = [];
   let length = 0;
@@ -76,21 +62,26 @@ export async function readTrack(
   return { track, isEnded: !live, isVod: mpd.isVod, inits: [...inits.values()], segments };
 }
 
+/** The segments of a single file: those of its index, or else the whole file as one. */
 async function readSingleFile(source: Source, parts: ReaderParts): Promise<Span | Failure> {
-  const { representation } = source;
+  const { addressing, startMs, endMs } = source.representation;
   const url = firstUrl(source, parts.origins) as URL;
-  const file = { url, init: initOf(source, parts.origins) };
-  const range = rangeOf(representation.addressing.indexRange);
-  const whole = singleFileSpan(representation, file, undefined);
+  const init = initOf(source, parts.origins);
+  const inits = init ? [init] : [];
+  const durationMs = Number.isFinite(endMs) ? endMs - startMs : 0;
+  const whole = { inits, length: 1, at: () => ({ url, durationMs, init }) };
+  const range = rangeOf(addressing.attributes.indexRange);
   if (!range) return whole;
   const load = (section: Section) => parts.fetch({ ...section, maxBytes: MAX_INDEX_BYTES });
   const index = await load({ url, range });
   if (index.type === "failed") return isTransient(index) ? index : whole;
   let subsegments = readSidx(index.bytes, range.offset);
-  if (!subsegments && file.init) {
-    const head = await load(file.init);
+  if (!subsegments && init) {
+    const head = await load(init);
     if (head.type === "failed") return isTransient(head) ? head : whole;
     subsegments = readCues(index.bytes, head.bytes);
   }
-  return subsegments?.length ? singleFileSpan(representation, file, { range, subsegments }) : whole;
+  if (!subsegments?.length) return whole;
+  const at = (position: number) => ({ url, range: subsegments[position], init });
+  return { inits: [...inits, { url, range }], length: subsegments.length, at };
 }
