@@ -1,4 +1,5 @@
 import type { LimitScale } from "../../admission/rate-limits.ts";
+import type { TokenVerifier } from "../../admission/tokens.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import type { OriginMapping } from "../../config/origin-mapping.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
@@ -34,21 +35,24 @@ export interface AssemblyParts {
   readonly clock: Clock;
   readonly scaleOf?: LimitScale;
   readonly resolve?: Resolve;
+  /** For the option `manifestRequireToken`. */
+  readonly tokens?: TokenVerifier;
 }
 
 export type Assembly = ReturnType<typeof assemble>;
 
 /** Connects the parts of the service, and divides its memory among them. */
 export function assemble(given: AssemblyParts) {
-  const { options, clock, warn, signer, scaleOf, resolve = systemResolve } = given;
-  const origins = new AllowedOrigins(given.origins, given.mappings, canonicalizer(options));
+  const { options, clock, warn, scaleOf, resolve = systemResolve } = given;
+  const canonical = canonicalizer(options);
+  const origins = new AllowedOrigins(given.origins, given.mappings, canonical);
   const { manifestStore: folder = given.storeFolder, manifestStoreBytes: maxBytes } = options;
   const store =
     folder !== undefined && maxBytes > 0 ? new DigestStore({ folder, maxBytes, warn }) : undefined;
-  const problems = new Problems({ warn, clock, options });
+  const problems = new Problems(warn, clock, canonical);
   const client = new OriginClient({ options, origins, resolve });
   const fetcher = new OriginFetcher({ client, clock, options, scaleOf });
-  const parts = { options, clock, signer, origins, problems, fetcher, store, caches: new Caches() };
+  const parts = { ...given, canonical, origins, problems, fetcher, store, caches: new Caches() };
   const ofManifests = options.manifestCacheBytes / 4;
   // The last sixteenth is for sessions.
   const ofSegments = options.manifestSegmentCacheBytes / 16;

@@ -10,6 +10,8 @@ import type { ManifestSigner } from "./signer.ts";
 export interface CommonParts {
   readonly options: ManifestOptions;
   readonly clock: Clock;
+  /** See `canonicalizer`. */
+  readonly canonical: (url: string) => string;
   readonly signer: ManifestSigner;
   readonly origins: AllowedOrigins;
   readonly problems: Problems;

@@ -3,13 +3,10 @@ import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from "n
 import { homedir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { keyFor } from "./cache.ts";
-import type { Digested } from "./piece-digest.ts";
-import type { Validators } from "./response-head.ts";
+import type { Hashed } from "./piece-digest.ts";
 
 /** A digest, with what is needed to have the origin confirm it. */
-export interface StoredDigest {
-  readonly outcome: Digested;
-  readonly validators: Validators;
+export interface StoredDigest extends Hashed {
   /** A hash of the URL and range that it came from. */
   readonly via: string;
 }

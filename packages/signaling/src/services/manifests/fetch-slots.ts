@@ -1,3 +1,5 @@
+import { CountMap, ensure } from "../../maps.ts";
+
 interface Waiting {
   readonly lane: string;
   readonly start: () => void;
@@ -12,7 +14,7 @@ export class FetchSlots {
   readonly #queued: number;
   readonly #urgent: Waiting[] = [];
   readonly #others: Waiting[] = [];
-  readonly #byLane = new Map<string, number>();
+  readonly #byLane = new CountMap();
   #running = 0;
 
   constructor(limits: { readonly concurrent: number; readonly queued: number }) {
@@ -40,15 +42,17 @@ export class FetchSlots {
 
   #hasRoom(lane: string): boolean {
     const perLane = Math.ceil((this.#concurrent * 3) / 4);
-    return this.#running < this.#concurrent && (this.#byLane.get(lane) ?? 0) < perLane;
+    return this.#running < this.#concurrent && this.#byLane.of(lane) < perLane;
   }
 
   async #start<T>(work: () => Promise<T>, lane: string): Promise<T> {
-    this.#count(lane, 1);
+    this.#running++;
+    this.#byLane.add(lane);
     try {
       return await work();
     } finally {
-      this.#count(lane, -1);
+      this.#running--;
+      this.#byLane.add(lane, -1);
       (this.#take(this.#urgent) ?? this.#take(this.#others))?.start();
     }
   }
@@ -56,13 +60,6 @@ export class FetchSlots {
   #take(queue: Waiting[]): Waiting | undefined {
     const at = queue.findIndex(({ lane }) => this.#hasRoom(lane));
     return at < 0 ? undefined : queue.splice(at, 1)[0];
-  }
-
-  #count(lane: string, change: number): void {
-    const count = (this.#byLane.get(lane) ?? 0) + change;
-    this.#running += change;
-    if (count > 0) this.#byLane.set(lane, count);
-    else this.#byLane.delete(lane);
   }
 }
 
@@ -80,8 +77,6 @@ export class OriginSlots {
   }
 
   of({ origin }: URL): FetchSlots {
-    const slots = this.#byOrigin.get(origin) ?? new FetchSlots(this.#limits);
-    this.#byOrigin.set(origin, slots);
-    return slots;
+    return ensure(this.#byOrigin, origin, () => new FetchSlots(this.#limits));
   }
 }

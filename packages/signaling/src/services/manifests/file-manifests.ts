@@ -76,41 +76,29 @@ export class FileManifests {
   }
 
   /** `only`: what `digestOf` has just found for the request's only file. Never rejects. */
-  async manifestOf(
-    request: FileRequest,
-    caller: Caller,
-    only?: Digested | Failure,
+  manifestOf(request: FileRequest, caller: Caller, only?: Digested | Failure): Promise<Served | Failure> {
+    return this.build(request, async (file) => only ?? this.digestOf(file, caller), this.#cache);
+  }
+
+  /** Also for files whose digests come from elsewhere. */
+  async build<File extends Named>(
+    request: Header & { readonly files: readonly File[] },
+    digestOf: DigestOf<File>,
+    cache?: ByteCache<CachedManifest>,
   ): Promise<Served | Failure> {
-    const { origin, files } = request;
-    const listed = await this.#list(files, async (file) => only ?? this.digestOf(file, caller));
+    const listed = await this.#list(request.files, digestOf);
     if ("type" in listed) return listed;
-    const leftOut = files.length - listed.length;
-    const key = [origin, ...listed.map(({ path }) => path)].join(" ");
+    const leftOut = request.files.length - listed.length;
+    const key = [request.origin, ...listed.map(({ path }) => path)].join(" ");
     const resources = listed.map(({ resource }) => resource);
-    const cached = this.#cache.get(key);
-    if (cached && isSame(cached.resources, resources))
+    const cached = cache?.get(key);
+    if (cached?.resources.every((resource, index) => resource === resources[index]))
       return { type: "served", manifest: cached.manifest, leftOut };
     const text = textOf(request, listed);
     if (typeof text !== "string") return text;
     const manifest = this.#parts.signer.seal(text);
-    this.#cache.set(key, { resources, manifest });
+    cache?.set(key, { resources, manifest });
     return { type: "served", manifest, leftOut };
-  }
-
-  /** The manifest of files whose digests come from elsewhere. It is not cached. */
-  async build<File extends Named>(
-    request: Header & { readonly files: readonly File[] },
-    digestOf: DigestOf<File>,
-  ): Promise<Served | Failure> {
-    const listed = await this.#list(request.files, digestOf);
-    if ("type" in listed) return listed;
-    const text = textOf(request, listed);
-    if (typeof text !== "string") return text;
-    return {
-      type: "served",
-      manifest: this.#parts.signer.seal(text),
-      leftOut: request.files.length - listed.length,
-    };
   }
 
   #lookUp({ url }: Named, caller: Caller): Parameters<DigestCache["required"]> {
@@ -125,14 +113,12 @@ export class FileManifests {
   ): Promise<readonly ListedResource[] | Failure> {
     const { manifestMaxTotalBytes } = this.#parts.options;
     const outcomes = new Array<Digested | Failure>(files.length);
-    let next = 0;
+    const queue = files.entries();
     let totalBytes = 0;
     let stop: Failure | undefined;
     const worker = async (): Promise<void> => {
-      while (next < files.length && !stop) {
-        const index = next++;
-        const file = files[index];
-        if (!file) return;
+      for (const [index, file] of queue) {
+        if (stop) return;
         const outcome = await digestOf(file);
         outcomes[index] = outcome;
         // A moment later the file would be listed, and those viewers would be in another swarm.
@@ -156,10 +142,6 @@ export class FileManifests {
     const failure = outcomes.find((outcome) => outcome.type === "failed");
     return listed.length === 0 && failure ? failure : listed;
   }
-}
-
-function isSame(one: readonly Digested[], other: readonly Digested[]): boolean {
-  return one.length === other.length && one.every((resource, index) => resource === other[index]);
 }
 
 /** The same resources always give the same text. */

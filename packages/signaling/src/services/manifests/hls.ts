@@ -79,7 +79,7 @@ function kindOf({ TYPE, CODECS }: Attributes): TrackKind {
 /** A stream that is one media playlist. */
 function ofMediaPlaylist(document: PlaylistDocument, { origins }: ReaderParts): Presentation {
   const track: Track = { id: "video/0", kind: "video", bandwidth: undefined, url: document.url };
-  const read = () => readMediaPlaylist(document, { track, origins }) ?? malformed(document.url);
+  const read = () => readMediaPlaylist(document, { track, origins });
   return {
     type: "presentation",
     format: "hls",
@@ -95,18 +95,13 @@ async function fetchTrack(
 ): Promise<TrackReading | Failure> {
   const document = await fetchPlaylist(track.url, parts);
   if (document.type === "failed") return document;
-  return readMediaPlaylist(document, { track, origins: parts.origins, variables }) ?? malformed(track.url);
+  return readMediaPlaylist(document, { track, origins: parts.origins, variables });
 }
 
-function malformed({ href }: URL): Failure {
-  return failed("playlist-malformed", `${quoted(href)} is not an HLS playlist.`);
-}
-
-/** Undefined if the document is not an HLS playlist. */
 function readMediaPlaylist(
   { text, foundAt }: PlaylistDocument,
   context: { readonly track: Track; readonly origins: AllowedOrigins; readonly variables?: Variables },
-): TrackReading | undefined {
+): TrackReading | Failure {
   const { track, origins, variables } = context;
   const maps: HlsSection[] = [];
   const written: { readonly segment: HlsSegment; readonly map: number }[] = [];
@@ -119,7 +114,7 @@ function readMediaPlaylist(
       playlist() {},
     },
   );
-  if (!playlist) return undefined;
+  if (!playlist) return failed("playlist-malformed", `${quoted(track.url.href)} is not an HLS playlist.`);
 
   const allowed = (uri: string): URL | undefined => {
     const read = origins.read(uri, foundAt);

@@ -2,10 +2,8 @@ import { type LoadedFolder, placeOf, type SegmentQuery } from "@rivulet/sdk/cont
 import { minute } from "@rivulet/sdk/protocol";
 import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
-import type { Clock } from "./clock.ts";
 import type { CachingParts } from "./common-parts.ts";
 import type { Wanted } from "./digest-source.ts";
-import type { Problems } from "./problems.ts";
 
 /**
  * What hashing may cost beyond what it has saved. The segments cover viewers' checks, savings that are not reported yet, and a
@@ -59,15 +57,13 @@ type Segment = Pick<Wanted, "name" | "range">;
 export class Ledger {
   /** Since the start. */
   readonly totals = { fetchedBytes: 0, savedBytes: 0 };
-  readonly #clock: Clock;
-  readonly #problems: Problems;
+  readonly #parts: CachingParts;
   readonly #accounts: ByteCache<Account>;
   readonly #named: ByteCache<Naming>;
 
   constructor(parts: CachingParts) {
     const { create } = parts.caches;
-    this.#clock = parts.clock;
-    this.#problems = parts.problems;
+    this.#parts = parts;
     this.#accounts = create(parts.cacheBytes / 4, () => 0);
     this.#named = create((3 * parts.cacheBytes) / 4, ({ viewer = "" }) => viewer.length);
   }
@@ -91,7 +87,7 @@ export class Ledger {
   /** A peer that reports nothing may have any segment of the track that these are of. */
   seeded(segments: readonly Segment[]): void {
     for (const { name } of segments.slice(-1))
-      this.#accountOf(placeOf(name).folder).silentUntilMs = this.#clock.now() + WATCH_MS;
+      this.#accountOf(placeOf(name).folder).silentUntilMs = this.#parts.clock.now() + WATCH_MS;
   }
 
   /** Until when a viewer who has named the segment counts as playing its track. */
@@ -106,7 +102,7 @@ export class Ledger {
     const account = this.#accountOf(folder);
     if (account.hasProfit) return true;
     const named = this.#named.get(keyFor(keyFor(title ?? folder), file));
-    const hasOther = (named && named.viewer !== viewer) || this.#clock.now() < account.silentUntilMs;
+    const hasOther = (named && named.viewer !== viewer) || this.#parts.clock.now() < account.silentUntilMs;
     return isAwaited && hasOther && this.isSolvent(viewer, { name });
   }
 
@@ -116,7 +112,7 @@ export class Ledger {
     const account = this.#accountOf(folder);
     if (account.hasProfit) return true;
     if (account.isOverdrawn)
-      this.#problems.report(
+      this.#parts.problems.report(
         `loss ${folder}`,
         `hashing ${quoted(folder)} costs the origin more than peers save, so it is paused. ` +
           "With --origin-map hashing costs nothing; the status page says why viewers load from the origin.",
@@ -140,7 +136,7 @@ export class Ledger {
   }
 
   #name(by: Viewer | undefined, folder: string, files: readonly string[]): void {
-    const atMs = this.#clock.now();
+    const atMs = this.#parts.clock.now();
     for (const place of new Set([keyFor(folder), keyFor(by?.title ?? folder)]))
       for (const file of files) {
         const key = keyFor(place, file);
@@ -152,7 +148,7 @@ export class Ledger {
 
   #accountOf(name: string, kind = "folder"): Account {
     const key = keyFor(kind, name);
-    const now = this.#clock.now();
+    const now = this.#parts.clock.now();
     const known = this.#accounts.get(key);
     const account = known && now - known.usedAtMs < IDLE_MS ? known : new Account(now);
     account.usedAtMs = now;

@@ -10,9 +10,8 @@ import type { Wanted } from "./digest-source.ts";
 import { type Failure, failed, isOriginOutage } from "./failure.ts";
 import { resourceAt, type Served } from "./file-manifests.ts";
 import type { Ledger } from "./ledger.ts";
-import { canonicalizer } from "./naming.ts";
 import { type Digested, isSameDigest } from "./piece-digest.ts";
-import { mainOrigin, onOrigin, type Segment, segmentsOf } from "./playlists.ts";
+import { mainOrigin, type NamedSegments, onOrigin, type Segment, segmentsOf } from "./playlists.ts";
 import type { TrackReading } from "./presentation.ts";
 import { newChainWriter } from "./signer.ts";
 
@@ -21,13 +20,7 @@ export interface LiveWindow {
   readonly type: "live";
   readonly url: URL;
   readonly caller: Caller;
-  readonly tracks: readonly WindowTrack[];
-}
-
-interface WindowTrack {
-  readonly inits: readonly Segment[];
-  /** The oldest first. */
-  readonly segments: readonly Segment[];
+  readonly tracks: readonly NamedSegments[];
 }
 
 export function windowOf(
@@ -82,10 +75,10 @@ class LiveStream {
 
   /** Whether at least half of each of a viewer's tracks is this stream's. The rest may be that viewer's adverts. `isFresh`: the feed was just read. */
   covers({ tracks }: LiveWindow, isFresh = false): boolean {
-    const isMostlyKnown = ({ segments }: WindowTrack) =>
+    const isMostlyKnown = ({ segments }: NamedSegments) =>
       2 * segments.filter(({ name }) => this.#history.has(name)).length >= segments.length;
     // A delayed playlist would keep the newest segments from this viewer.
-    const isAhead = ({ segments }: WindowTrack, at: number) =>
+    const isAhead = ({ segments }: NamedSegments, at: number) =>
       segments.slice(0, -MAX_LAG).some(({ name }) => name === this.feed.tracks[at]?.segments.at(-1)?.name);
     return (
       tracks.length === this.feed.tracks.length &&
@@ -149,7 +142,7 @@ class LiveStream {
   }
 
   /** A track from the first segment that a viewer has named on. Undefined if nobody plays it. */
-  #watched({ inits, segments }: WindowTrack, index: number): WindowTrack | undefined {
+  #watched({ inits, segments }: NamedSegments, index: number): NamedSegments | undefined {
     const { ledger, clock } = this.#parts;
     const times = segments.map((one) => ledger.watchedUntil(one));
     const untilMs = Math.max(this.#watchedUntilMs[index] ?? 0, ...times);
@@ -159,7 +152,7 @@ class LiveStream {
   }
 
   /** A track that continues may use its names in turn. One that does not may be another broadcast. */
-  #doubt({ inits, segments }: WindowTrack, before: WindowTrack | undefined): void {
+  #doubt({ inits, segments }: NamedSegments, before: NamedSegments | undefined): void {
     const last = before?.segments.at(-1)?.name;
     const at = segments.findIndex(({ name }) => name === last);
     const known = (at < 0 ? [...inits, ...segments] : segments.slice(at + 1)).filter((one) =>
@@ -170,7 +163,7 @@ class LiveStream {
   }
 
   /** An encoder restart may leave no sign in the playlist, but shows in the newest listed segment. */
-  async #verify({ inits, segments }: WindowTrack): Promise<void> {
+  async #verify({ inits, segments }: NamedSegments): Promise<void> {
     const files = [...inits, ...segments];
     const sample =
       files.find(({ name }) => this.#doubted.has(name)) ??
@@ -182,7 +175,7 @@ class LiveStream {
   }
 
   /** Pieces are numbered in the order of the listing, from which pages predict the next segments. */
-  async #hash({ inits, segments }: WindowTrack): Promise<void> {
+  async #hash({ inits, segments }: NamedSegments): Promise<void> {
     const listing = this.#listing;
     const missing = [...inits, ...segments].filter(({ path }) => !this.#listed.has(path));
     const hashing = missing.map((segment) => ({ segment, done: this.#digestOf(segment) }));
@@ -218,13 +211,11 @@ class LiveStream {
 /** The live manifests. Viewers whose playlists name the same segments, with the same bytes, get the same one. */
 export class LiveManifests {
   readonly #parts: LiveParts;
-  readonly #canonical: (url: string) => string;
   /** The oldest first, so that viewers who were apart end up together. */
   readonly #streams = new Set<LiveStream>();
 
   constructor(parts: LiveParts) {
     this.#parts = parts;
-    this.#canonical = canonicalizer(parts.options);
   }
 
   /** Media playlists of all streams together. */
@@ -252,14 +243,14 @@ export class LiveManifests {
 
   /** Also looks at the streams that begin meanwhile. */
   async #find(own: LiveWindow): Promise<LiveStream | Failure | undefined> {
-    const { digests, read, options } = this.#parts;
+    const { digests, read, options, canonical } = this.#parts;
     for (const stream of this.#streams) {
       const { url, caller } = stream.feed;
       if (url.href === own.url.href && caller.site === own.caller.site) {
         stream.note(own);
         return stream;
       }
-      const isSameTitle = this.#canonical(url.href) === this.#canonical(own.url.href);
+      const isSameTitle = canonical(url.href) === canonical(own.url.href);
       // A token for one playlist must not get the hashes of another.
       if (!isSameTitle && (options.manifestRequireToken || !stream.covers(own))) continue;
       const [sample, listed] = stream.sampleOf(own) ?? [];

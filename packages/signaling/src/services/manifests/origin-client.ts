@@ -1,14 +1,9 @@
-import {
-  Agent,
-  type AgentOptions,
-  type ClientRequest,
-  type IncomingMessage,
-  request as requestHttp,
-} from "node:http";
+import { Agent, type ClientRequest, type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps, Agent as SecureAgent } from "node:https";
 import { mayLeaveFolder } from "../../admission/url-prefixes.ts";
 import type { ManifestOptions } from "../../config/options.ts";
 import { type OriginCredentials, readOriginCredentials } from "../../config/origin-credentials.ts";
+import { ensure } from "../../maps.ts";
 import { type AllowedOrigins, quoted } from "./allowed-origins.ts";
 import type { Session } from "./caller.ts";
 import { type Failure, failed } from "./failure.ts";
@@ -56,6 +51,7 @@ export type OriginResponse =
     }
   | Failure;
 
+const TIMEOUT = new Error("The origin is too slow, or has stopped sending.");
 const MAX_REDIRECTS = 3;
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const GONE: ReadonlySet<number> = new Set([404, 410]);
@@ -64,9 +60,8 @@ const GONE: ReadonlySet<number> = new Set([404, 410]);
 export class OriginClient {
   readonly #options: ManifestOptions;
   readonly #origins: AllowedOrigins;
-  readonly #public: Connections;
-  /** These may lead to private addresses. */
-  readonly #trusted: Connections;
+  readonly #resolve: Resolve;
+  readonly #agents = new Map<string, Agent>();
   readonly #credentials: OriginCredentials | undefined;
   readonly #running = new Set<AbortController>();
   #isClosed = false;
@@ -78,13 +73,7 @@ export class OriginClient {
     this.#options = options;
     this.#origins = origins;
     this.#credentials = readOriginCredentials(options.manifestCredentials ?? "");
-    const connections = (allowPrivate: boolean): Connections => {
-      // Idle connections are closed before the origin, or a firewall on the way, forgets them.
-      const common = { lookup: pinnedLookup({ resolve, allowPrivate }), timeout: options.manifestSilenceMs };
-      return { kept: agents({ ...common, keepAlive: true }), fresh: agents(common) };
-    };
-    this.#public = connections(false);
-    this.#trusted = connections(true);
+    this.#resolve = resolve;
   }
 
   /** Requests since the start, including those after redirects. */
@@ -101,11 +90,7 @@ export class OriginClient {
   async get(request: OriginRequest): Promise<OriginResponse> {
     if (this.#isClosed) return failed("origin-failed", "The server is shutting down.");
     const abort = new AbortController();
-    let isOverdue = false;
-    const timer = setTimeout(() => {
-      isOverdue = true;
-      abort.abort();
-    }, this.#options.manifestFetchTimeoutMs);
+    const timer = setTimeout(() => abort.abort(TIMEOUT), this.#options.manifestFetchTimeoutMs);
     this.#running.add(abort);
     let url = request.url;
     let login = this.#credentials?.get(url.origin);
@@ -139,7 +124,7 @@ export class OriginClient {
       }
     } catch (error) {
       if (codeOf(error) === ADDRESS_REFUSED) return addressRefused(url);
-      if (isOverdue || codeOf(error) === SILENCE)
+      if (abort.signal.reason === TIMEOUT || error === TIMEOUT)
         return failed("origin-timeout", `${withoutQuery(url.href)} timed out.`);
       return failed(
         "origin-failed",
@@ -155,10 +140,18 @@ export class OriginClient {
   close(): void {
     this.#isClosed = true;
     for (const abort of this.#running) abort.abort();
-    for (const { http, https } of [this.#public, this.#trusted].flatMap(({ kept, fresh }) => [kept, fresh])) {
-      http.destroy();
-      https.destroy();
-    }
+    for (const agent of this.#agents.values()) agent.destroy();
+  }
+
+  /** Connections that may lead to private addresses are never reused for other URLs. */
+  #agentFor(url: URL, keepAlive: boolean): Agent {
+    const allowPrivate = this.#isTrusted(url);
+    return ensure(this.#agents, `${url.protocol} ${allowPrivate} ${keepAlive}`, () => {
+      const lookup = pinnedLookup({ resolve: this.#resolve, allowPrivate });
+      // Idle connections are closed before the origin, or a firewall on the way, forgets them.
+      const options = { lookup, keepAlive, timeout: this.#options.manifestSilenceMs };
+      return url.protocol === "https:" ? new SecureAgent(options) : new Agent(options);
+    });
   }
 
   #isTrusted(url: URL): boolean {
@@ -167,8 +160,7 @@ export class OriginClient {
 
   /** Uses a kept connection if there is one. If the origin was just closing it, the GET is sent again over a new one. */
   async #request(url: URL, request: SentRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    const { kept, fresh } = this.#isTrusted(url) ? this.#trusted : this.#public;
-    const first = this.#send(url, request, { signal, agents: kept });
+    const first = this.#send(url, request, { signal, agent: this.#agentFor(url, true) });
     const isStale = (code: unknown) => first.reusedSocket && !signal.aborted && STALE.has(code);
     try {
       const response = await responseTo(first);
@@ -177,13 +169,13 @@ export class OriginClient {
     } catch (error) {
       if (!isStale(codeOf(error))) throw error;
     }
-    return responseTo(this.#send(url, request, { signal, agents: fresh }));
+    return responseTo(this.#send(url, request, { signal, agent: this.#agentFor(url, false) }));
   }
 
   #send(
     url: URL,
     { validators, range, probe, login, codings, site, session }: SentRequest,
-    { signal, agents }: { readonly signal: AbortSignal; readonly agents: Agents },
+    via: { readonly signal: AbortSignal; readonly agent: Agent },
   ): ClientRequest {
     const tag = validators && tagOf(validators);
     const date = tag === undefined ? validators?.lastModified : undefined;
@@ -201,11 +193,8 @@ export class OriginClient {
       ...(date !== undefined && { "if-modified-since": date }),
     };
     this.#fetches += 1;
-    const common = { method: probe ?? "GET", headers, signal, timeout: this.#options.manifestSilenceMs };
-    const sent =
-      url.protocol === "https:"
-        ? requestHttps(url, { ...common, agent: agents.https })
-        : requestHttp(url, { ...common, agent: agents.http });
+    const common = { method: probe ?? "GET", headers, ...via, timeout: this.#options.manifestSilenceMs };
+    const sent = url.protocol === "https:" ? requestHttps(url, common) : requestHttp(url, common);
     // Node shortens a kept socket's timeout to the origin's `Keep-Alive`, and does not restore it (nodejs/node#53458).
     return sent.once("socket", (socket) => socket.setTimeout(common.timeout));
   }
@@ -215,20 +204,6 @@ function isInFolderOf(requested: URL, { href, pathname }: URL): boolean {
   return href.startsWith(new URL(".", requested).href) && !mayLeaveFolder(pathname);
 }
 
-interface Agents {
-  readonly http: Agent;
-  readonly https: SecureAgent;
-}
-
-interface Connections {
-  readonly kept: Agents;
-  readonly fresh: Agents;
-}
-
-function agents(options: AgentOptions): Agents {
-  return { http: new Agent(options), https: new SecureAgent(options) };
-}
-
 /** How idle connections end: some servers send 408 before they close one (RFC 9110 §15.5.9). */
 const STALE: ReadonlySet<unknown> = new Set(["ECONNRESET", "EPIPE", 408]);
 
@@ -236,19 +211,13 @@ function responseTo(request: ClientRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request.once("response", (response) => {
       // Once there is a response, an error of the request does not reach it.
-      request.on("timeout", () => response.destroy(silence()));
+      request.on("timeout", () => response.destroy(TIMEOUT));
       resolve(response);
     });
     request.on("error", reject);
-    request.on("timeout", () => request.destroy(silence()));
+    request.on("timeout", () => request.destroy(TIMEOUT));
     request.end();
   });
-}
-
-const SILENCE = "RIVULET_ORIGIN_SILENT";
-
-function silence(): Error {
-  return Object.assign(new Error("The origin stopped sending."), { code: SILENCE });
 }
 
 async function receive(

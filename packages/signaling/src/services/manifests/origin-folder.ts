@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { open, realpath, stat } from "node:fs/promises";
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
-import { RivuletError } from "@rivulet/sdk/protocol";
+import { badOption } from "../../config/option-names.ts";
 import { quoted } from "./allowed-origins.ts";
 import { type Failure, failed } from "./failure.ts";
 import { type Hashed, PieceDigest } from "./piece-digest.ts";
@@ -23,10 +23,7 @@ interface FileRead {
 export async function checkFolder(path: string): Promise<void> {
   const found = await stat(path).catch(() => undefined);
   if (!found?.isDirectory())
-    throw new RivuletError(
-      "bad-option",
-      `--origin-map names ${quoted(resolve(path))}, which is not a folder.`,
-    );
+    throw badOption(`--origin-map names ${quoted(resolve(path))}, which is not a folder.`);
 }
 
 /** Hashes a file of a mapped folder, or a byte range of it. Never rejects. */

@@ -1,4 +1,5 @@
 import { minute } from "@rivulet/sdk/protocol";
+import { ensure } from "../../maps.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
 import type { Clock } from "./clock.ts";
@@ -19,13 +20,11 @@ export class Folder {
   /** When a segment was last downloaded again, because its response has neither validators nor a length. */
   sampledAtMs = Number.NEGATIVE_INFINITY;
   readonly #clock: Clock;
-  readonly #repeats: Streak;
-  readonly #rewrites: Streak;
+  readonly #repeats: Streak = { count: 0, atMs: 0 };
+  readonly #rewrites: Streak = { count: 0, atMs: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#repeats = { count: 0, atMs: 0 };
-    this.#rewrites = { count: 0, atMs: 0 };
   }
 
   /** True where validators do not tell versions apart: they differ for the same bytes, or are the same for others. */
@@ -103,10 +102,7 @@ export class OriginHabits {
   }
 
   folderOf(name: string): Folder {
-    const key = keyFor(folderOf(name));
-    const folder = this.#folders.get(key) ?? new Folder(this.#clock);
-    this.#folders.set(key, folder);
-    return folder;
+    return ensure(this.#folders, keyFor(folderOf(name)), () => new Folder(this.#clock));
   }
 
   /** `name`: the canonical form of `url`. */
@@ -118,12 +114,8 @@ export class OriginHabits {
     const track =
       folder + name.slice(folder.length).replace(/[\da-f]+/gi, (run) => (/\d/.test(run) ? "#" : run));
     const key = keyFor(track, JSON.stringify([query, path]), site, session?.key || undefined);
-    const credential = this.#credentials.get(key) ?? {
-      variant: ++this.#variants,
-      acceptedAtMs: Number.NEGATIVE_INFINITY,
-    };
-    this.#credentials.set(key, credential);
-    return credential;
+    const create = () => ({ variant: ++this.#variants, acceptedAtMs: Number.NEGATIVE_INFINITY });
+    return ensure(this.#credentials, key, create);
   }
 
   /** Both have got the same bytes for one segment. The older number wins, so that all such credentials end with one. */

@@ -2,13 +2,12 @@ import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { second } from "@rivulet/sdk/protocol";
 import { type ByteCache, keyFor, shared } from "./cache.ts";
 import type { Caller } from "./caller.ts";
-import type { Clock } from "./clock.ts";
 import type { CachingParts } from "./common-parts.ts";
 import { CODINGS, decompress } from "./content-coding.ts";
+import { RECHECK_MS } from "./digest-cache.ts";
 import { type Failure, isOfOrigin, isOriginOutage, isOutage, RETRY_MS } from "./failure.ts";
 import { folderOf } from "./naming.ts";
-import type { OriginFetcher } from "./origin-fetcher.ts";
-import type { FetchDocument, Fetched, Section } from "./presentation.ts";
+import type { DocumentRequest, FetchDocument, Section } from "./presentation.ts";
 import type { ResponseDate } from "./response-head.ts";
 
 /** Whose requests these are, and how old a document may be. */
@@ -17,12 +16,15 @@ export interface Reading {
   /** Who has read a complete playlist keeps it when its signature expires, as a player does. */
   readonly reader: string;
   readonly maxAgeMs: number;
-  /** For a playlist that has ended, but may be replaced by the next broadcast's. Default: `maxAgeMs`. */
-  readonly endedMaxAgeMs?: number;
-  readonly liveMaxAgeMs: number;
+  /** In its place, for a live playlist and for one that the next broadcast's may replace. Default: `RECHECK_MS`. */
+  readonly recheckMs?: number;
 }
 
-interface Stored extends Omit<Fetched, "bytes"> {
+interface Stored {
+  readonly type: "fetched";
+  readonly foundAt: URL;
+  /** How far the origin's wall clock is ahead of the service's clock. */
+  readonly offsetMs: number;
   readonly compressed: Uint8Array;
   readonly kind: "fixed" | "ended" | "live";
   readonly atMs: number;
@@ -33,8 +35,7 @@ const ENTRY_BYTES = 512;
 
 /** Playlists, MPDs and segment indexes by their whole URLs: who cannot read one learns nothing from it. */
 export class PlaylistDocuments {
-  readonly #fetcher: OriginFetcher;
-  readonly #clock: Clock;
+  readonly #parts: CachingParts;
   readonly #stored: ByteCache<Stored>;
   readonly #failures: ByteCache<{ readonly failure: Failure; readonly untilMs: number }>;
   readonly #readers: ByteCache<true>;
@@ -43,8 +44,7 @@ export class PlaylistDocuments {
   constructor(parts: CachingParts) {
     const { create } = parts.caches;
     const eighth = parts.cacheBytes / 8;
-    this.#fetcher = parts.fetcher;
-    this.#clock = parts.clock;
+    this.#parts = parts;
     this.#stored = create(6 * eighth, (one) => one.compressed.length + one.foundAt.href.length + ENTRY_BYTES);
     this.#failures = create(eighth, () => ENTRY_BYTES);
     this.#readers = create(eighth, () => 0);
@@ -59,26 +59,19 @@ export class PlaylistDocuments {
     return async (request) => {
       const found = await this.#get(request, reading);
       if (found.type === "failed") return found;
-      const { compressed, atMs, originTimeMs, foundAt } = found;
-      const ageMs = this.#clock.now() - atMs;
-      return {
-        type: "fetched",
-        foundAt,
-        bytes: inflateRawSync(compressed),
-        originTimeMs: originTimeMs + ageMs,
-      };
+      const { type, foundAt, compressed, offsetMs } = found;
+      const originTimeMs = this.#parts.clock.now() + offsetMs;
+      return { type, foundAt, bytes: inflateRawSync(compressed), originTimeMs };
     };
   }
 
-  async #get(request: Parameters<FetchDocument>[0], reading: Reading): Promise<Stored | Failure> {
-    const { caller, reader, maxAgeMs, endedMaxAgeMs = maxAgeMs, liveMaxAgeMs } = reading;
+  async #get(request: DocumentRequest, reading: Reading): Promise<Stored | Failure> {
+    const { caller, reader, maxAgeMs, recheckMs = RECHECK_MS } = reading;
     const key = keyOf(request, caller);
     const stored = this.#stored.get(key);
-    const now = this.#clock.now();
+    const now = this.#parts.clock.now();
     const failed = this.#failures.get(key);
-    const isFresh =
-      stored &&
-      now - stored.atMs < { fixed: maxAgeMs, ended: endedMaxAgeMs, live: liveMaxAgeMs }[stored.kind];
+    const isFresh = stored && now - stored.atMs < (stored.kind === "fixed" ? maxAgeMs : recheckMs);
     const found =
       (isFresh ? stored : undefined) ??
       (failed && now < failed.untilMs ? failed.failure : undefined) ??
@@ -91,21 +84,17 @@ export class PlaylistDocuments {
     return found;
   }
 
-  async #fetch(
-    request: Parameters<FetchDocument>[0],
-    caller: Caller,
-    wasLive = false,
-  ): Promise<Stored | Failure> {
+  async #fetch(request: DocumentRequest, caller: Caller, wasLive = false): Promise<Stored | Failure> {
     const { url, range, maxBytes } = request;
     const key = keyOf(request, caller);
     const chunks: Uint8Array[] = [];
     const receive = () => (chunk: Uint8Array) => void chunks.push(chunk);
-    const response = await this.#fetcher.get(
+    const response = await this.#parts.fetcher.get(
       { ...request, ...(!range && { codings: CODINGS }), receive, isPlaylist: true },
       { caller, lane: folderOf(url.href), isUrgent: true },
     );
     const fail = (failure: Failure): Failure => {
-      const untilMs = this.#clock.now() + (failure.retryAfterMs ?? (wasLive ? second : RETRY_MS));
+      const untilMs = this.#parts.clock.now() + (failure.retryAfterMs ?? (wasLive ? second : RETRY_MS));
       if (isOfOrigin(failure)) this.#failures.set(key, { failure, untilMs });
       return failure;
     };
@@ -119,8 +108,8 @@ export class PlaylistDocuments {
       // A copy, as the result is a view of a larger buffer.
       compressed: new Uint8Array(deflateRawSync(bytes, { level: 1 })),
       kind: range ? "fixed" : kindOf(bytes),
-      originTimeMs: originTime(date, Date.now()),
-      atMs: this.#clock.now(),
+      offsetMs: originTime(date, Date.now()) - this.#parts.clock.now(),
+      atMs: this.#parts.clock.now(),
     };
     this.#stored.set(key, stored);
     return stored;

@@ -1,15 +1,12 @@
 import { extname } from "node:path/posix";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { MIB, withoutPlayerParameters } from "@rivulet/sdk/content";
-import type { ManifestOptions } from "../../config/options.ts";
 import { quoted } from "./allowed-origins.ts";
 import { type ByteCache, keyFor } from "./cache.ts";
 import type { Caller } from "./caller.ts";
-import type { Clock } from "./clock.ts";
 import type { CachingParts } from "./common-parts.ts";
-import { RECHECK_MS } from "./digest-cache.ts";
 import { type Failure, failed, RETRY_MS } from "./failure.ts";
-import { canonicalizer, folderOf, naming } from "./naming.ts";
+import { folderOf, naming } from "./naming.ts";
 import type { PlaylistReader } from "./playlists.ts";
 import type { Presentation, Section, Track, TrackReading } from "./presentation.ts";
 import type { ListRequest } from "./segment-request.ts";
@@ -25,7 +22,6 @@ export interface Position {
 
 type Named = Section & { readonly name: string };
 type Playhead = Pick<ListRequest, "playlist" | "segment" | "offset" | "viewer">;
-type Row = readonly [href: string, name: string, range: Section["range"] | null];
 
 export const LIST_LENGTH = 16;
 /** This many segments are kept for a viewer, so that a long playlist is not parsed for each request. */
@@ -37,42 +33,24 @@ const MAX_TITLE_RENDITIONS = 1000;
 
 /** Finds segments in playlists, for the requests that do not name the next ones. */
 export class PlaylistPositions {
-  readonly #reader: PlaylistReader;
-  readonly #clock: Clock;
-  readonly #options: ManifestOptions;
-  readonly #canonical: (url: string) => string;
-  /** Compressed: the initialization section or null, then segments. */
-  readonly #windows: ByteCache<{
-    readonly rows: Uint8Array;
-    readonly isLast: boolean;
-    readonly atMs: number;
-  }>;
+  readonly #parts: CachingParts & { readonly reader: PlaylistReader };
+  /** The compressed JSON of a `Position`. */
+  readonly #windows: ByteCache<{ json: Uint8Array; isLast: boolean; atMs: number }>;
 
   constructor(parts: CachingParts & { readonly reader: PlaylistReader }) {
-    this.#reader = parts.reader;
-    this.#clock = parts.clock;
-    this.#options = parts.options;
-    this.#canonical = canonicalizer(parts.options);
-    this.#windows = parts.caches.create(parts.cacheBytes, ({ rows }) => rows.length);
+    this.#parts = parts;
+    this.#windows = parts.caches.create(parts.cacheBytes, ({ json }) => json.length);
   }
 
   async find(playhead: Playhead, caller: Caller): Promise<Position | Failure> {
     const { playlist, segment, viewer } = playhead;
-    const { manifestMaxAgeMs } = this.#options;
+    const { manifestMaxAgeMs } = this.#parts.options;
     const key = keyFor(playlist.href, viewer, caller.site, folderOf(segment.href), shapeOf(segment));
     const known = this.#inWindow(key, playhead);
     if (known) return known;
     const search = (maxAgeMs: number) => {
-      const reading = {
-        caller,
-        reader: viewer,
-        maxAgeMs,
-        endedMaxAgeMs: RECHECK_MS,
-        liveMaxAgeMs: RECHECK_MS,
-      };
-      return this.#reader.use(playlist, { ...reading, maxRenditions: MAX_TITLE_RENDITIONS }, (presentation) =>
-        this.#search(presentation, playhead, key),
-      );
+      const reading = { caller, reader: viewer, maxAgeMs, maxRenditions: MAX_TITLE_RENDITIONS };
+      return this.#parts.reader.use(playlist, reading, (opened) => this.#search(opened, playhead, key));
     };
     // Another broadcast may have replaced the playlist.
     return (await search(manifestMaxAgeMs)) ?? (await search(RETRY_MS)) ?? unknownSegment(playhead);
@@ -80,22 +58,13 @@ export class PlaylistPositions {
 
   #inWindow(key: string, playhead: Playhead): Position | undefined {
     const window = this.#windows.get(key);
-    if (!window || this.#clock.now() - window.atMs >= 4 * this.#options.manifestMaxAgeMs) return undefined;
-    const [init, ...rows]: [Row | null, ...Row[]] = JSON.parse(inflateRawSync(window.rows).toString());
-    const named = ([href, name, range]: Row): Named => ({
-      url: new URL(href),
-      name,
-      range: range ?? undefined,
-    });
-    const segments = rows.map(named);
+    if (!window || this.#parts.clock.now() - window.atMs >= 4 * this.#parts.options.manifestMaxAgeMs)
+      return undefined;
+    const revive = (name: string, value: unknown) => (name === "url" ? new URL(String(value)) : value);
+    const { segments, ...position }: Position = JSON.parse(inflateRawSync(window.json).toString(), revive);
     const at = this.#indexIn(segments, playhead);
     if (at < 0 || (!window.isLast && at + LIST_LENGTH > segments.length)) return undefined;
-    return {
-      type: "position",
-      isLive: false,
-      init: init ? named(init) : undefined,
-      segments: segments.slice(at),
-    };
+    return { ...position, segments: segments.slice(at) };
   }
 
   async #search(
@@ -116,8 +85,10 @@ export class PlaylistPositions {
 
   /** Whether only an ignored part of its URL tells a track from another. The same may then hold for its segments. */
   #isAmbiguous({ tracks }: Presentation, { url }: Track): boolean {
-    const name = this.#canonical(url.href);
-    return tracks.some((other) => other.url.href !== url.href && this.#canonical(other.url.href) === name);
+    const name = this.#parts.canonical(url.href);
+    return tracks.some(
+      (other) => other.url.href !== url.href && this.#parts.canonical(other.url.href) === name,
+    );
   }
 
   #inTrack(
@@ -137,7 +108,7 @@ export class PlaylistPositions {
     if (at < 0) return undefined;
     const following = segments.slice(at, at + WINDOW);
     const [first] = following;
-    const nameOf = naming([...segments.slice(Math.max(0, at - 1), at), ...following], this.#options);
+    const nameOf = naming([...segments.slice(Math.max(0, at - 1), at), ...following], this.#parts.options);
     const named = ({ url, range }: Section): Named => ({
       url,
       range,
@@ -147,32 +118,25 @@ export class PlaylistPositions {
     if (!first) return { ...position, init: undefined, segments: inits.slice(initAt, initAt + 1).map(named) };
     const init =
       first.init && (first.init.range?.sizeBytes ?? 0) <= CHEAP_INIT_BYTES ? named(first.init) : undefined;
-    const listed = following.map(named);
+    const found = { ...position, init, segments: following.map(named) };
     if (isEnded && !isAmbiguous && following.every((one) => one.init === first.init)) {
-      const rows = [init, ...listed].map((one): Row | null =>
-        one ? [one.url.href, one.name, one.range ?? null] : null,
-      );
       // A copy, as the result is a view of a larger buffer.
-      const compressed = new Uint8Array(deflateRawSync(JSON.stringify(rows)));
-      this.#windows.set(key, {
-        rows: compressed,
-        isLast: at + WINDOW >= segments.length,
-        atMs: this.#clock.now(),
-      });
+      const json = new Uint8Array(deflateRawSync(JSON.stringify(found)));
+      this.#windows.set(key, { json, isLast: at + WINDOW >= segments.length, atMs: this.#parts.clock.now() });
     }
-    return { ...position, init, segments: listed };
+    return found;
   }
 
   /** The section with this very URL, or else the first with the same canonical one. */
   #indexIn(sections: Iterable<Section>, { segment, offset }: Playhead, isExact = false): number {
-    const name = this.#canonical(segment.href);
-    const hasPathRules = this.#options.manifestIgnorePath.length > 0;
+    const name = this.#parts.canonical(segment.href);
+    const hasPathRules = this.#parts.options.manifestIgnorePath.length > 0;
     let [index, alike] = [-1, -1];
     for (const { url, range } of sections) {
       index++;
       if (range?.offset !== offset || (!hasPathRules && url.pathname !== segment.pathname)) continue;
       if (withoutPlayerParameters(url.href) === segment.href) return index;
-      if (alike < 0 && !isExact && this.#canonical(url.href) === name) alike = index;
+      if (alike < 0 && !isExact && this.#parts.canonical(url.href) === name) alike = index;
     }
     return alike;
   }
@@ -190,7 +154,7 @@ export class PlaylistPositions {
     };
     const ranked = tracks.map((track) => ({ track, likeness: likeness(track) }));
     const sorted = ranked.sort((a, b) => b.likeness - a.likeness).map(({ track }) => track);
-    return format === "hls" ? sorted.slice(0, this.#options.manifestMaxRenditions) : sorted;
+    return format === "hls" ? sorted.slice(0, this.#parts.options.manifestMaxRenditions) : sorted;
   }
 }
 

@@ -63,7 +63,7 @@ export interface Segment {
   readonly path: string;
 }
 
-interface NamedSegments {
+export interface NamedSegments {
   /** Initialization sections, which all segments need. */
   readonly inits: readonly Segment[];
   /** From the oldest to the newest. */

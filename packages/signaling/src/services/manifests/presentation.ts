@@ -24,7 +24,8 @@ export interface ReaderParts {
   readonly options: ManifestOptions;
 }
 
-export type FetchDocument = (request: Section & { readonly maxBytes: number }) => Promise<Fetched | Failure>;
+export type DocumentRequest = Section & { readonly maxBytes: number };
+export type FetchDocument = (request: DocumentRequest) => Promise<Fetched | Failure>;
 
 export interface Fetched {
   readonly type: "fetched";

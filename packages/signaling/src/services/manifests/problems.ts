@@ -3,7 +3,7 @@ import type { ServiceProblem } from "../../monitoring/status.ts";
 import { quoted } from "./allowed-origins.ts";
 import type { Clock } from "./clock.ts";
 import type { Failure, FailureCode } from "./failure.ts";
-import { canonicalizer, folderOf, type NamingOptions } from "./naming.ts";
+import { folderOf } from "./naming.ts";
 
 /** Anybody can cause reports, so further ones of a kind are dropped until an older one has expired. */
 const MAX_OF_KIND = 20;
@@ -38,14 +38,10 @@ export class Problems {
   readonly #canonical: (url: string) => string;
   readonly #known = new Map<string, { readonly message: string; count: number; atMs: number }>();
 
-  constructor(parts: {
-    readonly warn: (line: string) => void;
-    readonly clock: Clock;
-    readonly options: NamingOptions;
-  }) {
-    this.#canonical = canonicalizer(parts.options);
-    this.#warn = parts.warn;
-    this.#clock = parts.clock;
+  constructor(warn: (line: string) => void, clock: Clock, canonical: (url: string) => string) {
+    this.#warn = warn;
+    this.#clock = clock;
+    this.#canonical = canonical;
   }
 
   /** The most frequent first. */

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { LINKS_TYPE } from "@rivulet/sdk/content";
-import { PageOriginList } from "../../config/page-origin.ts";
-import { type Failure, type FailureCode, failed, statusOf } from "./failure.ts";
+import type { PageOriginList } from "../../config/page-origin.ts";
+import { type Failure, failed, statusOf } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
 import type { PublicKey, SealedManifest } from "./signer.ts";
 
@@ -18,29 +18,19 @@ const LEFT_OUT_HEADER = "rivulet-left-out";
 const RETRY_AFTER_SECONDS = "2";
 const EMPTY = new Uint8Array();
 
-/** The origins whose pages may read the responses (CORS). */
-export class PageOrigins {
-  readonly #origins: PageOriginList;
+/** Why a request's page may not use the service. Undefined when it may, and for programs, which send no origin. */
+export function pageRefusal(pages: PageOriginList, headers: IncomingHttpHeaders): Failure | undefined {
+  const { origin, "sec-fetch-site": relation } = headers;
+  // Browsers send no `Origin` for an image or a frame.
+  const isAllowed = origin === undefined ? !/^(cross|same)-site$/.test(`${relation}`) : pages.has(origin);
+  if (isAllowed || pages.isEmpty) return undefined;
+  return failed("origin-not-allowed", "This page origin is not allowed; see --allow-origin.");
+}
 
-  /** Empty: all. */
-  constructor(origins: readonly string[]) {
-    this.#origins = new PageOriginList(origins);
-  }
-
-  /** Why a request's page may not use the service. Undefined when it may, and for programs, which send no origin. */
-  refusal({ origin, "sec-fetch-site": relation }: IncomingHttpHeaders): Failure | undefined {
-    // Browsers send no `Origin` for an image or a frame.
-    const isAllowed =
-      origin === undefined ? !/^(cross|same)-site$/.test(`${relation}`) : this.#origins.has(origin);
-    if (isAllowed || this.#origins.isEmpty) return undefined;
-    return failed("origin-not-allowed", "This page origin is not allowed; see --allow-origin.");
-  }
-
-  headersFor(origin: string | undefined): Readonly<Record<string, string>> {
-    if (this.#origins.isEmpty) return { ...ALWAYS, "access-control-allow-origin": "*" };
-    if (origin === undefined || !this.#origins.has(origin)) return { ...ALWAYS, vary: "origin" };
-    return { ...ALWAYS, vary: "origin", "access-control-allow-origin": origin };
-  }
+export function corsHeaders(pages: PageOriginList, origin: string | undefined): Record<string, string> {
+  if (pages.isEmpty) return { ...ALWAYS, "access-control-allow-origin": "*" };
+  if (origin === undefined || !pages.has(origin)) return { ...ALWAYS, vary: "origin" };
+  return { ...ALWAYS, vary: "origin", "access-control-allow-origin": origin };
 }
 
 const ALWAYS = {
@@ -92,32 +82,29 @@ export function asPrivate(response: ManifestResponse): ManifestResponse {
 }
 
 export function keyResponse(key: PublicKey): ManifestResponse {
-  return { ...json(200, key), headers: { ...JSON_HEADERS, "cache-control": "no-cache" } };
+  const body = Buffer.from(JSON.stringify(key));
+  return { status: 200, body, headers: { ...JSON_HEADERS, "cache-control": "no-cache" } };
 }
 
 export function failureResponse({ code, message }: Failure): ManifestResponse {
-  const { status, headers, body } = json(statusOf(code), { code, message });
-  return { status, headers: { ...headers, ...extraHeaders(code) }, body };
+  const status = statusOf(code);
+  const headers = {
+    ...JSON_HEADERS,
+    ...(status === 405 && { allow: "GET, HEAD, OPTIONS" }),
+    ...(status === 401 && { "www-authenticate": "Bearer" }),
+    ...((status === 503 || status === 429) && { "retry-after": RETRY_AFTER_SECONDS }),
+  };
+  return { status, headers, body: Buffer.from(JSON.stringify({ code, message })) };
 }
 
-export function preflightResponse(): ManifestResponse {
-  const headers = {
+export const PREFLIGHT: ManifestResponse = {
+  status: 204,
+  headers: {
     "access-control-allow-methods": "GET, HEAD, POST",
     "access-control-allow-headers": "authorization",
     "access-control-max-age": "86400",
-  };
-  return { status: 204, headers, body: EMPTY };
-}
+  },
+  body: EMPTY,
+};
 
 const JSON_HEADERS = { "content-type": "application/json", "cache-control": "no-store" };
-
-function json(status: number, value: object): ManifestResponse {
-  return { status, headers: JSON_HEADERS, body: Buffer.from(JSON.stringify(value)) };
-}
-
-function extraHeaders(code: FailureCode): Readonly<Record<string, string>> {
-  if (code === "method-not-allowed") return { allow: "GET, HEAD, OPTIONS" };
-  const status = statusOf(code);
-  if (status === 401) return { "www-authenticate": "Bearer" };
-  return status === 503 || status === 429 ? { "retry-after": RETRY_AFTER_SECONDS } : {};
-}

@@ -9,7 +9,7 @@ import { type DigestCache, RECHECK_MS } from "./digest-cache.ts";
 import type { Terms, Wanted } from "./digest-source.ts";
 import { type Failure, isOfOrigin, RETRY_MS } from "./failure.ts";
 import type { Ledger } from "./ledger.ts";
-import { canonicalizer, folderOf } from "./naming.ts";
+import { folderOf } from "./naming.ts";
 import type { Digested } from "./piece-digest.ts";
 import { LIST_LENGTH, type PlaylistPositions } from "./playlist-positions.ts";
 import type { PlaylistReader } from "./playlists.ts";
@@ -50,11 +50,9 @@ interface Call {
 /** Serves `/segments` from the digest cache. What is not hashed in time is left out. */
 export class SegmentLists {
   readonly #parts: SegmentListsParts;
-  readonly #canonical: (url: string) => string;
 
   constructor(parts: SegmentListsParts) {
     this.#parts = parts;
-    this.#canonical = canonicalizer(parts.options);
   }
 
   async listOf(request: ListRequest | NamedRequest, caller: Caller): Promise<SegmentList | Failure> {
@@ -75,14 +73,14 @@ export class SegmentLists {
 
   /** The page has named the segments, and the ledger decides which are worth a download. */
   async #ofNamed(request: NamedRequest, call: Call): Promise<Failure | undefined> {
-    const { ledger, digests, problems } = this.#parts;
+    const { ledger, digests, problems, canonical } = this.#parts;
     const { viewer, check, connected, waiting, live } = request;
     for (const loaded of request.loaded) ledger.reported(request, loaded);
     const itemOf = ({ url, range }: Section, pays: (item: Wanted) => boolean): Item => {
       const wanted = {
         url,
         range,
-        name: withoutSession(this.#canonical(url.href)),
+        name: withoutSession(canonical(url.href)),
         kind: live ? "live" : "vod",
       } as const;
       const onBytes = ledger.counter(viewer, wanted);
@@ -126,13 +124,13 @@ export class SegmentLists {
     { playlist, viewer, check, wanted }: NamedRequest,
     caller: Caller,
   ): Promise<Map<Section, Failure>> {
-    const { origins, positions, options } = this.#parts;
+    const { origins, positions, options, canonical } = this.#parts;
     const refusals = new Map<Section, Failure>();
     /** A token for a playlist also allows what that names. */
     const inPlaylist = new Set<string>();
     for (const section of [...(check ? [check] : []), ...wanted]) {
       const { url, range } = section;
-      const name = this.#canonical(url.href);
+      const name = canonical(url.href);
       const read = origins.read(url.href);
       const refusal = read.type === "failed" ? notAllowed("segment", read) : exclusion([name], options);
       if (refusal) refusals.set(section, refusal);
@@ -140,7 +138,7 @@ export class SegmentLists {
       if (!inPlaylist.has(name) && origins.read(playlist.href).type === "allowed") {
         const found = await positions.find({ playlist, viewer, segment: url, offset: range?.offset }, caller);
         for (const one of found.type === "position" ? found.segments : [])
-          inPlaylist.add(this.#canonical(one.url.href));
+          inPlaylist.add(canonical(one.url.href));
       }
       if (!inPlaylist.has(name) || mayLeaveFolder(url.pathname)) refusals.set(section, notInToken(name));
     }
@@ -252,7 +250,7 @@ export class SegmentLists {
     if (!session || origins.read(playlist.href).type === "failed") return false;
     const last = session.renewal;
     const isDue = !last || clock.now() - last.atMs >= RETRY_MS;
-    const reading = { caller, reader: "", maxAgeMs: 0, liveMaxAgeMs: 0 };
+    const reading = { caller, reader: "", maxAgeMs: 0, recheckMs: 0 };
     const renew = () =>
       reader.use(playlist, reading, ({ tracks, read }) => read(tracks.slice(0, 1)).then(Boolean));
     if (isDue) session.renewal = { atMs: clock.now(), done: renew() };

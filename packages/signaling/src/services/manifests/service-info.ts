@@ -7,6 +7,7 @@ import {
 } from "@rivulet/sdk/protocol";
 import type { SignalingOptions } from "../../config/options.ts";
 import { servedOrigins } from "../../config/origin-mapping.ts";
+import { ifValid } from "../../json/read.ts";
 
 /** The rest of a welcome is for its ICE servers. */
 const MAX_INFO_BYTES = MAX_SIGNAL_MESSAGE_BYTES / 4;
@@ -21,10 +22,5 @@ export function serviceInfoOf(options: SignalingOptions): ManifestServiceInfo | 
   const origins = servedOrigins(options);
   const manifests = { origins, ignoreQuery, ignorePath, named: true, ...(exclude.length > 0 && { exclude }) };
   const welcome = { type: "welcome", version: SIGNAL_VERSION, heartbeatMs: 1, manifests } as const;
-  try {
-    decodeServerMessage(encodeServerMessage(welcome), MAX_INFO_BYTES);
-    return manifests;
-  } catch {
-    return undefined;
-  }
+  return ifValid(() => decodeServerMessage(encodeServerMessage(welcome), MAX_INFO_BYTES)) && manifests;
 }

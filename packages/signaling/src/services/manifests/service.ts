@@ -1,11 +1,9 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { formatSegmentList, MAX_SEGMENT_QUERY_BYTES } from "@rivulet/sdk/content";
 import type { ManifestServiceInfo, WelcomeMessage } from "@rivulet/sdk/protocol";
-import { FetchAllowance, type LimitScale } from "../../admission/rate-limits.ts";
-import type { TokenVerifier } from "../../admission/tokens.ts";
-import type { ManifestOptions } from "../../config/options.ts";
+import { FetchAllowance } from "../../admission/rate-limits.ts";
 import { readOriginMapping } from "../../config/origin-mapping.ts";
-import { siteOf } from "../../config/page-origin.ts";
+import { PageOriginList, siteOf } from "../../config/page-origin.ts";
 import type { ServiceContext } from "../../core.ts";
 import { metric } from "../../monitoring/metrics.ts";
 import type { ServiceStatus } from "../../monitoring/status.ts";
@@ -18,35 +16,32 @@ import { type Clock, nodeClock, within } from "./clock.ts";
 import { defaultStoreFolder } from "./digest-store.ts";
 import { type Failure, failed } from "./failure.ts";
 import type { Served } from "./file-manifests.ts";
-import { canonicalizer } from "./naming.ts";
 import { checkFolder } from "./origin-folder.ts";
 import { playlistKind } from "./playlists.ts";
 import { type FileRequest, namedUrls, readManifestRequest } from "./request.ts";
 import {
   asPrivate,
   chainResponse,
+  corsHeaders,
   failureResponse,
   keyResponse,
   listResponse,
   type ManifestResponse,
   manifestResponse,
-  PageOrigins,
-  preflightResponse,
+  PREFLIGHT,
+  pageRefusal,
 } from "./response.ts";
 import { readListRequest, readNamedRequest } from "./segment-request.ts";
 import { exclusion } from "./segment-rules.ts";
 import { serviceInfoOf } from "./service-info.ts";
 import { ManifestSigner } from "./signer.ts";
-import { notInToken, TokenGuard } from "./token-guard.ts";
+import { allowedByToken, notInToken } from "./token-guard.ts";
 
 interface ManifestServiceParts extends Omit<AssemblyParts, "signer" | "clock" | "mappings"> {
   /** The option of that name. */
   readonly originMap?: readonly string[];
   /** Origins whose pages may read manifests; empty: all. */
   readonly pageOrigins: readonly string[];
-  /** For the option `manifestRequireToken`. */
-  readonly tokens?: TokenVerifier;
-  readonly scaleOf?: LimitScale;
   readonly clock?: Clock;
   /** For the welcome. */
   readonly info?: ManifestServiceInfo | undefined;
@@ -79,10 +74,7 @@ export async function openManifests({ options, runtime, tokens, scaleOf }: Servi
  */
 export class ManifestService implements Service {
   readonly welcome: Partial<WelcomeMessage>;
-  readonly #options: ManifestOptions;
-  readonly #warn: (line: string) => void;
-  readonly #pages: PageOrigins;
-  readonly #guard: TokenGuard | undefined;
+  readonly #pages: PageOriginList;
   /** For new files and playlists; and for requests about streams, with the fetches of segment lists. */
   readonly #fetches: FetchAllowance;
   readonly #requests: FetchAllowance;
@@ -111,10 +103,7 @@ export class ManifestService implements Service {
   private constructor(parts: ManifestServiceParts & AssemblyParts) {
     const { options, scaleOf } = parts;
     this.welcome = parts.info ? { manifests: parts.info } : {};
-    this.#options = options;
-    this.#warn = parts.warn;
-    this.#guard = options.manifestRequireToken ? new TokenGuard(parts.tokens, options) : undefined;
-    this.#pages = new PageOrigins(parts.pageOrigins);
+    this.#pages = new PageOriginList(parts.pageOrigins);
     const allowance = (perSecond: number, burst: number) => new FetchAllowance({ perSecond, burst }, scaleOf);
     this.#fetches = allowance(options.manifestFetchRate, options.manifestFetchBurst);
     this.#requests = allowance(options.manifestSegmentRate, options.manifestSegmentBurst);
@@ -172,20 +161,25 @@ export class ManifestService implements Service {
   async #respond(call: HttpRequest): Promise<ManifestResponse> {
     const found = await this.#respondToPage(call).catch((error) => this.#internal(error));
     const response = "type" in found ? failureResponse(found) : found;
-    const { status, headers, body } = this.#guard ? asPrivate(response) : response;
+    const { status, headers, body } = this.#parts.options.manifestRequireToken
+      ? asPrivate(response)
+      : response;
     if (status >= 400) this.#counts.failures += 1;
-    return { status, headers: { ...this.#pages.headersFor(call.headers.origin), ...headers }, body };
+    return { status, headers: { ...corsHeaders(this.#pages, call.headers.origin), ...headers }, body };
   }
 
   async #respondToPage(call: HttpRequest): Promise<ManifestResponse | Failure> {
     const { method, path, headers, address } = call;
-    const refusal = this.#pages.refusal(headers);
+    const refusal = pageRefusal(this.#pages, headers);
     if (refusal) return refusal;
-    if (method === "OPTIONS") return preflightResponse();
+    if (method === "OPTIONS") return PREFLIGHT;
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && path === SEGMENTS_PATH))
       return failed("method-not-allowed", "Request manifests with GET.");
     if (path === KEY_PATH) return keyResponse(this.#parts.signer.publicKey);
-    const allows = await this.#guard?.allowed(headers.authorization);
+    const { manifestRequireToken } = this.#parts.options;
+    const allows = manifestRequireToken
+      ? await allowedByToken(headers.authorization, this.#parts)
+      : undefined;
     if (typeof allows === "object") return allows;
     const caller: Caller = { address, allows, site: pageOf(headers), charge: () => undefined };
     if (path === SEGMENTS_PATH) return this.#listSegments(call, caller);
@@ -227,7 +221,7 @@ export class ManifestService implements Service {
     if (refusal) return refusal;
     const request = readManifestRequest(query, {
       origins: this.#parts.origins,
-      maxUrls: this.#options.manifestMaxUrls,
+      maxUrls: this.#parts.options.manifestMaxUrls,
     });
     if (request.type === "failed") return request;
     const work =
@@ -235,7 +229,7 @@ export class ManifestService implements Service {
         ? this.#ofStream(request.url, caller, "isWatched" in request)
         : this.#ofFiles(request, caller);
     const done = work.catch((error) => this.#internal(error));
-    const found = await within(this.#parts.clock, this.#options.manifestPatienceMs, done);
+    const found = await within(this.#parts.clock, this.#parts.options.manifestPatienceMs, done);
     return found ?? failed("manifest-preparing", "The manifest is being built; retry in a moment.");
   }
 
@@ -267,7 +261,7 @@ export class ManifestService implements Service {
   #refusal(urls: readonly string[], { allows }: Caller): Failure | undefined {
     const refused = allows && urls.find((url) => !allows(url));
     if (refused !== undefined) return notInToken(refused);
-    return exclusion(urls.map(canonicalizer(this.#options)), this.#options);
+    return exclusion(urls.map(this.#parts.canonical), this.#parts.options);
   }
 
   #charge(allowance: FetchAllowance, { address }: Caller, count: number): Failure | undefined {
@@ -289,7 +283,7 @@ export class ManifestService implements Service {
   }
 
   #internal(error: unknown): Failure {
-    this.#warn(`manifest service: ${error instanceof Error ? error.stack : String(error)}`);
+    this.#parts.warn(`manifest service: ${error instanceof Error ? error.stack : String(error)}`);
     return failed("internal", "The server failed to build this manifest.");
   }
 }

@@ -85,13 +85,8 @@ export class StreamManifests {
     isLiveOnly: boolean,
   ): Promise<LiveWindow | Recording | Failure | { type: "ended" }> {
     const { reader, options } = this.#parts;
-    const reading = {
-      caller,
-      reader: caller.address,
-      maxAgeMs: options.manifestMaxAgeMs,
-      liveMaxAgeMs: RECHECK_MS,
-    };
-    return reader.use(url, { ...reading, endedMaxAgeMs: RECHECK_MS }, async (presentation) => {
+    const reading = { caller, reader: caller.address, maxAgeMs: options.manifestMaxAgeMs };
+    return reader.use(url, reading, async (presentation) => {
       const readings = await presentation.read(presentation.tracks.filter(({ isMirror }) => !isMirror));
       if ("type" in readings) return readings;
       if (readings.some(({ isEnded }) => !isEnded)) return windowOf({ url, caller }, readings, options);
