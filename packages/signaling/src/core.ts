@@ -71,7 +71,7 @@ function createRivulet(parts: ProtocolParts) {
   });
   const directory = new Directory(options, choose, cluster);
   const sessions = new Sessions();
-  const enforcer = new PolicyEnforcer({ ...parts, directory });
+  const enforcer = new PolicyEnforcer({ ...parts, directory, sessions });
   const introductions = new Introductions({ ...parts, directory, sessions, enforcer });
   const guarded = new GuardedSwarms({ ...parts, directory, sessions });
   const own = { directory, sessions, enforcer, introductions, guarded, ice: new IceServerIssuer(parts) };

@@ -12,7 +12,7 @@ test("what was counted is what is read, each time as of now", async () => {
   const counts = new Counts();
   const metrics = new Metrics(() => figures({ counts, connections: { rivulet: 2, webtorrent: 1 } }));
   counts.rivulet.announces += 1;
-  counts.webtorrent.introduced("offer");
+  counts.webtorrent.introductions.offer++;
   counts.refusals.add("rate-limited");
   counts.cuts.add("slow-reader");
   counts.ends.add("cut");

@@ -22,7 +22,7 @@ test("whoever claims and lets go, an id has few addresses, and the newest holder
           assert.equal(ids.claim(peerIdNo(peer), holder), mayCome);
           if (mayCome) model.set(peer, [...before, holder]);
         } else {
-          for (const holder of same) ids.release(peerIdNo(peer), holder);
+          for (const holder of same) ids.remove(peerIdNo(peer), holder);
           model.set(peer, others);
         }
         for (const [number, holders] of model) assert.deepEqual(ids.of(peerIdNo(number)), holders);
@@ -37,7 +37,7 @@ test("letting go of an id leaves it to others from the same address", () => {
   const [dead, alive] = [{ address: "a" }, { address: "a" }];
   ids.claim(peerIdNo(1), dead);
   ids.claim(peerIdNo(1), alive);
-  ids.release(peerIdNo(1), dead);
+  ids.remove(peerIdNo(1), dead);
   assert.deepEqual(ids.of(peerIdNo(1)), [alive]);
   assert.equal(ids.of(peerIdNo(1))[0], alive);
 });

@@ -38,8 +38,8 @@ export interface TokenVerifier {
 export async function tokenVerifier(options: TokenOptions, context: TokenContext): Promise<TokenVerifier> {
   const keys = await openKeys(options, context);
   if (keys === undefined) return { verify: () => Promise.resolve({ permissions: EVERYTHING }) };
-  const { tokenAudience: audience } = options;
-  return { verify: (token) => verify(token, { keys, audience, epochNow: context.epochNow }) };
+  const parts = { ...options, ...context };
+  return { verify: (token) => verify(token, keys, parts) };
 }
 
 /** Longer tokens are refused unread: a token is part of a URL. */
@@ -47,24 +47,14 @@ export const MAX_TOKEN_LENGTH = 4096;
 /** How far the issuer's clock may be off. */
 const CLOCK_TOLERANCE_MS = 5 * second;
 
-interface VerifyContext {
-  readonly keys: Keys;
-  readonly audience: string;
-  readonly epochNow: () => number;
-}
-
 async function verify(
   token: string | undefined,
-  { keys, audience, epochNow }: VerifyContext,
+  keys: Keys,
+  { tokenAudience: audience, epochNow }: TokenOptions & TokenContext,
 ): Promise<TokenResult> {
-  if (token === undefined || token === "") {
-    return {
-      refusal: { code: "token-missing", message: "This server requires a token: add ?token=… to its URL." },
-    };
-  }
-  if (token.length > MAX_TOKEN_LENGTH) {
-    return { refusal: invalid(`A token must be at most ${MAX_TOKEN_LENGTH} characters.`) };
-  }
+  if (!token) return refused("token-missing", "This server requires a token: add ?token=… to its URL.");
+  if (token.length > MAX_TOKEN_LENGTH)
+    return refused("token-invalid", `A token must be at most ${MAX_TOKEN_LENGTH} characters.`);
   // Read before the keys are fetched: a key that a newly fetched set lacks does not exist.
   const mayLackKeys = keys.mayLackKeys();
   try {
@@ -80,7 +70,7 @@ async function verify(
     const hash = createHash("sha256").update(signed).digest("base64url");
     return readClaims(payload, { hash, toleranceMs: CLOCK_TOLERANCE_MS });
   } catch (error) {
-    return { refusal: refusalOf(error, mayLackKeys) };
+    return refusalOf(error, mayLackKeys);
   }
 }
 
@@ -97,29 +87,28 @@ const TOKEN_FAULTS: ReadonlySet<string> = new Set([
 ]);
 
 /** Messages of our own, as those of `jose` may repeat parts of the token. */
-function refusalOf(error: unknown, mayLackKeys: boolean): TokenRefusal {
-  if (error instanceof errors.JWTExpired) return { code: "token-expired", message: "The token has expired." };
+function refusalOf(error: unknown, mayLackKeys: boolean): TokenResult {
+  if (error instanceof errors.JWTExpired) return refused("token-expired", "The token has expired.");
   if (error instanceof errors.JWKSNoMatchingKey && mayLackKeys) {
-    return unverifiable("The token's key is not in the cached JWKS; try again soon.");
+    return refused("token-unverifiable", "The token's key is not in the cached JWKS; try again soon.");
   }
   if (!(error instanceof errors.JOSEError) || !TOKEN_FAULTS.has(error.code)) {
-    return unverifiable("The JWKS for verifying tokens is unavailable; try again soon.");
+    return refused("token-unverifiable", "The JWKS for verifying tokens is unavailable; try again soon.");
   }
   if (error instanceof errors.JWTClaimValidationFailed) {
-    return invalid(`The token's "${error.claim}" claim is missing or has the wrong value.`);
+    return refused("token-invalid", `The token's "${error.claim}" claim is missing or has the wrong value.`);
   }
   if (error instanceof errors.JWKSMultipleMatchingKeys) {
-    return invalid("Several keys match the token; set kid in its header.");
+    return refused("token-invalid", "Several keys match the token; set kid in its header.");
   }
-  return invalid("The token is malformed, or not signed with an accepted key and algorithm.");
+  return refused(
+    "token-invalid",
+    "The token is malformed, or not signed with an accepted key and algorithm.",
+  );
 }
 
-function unverifiable(message: string): TokenRefusal {
-  return { code: "token-unverifiable", message };
-}
-
-function invalid(message: string): TokenRefusal {
-  return { code: "token-invalid", message };
+function refused(code: TokenRefusal["code"], message: string): TokenResult {
+  return { refusal: { code, message } };
 }
 
 /** What tokens are verified with. */
@@ -155,12 +144,8 @@ async function openKeySet(location: string, context: TokenContext): Promise<Keys
   try {
     readKeySet(await readText());
   } catch (cause) {
-    const why =
-      cause instanceof SyntaxError
-        ? `it is not JSON ${cause.message}`
-        : cause instanceof Error
-          ? cause.message
-          : String(cause);
+    const message = cause instanceof Error ? cause.message : String(cause);
+    const why = cause instanceof SyntaxError ? `it is not JSON ${message}` : message;
     throw new RivuletError("bad-option", `There is no JSON Web Key Set in ${location}: ${why}.`, { cause });
   }
   return fetchedKeySet(FILE_URL, readText, context);
@@ -266,8 +251,8 @@ const PRIVATE_PARTS: ReadonlySet<string> = new Set(["d", "p", "q", "dp", "dq", "
  */
 function readKeySet(text: string): ReturnType<typeof createLocalJWKSet> {
   const { value } = readSavedJson(text);
-  const set = Array.isArray(value) ? { keys: value } : value;
-  const keys = isObject(set) && "kty" in set ? [set] : isObject(set) && "keys" in set ? set.keys : undefined;
+  const set = Object(value);
+  const keys: unknown = Array.isArray(set) ? set : "kty" in set ? [set] : set.keys;
   if (!Array.isArray(keys)) throw new errors.JWKSInvalid("it must be an object with a list of keys");
   return createLocalJWKSet({ keys: keys.map(publicPart) });
 }
@@ -275,8 +260,4 @@ function readKeySet(text: string): ReturnType<typeof createLocalJWKSet> {
 function publicPart(key: JWK): JWK {
   if (key?.d === undefined) return key;
   return Object.fromEntries(Object.entries(key).filter(([name]) => !PRIVATE_PARTS.has(name)));
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null;
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { RivuletError, second } from "@rivulet/sdk/protocol";
+import { badOption } from "../config/option-names.ts";
 import { REDIS_PORT, type RedisUrl, readRedisUrl, SENTINEL_PORT } from "../config/redis-url.ts";
 import { type Backplane, type BackplaneEvents, Channels } from "./backplane.ts";
 import { RedisPrimary } from "./redis-primary.ts";
@@ -102,8 +103,5 @@ export class RedisBackplane implements Backplane {
 function checkedUrl(text: string, defaultPort: number): RedisUrl {
   const url = readRedisUrl(text, defaultPort);
   if (url) return url;
-  throw new RivuletError(
-    "bad-option",
-    "The Redis URL must be redis://host:port, or rediss://host:port for TLS.",
-  );
+  throw badOption("The Redis URL must be redis://host:port, or rediss://host:port for TLS.");
 }

@@ -2,24 +2,15 @@ import { type ContentId, parsePeerId, RivuletError } from "@rivulet/sdk/protocol
 import type { Logger } from "../monitoring/logger.ts";
 import type { Outgoing } from "../outgoing.ts";
 import { type Entry, type ProcessId, SWARM_PREFIX } from "../ports.ts";
-import type { Directory } from "../rivulet/directory.ts";
-import type { GuardedSwarms } from "../rivulet/guarded-swarms.ts";
-import type { RivuletHandler } from "../rivulet/handler.ts";
-import type { Introductions } from "../rivulet/introductions.ts";
-import type { Services } from "../service.ts";
+import type { RivuletHandler, RivuletParts } from "../rivulet/handler.ts";
+import type { ProtocolParts, Services } from "../service.ts";
+import type { TrackerParts } from "../webtorrent/handler.ts";
 import { type BinaryId, bytesOfHex } from "../webtorrent/messages.ts";
-import type { OfferCarrier } from "../webtorrent/offers.ts";
-import type { Swarms } from "../webtorrent/swarms.ts";
 import type { ClusterSwarms, OwnEntry, RemoteEntry } from "./own-swarms.ts";
 
 export interface SharedSwarmsParts {
-  readonly rivulet: {
-    readonly directory: Directory;
-    readonly introductions: Introductions;
-    readonly guarded: GuardedSwarms;
-    readonly handler: RivuletHandler;
-  };
-  readonly webTorrent: { readonly swarms: Swarms; readonly offers: OfferCarrier };
+  readonly rivulet: Omit<RivuletParts, keyof ProtocolParts> & { readonly handler: RivuletHandler };
+  readonly webTorrent: Omit<TrackerParts, keyof ProtocolParts>;
   readonly services: Services;
 }
 

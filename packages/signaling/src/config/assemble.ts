@@ -7,18 +7,9 @@ import { servedOrigins } from "./origin-mapping.ts";
 
 export type { SignalingOptions } from "./options.ts";
 
-export const DEFAULTS: SignalingOptions = defaults();
-
-function defaults(): SignalingOptions {
-  const options: object = Object.fromEntries(OPTION_NAMES.map((name) => [name, rowOf(name).default]));
-  if (!isComplete(options)) throw new TypeError("A row of the table does not accept its own default.");
-  return options;
-}
-
-function isComplete(options: object): options is SignalingOptions {
-  const values = new Map<string, unknown>(Object.entries(options));
-  return OPTION_NAMES.every((name) => checkValue(rowOf(name), values.get(name)).type === "valid");
-}
+export const DEFAULTS = Object.fromEntries(
+  OPTION_NAMES.map((name) => [name, checkValue(rowOf(name), rowOf(name).default, name)]),
+) as object as SignalingOptions;
 
 /**
  * The options of a program that embeds the server, with the defaults for the rest.
@@ -54,9 +45,7 @@ export function assemble(sources: readonly (readonly Setting[])[]): SignalingOpt
   const settings = new Map<OptionName, Setting>();
   for (const setting of sources.flat()) {
     const { name, label, value } = setting;
-    const result = checkValue(rowOf(name), value);
-    if (result.type === "invalid") throw badOption(`${label} ${result.complaint}.`);
-    values.set(name, result.value);
+    values.set(name, checkValue(rowOf(name), value, label));
     settings.set(name, setting);
   }
   const options: SignalingOptions = { ...DEFAULTS, ...Object.fromEntries(values) };

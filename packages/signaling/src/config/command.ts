@@ -113,13 +113,7 @@ function flagLines(flag: string, help: string, width: number): string[] {
   return [start + first.slice(INDENT), ...others];
 }
 
+/** A word that is longer than `width` has a line to itself. */
 function wrapped(text: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(" ")) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width)
-      lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines;
+  return text.match(new RegExp(String.raw`(?=\S).{1,${Math.max(1, width)}}(?= |$)|\S+`, "g")) ?? [];
 }

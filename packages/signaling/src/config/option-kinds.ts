@@ -1,5 +1,7 @@
 import { isIP } from "node:net";
+import { RivuletError } from "@rivulet/sdk/protocol";
 import ipaddr from "ipaddr.js";
+import { ifValid } from "../json/read.ts";
 import { readRedisUrl } from "./redis-url.ts";
 
 interface RowBase {
@@ -69,65 +71,30 @@ type ValueOf<Of> = Of extends BooleanRow
         ? Text | Extract<Default, undefined>
         : never;
 
-/** The value to use, or the end of a sentence that begins with the option's name. */
-type CheckResult =
-  | { readonly type: "valid"; readonly value: unknown }
-  | { readonly type: "invalid"; readonly complaint: string };
-
 /** Units by the placeholder that stands for them in the help. */
 const UNITS: ReadonlyMap<string, string> = new Map([
   ["MS", " milliseconds"],
   ["BYTES", " bytes"],
 ]);
 
-/** Checks one value. The complaint about a secret does not contain it. */
-export function checkValue(row: Row, value: unknown): CheckResult {
-  switch (row.kind) {
-    case "boolean":
-      return typeof value === "boolean"
-        ? valid(value)
-        : invalid(`must be true or false, not ${shown(value)}`);
-    case "number": {
-      const { min, max, placeholder } = row;
-      if (value === undefined && row.default === undefined) return valid(undefined);
-      if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max)
-        return valid(value);
-      const range = `from ${min} to ${max}${UNITS.get(placeholder) ?? ""}`;
-      return invalid(`must be an integer ${range}, not ${shown(value)}`);
-    }
-    case "list":
-      return checkList(row, value);
-    case "text":
-    case "path":
-    case "secret": {
-      if (value === undefined && row.default === undefined) return valid(undefined);
-      const text = typeof value === "string" ? row.read(value) : undefined;
-      if (text !== undefined) return valid(text);
-      return invalid(`takes ${row.takes}${row.kind === "secret" ? "" : `, not ${shown(value)}`}`);
-    }
-    default:
-      return row satisfies never;
+/** The value to use. @throws RivuletError `bad-option`, which begins with `label` and never quotes a secret. */
+export function checkValue(row: Row, value: unknown, label: string): unknown {
+  const refuse = (rule: string, given: unknown): never => {
+    const quote = row.kind === "secret" ? "" : `, not ${shown(given)}`;
+    throw new RivuletError("bad-option", `${label} ${rule}${quote}.`);
+  };
+  if (value === undefined && row.default === undefined) return undefined;
+  if (row.kind === "boolean")
+    return typeof value === "boolean" ? value : refuse("must be true or false", value);
+  if (row.kind === "number") {
+    const { min, max, placeholder } = row;
+    if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return value;
+    return refuse(`must be an integer from ${min} to ${max}${UNITS.get(placeholder) ?? ""}`, value);
   }
-}
-
-function checkList({ read, takes }: ListRow, value: unknown): CheckResult {
-  if (!Array.isArray(value)) return invalid(`takes a list of ${takes}, not ${shown(value)}`);
-  const entries: readonly unknown[] = value;
-  const texts: string[] = [];
-  for (const entry of entries) {
-    const text = typeof entry === "string" ? read(entry) : undefined;
-    if (text === undefined) return invalid(`takes ${takes}, not ${shown(entry)}`);
-    texts.push(text);
-  }
-  return valid(texts);
-}
-
-function valid(value: unknown): CheckResult {
-  return { type: "valid", value };
-}
-
-function invalid(complaint: string): CheckResult {
-  return { type: "invalid", complaint };
+  const read = (text: unknown) =>
+    (typeof text === "string" ? row.read(text) : undefined) ?? refuse(`takes ${row.takes}`, text);
+  if (row.kind !== "list") return read(value);
+  return Array.isArray(value) ? Array.from(value, read) : refuse(`takes a list of ${row.takes}`, value);
 }
 
 const MAX_SHOWN_CHARACTERS = 80;
@@ -177,14 +144,7 @@ export const originText: ReadText = (text) => {
 
 export const redisUrl: ReadText = (text) => (readRedisUrl(text) ? text : undefined);
 
-export const regularExpression: ReadText = (text) => {
-  try {
-    new RegExp(text);
-  } catch {
-    return undefined;
-  }
-  return nonEmpty(text);
-};
+export const regularExpression: ReadText = (text) => ifValid(() => new RegExp(text)) && nonEmpty(text);
 
 export const ipAddress: ReadText = (text) => (isIP(text) === 0 ? undefined : text);
 

@@ -40,9 +40,10 @@ const udpPort = { ...count, default: undefined, min: 0, max: 65_535, placeholder
 const path = { kind: "path", default: undefined, read: nonEmpty, placeholder: "FILE" } as const;
 const pemFile = { ...path, takes: "the path of a PEM file" } as const;
 const jsonFile = { ...path, takes: "the path of a JSON file" } as const;
+const list = { kind: "list", default: [], placeholder: "LIST" } as const;
+const secret = { kind: "secret", default: undefined, placeholder: "SECRET" } as const;
 const urlPrefixes = {
-  kind: "list",
-  default: [],
+  ...list,
   hasCommas: true,
   read: urlPrefix,
   takes: "URL prefixes such as https://cdn.example/films/42/",
@@ -99,11 +100,9 @@ const OPTION_TABLE = {
    * string: the number of proxies between every client and this server. When empty, the header is ignored.
    */
   trustProxy: {
-    kind: "list",
-    default: [],
+    ...list,
     read: trustedProxy,
     takes: "addresses, CIDR ranges, loopback, private, or a hop count from 1 to 32",
-    placeholder: "LIST",
     help: "trust X-Forwarded-For from these proxies: IPs, CIDR ranges, loopback, private, or a hop count",
   },
 
@@ -113,8 +112,7 @@ const OPTION_TABLE = {
    */
   allowOrigins: {
     heading: "Access control",
-    kind: "list",
-    default: [],
+    ...list,
     flag: "allow-origin",
     read: pageOrigin,
     takes: "origins such as https://www.example",
@@ -123,12 +121,10 @@ const OPTION_TABLE = {
   },
   /** Secret of tokens signed with HS256, at least 32 bytes. With it or `tokenJwks`, every client needs a token. */
   tokenSecret: {
-    kind: "secret",
-    default: undefined,
+    ...secret,
     // As long as the hash: RFC 7518 §3.2.
     read: minBytes(32),
     takes: "a secret of at least 32 bytes",
-    placeholder: "SECRET",
     help: "HS256 secret for access tokens (JWT); makes tokens mandatory",
   },
   /** File or https URL of the JSON Web Key Set whose keys sign tokens. */
@@ -350,11 +346,9 @@ const OPTION_TABLE = {
   },
   /** Addresses on which the STUN server listens. When empty, all of this machine, whatever `host` is. */
   stunListen: {
-    kind: "list",
-    default: [],
+    ...list,
     read: ipAddress,
     takes: "IP addresses of this machine",
-    placeholder: "LIST",
     help: "IP addresses that serve STUN; unset: all",
   },
   /** STUN responses per second in total. */
@@ -366,29 +360,23 @@ const OPTION_TABLE = {
   stunAddressRate: { ...count, default: 400, help: "STUN responses per second per address or IPv6 /64" },
   /** STUN servers that are announced to clients, such as `stun:stun.example:3478`, in place of the URL for `stunPort`. */
   stunUrls: {
-    kind: "list",
-    default: [],
+    ...list,
     read: stunUrl,
     takes: "URLs such as stun:stun.example:3478",
-    placeholder: "LIST",
     help: "STUN URLs sent to clients; replaces the URL for --stun-port",
   },
   /** TURN servers that are announced to clients, each with a credential of its own. Needs `turnSecret`. */
   turnUrls: {
-    kind: "list",
-    default: [],
+    ...list,
     read: turnUrl,
     takes: "URLs such as turn:turn.example:3478?transport=udp",
-    placeholder: "LIST",
     help: "TURN URLs sent to clients; needs --turn-secret",
   },
   /** The TURN server's `static-auth-secret`. */
   turnSecret: {
-    kind: "secret",
-    default: undefined,
+    ...secret,
     read: nonEmpty,
     takes: "the TURN server's static-auth-secret",
-    placeholder: "SECRET",
     help: "the TURN server's static-auth-secret",
   },
   /** Milliseconds for which a TURN credential is valid. */
@@ -404,11 +392,9 @@ const OPTION_TABLE = {
   /** Origins whose resources the manifest service may fetch. Without these or `originMap`, there is no such service. */
   origins: {
     heading: "Manifest service",
-    kind: "list",
-    default: [],
+    ...list,
     read: webOrigin,
     takes: "origins such as https://www.example",
-    placeholder: "LIST",
     help: "origins that the service may fetch from",
   },
   /**
@@ -416,8 +402,7 @@ const OPTION_TABLE = {
    * so that hashing costs no CDN egress. The prefix needs no entry in `origins`.
    */
   originMap: {
-    kind: "list",
-    default: [],
+    ...list,
     hasSpaces: true,
     read: originMapping,
     takes: "PREFIX=DIR or PREFIX=URL, such as https://cdn.example/video/=/srv/video",
@@ -447,17 +432,14 @@ const OPTION_TABLE = {
    * well-known CDNs need no entry. Pages learn the list when they connect.
    */
   manifestIgnoreQuery: {
-    kind: "list",
-    default: [],
+    ...list,
     read: (text: string) => (/^[^\s&=#]+$/.test(text) ? text : undefined),
     takes: "names of query parameters, or globs such as utm_*",
-    placeholder: "LIST",
     help: "query parameters to strip from segment URLs, besides CDN signatures",
   },
   /** Regular expressions for the parts of those URLs' paths that differ between viewers, such as a session's name. */
   manifestIgnorePath: {
-    kind: "list",
-    default: [],
+    ...list,
     hasCommas: true,
     read: regularExpression,
     takes: "regular expressions such as /session-[^/]+",
@@ -472,8 +454,7 @@ const OPTION_TABLE = {
   },
   /** The service's own request headers for each origin, as JSON: `{"https://cdn.example":{"Authorization":"Bearer …"}}`. */
   manifestCredentials: {
-    kind: "secret",
-    default: undefined,
+    ...secret,
     read: (text: string) => readOriginCredentials(text) && text,
     takes: 'JSON such as {"https://cdn.example":{"Authorization":"Bearer TOKEN"}}',
     placeholder: "JSON",
@@ -612,8 +593,7 @@ const OPTION_TABLE = {
   /** Redis through which several processes share their swarms. Treated as a secret, as it may contain a password. */
   redisUrl: {
     heading: "Clustering",
-    kind: "secret",
-    default: undefined,
+    ...secret,
     read: redisUrl,
     takes: "a URL such as redis://redis.example:6379 or rediss://user:password@redis.example:6380",
     placeholder: "URL",
@@ -621,8 +601,7 @@ const OPTION_TABLE = {
   },
   /** The Sentinels that name the primary, with their own login. The host of `redisUrl` is then the primary's name. */
   redisSentinelUrl: {
-    kind: "secret",
-    default: undefined,
+    ...secret,
     read: redisUrl,
     takes: "a URL such as redis://:password@a.example:26379,b.example:26379",
     placeholder: "URL",
@@ -650,8 +629,7 @@ const OPTION_TABLE = {
   },
   /** Bearer token for `/metrics` and the status page. Without one, the metrics are public and the page is off. */
   metricsToken: {
-    kind: "secret",
-    default: undefined,
+    ...secret,
     read: nonEmpty,
     takes: "a token",
     placeholder: "TOKEN",
@@ -685,11 +663,7 @@ export type ManifestOptions = Pick<SignalingOptions, Extract<keyof SignalingOpti
 
 export type OptionName = keyof SignalingOptions;
 
-export const OPTION_NAMES: readonly OptionName[] = Object.keys(OPTION_TABLE).filter(isOptionName);
-
-function isOptionName(name: string): name is OptionName {
-  return Object.hasOwn(OPTION_TABLE, name);
-}
+export const OPTION_NAMES = Object.keys(OPTION_TABLE) as readonly OptionName[];
 
 export function rowOf(name: OptionName): Row {
   return OPTION_TABLE[name];

@@ -32,30 +32,17 @@ export function siteOf(header: string | undefined): string {
 
 /** A list of origins, as `pageOrigin` returns them. */
 export class PageOriginList {
-  readonly #exact = new Set<string>();
-  /** Origins with a `*`: what is before and after it. */
-  readonly #patterns: (readonly [before: string, after: string])[] = [];
+  /** An empty list means that pages of all origins are allowed. */
+  readonly isEmpty: boolean;
+  readonly #pattern: RegExp;
 
   constructor(origins: readonly string[]) {
-    for (const origin of origins) {
-      const [before = "", after] = origin.split("*");
-      if (after === undefined) this.#exact.add(origin);
-      else this.#patterns.push([before, after]);
-    }
-  }
-
-  /** An empty list means that pages of all origins are allowed. */
-  get isEmpty(): boolean {
-    return this.#exact.size + this.#patterns.length === 0;
+    const sources = origins.map((origin) => origin.replace(/[^\w*]/g, "\\$&").replace("*", ".+"));
+    this.isEmpty = origins.length === 0;
+    this.#pattern = new RegExp(`^(?:${sources.join("|")})$`);
   }
 
   has(origin: string): boolean {
-    return (
-      this.#exact.has(origin) ||
-      this.#patterns.some(
-        ([before, after]) =>
-          origin.length > before.length + after.length && origin.startsWith(before) && origin.endsWith(after),
-      )
-    );
+    return !this.isEmpty && this.#pattern.test(origin);
   }
 }

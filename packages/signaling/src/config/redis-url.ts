@@ -1,4 +1,5 @@
 import { isIPv6 } from "node:net";
+import { ifValid } from "../json/read.ts";
 
 export interface RedisAddress {
   readonly host: string;
@@ -55,9 +56,5 @@ function loginsOf(text: string): RedisLogin[] {
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return ifValid(() => decodeURIComponent(text)) ?? text;
 }

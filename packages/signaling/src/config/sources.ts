@@ -1,6 +1,7 @@
 import { parseArgs } from "node:util";
 import { savedText } from "@rivulet/sdk/protocol";
 import { readSavedJson, type SavedJson } from "../files/json.ts";
+import { ensure } from "../maps.ts";
 import type { Setting } from "./assemble.ts";
 import { withoutLogin } from "./option-kinds.ts";
 import {
@@ -64,10 +65,7 @@ export function readFlags(args: readonly string[]): Flags {
     previous = target;
     const text = isSwitch(target) ? switchText(flag, token.value, isNegated) : value;
     if (!text) throw badOption(`${flag} needs a value: ${flag} ${placeholderOf(target)}.`);
-    const label = AS_FLAG.spell(target);
-    const known = given.get(label) ?? { target, texts: [] };
-    known.texts.push(text);
-    given.set(label, known);
+    ensure(given, AS_FLAG.spell(target), () => ({ target, texts: [] })).texts.push(text);
   }
   const settings = [...given].map(
     ([label, { target, texts }]): WrittenSetting => ({
@@ -88,20 +86,11 @@ const SHORT_FLAGS: ReadonlyMap<string, string> = new Map([
 ]);
 
 function tokensOf(args: readonly string[]) {
-  const flags = targets().flatMap((target) => {
-    const type = isSwitch(target) ? ("boolean" as const) : ("string" as const);
-    return flagsOf(target).map((flag) => [flag.slice(2), { type, multiple: true }] as const);
-  });
-  const shorts = [...SHORT_FLAGS].map(
-    ([short, flag]) => [flag.slice(2), { type: "string" as const, short: short.slice(1) }] as const,
-  );
-  const options = {
-    ...Object.fromEntries(flags),
-    ...Object.fromEntries(shorts),
-    "print-config": { type: "boolean" as const },
-    help: { type: "boolean" as const },
-    version: { type: "boolean" as const },
-  };
+  // What is not declared is a switch.
+  const options: Record<string, { type: "string"; short?: string }> = {};
+  for (const target of targets())
+    if (!isSwitch(target)) for (const flag of flagsOf(target)) options[flag.slice(2)] = { type: "string" };
+  for (const [short, flag] of SHORT_FLAGS) options[flag.slice(2)] = { type: "string", short: short.slice(1) };
   // Not strict: Node's own message for a mistyped flag is long and does not say which one was meant.
   return parseArgs({ args: [...args], options, strict: false, tokens: true }).tokens;
 }
@@ -123,15 +112,12 @@ function informationIn(token: ReturnType<typeof tokensOf>[number]): Action | und
   );
 }
 
-const NEGATION = /^--no-/;
-
 function readFlagName(rawName: string): { flag: string; target: Target; isNegated: boolean } {
-  const switches = targets()
+  const negations = targets()
     .filter(isSwitch)
-    .map((target) => AS_FLAG.spell(target));
-  const isNegated = NEGATION.test(rawName) && switches.includes(rawName.replace(NEGATION, "--"));
-  const flag = isNegated ? rawName.replace(NEGATION, "--") : rawName;
-  const negations = switches.map((name) => name.replace("--", "--no-"));
+    .map((target) => AS_FLAG.spell(target).replace("--", "--no-"));
+  const isNegated = negations.includes(rawName);
+  const flag = isNegated ? rawName.replace("--no-", "--") : rawName;
   const target = targetOf(flag, AS_FLAG, { otherNames: [...OTHER_FLAGS, ...negations] });
   return { flag, target, isNegated };
 }
@@ -209,9 +195,8 @@ export type ReadFile = (path: string) => Uint8Array;
 export function readConfigFile(path: string, label: string, readFile: ReadFile): WrittenSetting[] {
   const spelling: Spelling = { ...AS_FILE_KEY, spell: (target) => `${AS_KEY.spell(target)} in ${path}` };
   const text = readable(label, () => savedText(readFile(path)));
-  const { value: whole, members } = parseJson(text, path);
-  if (typeof whole !== "object" || whole === null || Array.isArray(whole))
-    throw badOption(`${path} does not hold a JSON object.`);
+  const members = parseMembers(text, path);
+  if (!members) throw badOption(`${path} does not hold a JSON object.`);
   // Of two members with one name the last counts, as everywhere in JSON.
   const lasting = new Map(members.map((member) => [member.name, member]));
   return [...lasting.values()].flatMap(({ name: key, value, line }): WrittenSetting[] => {
@@ -224,9 +209,10 @@ export function readConfigFile(path: string, label: string, readFile: ReadFile):
   });
 }
 
-export function parseJson(text: string, path: string): SavedJson {
+/** The members of the object in a JSON file; undefined for another value. @throws RivuletError `bad-option` */
+export function parseMembers(text: string, path: string): SavedJson["members"] {
   try {
-    return readSavedJson(text);
+    return readSavedJson(text).members;
   } catch (error) {
     throw error instanceof SyntaxError ? badOption(`${path} is not JSON ${error.message}.`) : error;
   }

@@ -11,8 +11,8 @@ export interface JsonMember {
 
 export interface SavedJson {
   readonly value: unknown;
-  /** The members of the outermost object, with those that are written twice; none when the value is no object. */
-  readonly members: readonly JsonMember[];
+  /** The members of the outermost object, with those that are written twice; undefined for another value. */
+  readonly members: readonly JsonMember[] | undefined;
 }
 
 /**
@@ -24,7 +24,8 @@ export function readSavedJson(text: string): SavedJson {
   const root = parseTree(text, faults, { allowTrailingComma: true });
   const [first] = faults;
   if (first || !root) throw new SyntaxError(first ? describe(text, first) : "at all");
-  return { value: getNodeValue(root), members: membersOf(root, lineCounter(text)) };
+  const members = root.type === "object" ? membersOf(root, lineCounter(text)) : undefined;
+  return { value: getNodeValue(root), members };
 }
 
 function membersOf({ type, children = [] }: Node, lineOf: (offset: number) => number): JsonMember[] {

@@ -15,17 +15,10 @@ interface ClientSocketHost {
 }
 
 /** The parts of a `ws` WebSocket that are used here. */
-export interface WsSocket {
+export type WsSocket = Pick<WebSocket, "bufferedAmount" | "pause" | "resume" | "ping" | "terminate"> & {
   readonly readyState: number;
-  /** Bytes that were sent and have not left the process. */
-  readonly bufferedAmount: number;
-  pause(): void;
-  resume(): void;
-  ping(): void;
   close(code: number, reason: string): void;
-  /** Ends the connection without a close frame, and frees what waits to be sent. */
-  terminate(): void;
-}
+};
 
 export type ClientSocketOptions = Pick<SignalingOptions, "maxBufferedBytes" | "closeTimeoutMs">;
 
@@ -46,8 +39,6 @@ interface ClientSocketParts {
 const TURN_BYTES = 8 * 1024;
 /** What a message costs in addition to its length, in bytes. */
 const MESSAGE_BYTES = 256;
-/** `WebSocket.OPEN` of the standard. */
-const OPEN = 1;
 /** Frames leave before the end of the turn when there are this many bytes of them. */
 const WRITE_BYTES = 16 * 1024;
 
@@ -133,7 +124,7 @@ export class ClientSocket {
   send(message: WireMessage): boolean {
     // A socket passes nothing on during a turn, so it is checked once; the check reads four objects far apart in memory.
     if (!this.#pending) {
-      if (this.#socket.readyState !== OPEN) return true;
+      if (this.#socket.readyState !== WebSocket.OPEN) return true;
       this.#freeBytes = this.#options.maxBufferedBytes - this.#socket.bufferedAmount;
     }
     if ((this.#pending?.bytes ?? 0) > this.#freeBytes) {
@@ -151,7 +142,7 @@ export class ClientSocket {
   flush(): void {
     const frames = this.#pending;
     this.#pending = undefined;
-    if (!frames || this.#socket.readyState !== OPEN) return;
+    if (!frames || this.#socket.readyState !== WebSocket.OPEN) return;
     if (this.#holdsWrites) frames.copyTo(this.#raw);
     else this.#holdsWrites = frames.lendTo(this.#raw);
   }
@@ -164,7 +155,7 @@ export class ClientSocket {
       return false;
     }
     this.#isAlive = false;
-    if (socket.readyState === OPEN) socket.ping();
+    if (socket.readyState === WebSocket.OPEN) socket.ping();
     return true;
   }
 

@@ -1,14 +1,16 @@
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
-import { createServer, type RequestListener, type Server, type ServerOptions } from "node:http";
-import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
+import { createServer, type Server } from "node:http";
+import { createServer as createTlsServer, Server as TlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { minute, RivuletError, second } from "@rivulet/sdk/protocol";
 import { type Admission, SocketGuard } from "../admission/admission.ts";
 import type { LimitScale } from "../admission/rate-limits.ts";
 import type { SignalingOptions } from "../config/assemble.ts";
+import { badOption } from "../config/option-names.ts";
 import type { Connections } from "../connections.ts";
 import { readTlsPair } from "../files/pem.ts";
+import { ifValid } from "../json/read.ts";
 import { drainStepMs, leavingNow } from "../monitoring/health.ts";
 import type { Logger } from "../monitoring/logger.ts";
 import type { ProtocolParts } from "../service.ts";
@@ -28,6 +30,8 @@ const HTTP_LIMITS = {
 const SILENCE_MS = 75 * second;
 const RENEWAL_CHECK_MS = minute;
 
+type TlsPair = ReturnType<typeof readTlsPair>;
+
 interface ListenerParts extends ProtocolParts {
   readonly scaleOf: LimitScale;
   readonly connections: Connections;
@@ -40,7 +44,9 @@ interface ListenerParts extends ProtocolParts {
 /** The listening socket, its timers, and the shutdown. */
 export class SignalingListener {
   readonly #parts: ListenerParts;
-  readonly #web: WebServer;
+  readonly #server: Server | TlsServer;
+  /** Of the TLS files when they were last read. */
+  #version = "";
   #timers: NodeJS.Timeout[] = [];
   #closing: Promise<void> | undefined;
 
@@ -49,8 +55,11 @@ export class SignalingListener {
     this.#parts = parts;
     const { options, webSockets, routes } = parts;
     const limits = { ...HTTP_LIMITS, keepAliveTimeout: options.keepAliveMs };
-    this.#web = webServer(options, limits, (request, response) => routes.respond(request, response));
-    const { server } = this.#web;
+    const overTls = (pair: TlsPair) =>
+      createTlsServer({ ...limits, ...pair, handshakeTimeout: HANDSHAKE_TIMEOUT_MS });
+    const server: Server = this.#withCertificate(overTls) ?? createServer(limits);
+    this.#server = server;
+    server.on("request", (request, response) => routes.respond(request, response));
     // Besides its WebSocket, a viewer requests segment lists for audio and video.
     const socketsPerClient = options.origins.length > 0 ? 3 : 1;
     const guard = new SocketGuard({
@@ -77,7 +86,7 @@ export class SignalingListener {
   async listen(): Promise<number> {
     const { options, runtime, clients, connections } = this.#parts;
     const { port, host, heartbeatMs } = options;
-    const { server } = this.#web;
+    const server = this.#server;
     await once(server.listen({ port, host }), "listening").catch((cause: Error) => {
       const message = `Cannot listen on ${host}:${port}: ${cause.message}.`;
       throw new RivuletError("connection-failed", message, { cause });
@@ -88,7 +97,7 @@ export class SignalingListener {
       setInterval(() => clients.beat(), heartbeatMs),
       setInterval(() => this.#sweep(), connections.sweepMs),
       // For programs that renew the certificate and do not send SIGHUP.
-      setInterval(() => this.#web.isRenewed() && this.reloadCertificate(), RENEWAL_CHECK_MS),
+      setInterval(() => versionOf(options) !== this.#version && this.reloadCertificate(), RENEWAL_CHECK_MS),
     ];
     const address: AddressInfo | string | null = server.address();
     const at = typeof address === "object" && address !== null ? address.port : 0;
@@ -100,10 +109,27 @@ export class SignalingListener {
   /** Reads the TLS files again. When they cannot be used, the old certificate stays, and the log says why. */
   reloadCertificate(): void {
     const { logger } = this.#parts.runtime;
+    const server = this.#server;
+    if (!(server instanceof TlsServer)) return;
     try {
-      if (this.#web.reload()) logger.info({}, "The certificate was reloaded.");
+      // Open connections keep their certificate.
+      this.#withCertificate((pair) => server.setSecureContext(pair));
+      logger.info({}, "The certificate was reloaded.");
     } catch (error) {
       logger.error({ error }, "The certificate could not be reloaded; the previous one stays in use.");
+    }
+  }
+
+  /** Undefined without TLS. @throws RivuletError `bad-option` when the files cannot be read or do not belong together. */
+  #withCertificate<Result>(use: (pair: TlsPair) => Result): Result | undefined {
+    const { tlsCert, tlsKey } = this.#parts.options;
+    if (tlsCert === undefined || tlsKey === undefined) return undefined;
+    this.#version = versionOf(this.#parts.options);
+    try {
+      return use(readTlsPair(tlsCert, tlsKey, readFileSync));
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      throw badOption(`The certificate ${tlsCert} and its key cannot be used: ${reason}.`, { cause });
     }
   }
 
@@ -131,7 +157,7 @@ export class SignalingListener {
 
   async #shutDown(): Promise<void> {
     const { options, runtime, webSockets, routes } = this.#parts;
-    const { server } = this.#web;
+    const server = this.#server;
     this.#parts.admission.isDraining = true;
     for (const timer of this.#timers) clearInterval(timer);
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
@@ -153,67 +179,10 @@ export class SignalingListener {
 /** HTTP's own timeouts begin only after the TLS handshake. */
 const HANDSHAKE_TIMEOUT_MS = 10 * second;
 
-/** An HTTP server, over TLS when there is a certificate. */
-interface WebServer {
-  readonly server: Server | TlsServer;
-  /** Reads the certificate again; open connections keep theirs. False without TLS; throws like `webServer`. */
-  reload(): boolean;
-  /** Whether the files have changed since the last call or the last `reload`. */
-  isRenewed(): boolean;
-}
-
-/** @throws RivuletError `bad-option` when the files cannot be read or do not belong together. */
-function webServer(
-  { tlsCert, tlsKey }: Pick<SignalingOptions, "tlsCert" | "tlsKey">,
-  options: ServerOptions,
-  onRequest: RequestListener,
-): WebServer {
-  if (tlsCert === undefined || tlsKey === undefined) {
-    return { server: createServer(options, onRequest), reload: () => false, isRenewed: () => false };
-  }
-  const context = () => readTlsPair(tlsCert, tlsKey, readFileSync);
-  const server = withFileName(tlsCert, () =>
-    createTlsServer({ ...options, ...context(), handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, onRequest),
-  );
-  let version = versionOf(tlsCert, tlsKey);
-  const isRenewed = () => {
-    const before = version;
-    version = versionOf(tlsCert, tlsKey);
-    return version !== before;
-  };
-  const reload = () => {
-    isRenewed();
-    withFileName(tlsCert, () => server.setSecureContext(context()));
-    return true;
-  };
-  return { server, reload, isRenewed };
-}
-
-/** Changes when one of the files was written, replaced or removed. */
-function versionOf(...paths: readonly string[]): string {
-  return paths.map(fileVersion).join();
-}
-
-function fileVersion(path: string): string {
-  try {
-    const { ino, mtimeMs, size } = statSync(path);
-    return `${ino} ${mtimeMs} ${size}`;
-  } catch {
-    // The next attempt to read the file reports why it failed.
-    return "";
-  }
-}
-
-/** Reports any error as a `bad-option` that names the certificate. */
-function withFileName<Value>(path: string, read: () => Value): Value {
-  try {
-    return read();
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new RivuletError("bad-option", `The certificate ${path} and its key cannot be used: ${reason}.`, {
-      cause,
-    });
-  }
+/** Changes when a TLS file was written, replaced or removed. The next attempt to read it reports any error. */
+function versionOf({ tlsCert, tlsKey }: SignalingOptions): string {
+  const files = [tlsCert, tlsKey].flatMap((path) => (path && ifValid(() => statSync(path))) || []);
+  return files.map(({ ino, mtimeMs, size }) => `${ino} ${mtimeMs} ${size}`).join();
 }
 
 /** Files in addition to sockets: the program's own, standard streams, a connection to Redis. */
@@ -221,18 +190,10 @@ const OTHER_FILES = 64;
 
 /** The system silently closes sockets beyond the number of files that a process may open. */
 function warnOfFewFiles(sockets: number, logger: Pick<Logger, "warn">): void {
-  const files = readFileLimit();
-  if (files === undefined || files >= sockets + OTHER_FILES) return;
+  // Only Linux has this file.
+  const limits = ifValid(() => readFileSync("/proc/self/limits", "utf8"));
+  const files = Number(/^Max open files\s+(\d+)/m.exec(limits ?? "")?.[1]);
+  if (Number.isNaN(files) || files >= sockets + OTHER_FILES) return;
   const text = "The open file limit is too low for --max-connections: raise it (ulimit -n, LimitNOFILE).";
   logger.warn({ files, needed: sockets + OTHER_FILES }, text);
-}
-
-/** How many files this process may open; undefined outside Linux. */
-function readFileLimit(): number | undefined {
-  try {
-    const soft = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
-    return soft === undefined ? undefined : Number(soft);
-  } catch {
-    return undefined;
-  }
 }

@@ -23,7 +23,6 @@ export class Routes {
   readonly #parts: RoutesParts;
   readonly #metrics: Metrics;
   readonly #open = new Set<ServerResponse>();
-  #onDone: () => void = () => {};
   #hasWarned = false;
 
   constructor(parts: RoutesParts) {
@@ -35,23 +34,17 @@ export class Routes {
 
   /** Resolves when all responses are sent. After `withinMs` the rest are aborted. To be called once. */
   async done(withinMs: number): Promise<void> {
-    if (this.#open.size === 0) return;
     const deadline = setTimeout(() => {
       for (const response of this.#open) response.destroy();
     }, withinMs);
-    await new Promise<void>((resolve) => {
-      this.#onDone = resolve;
-    });
+    for (const response of this.#open) await new Promise((resolve) => response.once("close", resolve));
     clearTimeout(deadline);
   }
 
   respond(request: IncomingMessage, response: ServerResponse): void {
     const { runtime, admission } = this.#parts;
     this.#open.add(response);
-    response.on("close", () => {
-      this.#open.delete(response);
-      if (this.#open.size === 0) this.#onDone();
-    });
+    response.on("close", () => this.#open.delete(response));
     this.#route(request)
       .then((reply) => {
         if (reply.status === UPGRADE_REQUIRED.status) this.#warnOfProxy(request);

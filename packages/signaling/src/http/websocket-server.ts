@@ -77,37 +77,27 @@ export class WebSockets {
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on("error", destroyOnError);
     this.#pendingUpgrades.add(socket);
+    let unopened: Upgrade | undefined;
     try {
       const upgrade = await this.#admit(request, socket);
       if (!upgrade) return;
       if (!this.#isOpen) return void socket.destroy();
       // The header may list other protocols too, and `ws` would refuse it.
       request.headers.upgrade = "websocket";
-      this.#shakeHands(request, socket, { head, upgrade });
+      // Before `ws` adds its own: with a third listener the list would grow to 19 slots, and keep them.
+      socket.off("close", upgrade.onClose);
+      unopened = upgrade;
+      // `ws` either opens the WebSocket before it returns, or refuses the request and closes the socket.
+      this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+        unopened = undefined;
+        this.#open(webSocket, socket, upgrade);
+      });
     } catch (error) {
       this.#parts.runtime.logger.error({ error }, "An upgrade failed.");
       socket.destroy();
     } finally {
       this.#pendingUpgrades.delete(socket);
-    }
-  }
-
-  /** `ws` either opens the WebSocket before it returns, or refuses the request and closes the socket. */
-  #shakeHands(
-    request: IncomingMessage,
-    socket: Duplex,
-    { head, upgrade }: { readonly head: Buffer; readonly upgrade: Upgrade },
-  ): void {
-    let isOpen = false;
-    // Before `ws` adds its own: with a third listener the list would grow to 19 slots, and keep them.
-    socket.off("close", upgrade.onClose);
-    try {
-      this.#server.handleUpgrade(request, socket, head, (webSocket) => {
-        isOpen = true;
-        this.#open(webSocket, socket, upgrade);
-      });
-    } finally {
-      if (!isOpen) socket.on("close", upgrade.onClose);
+      if (unopened) socket.on("close", unopened.onClose);
     }
   }
 

@@ -46,12 +46,8 @@ export class WordCounts<Word extends string> extends Map<Word, number> {
 export class ProtocolCounts {
   messagesReceived = 0;
   announces = 0;
+  /** Relayed messages of signaling exchanges. */
   readonly introductions: Record<IntroductionStep, number> = { offer: 0, answer: 0, candidate: 0, other: 0 };
-
-  /** One relayed message of a signaling exchange. */
-  introduced(step: IntroductionStep): void {
-    this.introductions[step] += 1;
-  }
 }
 
 /** Counts of a server since its start. Plain numbers, as every message is counted; metrics read them only on request. */

@@ -3,6 +3,7 @@ import { isatty } from "node:tty";
 import { second } from "@rivulet/sdk/protocol";
 import { type DestinationStream, pino, stdSerializers, stdTimeFunctions } from "pino";
 import type { LogLevel } from "../config/options.ts";
+import { ifValid } from "../json/read.ts";
 
 /** Fields of a line besides its text. `error` is written with its stack and its cause. */
 export type LogFields = Readonly<Record<string, unknown>>;
@@ -152,9 +153,6 @@ function standardError(): LogOutput {
  */
 function nonBlocking(fd: number): number {
   if (!isatty(fd)) return fd;
-  try {
-    return openSync("/dev/stderr", constants.O_WRONLY | constants.O_NOCTTY | constants.O_NONBLOCK);
-  } catch {
-    return fd;
-  }
+  const flags = constants.O_WRONLY | constants.O_NOCTTY | constants.O_NONBLOCK;
+  return ifValid(() => openSync("/dev/stderr", flags)) ?? fd;
 }

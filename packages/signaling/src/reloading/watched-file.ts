@@ -31,8 +31,8 @@ export class WatchedFile {
     this.#parts = parts;
   }
 
-  /** Reads the file, and polls it until `close`. @throws RivuletError `bad-option` when it is missing or invalid. */
-  async open(pollMs = POLL_MS): Promise<void> {
+  /** Reads the file, and polls it until `stop`. @throws RivuletError `bad-option` when it is missing or invalid. */
+  async start(pollMs = POLL_MS): Promise<void> {
     const { path, subject, load } = this.#parts;
     if (path === undefined) return;
     this.#bytes = await bytesOf(path, subject);
@@ -57,7 +57,7 @@ export class WatchedFile {
     }, pollMs).unref();
   }
 
-  close(): void {
+  stop(): void {
     clearTimeout(this.#poll);
     this.#poll = undefined;
   }
@@ -68,7 +68,7 @@ export class WatchedFile {
   }
 
   #read(when: "always" | "if-changed"): Promise<boolean> {
-    const { path, subject, load } = this.#parts;
+    const { path, subject, load, logger } = this.#parts;
     if (path === undefined) return Promise.resolve(false);
     const result = this.#reading.then(async () => {
       const known = when === "always" ? undefined : this.#bytes;
@@ -81,22 +81,15 @@ export class WatchedFile {
           this.#problem = undefined;
         }
       } catch (error) {
-        this.#fail(error instanceof Error ? error.message : String(error));
+        const problem = error instanceof Error ? error.message : String(error);
+        const text = `The ${subject} file cannot be used; the previous ${subject} stays in force.`;
+        if (problem !== this.#problem) logger.error({ problem }, text);
+        this.#problem = problem;
       }
       return this.#problem === undefined;
     });
     this.#reading = result;
     return result;
-  }
-
-  #fail(problem: string): void {
-    const { logger, subject } = this.#parts;
-    if (problem !== this.#problem)
-      logger.error(
-        { problem },
-        `The ${subject} file cannot be used; the previous ${subject} stays in force.`,
-      );
-    this.#problem = problem;
   }
 }
 

@@ -1,6 +1,6 @@
 import { savedText } from "@rivulet/sdk/protocol";
 import { badOption } from "../config/option-names.ts";
-import { COMMENT_KEY, parseJson, readable } from "../config/sources.ts";
+import { COMMENT_KEY, parseMembers, readable } from "../config/sources.ts";
 import type { JsonMember } from "../files/json.ts";
 
 /** A member of an object, in a file or from a program. */
@@ -14,11 +14,9 @@ export interface Written {
 
 /** The members of the object in a JSON file. @throws RivuletError `bad-option` for anything else. */
 export function membersOfFile(bytes: Uint8Array, path: string, example: string): Written[] {
-  const { value, members } = parseJson(
-    readable(path, () => savedText(bytes)),
-    path,
-  );
-  if (!isObject(value)) throw badOption(`${path} must hold a JSON object such as ${example}.`);
+  const text = readable(path, () => savedText(bytes));
+  const members = parseMembers(text, path);
+  if (!members) throw badOption(`${path} must hold a JSON object such as ${example}.`);
   const written = (member: JsonMember): Written => ({
     ...member,
     where: `in line ${member.line} of ${path}`,

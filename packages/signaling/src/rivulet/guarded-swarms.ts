@@ -16,14 +16,7 @@ import {
 import { allows, allowsTitle, type Permissions } from "../admission/permissions.ts";
 import { type Outgoing, send } from "../outgoing.ts";
 import type { Entry, ProcessId } from "../ports.ts";
-import type { ProtocolParts } from "../service.ts";
-import type { Directory } from "./directory.ts";
-import type { Sessions } from "./sessions.ts";
-
-interface GuardedSwarmsParts extends ProtocolParts {
-  readonly directory: Directory;
-  readonly sessions: Sessions;
-}
+import type { SessionParts } from "./sessions.ts";
 
 type Verdict = Pick<VouchedMessage, "swarms" | "expiresInMs">;
 
@@ -32,9 +25,9 @@ type Verdict = Pick<VouchedMessage, "swarms" | "expiresInMs">;
  * is known only to the process of its connection, so that one decides.
  */
 export class GuardedSwarms {
-  readonly #parts: GuardedSwarmsParts;
+  readonly #parts: SessionParts;
 
-  constructor(parts: GuardedSwarmsParts) {
+  constructor(parts: SessionParts) {
     this.#parts = parts;
   }
 

@@ -15,17 +15,14 @@ import { isInside } from "../admission/client-address.ts";
 import type { Caller } from "../admission/permissions.ts";
 import { type ConnectionId, type Outgoing, type Refusal, refuse, send } from "../outgoing.ts";
 import type { Incoming, ProtocolHandler } from "../ports.ts";
-import type { Client, ProtocolParts } from "../service.ts";
-import type { Directory } from "./directory.ts";
+import type { Client } from "../service.ts";
 import type { GuardedSwarms } from "./guarded-swarms.ts";
 import type { IceServerIssuer } from "./ice-servers.ts";
 import { type Introductions, introductionOf, scanIntroduction } from "./introductions.ts";
 import type { PolicyEnforcer } from "./policy-enforcer.ts";
-import { kindOf, type Session, type Sessions } from "./sessions.ts";
+import { kindOf, type Session, type SessionParts } from "./sessions.ts";
 
-interface RivuletParts extends ProtocolParts {
-  readonly directory: Directory;
-  readonly sessions: Sessions;
+export interface RivuletParts extends SessionParts {
   readonly introductions: Introductions;
   readonly guarded: GuardedSwarms;
   readonly enforcer: PolicyEnforcer;

@@ -22,10 +22,8 @@ import {
   wireText,
 } from "../outgoing.ts";
 import type { Entry, ProcessId } from "../ports.ts";
-import type { ProtocolParts } from "../service.ts";
-import type { Directory } from "./directory.ts";
 import type { PolicyEnforcer } from "./policy-enforcer.ts";
-import type { Sessions } from "./sessions.ts";
+import type { SessionParts } from "./sessions.ts";
 import type { Member } from "./swarm.ts";
 
 /** An `introduce` message as it is relayed: one SDP offer, answer or ICE candidate of a signaling exchange. */
@@ -39,9 +37,7 @@ interface Introduction {
   readonly step: IntroductionStep;
 }
 
-interface IntroductionsParts extends ProtocolParts {
-  readonly directory: Directory;
-  readonly sessions: Sessions;
+interface IntroductionsParts extends SessionParts {
   readonly enforcer: Pick<PolicyEnforcer, "catchUp">;
 }
 
@@ -69,12 +65,12 @@ export class Introductions {
     if (home === undefined) {
       const connection = sessions.connectionOf(receiver.peer);
       if (connection === undefined) return undefined;
-      counts.rivulet.introduced(step);
+      counts.rivulet.introductions[step]++;
       return this.#deliver(receiver, connection, text);
     }
     if (!cluster.carry(home, { kind: "introduce", from, to, content, dial, text: joined(text) }))
       return undefined;
-    counts.rivulet.introduced(step);
+    counts.rivulet.introductions[step]++;
     return [];
   }
 

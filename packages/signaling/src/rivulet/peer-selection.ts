@@ -63,16 +63,10 @@ function sampled(
   swarm: Swarm,
   { asker, size, random }: { readonly asker: Member; readonly size: number; readonly random: Random },
 ): Member[] {
-  const near: Member[] = [];
-  if (swarm.drawableSize > size) {
-    for (const other of firstOf(swarm.drawnFrom(asker.group, random), size)) {
-      if (isCandidate(swarm, other, asker)) near.push(other);
-      if (near.length >= size / 2) break;
-    }
-  }
-  const known = new Set(near);
+  const neighbours = swarm.drawableSize > size ? firstOf(swarm.drawnFrom(asker.group, random), size) : [];
+  const near = neighbours.filter((other) => isCandidate(swarm, other, asker)).slice(0, size / 2);
   const far = firstOf(candidates(swarm, asker, random), size - near.length);
-  return [...near, ...far.filter((other) => !known.has(other))];
+  return [...new Set([...near, ...far])];
 }
 
 /** More free connections than this make a peer no better. */

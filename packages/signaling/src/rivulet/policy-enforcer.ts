@@ -9,10 +9,8 @@ import {
 } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import { type ConnectionId, type Outgoing, send } from "../outgoing.ts";
-import type { ProtocolParts } from "../service.ts";
-import type { Directory } from "./directory.ts";
 import { type Gate, gateOf, type Page } from "./gate.ts";
-import { kindOf } from "./sessions.ts";
+import { kindOf, type SessionParts } from "./sessions.ts";
 
 /** The time between two calls of `step` while there is work. */
 export const POLICY_STEP_MS = 25;
@@ -23,10 +21,6 @@ const SPREAD_MS = 20 * second;
 const LEAST_TOLD_PER_STEP = 10;
 /** Pages are told that a swarm has shrunk only if it still has after this time: a reload must not disconnect them all. */
 const SHRINK_GRACE_MS = 15 * second;
-
-interface EnforcerParts extends ProtocolParts {
-  readonly directory: Directory;
-}
 
 interface OpenPage extends Page {
   readonly connection: ConnectionId;
@@ -43,7 +37,7 @@ interface OpenPage extends Page {
  * a swarm, has changed. Work for many pages is done in steps.
  */
 export class PolicyEnforcer {
-  readonly #parts: EnforcerParts;
+  readonly #parts: SessionParts;
   readonly #pages = new Map<PeerId, OpenPage>();
   /** The pages that the current pass has not reached. */
   #unchecked: Iterator<OpenPage> | undefined;
@@ -58,7 +52,7 @@ export class PolicyEnforcer {
   /** Called when `step` has work. */
   onWork: (isUrgent?: boolean) => void = () => {};
 
-  constructor(parts: EnforcerParts) {
+  constructor(parts: SessionParts) {
     this.#parts = parts;
     parts.directory.onThreshold = (content, change) => {
       this.#shrunk.delete(content);

@@ -1,6 +1,8 @@
 import type { HelloMessage, PeerId } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
 import type { ConnectionId } from "../outgoing.ts";
+import type { ProtocolParts } from "../service.ts";
+import type { Directory } from "./directory.ts";
 
 /** `released-page`: of a release up to 0.2.0, which may as well be a room or a share. `exempt`: all other programs. */
 export type ClientKind = "page" | "seeder" | "released-page" | "exempt";
@@ -9,6 +11,12 @@ export function kindOf({ policy, seeder }: HelloMessage, site: string): ClientKi
   if (policy === undefined) return site === "" ? "exempt" : "released-page";
   if (policy) return "page";
   return seeder ? "seeder" : "exempt";
+}
+
+/** What the parts of Rivulet's own protocol share. */
+export interface SessionParts extends ProtocolParts {
+  readonly directory: Directory;
+  readonly sessions: Sessions;
 }
 
 /** One open connection. */

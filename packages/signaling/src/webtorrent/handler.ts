@@ -17,7 +17,7 @@ import type { Identities, Identity } from "./peers.ts";
 import type { Swarms } from "./swarms.ts";
 import { announceReply, type Counted, failure, idText, scrapeReply } from "./write.ts";
 
-interface TrackerParts extends ProtocolParts {
+export interface TrackerParts extends ProtocolParts {
   readonly identities: Identities;
   readonly swarms: Swarms;
   readonly offers: OfferCarrier;

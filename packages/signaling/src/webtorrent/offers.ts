@@ -56,7 +56,7 @@ export class OfferCarrier {
         if (!this.#parts.cluster.carry(location.home, payload)) continue;
       }
       identity.sentOffers.add(offer.idHash, location, about);
-      this.#parts.counts.webtorrent.introduced("offer");
+      this.#parts.counts.webtorrent.introductions.offer++;
     }
   }
 
@@ -100,7 +100,7 @@ export class OfferCarrier {
       .withPeerId(toPeerId)
       .find(({ sentOffers }) => sentOffers.take(hash, from, now));
     if (!offerer) return undefined;
-    counts.webtorrent.introduced("answer");
+    counts.webtorrent.introductions.answer++;
     return { type: "send", to: offerer.connection, text };
   }
 }

@@ -134,8 +134,7 @@ class MessageFields implements JsonVisitor<Context> {
   answer: Uint8Array | undefined;
   /** The offer that is being read, and where its id is. */
   #offer: Uint8Array | undefined;
-  #idStart = 0;
-  #idEnd = 0;
+  #id = MISSING;
 
   constructor(bytes: Buffer, maxOffers: number) {
     this.#bytes = bytes;
@@ -148,7 +147,7 @@ class MessageFields implements JsonVisitor<Context> {
   /** A short value, parsed; undefined when it is missing or longer than that. */
   value({ start, end }: Span): unknown {
     if (end <= start || end - start > MAX_SHORT_BYTES) return undefined;
-    return integerIn(this.#bytes, start, end) ?? JSON.parse(this.#bytes.toString("utf8", start, end));
+    return JSON.parse(this.#bytes.toString("utf8", start, end));
   }
 
   id({ start, end }: Span): BinaryId | undefined {
@@ -171,19 +170,22 @@ class MessageFields implements JsonVisitor<Context> {
     const name = FIELD_NAMES.find(this.#bytes, this.#scanner.nameStart, this.#scanner.nameEnd);
     if (name === undefined) return this.#scanner.skip(start, depth);
     if (context === "message") return this.#readField(name, start, depth);
-    return this.#readOffer(name, start, depth);
+    const end = this.#scanner.skip(start, depth);
+    if (name === "offer") this.#offer = this.#textUnlessNull(start, end);
+    else if (name === "offer_id") this.#id = { start, end };
+    return end;
   }
 
   item(_context: Context, start: number, depth: number): number {
     const { offers } = this;
     if (!offers || offers.length >= this.#maxOffers) return this.#scanner.skip(start, depth);
     this.#offer = undefined;
-    this.#idEnd = this.#idStart = 0;
+    this.#id = MISSING;
     const isObject = this.#scanner.isObject(start);
     const end = isObject ? this.#scanner.object(start, "offer", depth) : this.#scanner.skip(start, depth);
-    const idHash = end === MALFORMED ? NO_ID : idHashIn(this.#bytes, this.#idStart, this.#idEnd);
+    const idHash = end === MALFORMED ? NO_ID : idHashIn(this.#bytes, this.#id.start, this.#id.end);
     if (this.#offer === undefined || idHash === NO_ID) this.offers = undefined;
-    else offers.push({ offer: this.#offer, idText: this.#scanner.part(this.#idStart, this.#idEnd), idHash });
+    else offers.push({ offer: this.#offer, idText: this.text(this.#id), idHash });
     return end;
   }
 
@@ -209,16 +211,6 @@ class MessageFields implements JsonVisitor<Context> {
     return this.#scanner.skip(start, depth);
   }
 
-  #readOffer(name: FieldName, start: number, depth: number): number {
-    const end = this.#scanner.skip(start, depth);
-    if (name === "offer") this.#offer = this.#textUnlessNull(start, end);
-    else if (name === "offer_id") {
-      this.#idStart = start;
-      this.#idEnd = end;
-    }
-    return end;
-  }
-
   #textUnlessNull(start: number, end: number): Uint8Array | undefined {
     return end === MALFORMED || this.#isNull(start) ? undefined : this.#scanner.part(start, end);
   }
@@ -226,17 +218,6 @@ class MessageFields implements JsonVisitor<Context> {
   #isNull(start: number): boolean {
     return this.#bytes[start] === LOWER_N;
   }
-}
-
-/** The value of a well-formed JSON number of digits alone; undefined for any other value. */
-function integerIn(bytes: Uint8Array, start: number, end: number): number | undefined {
-  let value = 0;
-  for (let at = start; at < end; at++) {
-    const digit = (bytes[at] ?? 0) - 0x30;
-    if (digit < 0 || digit > 9) return undefined;
-    value = value * 10 + digit;
-  }
-  return value;
 }
 
 const NAMES = [

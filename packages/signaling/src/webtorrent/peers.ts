@@ -1,5 +1,6 @@
 import { second } from "@rivulet/sdk/protocol";
 import type { Caller } from "../admission/permissions.ts";
+import { ListMap } from "../maps.ts";
 import type { ConnectionId, WireText } from "../outgoing.ts";
 import type { BinaryId } from "./messages.ts";
 import type { MemberLocation, SwarmMember } from "./swarm.ts";
@@ -118,7 +119,7 @@ export class Identities {
 
   #forget(identity: Identity): void {
     this.#byNumber.delete(identity.number);
-    this.#peerIds.release(identity.peerId, identity);
+    this.#peerIds.remove(identity.peerId, identity);
   }
 }
 
@@ -140,42 +141,13 @@ export interface Holder {
  * Which holders have which peer id. A few addresses may have the same one, so that nobody can take it from its peer by
  * claiming it. One address has it on as many connections as its page has announce URLs.
  */
-export class PeerIds<H extends Holder> {
-  /** Nearly all ids have a single holder, which needs no list. */
-  readonly #single = new Map<BinaryId, H>();
-  readonly #several = new Map<BinaryId, readonly H[]>();
-
-  get size(): number {
-    return this.#single.size + this.#several.size;
-  }
-
-  /** The newest last. */
-  of(peerId: BinaryId): readonly H[] {
-    const single = this.#single.get(peerId);
-    return single ? [single] : (this.#several.get(peerId) ?? []);
-  }
-
+export class PeerIds<H extends Holder> extends ListMap<BinaryId, H> {
   /** False when too many other addresses have the id. */
   claim(peerId: BinaryId, holder: H): boolean {
-    const before = this.of(peerId);
-    const addresses = new Set(before.map(({ address }) => address)).add(holder.address);
+    const addresses = new Set(this.of(peerId).map(({ address }) => address)).add(holder.address);
     if (addresses.size > MAX_ADDRESSES) return false;
-    this.#put(peerId, [...before, holder]);
+    this.add(peerId, holder);
     return true;
-  }
-
-  release(peerId: BinaryId, holder: H): void {
-    const before = this.of(peerId);
-    const left = before.filter((other) => other !== holder);
-    if (left.length < before.length) this.#put(peerId, left);
-  }
-
-  #put(peerId: BinaryId, holders: readonly H[]): void {
-    const [single] = holders;
-    this.#single.delete(peerId);
-    this.#several.delete(peerId);
-    if (single && holders.length === 1) this.#single.set(peerId, single);
-    else if (holders.length > 1) this.#several.set(peerId, holders);
   }
 }
 

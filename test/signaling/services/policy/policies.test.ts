@@ -19,8 +19,8 @@ async function watched(t: TestContext, policyFile: string) {
   const policies = new Policies(
     createCore({ ...DEFAULTS, policyFile }, { ...nodeRuntime("silent"), logger }),
   );
-  await policies.file.open(1);
-  t.after(() => policies.stop());
+  await policies.file.start(1);
+  t.after(() => policies.file.stop());
   const reaches = (percent: number) => waitFor(() => policies.api().policyOf(SITE).sharePercent === percent);
   return { policies, lines, reaches };
 }

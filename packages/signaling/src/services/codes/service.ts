@@ -65,7 +65,7 @@ export class Codes implements Service {
     switch (message.type) {
       case "code-open":
         return this.#opens.take(caller, now)
-          ? this.#open(client, { wanted: message.number, collisions: 0 })
+          ? this.#open(client, message.number)
           : this.#refuse(connection, "too-many-codes", "Too many new codes; wait a minute.");
       case "code-guess":
         return this.#guesses.take(caller, now)
@@ -105,13 +105,9 @@ export class Codes implements Service {
     this.#roles.delete(connection);
   }
 
-  #open(
-    client: Client,
-    pick: { readonly wanted: number | undefined; readonly collisions: number },
-  ): Outgoing[] {
+  #open(client: Client, wanted: number | undefined, collisions = 0): Outgoing[] {
     const { options, cluster } = this.#parts;
     const { connection, peer } = client;
-    const { wanted, collisions } = pick;
     const taken = () =>
       this.#refuse(connection, "code-taken", "Another code has this number; open a new one.");
     const number = wanted ?? this.#numbers.pick(cluster.others() + 1, collisions);
@@ -122,7 +118,7 @@ export class Codes implements Service {
       if (holder) this.#numbers.release(number);
       if (this.#roles.get(connection) !== role) return [];
       if (holder && wanted !== undefined) return taken();
-      if (holder) return this.#open({ ...client, now }, { wanted, collisions: collisions + 1 });
+      if (holder) return this.#open({ ...client, now }, wanted, collisions + 1);
       this.#assign(connection, { state: "open", number });
       this.#numbers.open(number, connection);
       this.#opened += 1;
@@ -145,24 +141,14 @@ export class Codes implements Service {
       : pair(undefined, this.#numbers.senderOf(number, client.now), client.now);
   }
 
-  #relay(
-    route: { readonly from: ConnectionId; readonly to: Endpoint },
-    relayed: Relayed,
-    now: number,
-  ): Outgoing[] {
-    const { from, to } = route;
+  #relay({ from, to }: { from: ConnectionId; to: Endpoint }, relayed: Relayed, now: number): Outgoing[] {
     if (to.home === undefined)
       return this.#deliver({ from: { home: undefined, connection: from }, to: to.connection }, relayed, now);
     this.#parts.cluster.carry(to.home, { kind: "code-relay", from, to: to.connection, ...relayed });
     return [];
   }
 
-  #deliver(
-    route: { readonly from: Endpoint; readonly to: ConnectionId },
-    relayed: Relayed,
-    now: number,
-  ): Outgoing[] {
-    const { from, to } = route;
+  #deliver({ from, to }: { from: Endpoint; to: ConnectionId }, relayed: Relayed, now: number): Outgoing[] {
     if (relayed.step === "guess") {
       // Another guess may have arrived since the lookup.
       if (this.#numbers.senderOf(relayed.number, now) !== to)

@@ -28,14 +28,7 @@ export class Policies implements Service {
       load,
       logger: runtime.logger,
     });
-  }
-
-  start(): Promise<void> {
-    return this.file.open();
-  }
-
-  stop(): void {
-    this.file.close();
+    core.services.add(this.file);
   }
 
   restrict(_open: SitePolicy, { site }: Caller): SitePolicy {

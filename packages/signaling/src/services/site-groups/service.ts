@@ -25,14 +25,7 @@ export class SiteGroups implements Service {
       this.use(groups);
     };
     this.file = new WatchedFile({ path: options.siteGroupsFile, subject: "site group table", load, logger });
-  }
-
-  start(): Promise<void> {
-    return this.file.open();
-  }
-
-  stop(): void {
-    this.file.close();
+    core.services.add(this.file);
   }
 
   use(groups: readonly SiteGroup[]): void {

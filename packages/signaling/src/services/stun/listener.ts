@@ -72,7 +72,9 @@ export class StunListener {
         if (isStandby) continue;
       }
       await this.close();
-      throw cannotListen(address, this.#port, error, this.#parts.flag);
+      const why = ADVICE[error.code ?? ""]?.replace("--stun-port", this.#parts.flag) ?? error.message;
+      const message = `Cannot serve STUN on UDP port ${this.#port} of ${address}: ${why}.`;
+      throw new RivuletError("connection-failed", message, { cause: error });
     }
     const text = isStandby
       ? "Another process serves STUN on this port; this one takes over when that one stops."
@@ -167,14 +169,3 @@ const ADVICE: Readonly<Record<string, string>> = {
   EACCES: "this user may not open the port. Choose a --stun-port above 1023, such as 3478",
   EADDRNOTAVAIL: "this machine has no such address. Correct --stun-listen",
 };
-
-function cannotListen(
-  address: string,
-  port: number,
-  cause: NodeJS.ErrnoException,
-  flag: string,
-): RivuletError {
-  const why = ADVICE[cause.code ?? ""]?.replace("--stun-port", flag) ?? cause.message;
-  const message = `Cannot serve STUN on UDP port ${port} of ${address}: ${why}.`;
-  return new RivuletError("connection-failed", message, { cause });
-}

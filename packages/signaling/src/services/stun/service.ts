@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
-import { type IceHandout, RivuletError } from "@rivulet/sdk/protocol";
+import type { IceHandout } from "@rivulet/sdk/protocol";
 import type { SignalingServer } from "../../api.ts";
+import { badOption } from "../../config/option-names.ts";
 import type { SignalingOptions } from "../../config/options.ts";
 import type { Core } from "../../core.ts";
 import { WordCounts } from "../../monitoring/counts.ts";
@@ -17,15 +18,9 @@ function checkStunPorts({ stunPort, stunAltPort, stunUrls: [url] }: SignalingOpt
   if (stunAltPort === undefined) return;
   const first = url ? Number(/:(\d+)$/.exec(url)?.[1] ?? DEFAULT_STUN_PORT) : stunPort;
   if (first === undefined)
-    throw new RivuletError(
-      "bad-option",
-      "--stun-alt-port needs --stun-port or --stun-urls: pages compare two ports.",
-    );
+    throw badOption("--stun-alt-port needs --stun-port or --stun-urls: pages compare two ports.");
   if (stunAltPort > 0 && [first, stunPort].includes(stunAltPort))
-    throw new RivuletError(
-      "bad-option",
-      "--stun-alt-port must differ from the first STUN port: pages compare the two.",
-    );
+    throw badOption("--stun-alt-port must differ from the first STUN port: pages compare the two.");
 }
 
 /** The built-in STUN server: a listener for each port that is set, under one set of rate limits. */
