@@ -37,8 +37,8 @@ const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 
 /** Finds and loads the other scripts, with the script tag's nonce, and with Subresource Integrity (SRI) if the tag has it. */
 export class ScriptLoader {
-  readonly built: BuiltScripts;
-  readonly tag: HTMLScriptElement | undefined;
+  declare readonly built: BuiltScripts;
+  declare readonly tag: HTMLScriptElement | undefined;
   readonly #engineUrl: string;
   /** The parts are taken from `rivulet-engine.js`. */
   #isWhole: boolean;

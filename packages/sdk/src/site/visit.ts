@@ -25,8 +25,14 @@ export class Visit extends VisitState implements TabEnvironment {
   readonly site: Promise<Site> = this.#woken.promise.then(async () => {
     const loading = loadSite(this.scripts);
     if (this.hasPlayer) this.core = "core-video";
-    // The engine worker then finds its script in the HTTP cache, a round trip sooner.
-    for (const name of [this.core, "worker"] as const) this.scripts.add(this.scripts.linkTo(name));
+    // Each would cost another round trip behind the page's own files. The engine worker finds its script in the HTTP cache.
+    for (const name of [
+      this.core,
+      "worker",
+      "plugins-always",
+      this.options.manifest && "plugins-manifest",
+    ] as const)
+      if (name) this.scripts.add(this.scripts.linkTo(name));
     const { Site } = await loading;
     if (!Site) throw new RivuletError("unsupported-browser", "Serve all scripts from one release.");
     return new Site(this);

@@ -10,8 +10,8 @@ import { heldLocks, Presence } from "./presence.ts";
 
 /** A page without an engine: its presence at the signaling server, in the swarms of what it loads. */
 export class WaitingPage {
-  readonly presence: Presence;
-  readonly swarms: PageSwarms;
+  declare readonly presence: Presence;
+  declare readonly swarms: PageSwarms;
   readonly #wake: () => void;
   readonly #stopped = new AbortController();
   /** Settles when all that the page has loaded so far is announced. */
