@@ -147,13 +147,19 @@ export class SimHost extends HostMetrics {
     return consumer;
   }
 
-  /** A request of the page's own, of which the engine knows nothing. */
-  fetchPlainly(bytes: number, onDone: () => void): void {
+  /** A request of the page's own, of which the engine knows nothing. Returns a function that aborts it. */
+  fetchPlainly(bytes: number, onDone: () => void, isScript = false): () => void {
     const plain = simContent(0, [bytes]);
     const fetch = -this.#world.freshWant();
     this.#plainFetches.set(fetch, onDone);
     const range = { resource: 0, ...plain.geometry.piecesOf(0), whole: true, reason: "no-peers" } as const;
-    this.#world.origin.start(this, plain, { type: "fetch-origin", fetch, content: plain.content, ...range });
+    this.#world.origin.start(
+      this,
+      plain,
+      { type: "fetch-origin", fetch, content: plain.content, ...range },
+      isScript,
+    );
+    return () => this.#world.origin.cancel(this, fetch);
   }
 
   /** A growing content has further resources. */
@@ -261,6 +267,7 @@ export class SimHost extends HostMetrics {
 
   #note(event: EngineEvent): void {
     if (this.checker) this.events.push(event);
+    this.bandwidth.onEvent(event);
     this.onEvent?.(event);
     this.count(event, (peer) => this.#world.host(peer).honest);
     if (event.type === "piece") this.#world.usefulBytes += event.bytes;

@@ -2,13 +2,13 @@ import { KIB } from "#sdk/base/bytes.ts";
 import { RivuletError } from "#sdk/base/errors.ts";
 import type { Effect, OriginFetchId } from "#sdk/engine/io.ts";
 import type { EventQueue } from "./event-queue.ts";
-import { Flow, Link } from "./link.ts";
+import { Flow, Link, type LinkOptions } from "./link.ts";
 import { PacketPath } from "./packet-path.ts";
 import { bytesOf, type SimContent } from "./sim-content.ts";
 import type { SimHost } from "./sim-host.ts";
 import { TCP, Transport } from "./transport.ts";
 
-export interface OriginOptions {
+export interface OriginOptions extends Pick<LinkOptions, "packets"> {
   readonly upBytesPerSecond: number;
   readonly latencyMs: number;
   /**
@@ -60,9 +60,15 @@ export class SimOrigin {
     this.#link = new Link(queue, { ...options, downBytesPerSecond: Number.POSITIVE_INFINITY });
   }
 
-  start(host: SimHost, content: SimContent, fetch: Fetch): void {
+  /** How long a packet now waits for the uplink. */
+  get queueMs(): number {
+    return this.#link.uplink.delayMs(this.#queue.now);
+  }
+
+  /** A script takes bandwidth, but counts neither as egress nor for the page's estimate. */
+  start(host: SimHost, content: SimContent, fetch: Fetch, isScript = false): void {
     const flow = new Flow(host.link, this.#connection(host));
-    const run = { host, content, fetch, flow, requestedAt: this.#queue.now, hasResponded: false };
+    const run = { host, content, fetch, flow, isScript, requestedAt: this.#queue.now, hasResponded: false };
     this.#running.set(key(host, fetch.fetch), run);
     this.#try(run, 1);
   }
@@ -143,18 +149,19 @@ export class SimOrigin {
         this.#link.send(flow, {
           bytes,
           sent: () => {
+            if (run.isScript) return;
             this.bytes += bytes;
             this.#bytesByPiece[sending] = (this.#bytesByPiece[sending] ?? 0) + bytes;
           },
           arrived: () => {
             inFlight -= bytes;
             if (flow.closed || host.hasLeft) return;
-            host.originBytes += bytes;
+            if (!run.isScript) host.originBytes += bytes;
             this.#headArrived(run);
-            host.bandwidth.originSent(bytes);
+            if (!run.isScript) host.bandwidth.originSent(bytes);
             if (done !== undefined) this.#piece(host, { content, fetch, piece: done });
             if (last && !flow.closed) {
-              host.bandwidth.originEnded();
+              if (!run.isScript) host.bandwidth.originEnded();
               this.#running.delete(key(host, fetch.fetch));
               host.input({ type: "origin-done", fetch: fetch.fetch });
             }
@@ -169,7 +176,7 @@ export class SimOrigin {
   }
 
   #headArrived(run: Run): void {
-    if (run.hasResponded || run.flow.closed) return;
+    if (run.hasResponded || run.isScript || run.flow.closed) return;
     run.hasResponded = true;
     run.host.bandwidth.originResponded(run.requestedAt);
   }
@@ -190,6 +197,7 @@ interface Run {
   readonly content: SimContent;
   readonly fetch: Fetch;
   readonly flow: Flow;
+  readonly isScript: boolean;
   readonly requestedAt: number;
   hasResponded: boolean;
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { posix } from "node:path";
 import type { Plugin } from "esbuild";
 import { RULES, type Rule } from "./rules.ts";
 
@@ -20,8 +21,10 @@ export const ruleSwitches: Plugin = {
     const switches = JSON.stringify(
       `${build.initialOptions.absWorkingDir}/test/simulator/ablation/switches.ts`,
     );
-    build.onLoad({ filter: /engine/ }, ({ path }) => {
-      const rules = RULES.filter(({ file }) => path.replaceAll("\\", "/").endsWith(`/src/engine/${file}`));
+    build.onLoad({ filter: /engine|client/ }, ({ path }) => {
+      const rules = RULES.filter(({ file }) =>
+        path.replaceAll("\\", "/").endsWith(posix.join("/src/engine", file)),
+      );
       if (rules.length === 0) return undefined;
       const source = instrument(readFileSync(path, "utf8"), rules);
       return { contents: `import { ruleSwitch } from ${switches};${source}`, loader: "ts" };

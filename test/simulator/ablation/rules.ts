@@ -193,7 +193,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     "long-ranges-when-far": ["transfer/origin-plan.ts", "«responseMs > FAR_ORIGIN_MS»", "false"],
     "expected-segments": [
       "transfer/piece-sources.ts",
-      "«this.#isExpected(piece)»",
+      "«this.#context.now < this.expectedUntil(piece)»",
       "false",
       "live",
       "live-audience",

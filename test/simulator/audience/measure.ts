@@ -26,6 +26,8 @@ export interface ShowResult {
   /** From joining to the first frame, for each viewer. */
   readonly startsMs: readonly number[];
   readonly meanMbit: number;
+  /** The share of the loaded video, by duration, in the best rendition that its screen needs. */
+  readonly topShare: number;
   /** The mean distance from the camera at the end; NaN for a recording. */
   readonly latencyMs: number;
   /** The origin's egress in each second, bytes. */
@@ -70,6 +72,7 @@ export function measure(show: Show, span: Span, onSecond: (now: number) => void 
     stalledShare: stalled.length / show.players.length,
     startsMs: show.players.flatMap(({ player }) => player.startMs ?? []),
     meanMbit: (totals.loadedBytes * second) / totals.loadedMs / MBIT,
+    topShare: totals.topMs / totals.loadedMs,
     latencyMs: mean(show.latenciesMs),
     egress,
     steps: world.stopwatch.steps,

@@ -3,11 +3,13 @@ import { second } from "#sdk/base/time.ts";
 import { UNPACED_UPLINK } from "#sdk/client/session.ts";
 import { MBIT } from "../scenarios.ts";
 import type { SimHost } from "../sim-host.ts";
+import type { OriginOptions } from "../sim-origin.ts";
 import type { Site } from "../site.ts";
 import { Broadcast, type BroadcastOptions } from "../video/broadcast.ts";
 import { LivePlaylist } from "../video/live-playlist.ts";
-import { SimPlayer } from "../video/player.ts";
+import { type PlayerOptions, SimPlayer } from "../video/player.ts";
 import { type Ladder, type Playlist, Recording, segmentBytes } from "../video/playlist.ts";
+import { ServicePlaylist } from "../video/service-playlist.ts";
 import { World, type WorldOptions } from "../world.ts";
 import type { Visit } from "./viewers.ts";
 
@@ -22,6 +24,11 @@ export interface ShowPlan {
   /** False: the same audience without Rivulet. */
   readonly hasPeers: boolean;
   readonly sites?: readonly Site[];
+  /** Where a live stream's hashes come from. Default: a prepared manifest. */
+  readonly hashes?: "service" | "manifest";
+  /** Who serves the scripts of the player and of Rivulet. By default they take no time. */
+  readonly scripts?: "cdn" | "origin";
+  readonly origin?: Partial<OriginOptions>;
   readonly world?: Partial<WorldOptions>;
 }
 
@@ -33,6 +40,7 @@ export interface ShowTotals {
   readonly wrongBytes: number;
   readonly loadedBytes: number;
   readonly loadedMs: number;
+  readonly topMs: number;
   readonly stalls: number;
   readonly stalledMs: number;
   readonly announces: number;
@@ -46,6 +54,12 @@ const MAX_BUFFER_MS = 30 * second;
 const STORE_BYTES = 512 * MIB;
 /** A CDN with an edge near every viewer. */
 const ORIGIN = { upBytesPerSecond: 100_000 * MBIT, roundTripMs: 20, latencyMs: 5 };
+/** Compressed: hls.js, Rivulet's two script tags, and what it loads for a peer. */
+const PLAYER_BYTES = 200_000;
+const TAG_BYTES = 19_000;
+const ENGINE_BYTES = 175_000;
+/** Round trips and CPU time until loaded scripts run. Assumed. */
+const SCRIPT_START_MS = 400;
 /** The signaling server's default. */
 const RANDOM_SHARE = 0.3;
 
@@ -61,8 +75,8 @@ export class Show {
     this.#plan = plan;
     this.world = new World({
       seed: plan.seed,
-      host: { engine: { uplinkFreeBytesPerSecond: UNPACED_UPLINK } },
-      origin: ORIGIN,
+      host: { engine: { uplinkFreeBytesPerSecond: UNPACED_UPLINK }, sharesFiles: plan.hashes === "service" },
+      origin: { ...ORIGIN, ...plan.origin },
       tracker: { up: plan.hasPeers, randomShare: RANDOM_SHARE, isExact: true },
       // Chromium gives up ICE after 15 s.
       options: { checked: false, iceMs: 250, iceFailureMs: 15 * second, ...plan.world },
@@ -86,6 +100,7 @@ export class Show {
       wrongBytes: sum(hosts, (host) => host.wrongBytes),
       loadedBytes: sum(played, (one) => one.loadedBytes),
       loadedMs: sum(played, (one) => one.loadedMs),
+      topMs: sum(played, (one) => one.topMs),
       stalls: sum(played, (one) => one.stalls),
       stalledMs: sum(played, (one) => one.stalledMs),
       announces: tracker.announces,
@@ -115,10 +130,26 @@ export class Show {
   }
 
   #join(visit: Visit): void {
+    const { scripts, hasPeers } = this.#plan;
+    const host = this.world.join(visit.viewer.host);
+    if (!scripts) return this.#play(visit, host, {});
+    const loadEngine = hasPeers ? (then: () => void) => this.#loadScript(host, ENGINE_BYTES, then) : null;
+    const bytes = PLAYER_BYTES + (hasPeers ? TAG_BYTES : 0);
+    this.#loadScript(host, bytes, () =>
+      this.#play(visit, host, { loadEngine, sharesOrigin: scripts === "origin", joinedAt: visit.joinsAt }),
+    );
+  }
+
+  #loadScript(host: SimHost, bytes: number, then: () => void): void {
+    const run = (afterMs = 0) => this.world.queue.after(afterMs + SCRIPT_START_MS, then);
+    if (this.#plan.scripts === "origin") host.fetchPlainly(bytes, run, true);
+    else run((bytes * second) / host.link.options.downBytesPerSecond);
+  }
+
+  #play(visit: Visit, host: SimHost, start: Partial<PlayerOptions>): void {
     const { world } = this;
     const { maxRendition, shares } = visit.viewer;
-    const host = world.join(visit.viewer.host);
-    const options = { maxBufferMs: MAX_BUFFER_MS, maxRendition, shares };
+    const options = { maxBufferMs: MAX_BUFFER_MS, maxRendition, shares, ...start };
     const player = new SimPlayer(world.queue, host, this.#playlistOf(visit, host), options);
     this.players.push({ visit, player });
     if (!Number.isFinite(visit.leavesAt)) return;
@@ -132,6 +163,7 @@ export class Show {
   #playlistOf({ viewer, watchedMs }: Visit, host: SimHost): Playlist {
     const source = this.#source;
     if (source instanceof Broadcast) {
+      if (this.#plan.hashes === "service") return new ServicePlaylist(this.world, host, source);
       const mode = viewer.shares ? "shares" : "downloads";
       return new LivePlaylist(this.world, host, source, this.#plan.hasPeers ? mode : "plain");
     }

@@ -3,6 +3,7 @@ import { minute, second } from "#sdk/base/time.ts";
 import { link, MBIT } from "../scenarios.ts";
 import { Site } from "../site.ts";
 import type { Ladder } from "../video/playlist.ts";
+import { type EventSettings, eventWorld } from "./event-world.ts";
 import type { Span } from "./measure.ts";
 import type { Programme, ShowPlan } from "./show.ts";
 import { changingVisits, stayingVisits, type Viewer } from "./viewers.ts";
@@ -11,7 +12,8 @@ import { changingVisits, stayingVisits, type Viewer } from "./viewers.ts";
 
 /** All that is needed to make a world, as plain data. */
 export interface WorldName {
-  readonly world: "ideal" | "internet" | "office";
+  readonly world: "ideal" | "internet" | "office" | "event";
+  readonly event?: EventSettings | undefined;
   readonly programme: ProgrammeName;
   readonly seed: number;
   readonly viewers: number;
@@ -45,6 +47,7 @@ const PROGRAMMES = {
 export type ProgrammeName = keyof typeof PROGRAMMES;
 
 export function worldOf(name: WorldName): AudienceWorld {
+  if (name.world === "event") return eventWorld(name, name.event);
   return { ideal: idealWorld, internet: internetWorld, office: officeWorld }[name.world](name);
 }
 

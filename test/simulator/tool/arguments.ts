@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { rulesNamed } from "../ablation/rules.ts";
+import type { EventSettings } from "../audience/event-world.ts";
 import { PAIRS_BY_NAT } from "../audience/worlds.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -9,6 +10,7 @@ export interface Arguments {
   readonly seed: number;
   readonly peers: number;
   readonly pairs: number | undefined;
+  readonly event: EventSettings;
   /** The rules to switch off. */
   readonly without: readonly string[];
   /** Where the chart goes. */
@@ -29,6 +31,12 @@ export function readArguments(
         peers: { type: "string" },
         pairs: { type: "string" },
         without: { type: "string" },
+        homes: { type: "string" },
+        hashes: { type: "string" },
+        scripts: { type: "string" },
+        up: { type: "string" },
+        origin: { type: "string" },
+        seconds: { type: "string" },
         out: { type: "string" },
       },
     });
@@ -44,10 +52,30 @@ export function readArguments(
     if (pairs !== undefined && pairs > PAIRS_BY_NAT)
       return { problem: `--pairs must be at most ${100 * PAIRS_BY_NAT}: the NATs let no more connect.` };
     const without = values.without === undefined ? [] : rulesNamed(values.without).map((rule) => rule.name);
-    return { scenario, seed, peers, pairs, without, folder: values.out ?? "sim-results" };
+    const amount = (option: "up" | "origin" | "seconds") =>
+      values[option] === undefined ? undefined : integer(option, values[option], 1);
+    const event = {
+      homes: oneOf("homes", values.homes, ["city", "continent", "far", "mixed"]),
+      hashes: oneOf("hashes", values.hashes, ["service", "manifest"]),
+      scripts: oneOf("scripts", values.scripts, ["cdn", "origin"]),
+      upMbit: amount("up"),
+      originMbit: amount("origin"),
+      seconds: amount("seconds"),
+    };
+    return { scenario, seed, peers, pairs, event, without, folder: values.out ?? "sim-results" };
   } catch (error) {
     return { problem: error instanceof Error ? error.message : `${error}` };
   }
+}
+
+function oneOf<Word extends string>(
+  option: string,
+  text: string | undefined,
+  words: readonly Word[],
+): Word | undefined {
+  const word = words.find((one) => one === text);
+  if (word === text) return word;
+  throw new Error(`--${option} must be one of ${words.join(", ")}, not ${text}.`);
 }
 
 export function integer(option: string, text: string, min: number): number {

@@ -22,13 +22,13 @@ else if ("problem" in options) {
   process.exitCode = 2;
 } else await simulate(options);
 
-async function simulate({ scenario, seed, peers, pairs, without, folder }: Arguments): Promise<void> {
+async function simulate({ scenario, seed, peers, pairs, event, without, folder }: Arguments): Promise<void> {
   console.log(`${scenario.name}: ${scenario.about}; ${peers} peers, seed ${seed}`);
   if (without.length > 0) console.log(`Without ${without.join(", ")}`);
   switchOff(without);
   const shown = shownProgress(process.stderr);
   const startedAt = performance.now();
-  const result = await scenario.run({ seed, peers, pairs, progress: shown.progress });
+  const result = await scenario.run({ seed, peers, pairs, event, progress: shown.progress });
   shown.stop();
   const { user, system } = process.cpuUsage();
   const finished = {

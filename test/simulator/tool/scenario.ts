@@ -1,3 +1,5 @@
+import type { EventSettings } from "../audience/event-world.ts";
+
 /** Receives the progress of a run: the share of its work that is done, and what it does now. */
 export type Progress = (share: number, doing: string) => void;
 
@@ -7,6 +9,7 @@ export interface ScenarioRun {
   readonly peers: number;
   /** For a real audience: the share of all pairs that can connect. */
   readonly pairs?: number | undefined;
+  readonly event?: EventSettings;
   readonly progress: Progress;
 }
 

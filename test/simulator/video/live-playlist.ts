@@ -10,6 +10,7 @@ import type { SimHost } from "../sim-host.ts";
 import type { World } from "../world.ts";
 import type { Broadcast } from "./broadcast.ts";
 import type { Ladder, Playlist, SegmentName } from "./playlist.ts";
+import { PlaylistReloads } from "./playlist-reloads.ts";
 
 const LIVE = { stream: "A".repeat(22) };
 
@@ -19,8 +20,7 @@ interface Lookup {
 }
 
 /**
- * One viewer's view of a broadcast. Its player reloads the playlist once a segment or, with parts, blocks on it. The
- * hashes come by the client's real chain follower, from neighbours or the origin.
+ * One viewer's view of a broadcast. The hashes come by the client's real chain follower, from neighbours or the origin.
  */
 export class LivePlaylist implements Playlist {
   readonly ladder: Ladder;
@@ -37,13 +37,12 @@ export class LivePlaylist implements Playlist {
   readonly #lookups = new Map<number, Lookup>();
   /** The first resource of each listed segment. */
   readonly #resources: number[] = [];
-  #publishedEnd: number;
-  #reloadAt: number;
+  readonly #reloads: PlaylistReloads;
   #lastNeed = 0;
   #listedNeed = 0;
 
   constructor(world: World, host: SimHost, broadcast: Broadcast, mode: "shares" | "downloads" | "plain") {
-    const { ladder, behindMs } = broadcast.options;
+    const { ladder } = broadcast.options;
     this.#world = world;
     this.#host = host;
     this.#broadcast = broadcast;
@@ -52,9 +51,8 @@ export class LivePlaylist implements Playlist {
       content: contentNo(1),
       geometry: new Geometry({ base: undefined, live: LIVE, resources: [] }),
     };
-    this.#publishedEnd = broadcast.end;
-    this.#reloadAt = host.now + ladder.segmentMs;
-    this.first = broadcast.end - Math.ceil(behindMs / ladder.segmentMs);
+    this.#reloads = new PlaylistReloads(world.queue, broadcast, this.#roundTripMs);
+    this.first = this.#reloads.first;
     this.#alarm = new Alarm(world.queue, () => this.#step({ type: "tick" }));
     this.#list(broadcast.entries.length);
     const head = broadcast.entries.at(-1) as SignedEntry;
@@ -65,25 +63,7 @@ export class LivePlaylist implements Playlist {
   }
 
   whenPublished(index: number, then: () => void): void {
-    if (index < this.#publishedEnd) return then();
-    const { queue } = this.#world;
-    const broadcast = this.#broadcast;
-    const respond = (afterMs: number) => {
-      const { end } = broadcast;
-      queue.after(afterMs, () => {
-        this.#publishedEnd = end;
-        this.whenPublished(index, then);
-      });
-    };
-    if (!broadcast.options.partsPerSegment) {
-      // The player's timer runs on while it loads, so a reload may have happened since.
-      const reloadAt = this.#reloadAt;
-      this.#reloadAt += this.ladder.segmentMs;
-      if (reloadAt > queue.now) return queue.at(reloadAt, () => respond(this.#roundTripMs));
-      this.#publishedEnd = Math.min(broadcast.end, this.#publishedEnd + 1);
-      this.whenPublished(index, then);
-    } else if (index >= broadcast.end) broadcast.onNextSegment(() => respond(this.#roundTripMs / 2));
-    else respond(0);
+    this.#reloads.whenPublished(index, then);
   }
 
   lookUp(segment: SegmentName, dueInMs: number, then: Lookup["then"]): void {

@@ -1,10 +1,11 @@
 import { second } from "#sdk/base/time.ts";
-import { later, SegmentDeadlines } from "#sdk/client/deadlines.ts";
+import { engineBufferMs, LAZY_START_MS, later, segmentBudgetMs, setupWaitMs } from "#sdk/client/deadlines.ts";
 import { PlayedTrack } from "#sdk/client/playing.ts";
+import { SegmentDeadlines } from "#sdk/client/segment-deadlines.ts";
 import { SegmentPredictor } from "#sdk/client/segment-predictor.ts";
 import type { EventQueue } from "../event-queue.ts";
 import type { SimHost } from "../sim-host.ts";
-import { type Playlist, segmentBytes } from "./playlist.ts";
+import { type Playlist, type SegmentName, segmentBytes } from "./playlist.ts";
 
 export interface PlayerOptions {
   /** It requests nothing while this much is buffered. */
@@ -13,6 +14,12 @@ export interface PlayerOptions {
   readonly maxRendition: number;
   /** False on a metered connection, where Rivulet neither uploads nor prefetches. */
   readonly shares: boolean;
+  /** Loads the engine's scripts, once the player is ahead. Null: a page without Rivulet. By default the engine runs already. */
+  readonly loadEngine?: ((then: () => void) => void) | null;
+  /** Those scripts come from the segments' origin. */
+  readonly sharesOrigin?: boolean;
+  /** When the page was opened, if its scripts took time. */
+  readonly joinedAt?: number;
 }
 
 const DEFAULTS: PlayerOptions = {
@@ -24,6 +31,7 @@ const DEFAULTS: PlayerOptions = {
 /** The share of the bandwidth estimate that a rendition may need: to switch up to it, and to stay. As in hls.js. */
 const UP_SHARE = 0.7;
 const STAY_SHARE = 0.95;
+const ABANDON_CHECK_MS = 250;
 /** Playback starts with this much media. */
 const START_BUFFER_MS = 1 * second;
 
@@ -34,6 +42,8 @@ export interface PlayerTotals {
   unlistedBytes: number;
   /** The duration of the segments that it loaded. */
   loadedMs: number;
+  /** The same in the best rendition that its screen needs. */
+  topMs: number;
   stalls: number;
   stalledMs: number;
 }
@@ -51,12 +61,25 @@ export class SimPlayer {
   readonly #queue: EventQueue;
   readonly #playlist: Playlist;
   readonly #options: PlayerOptions;
-  readonly #deadlines = new SegmentDeadlines({});
+  readonly #deadlines: SegmentDeadlines;
   readonly #predictor: SegmentPredictor;
   readonly #track: PlayedTrack;
-  readonly #totals: PlayerTotals = { loadedBytes: 0, unlistedBytes: 0, loadedMs: 0, stalls: 0, stalledMs: 0 };
+  readonly #totals: PlayerTotals = {
+    loadedBytes: 0,
+    unlistedBytes: 0,
+    loadedMs: 0,
+    topMs: 0,
+    stalls: 0,
+    stalledMs: 0,
+  };
   readonly #joinedAt: number;
+  /** The rendition of each segment that it has loaded. */
+  readonly renditions: number[] = [];
   #rendition = 0;
+  #engine: "absent" | "loading" | "running" = "absent";
+  /** The buffer from which the engine loads, and what waits for it. */
+  #aheadMs = 0;
+  readonly #waiting: (() => void)[] = [];
   #isStopped = false;
   /** When playback reaches the end of the buffer; undefined before it starts. */
   #emptyAt: number | undefined;
@@ -68,13 +91,11 @@ export class SimPlayer {
     this.#options = { ...DEFAULTS, ...options };
     this.#predictor = new SegmentPredictor(playlist.content.geometry);
     this.#track = new PlayedTrack(playlist.content.geometry);
-    this.#joinedAt = queue.now;
+    this.#deadlines = new SegmentDeadlines({}, host.bandwidth.swarm);
+    this.#joinedAt = options.joinedAt ?? queue.now;
     this.next = playlist.first;
-    if (!this.#options.shares) host.input({ type: "upload-allowed", allowed: false });
-    host.add(playlist.content, playlist.stored);
-    if (playlist.swarms)
-      host.input({ type: "meet", content: playlist.content.content, swarms: playlist.swarms });
-    host.onGrew = () => this.#prefetch();
+    if (options.loadEngine === undefined) this.#startEngine();
+    else queue.after(LAZY_START_MS, () => this.#loadEngine());
     this.#loadWhenDue();
   }
 
@@ -116,43 +137,113 @@ export class SimPlayer {
     this.#playlist.whenPublished(this.next, () => this.#request());
   }
 
-  #request(): void {
+  #request(rendition = this.#chooseRendition()): void {
     if (this.hasEnded) return;
-    this.#rendition = this.#chooseRendition();
+    this.#rendition = rendition;
     const playback = { dueInMs: this.#bufferMs };
     const since = this.#queue.now;
     const segment = { rendition: this.#rendition, index: this.next };
-    this.#playlist.lookUp(segment, playback.dueInMs, (resource) => {
-      if (resource === undefined) this.#loadUnlisted();
-      else this.#load(resource, later(playback, this.#queue.now - since).dueInMs);
-    });
+    const dueInMs = () => later(playback, this.#queue.now - since).dueInMs;
+    let hasBegun = false;
+    const begin = () => {
+      if (hasBegun) return;
+      hasBegun = true;
+      if (this.#engine !== "running") return this.#loadUnlisted(segment);
+      this.#playlist.lookUp(segment, dueInMs(), (resource) => {
+        if (resource === undefined) this.#loadUnlisted(segment);
+        else this.#load(resource, dueInMs());
+      });
+    };
+    const isAhead = playback.dueInMs > this.#aheadMs;
+    if (isAhead) this.#loadEngine();
+    if (!isAhead || this.#engine !== "loading") return begin();
+    this.#waiting.push(begin);
+    this.#queue.after(setupWaitMs(playback), begin);
   }
 
-  /** The page's own request. Unlike the real client, this one does not share the segment once it is listed. */
-  #loadUnlisted(): void {
-    const bytes = segmentBytes(this.#playlist.ladder, this.#rendition);
+  #loadEngine(): void {
+    if (this.#engine !== "absent" || !this.#options.loadEngine) return;
+    this.#engine = "loading";
+    this.#options.loadEngine(() => this.#startEngine());
+  }
+
+  #startEngine(): void {
+    const { host } = this;
+    const { content, stored, swarms } = this.#playlist;
+    this.#engine = "running";
+    if (!this.#options.shares) host.input({ type: "upload-allowed", allowed: false });
+    host.add(content, stored);
+    if (swarms) host.input({ type: "meet", content: content.content, swarms });
+    host.onGrew = () => this.#prefetch();
+    for (const then of this.#waiting.splice(0)) then();
+  }
+
+  /** The page's own request. */
+  #loadUnlisted(segment: SegmentName): void {
+    const bytes = segmentBytes(this.#playlist.ladder, segment.rendition);
+    const since = this.#queue.now;
+    const keep = () => this.#playlist.keep?.(segment);
     this.#totals.unlistedBytes += bytes;
-    this.host.fetchPlainly(bytes, () => this.#append(bytes));
+    const before = this.host.originBytes;
+    const abort = this.host.fetchPlainly(bytes, () => {
+      if (this.#options.sharesOrigin) this.#aheadMs = engineBufferMs(bytes, this.#queue.now - since);
+      if (this.#engine === "running") keep();
+      else this.#waiting.push(keep);
+      this.#append(bytes);
+    });
+    this.#abandonIfLate(0, { loadedBytes: () => this.host.originBytes - before, abort });
   }
 
   #load(resource: number, dueInMs: number): void {
     const { host } = this;
     const { content } = this.#playlist;
     const lengthBytes = content.geometry.resource(resource).sizeBytes;
-    const { deadline, took } = this.#deadlines.next(host.bandwidth.estimate, { dueInMs, lengthBytes });
+    const { segmentMs } = this.#playlist.ladder;
+    const partMs = segmentMs < second ? segmentMs : undefined;
+    const { deadline, took } = this.#deadlines.next(
+      host.bandwidth.origin,
+      { dueInMs, lengthBytes, live: content.geometry.isBroadcast, partMs },
+      host.now,
+    );
     const onDone = (ms: number) => {
       took(ms);
       this.#append(lengthBytes);
     };
-    host.want(content, { resource, deadline, playing: true, onDone });
+    const consumer = host.want(content, { resource, deadline, playing: true, onDone });
+    this.#abandonIfLate(segmentBudgetMs({ dueInMs }), {
+      loadedBytes: () => consumer.received,
+      abort: () => {
+        host.cancel(consumer);
+        took(host.now - consumer.startedAt, consumer.received);
+      },
+    });
     const segment = { resource, start: 0, end: lengthBytes };
     const playing = this.#track.requested(segment, host.now);
     const bytesPerSecond = host.bandwidth.estimate?.bytesPerSecond;
-    const partBytes = this.#playlist.ladder.segmentMs < second ? lengthBytes : undefined;
+    const partBytes = partMs && lengthBytes;
     if (playing)
       host.input({ type: "playing", content: content.content, playing, bytesPerSecond, partBytes });
     this.#predictor.requested(segment);
     this.#prefetch();
+  }
+
+  /** As hls.js, which sees progress after `afterMs`: gives up a segment that would stall, if a lower rendition is much quicker. */
+  #abandonIfLate(afterMs: number, load: { loadedBytes(): number; abort(): void }): void {
+    const { ladder } = this.#playlist;
+    const [since, index, rendition] = [this.#queue.now, this.next, this.#rendition];
+    const check = (): void => {
+      if (this.hasEnded || this.next !== index) return;
+      const bytesPerMs = load.loadedBytes() / (this.#queue.now - since);
+      const leftBytes = segmentBytes(ladder, rendition) - load.loadedBytes();
+      const inTime = bytesPerMs * this.#bufferMs;
+      let lower = rendition - 1;
+      while (lower > 0 && segmentBytes(ladder, lower) > inTime) lower--;
+      if (bytesPerMs === 0 || leftBytes <= Math.max(inTime, 2 * segmentBytes(ladder, lower)))
+        return this.#queue.after(ABANDON_CHECK_MS, check);
+      load.abort();
+      this.#request(lower);
+    };
+    if (rendition > 0) this.#queue.after(Math.max(afterMs, ladder.segmentMs / 2), check);
   }
 
   #append(bytes: number): void {
@@ -161,6 +252,9 @@ export class SimPlayer {
     const totals = Object.assign(this.#totals, this.totals);
     totals.loadedBytes += bytes;
     totals.loadedMs += segmentMs;
+    const top = Math.min(this.#options.maxRendition, this.#playlist.ladder.bytesPerSecond.length - 1);
+    if (this.#rendition === top) totals.topMs += segmentMs;
+    this.renditions.push(this.#rendition);
     this.next++;
     this.#queue.after(0, () => this.#loadWhenDue());
     if (this.#emptyAt !== undefined) this.#emptyAt = Math.max(now, this.#emptyAt) + segmentMs;

@@ -31,6 +31,8 @@ export interface Playlist {
   whenPublished(index: number, then: () => void): void;
   /** Calls `then` with the segment's resource; undefined if its hashes did not come in time. */
   lookUp(segment: SegmentName, dueInMs: number, then: (resource: number | undefined) => void): void;
+  /** Offers peers a segment that the player loaded itself. */
+  keep?(segment: SegmentName): void;
 }
 
 export function segmentBytes({ bytesPerSecond, segmentMs }: Ladder, rendition: number): number {

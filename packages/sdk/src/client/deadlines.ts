@@ -8,7 +8,7 @@ import type { Line, Playback } from "./playback.ts";
  * Rivulet to start, then its bytes get a deadline. The engine falls back to the origin in time to meet it.
  */
 
-type WaitOptions = Pick<RivuletOptions, "patienceMs" | "minBytesPerSecond">;
+export type WaitOptions = Pick<RivuletOptions, "patienceMs" | "minBytesPerSecond">;
 
 /** The longest wait for something that may never come, such as a peer or an engine, unless `patienceMs` says otherwise. */
 const DISCOVERY_MS = 2.5 * second;
@@ -117,37 +117,6 @@ export function segmentDeadline(
   };
 }
 
-/** After a segment was late, the next is due earlier by this multiple of the delay. The correction then decays. */
-const LATENESS_WEIGHT = 2;
-const LATENESS_DECAY = 0.8;
-
-/**
- * The deadlines of one page's segments. One that waited and then missed its budget shows that the estimates do not hold,
- * as on a busy CPU. Without a correction each following segment would stall playback in the same way.
- */
-export class SegmentDeadlines {
-  readonly #options: WaitOptions;
-  #lateMs = 0;
-
-  constructor(options: WaitOptions) {
-    this.#options = options;
-  }
-
-  /** `took` is called when the segment is complete. */
-  next(
-    bandwidth: Line | undefined,
-    segment: Playback & { readonly lengthBytes: number },
-  ): { readonly deadline: Deadline; took(ms: number): void } {
-    const earlier = { ...segment, ...later(segment, LATENESS_WEIGHT * this.#lateMs) };
-    const deadline = segmentDeadline(this.#options, bandwidth, earlier);
-    this.#lateMs *= LATENESS_DECAY;
-    const took = (ms: number) => {
-      if (segmentBudgetMs(earlier) > 0) this.#lateMs = Math.max(this.#lateMs, ms - segmentBudgetMs(segment));
-    };
-    return { deadline, took };
-  }
-}
-
 /** The same media after a wait of `ms`, in which playback continued. */
 export function later(playback: Playback, ms: number): Playback {
   return { ...playback, dueInMs: Math.max(0, playback.dueInMs - ms) };
@@ -166,7 +135,17 @@ export function setupWaitMs({ dueInMs, partMs, live }: Playback): number {
 }
 
 /** A lazy start waits no longer for a player to get ahead of playback: the bandwidth may be too low for that. */
-export const LAZY_START_MS = 5 * second;
+export const LAZY_START_MS = 10 * second;
+
+/** The engine's scripts, compressed. */
+const ENGINE_BYTES = 200_000;
+/** Smaller responses show round trips, not bandwidth. */
+const MIN_SAMPLE_BYTES = 50_000;
+
+/** The buffer that covers the download of the engine and of another segment like this one, at two thirds of its rate. */
+export function engineBufferMs(bytes: number, bodyMs: number): number {
+  return 1.5 * bodyMs * (1 + ENGINE_BYTES / Math.max(MIN_SAMPLE_BYTES, bytes));
+}
 
 /** How long all requests together wait for the manifest. A cached one is worth a short wait even with `patienceMs: 0`. */
 export function manifestTimeoutMs(options: WaitOptions): number {

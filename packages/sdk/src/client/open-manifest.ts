@@ -136,7 +136,7 @@ export class OpenManifest {
       requests,
       adoption: this.adoption,
       statistics,
-      bandwidth: (playback) => estimator.estimate ?? playback.line ?? parts.bandwidth(),
+      bandwidth: (playback) => estimator.origin ?? playback.line ?? parts.bandwidth(),
       onSegment: (segment, playlist) => {
         this.#buffering = { playlist };
         const playing = track.requested(segment, now());

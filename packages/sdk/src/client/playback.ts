@@ -66,8 +66,10 @@ export interface RivuletRequestInit extends RequestInit {
 
 /** A bandwidth estimate for this page's network link. */
 export interface Line {
-  /** Throughput from the origin, or from faster peers when the origin has sent nothing for three minutes. */
+  /** Throughput from the origin, or from peers where they are faster. */
   readonly bytesPerSecond: number;
   /** The origin's time to first byte (TTFB), ms. */
   readonly firstByteMs: number;
+  /** The page has lately exchanged bytes with peers. */
+  readonly isShared?: boolean;
 }

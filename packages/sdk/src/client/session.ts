@@ -83,7 +83,7 @@ export class Session implements PluginSession {
     };
     const engine = parts.createEngine(
       { self: parts.peer, options: engineOptions },
-      { perform: (effect) => perform(effect), onChunk: (...chunks) => this.#estimator.peersSent(...chunks) },
+      { perform: (effect) => perform(effect), onChunk: (bytes) => this.#estimator.peersSent(bytes) },
     );
     this.engine = engine;
     const history = environment.bandwidthHistory;
@@ -290,6 +290,7 @@ export class Session implements PluginSession {
   #onEvent(event: EngineEvent): void {
     const { emitter, unreachable } = this.parts;
     for (const hook of this.hooks) hook.onEvent?.(event);
+    this.#estimator.onEvent(event);
     if ("content" in event) return this.contents.get(event.content)?.onEvent(event);
     switch (event.type) {
       case "uploaded":

@@ -257,6 +257,8 @@ export type EngineEvent =
       readonly source: PieceSource;
       /** It came from the origin although a connected peer has it by now. */
       readonly isOnPeers?: true;
+      /** For a piece from a peer: how long requests to peers were pending since the last such piece. */
+      readonly busyMs?: number;
     }
   | {
       readonly type: "corrupt-piece";
@@ -264,7 +266,8 @@ export type EngineEvent =
       readonly piece: number;
       readonly source: PieceSource | { readonly from: "several" };
     }
-  | { readonly type: "uploaded"; readonly peer: PeerId; readonly bytes: number }
+  /** `gapMs`, in a live stream: the time since the upload before it. */
+  | { readonly type: "uploaded"; readonly peer: PeerId; readonly bytes: number; readonly gapMs?: number }
   | {
       readonly type: "stale-resource";
       readonly content: ContentId;
@@ -310,6 +313,8 @@ export interface Deadline {
   readonly reorderMs?: number;
   /** The longest allowed gap between two deliveries to the page. */
   readonly stallMs?: number;
+  /** Set if the origin is the bottleneck. For this long, pieces that are on their way from peers do not fall back. */
+  readonly peersFirstMs?: number;
 }
 
 /** The size of a resource as the origin compresses it. Servers that compress on the fly do not state it. */

@@ -72,6 +72,10 @@ export interface EngineState {
   /** Until when deadlines use `originSpeed`; undefined if they do not. */
   originTrustedUntil: number | undefined;
 
+  /** When a peer last sent a chunk, and the next `busyMs` of a `piece` event. */
+  chunkAt: number;
+  busyMs: number;
+
   /** Replan everything in this step. */
   replan: boolean;
   /** A peer is running out of requests: replan peer requests in this step. */
@@ -114,8 +118,9 @@ export interface EngineState {
   chokeAt: number;
   /** When unused upload slots are next reassigned. */
   fillAt: number;
-  /** When a peer last requested something. */
+  /** When a peer last requested something, and last got a chunk. */
   requestedAt: number;
+  uploadedAt: number;
   /** A peer's pieces or interest changed, so a seeder's suggestions may change too. */
   suggestSoon: boolean;
 
@@ -236,6 +241,9 @@ export function initialState(parts: EngineParts): EngineState {
     originSpeed: undefined,
     originTrustedUntil: undefined,
 
+    chunkAt: Number.NEGATIVE_INFINITY,
+    busyMs: 0,
+
     replan: false,
     refill: false,
     replanSoon: false,
@@ -263,6 +271,7 @@ export function initialState(parts: EngineParts): EngineState {
     chokeAt: 0,
     fillAt: 0,
     requestedAt: 0,
+    uploadedAt: Number.NEGATIVE_INFINITY,
     suggestSoon: false,
 
     lastId: 0,

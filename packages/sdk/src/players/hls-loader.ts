@@ -137,9 +137,7 @@ export class HlsSegmentLoad {
     }
     if (now < this.#progressAt) return;
     this.stats.loaded = this.#loadedBytes;
-    if (this.stats.loading.first > 0) return;
-    this.stats.loading.start = this.#progressAt;
-    this.stats.loading.first = now;
+    this.stats.loading.first = this.#firstByteAt;
   }
 
   #fail(error: unknown): void {

@@ -1,5 +1,5 @@
 import type Hls from "hls.js";
-import type { FragmentLoaderContext, HlsConfig, Loader, LoaderStats } from "hls.js";
+import type { Events, FragmentLoaderContext, HlsConfig, Loader, LoaderStats } from "hls.js";
 import { copying } from "./hls-copy.ts";
 import { throughRivulet } from "./hls-custom-loader.ts";
 import { fetchChanges } from "./hls-fetch-setup.ts";
@@ -43,6 +43,11 @@ export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
     } else if (fLoader && !(fLoader.prototype instanceof HlsLoader))
       player.config.fLoader = throughRivulet(fLoader, source, player);
     measureHls(player, source);
+    // hls.js weighs its samples by their duration, so a slow start from the origin would outweigh fast peers for minutes.
+    player.on("hlsFragLoaded" as Events.FRAG_LOADED, () => {
+      const { line } = source;
+      if (line?.isShared) player.bandwidthEstimate = 8 * line.bytesPerSecond;
+    });
     onBufferingPaused(player, () => source.pausePrefetch?.(streamOf(player).playlist));
   };
   return { fLoader: FragmentLoader, fpsController: attachingController(attach) };

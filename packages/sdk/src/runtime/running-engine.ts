@@ -41,8 +41,8 @@ export interface EngineSettings {
 /** The page's side of an engine. */
 export interface EngineListener {
   perform(effect: PageEffect): void;
-  /** Peers sent this many bytes of chunks, the last of them `ageMs` ago. */
-  onChunk(bytes: number, ageMs?: number): void;
+  /** Peers sent this many bytes of chunks. */
+  onChunk(bytes: number): void;
   /** The engine's state may have changed without an effect. */
   onInput?(): void;
 }

@@ -1,5 +1,5 @@
 import { RivuletError } from "../base/errors.ts";
-import { LAZY_START_MS, setupWaitMs, startTimeoutMs } from "../client/deadlines.ts";
+import { engineBufferMs, LAZY_START_MS, setupWaitMs, startTimeoutMs } from "../client/deadlines.ts";
 import { mayStore } from "../client/may-store.ts";
 import type { RivuletRequestInit, SegmentDetails } from "../client/playback.ts";
 import type { PlayerState } from "../client/quality/measured-media.ts";
@@ -19,8 +19,9 @@ import { VisitState } from "./visit-state.ts";
 export class Visit extends VisitState implements TabEnvironment {
   hasConsent = false;
   readonly #woken = deferred();
-  /** A player has enough for its first frame. */
+  /** A player has more than this buffered, so that loading the engine does not stall it. */
   readonly #ahead = deferred();
+  #aheadMs = 0;
   /** Settles once the page is awake. */
   readonly site: Promise<Site> = this.#woken.promise.then(async () => {
     const loading = loadSite(this.scripts);
@@ -71,7 +72,7 @@ export class Visit extends VisitState implements TabEnvironment {
       this.waiting?.played(url, segment);
       this.hasPlayer = true;
       // An engine that is only starting has no peers, so nothing that playback waits for waits for it.
-      if (this.#isLazy && playback.dueInMs === 0) return false;
+      if (this.#isLazy && playback.dueInMs <= this.#aheadMs) return false;
       this.#ahead.resolve();
       if (!(await this.#wantsEngine(setupWaitMs(playback) / 2))) return false;
     }
@@ -90,6 +91,9 @@ export class Visit extends VisitState implements TabEnvironment {
   hold(url: string, bytes: Uint8Array, details: SegmentDetails): void {
     if (!this.hasConsent) return;
     const { options, waiting } = this;
+    // Scripts from another host take nothing from a full origin, and only the engine can relieve that.
+    if (this.scripts.tag?.src.startsWith(new URL("/", url).href))
+      this.#aheadMs = engineBufferMs(bytes.byteLength, details.timing?.bodyMs ?? 0);
     const { quotaBytes = DEFAULT_QUOTA_BYTES } = options;
     const diskBytes = mayStore(options) && waiting?.presence.seeds ? quotaBytes : 0;
     this.#count("too-early", this.held.add(url, bytes, details, diskBytes));

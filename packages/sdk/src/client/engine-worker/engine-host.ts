@@ -59,7 +59,6 @@ export class EngineHost {
   #buffers = new Set<ArrayBuffer>();
   #bytes = 0;
   #chunkBytes = 0;
-  #chunkAt = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The pending flush comes this long after the last batch. */
   #intervalMs = Number.POSITIVE_INFINITY;
@@ -98,7 +97,6 @@ export class EngineHost {
       perform: (effect) => this.#perform(effect),
       onChunk: (bytes) => {
         this.#chunkBytes += bytes;
-        this.#chunkAt = performance.now();
       },
       onInput: () => this.#flushSoon(STATUS_MS),
     });
@@ -246,8 +244,7 @@ export class EngineHost {
     if (this.#messages.length === 0 && text === this.#knownStatus) return;
     this.#knownStatus = text;
     this.#sentAt = performance.now();
-    const chunkAgeMs = this.#sentAt - this.#chunkAt;
-    const batch: Batch = { status, chunkBytes: this.#chunkBytes, chunkAgeMs, messages: this.#messages };
+    const batch: Batch = { status, chunkBytes: this.#chunkBytes, messages: this.#messages };
     postMessage(batch, { transfer: [...this.#buffers] });
     this.#messages = [];
     this.#buffers = new Set();

@@ -50,9 +50,8 @@ export type FromWorker =
 export interface Batch {
   /** What the page reads synchronously, as of the end of this batch. */
   readonly status: { readonly peers: readonly PeerReport[]; readonly hasPeers: boolean | undefined };
-  /** Bytes of chunks that came since the last batch, and how long ago the last one did. */
+  /** Bytes of chunks that came since the last batch. */
   readonly chunkBytes: number;
-  readonly chunkAgeMs: number;
   readonly messages: readonly FromWorker[];
 }
 

@@ -183,9 +183,9 @@ export class WorkerEngine implements RunningEngine {
     if (messages.length > 0) this.#worker?.postMessage(messages, transfer);
   }
 
-  #receive({ status, chunkBytes, chunkAgeMs, messages }: Batch): void {
+  #receive({ status, chunkBytes, messages }: Batch): void {
     this.#status = status;
-    if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes, chunkAgeMs);
+    if (chunkBytes > 0) this.#listener?.onChunk(chunkBytes);
     for (const message of messages) this.#handle(decodeErrors(message));
   }
 

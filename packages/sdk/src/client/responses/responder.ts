@@ -3,7 +3,8 @@ import { RivuletError } from "../../base/errors.ts";
 import { marked } from "../../platform/origin/mark.ts";
 import { isIpfs } from "../../platform/urls.ts";
 import type { RunningContent } from "../../runtime/running-content.ts";
-import { FileDeadlines, fixedWaitMs, SegmentDeadlines } from "../deadlines.ts";
+import type { BandwidthEstimator } from "../bandwidth/bandwidth-estimator.ts";
+import { FileDeadlines, fixedWaitMs } from "../deadlines.ts";
 import type { Environment } from "../environment.ts";
 import { isSegment, type PlainGet } from "../http.ts";
 import type { ManifestIndex } from "../manifest/manifest-index.ts";
@@ -11,6 +12,7 @@ import type { ManifestStatistics } from "../manifest-statistics.ts";
 import type { CheckedOptions } from "../options.ts";
 import type { Line, Playback } from "../playback.ts";
 import type { TransferReason } from "../reasons/cause.ts";
+import { SegmentDeadlines } from "../segment-deadlines.ts";
 import type { Segment } from "../segment-predictor.ts";
 import type { Adoption } from "./adoption.ts";
 import { missingBytes } from "./missing-bytes.ts";
@@ -38,7 +40,8 @@ interface ResponderParts {
   readonly adoption: Adoption;
   readonly statistics: ManifestStatistics;
   readonly problem: (error: RivuletError) => void;
-  /** The bandwidth estimate for media that is requested now. */
+  readonly estimator: BandwidthEstimator;
+  /** The origin's bandwidth, for media that is requested now. */
   readonly bandwidth: (playback: Playback) => Line | undefined;
   /** A player has requested this segment. */
   readonly onSegment: (segment: Segment, playlist?: string) => void;
@@ -59,7 +62,7 @@ export class Responder {
   constructor(parts: ResponderParts) {
     this.#parts = parts;
     this.#fileDeadlines = new FileDeadlines(parts.options, parts.environment.now());
-    this.#segmentDeadlines = new SegmentDeadlines(parts.options);
+    this.#segmentDeadlines = new SegmentDeadlines(parts.options, parts.estimator.swarm);
   }
 
   /** Undefined for what the page has to fetch itself. */
@@ -108,9 +111,11 @@ export class Responder {
     const { signal, playback, caller } = request;
     const { range } = plan;
     const since = environment.now();
+    const lengthBytes = range.end - range.start;
+    let deliveredBytes = 0;
     const segment =
-      playback &&
-      this.#segmentDeadlines.next(bandwidth(playback), { ...playback, lengthBytes: range.end - range.start });
+      playback && this.#segmentDeadlines.next(bandwidth(playback), { ...playback, lengthBytes }, since);
+    const took = () => isSegment(request) && segment?.took(environment.now() - since, deliveredBytes);
     const isMedia = /^(audio|video)\//.test(manifest.resource(resource).mediaType ?? "");
     const opened = new PageRequest({
       ...wanted,
@@ -139,9 +144,13 @@ export class Responder {
           onDelivered: (delivered) => {
             statistics.delivered(delivered);
             onDelivered(delivered);
-            if (isSegment(request) && opened.position === range.end) segment?.took(environment.now() - since);
+            deliveredBytes = opened.position - range.start;
+            if (deliveredBytes === lengthBytes) took();
           },
-          onEnd,
+          onEnd: () => {
+            onEnd();
+            if (signal?.aborted && deliveredBytes < lengthBytes) took();
+          },
         }),
     });
     if (isSegment(request)) onSegment({ resource, ...range, partMs: playback?.partMs }, playback?.playlist);

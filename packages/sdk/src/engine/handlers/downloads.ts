@@ -100,6 +100,8 @@ function cancelPiece(state: EngineState, content: ContentId, piece: number): voi
 export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireBytes?: number): void {
   const requested = peer.pipeline.delivered(frame.request, frame.data.byteLength, state.now, wireBytes);
   if (!requested) return strike(state, peer, "sent unrequested chunks");
+  state.busyMs += state.now - Math.max(state.chunkAt, requested.at);
+  state.chunkAt = state.now;
   if (peer.pipeline.isRunningDry) state.refill = true;
   else state.replanSoon = true;
   const { content, piece } = requested;
@@ -240,7 +242,9 @@ function addPiece(
     bytes: length,
     source,
     ...(isOnPeers && { isOnPeers }),
+    ...(source.from === "peer" && { busyMs: state.busyMs }),
   });
+  if (source.from === "peer") state.busyMs = 0;
   if (transfer.complete) state.announcer.announceBy(content, state.now);
 }
 

@@ -1,7 +1,7 @@
 import { second } from "../../base/time.ts";
 import { CAN_EXPECT, CAN_EXPECT_FILES, SEEDS_LIVE } from "../../protocol/capabilities.ts";
 import type { ExpectingFrame } from "../../protocol/frames/expecting.ts";
-import type { Want } from "../io.ts";
+import type { Deadline, Want } from "../io.ts";
 import type { Peer } from "../peers/peer.ts";
 import { type EngineState, type OpenContent, send } from "../state.ts";
 
@@ -48,7 +48,33 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
     if (isBroadcast && (isSeeder || (isPrivate && hasAny)))
       transfer.expected.heard(first, peer.id, state.now);
   }
+  drawFetchers(state, open, { first, deadline: want.deadline });
   transfer.expected.hasNews = true;
+}
+
+/** A single copy would take too many hops to reach a large audience, so one viewer in this many fetches another. */
+const VIEWERS_PER_COPY = 64;
+const MAX_WORD_WAIT_MS = 3 * second;
+
+/**
+ * A live viewer passes word of a segment on only once it wants it, so each who is earlier than its neighbours would fetch it:
+ * a tenth of a large audience. There, they first wait for a random time that is short for only a few of them, as in
+ * multicast feedback suppression (Nonnenmacher and Biersack 1999).
+ */
+function drawFetchers(
+  { options, random, siteGroup, uploadAllowed, now }: EngineState,
+  { transfer, members = 0 }: OpenContent,
+  { first, deadline }: { first: number; deadline: Deadline },
+): void {
+  if (!transfer.geometry.isBroadcast || members <= options.maxConnections || siteGroup.name !== undefined)
+    return;
+  const draw = uploadAllowed ? random.next() : 1;
+  if (members > VIEWERS_PER_COPY && draw < 1 / VIEWERS_PER_COPY) return transfer.expected.seed(first, now);
+  const maxMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, deadline.peersFirstMs ?? deadline.firstByteMs) / 2);
+  transfer.expected.awaitWord(
+    first,
+    now + maxMs * (1 + Math.log(draw) / Math.log(Math.min(members, VIEWERS_PER_COPY))),
+  );
 }
 
 /** A peer has a new piece. If we are after that segment too, the peer is a source, and the rest will follow. */

@@ -189,7 +189,14 @@ export function onRead(
       peer.exclusiveBytes += data.byteLength;
     state.uplink.sent(bytes);
     state.slowLink.sent(bytes);
-    report(state, { type: "uploaded", peer: peer.id, bytes });
+    const isLive = state.contents.get(content)?.transfer.geometry.isBroadcast;
+    report(state, {
+      type: "uploaded",
+      peer: peer.id,
+      bytes,
+      ...(isLive && { gapMs: state.now - state.uploadedAt }),
+    });
+    state.uploadedAt = state.now;
   }
 }
 

@@ -87,6 +87,8 @@ export interface DueWindow {
   readonly isMeasured: boolean;
   /** When its want was added. */
   readonly since: number;
+  /** See `Deadline`. */
+  readonly peersFirstMs?: number | undefined;
   /** `prefetch`: not requested by the page yet, and never fetched from the origin. */
   readonly kind: "file" | "playing" | "prefetch";
   /** Set for a file that the origin compresses; see compressed-origin.ts. */
@@ -142,6 +144,7 @@ export function duePieces(
       reorderMs = 0,
       stallMs,
       hasFixedStart,
+      peersFirstMs,
     } = want.deadline;
     const end = readAheadEnd(active);
     const run = geometry.piecesIn(want.resource, cursor, end);
@@ -156,7 +159,15 @@ export function duePieces(
       hasTail: end >= want.end,
       isStrict: !isPatient(want.deadline),
     };
-    const window: DueWindow = { endsAt, bytesPerSecond, isMeasured, since, kind, ...(stream && { stream }) };
+    const window: DueWindow = {
+      endsAt,
+      bytesPerSecond,
+      isMeasured,
+      since,
+      kind,
+      peersFirstMs,
+      ...(stream && { stream }),
+    };
     // Pieces from the front save nothing once the stream starts.
     const isAnyOrder = isMeasured && stream && !stream.isStrict && stream.hasTail;
     for (let piece = run.first; piece < run.first + run.count; piece++) {

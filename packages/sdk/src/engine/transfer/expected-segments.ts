@@ -22,6 +22,7 @@ const FORGET_TIMEOUTS = 3;
 export class ExpectedSegments {
   readonly #timeoutMs: number;
   readonly #segments = new Map<number, Expectation>();
+  readonly #awaited = new Map<number, number>();
   /** There may be a segment to tell the neighbours of. */
   hasNews = false;
 
@@ -42,10 +43,21 @@ export class ExpectedSegments {
     if (!this.#segments.has(segment)) this.#add(segment, true).at = now;
   }
 
+  /** We fetch the segment although others do. */
+  seed(segment: number, now: number): void {
+    this.#add(segment, true).at = now;
+  }
+
+  /** Until this time the segment counts as expected without word of it. */
+  awaitWord(segment: number, until: number): void {
+    dropOldest(this.#awaited.set(segment, until), MAX_SEGMENTS);
+  }
+
   /** Until when peers are expected to bring the segment; in the past if they are not. */
   until(segment: number): number {
     const known = this.#segments.get(segment);
-    return !known || known.isOurs ? 0 : known.at + this.#timeoutMs;
+    if (!known) return this.#awaited.get(segment) ?? 0;
+    return known.isOurs ? 0 : known.at + this.#timeoutMs;
   }
 
   /** Takes the expected segments that we want ourselves, each with the neighbours that know already. */

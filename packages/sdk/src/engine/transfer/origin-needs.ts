@@ -52,6 +52,14 @@ export function originLeadMs({ options, origin }: TransferState, window?: DueWin
   return Math.min(MAX_LEAD_MS, Math.max(options.originLeadMs, responseMs));
 }
 
+/** Peers that send nothing for this long no longer hold up a fallback. */
+const SILENT_PEERS_MS = 3 * second;
+
+/** A fallback would slow the one copy that a full origin is sending for all. So it waits while peers make progress. */
+export function originSparedUntil({ since, peersFirstMs }: DueWindow, { chunkAt }: PlanContext): number {
+  return peersFirstMs ? Math.min(since + peersFirstMs, Math.max(since, chunkAt) + SILENT_PEERS_MS) : 0;
+}
+
 /** See the option `smallResourceBytes`. */
 export function isSmall({ geometry, options }: TransferState, piece: number): boolean {
   return geometry.resource(geometry.resourceOf(piece)).sizeBytes <= options.smallResourceBytes;
@@ -113,12 +121,16 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
+    const sparedUntil =
+      source === "origin-only" || source === "peer-assigned" ? 0 : originSparedUntil(one.window, context);
+    requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;
     const running = origin.covering(piece);
     if (isKnownPeer(source)) withPeerSource.add(piece);
     if (running) {
       const certain =
+        (now < sparedUntil && source === "downloading") ||
         (source === "peer-assigned" && !running.takenOver && !wants.playing) ||
         (!late && (source === "on-peer" || source === "downloading"));
       // If two peers have just started the same origin request, one cancels while that costs nothing.
@@ -133,14 +145,20 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       needs.set(piece, isSmall(transfer, piece) || heads.has(piece) ? "immediate" : "queued");
       if (source === "peer-assigned") takenOver.add(piece);
     } else {
-      if ((late || one.window.isMeasured) && soon && source !== "undiscovered" && source !== "downloading")
+      if (
+        (late || one.window.isMeasured) &&
+        soon &&
+        now >= sparedUntil &&
+        source !== "undiscovered" &&
+        source !== "downloading"
+      )
         needs.set(piece, "coalesced");
-      // The peer that is fetching it may have stalled by then.
-      wakeAt = Math.min(
-        wakeAt,
-        requestAt,
-        source === "peer-fetching" ? now + options.backupAfterMs : requestAt,
-      );
+      wakeAt = Math.min(wakeAt, requestAt);
+      if (source === "peer-fetching") {
+        // The peer that is fetching it may have stalled by then.
+        const until = sources.expectedUntil(piece);
+        wakeAt = Math.min(wakeAt, until > now ? until : now + options.backupAfterMs);
+      }
     }
     aheadBytes += length;
   }

@@ -240,6 +240,7 @@ class UnrequestedPieces {
     if (!context.hasOrigin) return false;
     if (origin.status(resource).retryAt > context.now) return false;
     if (isSmall(transfer, piece)) return true;
+    if (window.peersFirstMs) return false;
     const originMs = origin.deliveryMs(this.#index.bytesBefore[at] as number, context);
     const next = this.#originNext(piece);
     if (next === undefined)

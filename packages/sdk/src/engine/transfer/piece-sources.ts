@@ -47,6 +47,8 @@ export interface PlanContext {
   readonly isDiscovering: boolean;
   /** When files stop waiting for them. */
   readonly discoveryTimeoutAt: number;
+  /** When a peer last sent a chunk. */
+  readonly chunkAt: number;
   readonly hasOrigin: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
@@ -122,10 +124,20 @@ export class PieceSources {
   sourceOf(piece: number): ExpectedSource {
     if (this.#transfer.pieces.download(piece)?.pending) return "downloading";
     if (this.#isOnPeer(piece)) return "on-peer";
-    if (this.#isExpected(piece) || this.#responsive.some((supplier) => supplier.fetches(piece)))
+    if (
+      this.#context.now < this.expectedUntil(piece) ||
+      this.#responsive.some((supplier) => supplier.fetches(piece))
+    )
       return "peer-fetching";
     if (this.rank(piece) > 0) return "peer-assigned";
     return this.#context.isDiscovering ? "undiscovered" : "origin-only";
+  }
+
+  /** Until when the piece's segment is expected to spread through the swarm. */
+  expectedUntil(piece: number): number {
+    const { geometry, wants, expected } = this.#transfer;
+    if (!wants.playing || this.#responsive.length === 0) return 0;
+    return expected.until(geometry.piecesOf(geometry.resourceOf(piece)).first);
   }
 
   /** True if a peer that has the piece is expected to deliver it within this time. */
@@ -158,12 +170,6 @@ export class PieceSources {
       this.#responsive.filter(({ isRanked }) => isRanked),
     );
     return this.#cachedAssignment;
-  }
-
-  #isExpected(piece: number): boolean {
-    const { geometry, wants, expected } = this.#transfer;
-    if (!wants.playing || this.#responsive.length === 0) return false;
-    return this.#context.now < expected.until(geometry.piecesOf(geometry.resourceOf(piece)).first);
   }
 
   #isOnPeer(piece: number): boolean {
