@@ -40,8 +40,8 @@ const ROUNDS: Readonly<Record<Scenario, Readonly<Record<string, Round>>>> = {
     ...(withPlain && { plainLive: (stage) => liveRound(stage, "plain") }),
   },
   "low-latency": {
-    lowLatency: (stage) => lowLatencyRound(stage, "rivulet", { isLazy: true }),
-    eagerLowLatency: (stage) => lowLatencyRound(stage, "rivulet"),
+    lowLatency: (stage) => lowLatencyRound(stage, "rivulet"),
+    eagerLowLatency: (stage) => lowLatencyRound(stage, "rivulet", { isEager: true }),
     plainLowLatency: (stage) => lowLatencyRound(stage, "plain"),
   },
   office: {

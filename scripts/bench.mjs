@@ -39,7 +39,7 @@ function bench() {
       ensureTestPackages("third-party");
     }
     if (name === "room" || (name === "share" && mayRunWebTorrent())) ensureTestPackages("third-party");
-    if (["large-file", "whole-page"].includes(name)) ensureProgram("ffmpeg");
+    if (["abr", "large-file", "whole-page"].includes(name)) ensureProgram("ffmpeg");
     // Elsewhere the bench says that it cannot run, which matters more than a missing program.
     if (["internet", "sites"].includes(name) && process.platform === "linux" && process.getuid() === 0)
       for (const needed of ["chromium-headless-shell", "ffmpeg", "nginx", "openssl"]) ensureProgram(needed);

@@ -22,7 +22,7 @@ const TRAILING_PARTS = 12;
 export async function lowLatencyRound(
   stage: InternetStage,
   player: "rivulet" | "plain",
-  { isLazy = false } = {},
+  { isEager = false } = {},
 ): Promise<Measurements> {
   const folder = stage.site.newFolder();
   const directory = join(stage.site.root, folder);
@@ -47,7 +47,7 @@ export async function lowLatencyRound(
     player,
     manifest: `${folder}/rivulet.json`,
     playlist: `${folder}/index.m3u8`,
-    attributes: isLazy ? 'data-engine-start="lazy"' : "",
+    attributes: isEager ? 'data-engine-start="eager"' : "",
   };
   // A browser's first video starts slowly, and a slow start stays as latency.
   for (const tab of await watch(stage, { ...stream, player: "plain" }, 0)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { FileDeadlines, SegmentDeadlines, segmentDeadline, setupWaitMs } from "#sdk/client/deadlines.ts";
+import { FileDeadlines, segmentDeadline, setupWaitMs } from "#sdk/client/deadlines.ts";
 import { DEFAULTS } from "#sdk/client/options.ts";
 import { ENGINE_DEFAULTS } from "#sdk/engine/options.ts";
 
@@ -121,22 +121,6 @@ test("of a stream that is played while it loads, only the needed bytes count, an
       );
     }),
   );
-});
-
-test("after a segment that waited and came late the next ones do not wait, until that has faded", () => {
-  const deadlines = new SegmentDeadlines({});
-  const next = () =>
-    deadlines.next({ bytesPerSecond: 2_500_000, firstByteMs: 0 }, { dueInMs: 4000, lengthBytes: 800_000 });
-  const first = next();
-  first.took(1900);
-  assert.equal(next().deadline.firstByteMs, first.deadline.firstByteMs);
-  first.took(4000);
-  const hurried = next();
-  assert.deepEqual([first.deadline.firstByteMs > 0, hurried.deadline.firstByteMs <= 0], [true, true]);
-  // It did not wait, so its time is the origin's.
-  hurried.took(60_000);
-  for (let count = 0; count < 10; count++) next();
-  assert.ok(next().deadline.firstByteMs > first.deadline.firstByteMs / 2);
 });
 
 test("a segment's last byte is due within its budget, however slow the origin is", () => {

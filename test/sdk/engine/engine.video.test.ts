@@ -258,3 +258,24 @@ test("a viewer of low-latency parts neither uploads nor prefetches on a slow con
   assert.deepEqual(shares(500_000, 25_000), both, "parts too small to measure more");
   assert.deepEqual(shares(500_000, 75_000, "office"), both);
 });
+
+test("an overdue segment spares a full origin while a peer sends, but not for a silent peer or without end", () => {
+  const fallsBackAfterMs = (peersFirstMs: number, isSending: boolean) => {
+    const long = simContent(1, [16 * CHUNK]);
+    const stage = new Stage();
+    stage.add(long);
+    stage.meet(A, { content: long, have: Array.from({ length: 16 }, (_, piece) => piece) });
+    const since = stage.now;
+    stage.want({ content, end: 16 * CHUNK, playing: true }, { firstByteMs: OVERDUE_MS, peersFirstMs });
+    for (let turn = 0; turn < 20 && of(stage.effects, "fetch-origin").length === 0; turn++) {
+      const request = sent(stage.effects, "request", A)[turn];
+      if (isSending && request) stage.answers(A, request);
+      stage.wait(second);
+    }
+    return stage.now - since;
+  };
+  assert.deepEqual(
+    [fallsBackAfterMs(0, true), fallsBackAfterMs(8000, false), fallsBackAfterMs(8000, true)],
+    [0, 3000, 8000],
+  );
+});

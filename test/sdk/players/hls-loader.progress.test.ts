@@ -58,14 +58,14 @@ test("no progress is reported while the segment may wait for peers", async (t) =
   assert.deepEqual(seen(), { loaded: 0, start: 1000, first: 0, end: 0 });
 });
 
-test("after that progress is reported as if the load had begun then", async (t) => {
+test("after that the segment is late, and its real times let the player switch down", async (t) => {
   const { source, comesAt, seen } = loading(t);
   await source.last.answer();
   await comesAt(1500, 1000);
   await comesAt(6000, 500);
-  assert.deepEqual(seen(), { loaded: 1500, start: 6000, first: 6000, end: 0 });
+  assert.deepEqual(seen(), { loaded: 1500, start: 1000, first: 1500, end: 0 });
   await comesAt(7000, 500);
-  assert.deepEqual(seen(), { loaded: 2000, start: 6000, first: 6000, end: 0 });
+  assert.deepEqual(seen(), { loaded: 2000, start: 1000, first: 1500, end: 0 });
 });
 
 test("the progress of a segment that is due now is reported immediately", async (t) => {

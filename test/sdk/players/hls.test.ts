@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import HlsJs, { type FragmentLoaderContext } from "hls.js";
 import { installRivuletHls, rivuletHls } from "#sdk/players/hls.ts";
@@ -18,15 +19,17 @@ class FpsWatch {
 function freshHls({ watches = true } = {}) {
   const fpsController = watches ? FpsWatch : undefined;
   const { loader } = HlsJs.DefaultConfig;
-  class FakeHls {
+  class FakeHls extends EventEmitter {
     static DefaultConfig: Record<string, unknown> = { fLoader: undefined, fpsController, loader };
     readonly config: Record<string, unknown>;
     readonly fps: unknown;
+    bandwidthEstimate = 500_000;
     media: unknown = null;
     url: string | null = null;
     levels: { details?: { live: boolean } }[] = [];
 
     constructor(given: object = {}) {
+      super();
       this.config = { ...FakeHls.DefaultConfig, ...given };
       const Fps = this.config.fpsController as (new (player: unknown) => unknown) | undefined;
       this.fps = Fps ? new Fps(this) : null;
@@ -199,4 +202,15 @@ test("a part that is a byte range, and a segment with a header of the page, are 
     loader.load({ url: "/1.ts", ...context } as never, {} as never, { onSuccess } as never);
   }
   assert.deepEqual([source.bypassedBytes, onSuccess.mock.callCount()], [[7, 7], 2]);
+});
+
+test("among peers the player gets Rivulet's estimate with each segment, and alone it keeps its own", () => {
+  const source = new FakeSource();
+  const player = new (freshHls())(rivuletHls(source));
+  const estimates = [false, true].map((isShared) => {
+    source.line = { bytesPerSecond: 1_000_000, firstByteMs: 0, isShared };
+    player.emit("hlsFragLoaded");
+    return player.bandwidthEstimate;
+  });
+  assert.deepEqual(estimates, [500_000, 8_000_000]);
 });

@@ -141,8 +141,8 @@ test("a function is called eventually when the bandwidth is too low to get ahead
   const late = lazySource(load);
   for (const [at, calls] of [
     [0, 0],
-    [4000, 0],
-    [8000, 1],
+    [9000, 0],
+    [11_000, 1],
   ] as const) {
     now = at;
     await late.fetch(`/${at}`, { playback: { dueInMs: 0 } });

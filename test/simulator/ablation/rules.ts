@@ -15,6 +15,9 @@ export interface Rule {
 
 type Row = readonly [file: string, code: string, without: string, ...trials: TrialName[]];
 
+const SEGMENT_DEADLINES = "../client/segment-deadlines.ts";
+const SWARM_BANDWIDTH = "../client/bandwidth/swarm-bandwidth.ts";
+
 const STRATEGIES: Record<string, Record<string, Row>> = {
   PiecePicker: {
     "rarest-first": ["transfer/picker.ts", '"file") return «availability» + tie', "0", "kraken", "riders"],
@@ -166,7 +169,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "coalesce-ranges": [
       "transfer/origin-needs.ts",
-      "«(late || one.window.isMeasured) && soon»",
+      "«(late || one.window.isMeasured)»",
       "false",
       "page",
       "few-visitors",
@@ -211,6 +214,33 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "live-audience",
       "low-latency",
     ],
+    "spare-full-origin": [SEGMENT_DEADLINES, "if («isOriginFull»)", "false", "event"],
+    "cancel-for-peers": [
+      "transfer/origin-needs.ts",
+      '«now < sparedUntil && source === "downloading"»',
+      "false",
+      "event",
+      "rush",
+    ],
+    "peers-before-full-origin": [
+      "transfer/peer-plan.ts",
+      "if («window.peersFirstMs»)",
+      "undefined",
+      "event",
+      "rush",
+    ],
+    "connect-first": [SEGMENT_DEADLINES, "«this.#count++ < JOINING_SEGMENTS»", "false", "rush"],
+    "await-word": ["handlers/segments.ts", "Math.min(«MAX_WORD_WAIT_MS»", "0", "rush"],
+    "extra-copies": ["handlers/segments.ts", "«draw < 1 / VIEWERS_PER_COPY»", "false", "rush"],
+    "buffer-before-engine": ["../client/deadlines.ts", "(«ENGINE_MARGIN» *", "0", "event"],
+  },
+  BandwidthEstimate: {
+    "count-peers": [SWARM_BANDWIDTH, "«this.isSharing(now)» ?", "false", "event"],
+    "count-uploads": [SWARM_BANDWIDTH, "«this.#uploads.bytesPerSecond»", "0", "event"],
+    "swarm-headroom": [SWARM_BANDWIDTH, "«HEADROOM» * this", "1", "event", "lossy-event"],
+    "late-ceiling": [SWARM_BANDWIDTH, "if («!isLate») return", "true", "starved-event"],
+    "ceiling-backoff": [SWARM_BANDWIDTH, "«BACKOFF» * doublingMs", "1", "starved-event"],
+    "follow-drops": ["../client/bandwidth/sending-rate.ts", "«isDrop» ?", "false"],
   },
   RequestWindow: {
     "request-pacing": [

@@ -1,5 +1,6 @@
 import { MIB } from "#sdk/base/bytes.ts";
 import { minute, second } from "#sdk/base/time.ts";
+import { type EventSettings, eventWorld } from "../audience/event-world.ts";
 import { mean, measure } from "../audience/measure.ts";
 import { Show } from "../audience/show.ts";
 import { type AudienceWorld, type ProgrammeName, withSlowLinks, worldOf } from "../audience/worlds.ts";
@@ -59,6 +60,10 @@ export const TRIALS = {
   "live-audience": (seed, scale) => watch(audience("live", seed, scale)),
   "slow-viewers": (seed, scale) => watch(withSlowLinks(audience("live", seed, scale))),
   "low-latency": (seed, scale) => watch(withSlowLinks(audience("low-latency", seed, scale))),
+  event: (seed) => event(seed, 6, { scripts: "origin" }),
+  "lossy-event": (seed) => event(seed, 6, { scripts: "origin", homes: "continent" }),
+  "starved-event": (seed) => event(seed, 3, { originMbit: 1.2, seconds: 240 }),
+  rush: (seed, scale) => event(seed, 200 * scale, { seconds: 50 }),
 } satisfies Record<string, (seed: number, scale: number) => Costs>;
 
 export type TrialName = keyof typeof TRIALS;
@@ -157,5 +162,17 @@ function watch(world: AudienceWorld): Costs {
     startMs: mean(startsMs),
     dials: show.totals.dials,
     sentPerUsed: 1 / (1 - wasted(show.world)),
+  };
+}
+
+function event(seed: number, viewers: number, settings: EventSettings): Costs {
+  const world = eventWorld({ seed, viewers, hasPeers: true }, settings);
+  const show = new Show(world);
+  const { offload, meanMbit, totals } = measure(show, world.span);
+  return {
+    originShare: 1 - offload,
+    msPerMbit: second / meanMbit,
+    stalledMs: totals.stalledMs,
+    downSwitches: mean(show.players.map(({ player }) => player.downSwitches)),
   };
 }

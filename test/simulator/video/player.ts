@@ -103,6 +103,10 @@ export class SimPlayer {
     return this.#isStopped || this.next >= this.#playlist.end;
   }
 
+  get downSwitches(): number {
+    return this.renditions.filter((one, at, all) => one < (all[at - 1] ?? 0)).length;
+  }
+
   stop(): void {
     Object.assign(this.#totals, this.totals);
     this.#isStopped = true;

@@ -7,6 +7,8 @@ import type { Line, Playback } from "./playback.ts";
 /** After a segment was late, the next is due earlier by this multiple of the delay. The correction then decays. */
 const LATENESS_WEIGHT = 2;
 const LATENESS_DECAY = 0.8;
+/** A player that aborts a request after this time has found it too slow. */
+const ABANDONED_MS = 1 * second;
 /** An origin that needs longer for a segment is the bottleneck, unless peers are below this share of its rate. */
 const SLOW_ORIGIN_MS = 1 * second;
 const PEERS_SHARE = 1 / 2;
@@ -47,7 +49,8 @@ export class SegmentDeadlines {
     const reliesOnPeers = budgetMs > 0 && swarm.expected(now) > originRate;
     const took = (ms: number, bytes = lengthBytes) => {
       if (segmentBudgetMs(earlier) > 0) this.#lateMs = Math.max(this.#lateMs, ms - budgetMs);
-      swarm.loaded((bytes * second) / ms, reliesOnPeers && ms > budgetMs, now + ms);
+      const isLate = ms > (bytes < lengthBytes ? ABANDONED_MS : budgetMs);
+      swarm.loaded((bytes * second) / ms, reliesOnPeers && isLate, now + ms);
     };
     const peersFirstMs = segment.bytes === undefined ? this.#peersFirstMs(segment, originRate) : 0;
     return { deadline: peersFirstMs > 0 ? { ...deadline, peersFirstMs } : deadline, took };

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BandwidthEstimator } from "#sdk/client/bandwidth/bandwidth-estimator.ts";
+import { peerNo } from "#test/support/engine/stage.ts";
 
-/** A estimator with a clock of its own; `during` lets so many bytes flow in steps of 10 ms. */
+/** An estimator with a clock of its own; `during` lets so many bytes flow in steps of 10 ms. */
 function estimating() {
   let now = 5000;
   const estimator = new BandwidthEstimator(() => now);
@@ -16,7 +17,7 @@ function estimating() {
     }
   };
   const origin = (bytes: number) => estimator.originSent(bytes);
-  const peers = (bytes: number) => estimator.peersSent(bytes);
+  const peers = (bytes: number) => estimator.swarm.received(bytes, 10, now);
   /** A whole response, whose first byte took `firstByteMs`. */
   const respond = (ms: number, bytesPerSecond: number, firstByteMs = 0) => {
     const requestedAt = now;
@@ -78,23 +79,6 @@ test("concurrent responses count with their total throughput, and one that ends 
   assert.ok(rate() < 20_000, `the other one stood still: ${rate()}`);
 });
 
-test("a short gap between peers' chunks lowers the estimate, and a long one counts as idle time", () => {
-  const { during, peers, wait, rate } = estimating();
-  during(1000, 100_000, peers);
-  const before = rate();
-  for (let turn = 0; turn < 10; turn++) {
-    wait(5000);
-    during(300, 100_000, peers);
-  }
-  assert.ok(rate() >= before, `${rate()}, ${before} before`);
-  const paused = estimating();
-  for (let turn = 0; turn < 50; turn++) {
-    paused.wait(200);
-    paused.peers(2000);
-  }
-  assert.ok(paused.rate() >= 10_000 && paused.rate() < 11_000, `${paused.rate()}`);
-});
-
 test("a body that arrives in one burst from a buffer does not suggest infinite bandwidth", () => {
   const { estimator, now, origin, wait, rate } = estimating();
   estimator.originResponded(now());
@@ -115,24 +99,6 @@ test("what came lately counts more than what came long ago", () => {
   assert.ok(rate() > 150_000 && rate() < 500_000, `half a second is not all: ${rate()}`);
 });
 
-test("what the origin sends counts, and faster peers only after three minutes without an origin request", () => {
-  const { respond, during, peers, rate, wait } = estimating();
-  during(1000, 300_000, peers);
-  assert.equal(rate(), 300_000, "there was nothing else");
-  respond(1000, 100_000);
-  during(1000, 300_000, peers);
-  assert.equal(rate(), 100_000);
-  wait(178_000);
-  assert.equal(rate(), 100_000);
-  wait(2000);
-  assert.equal(rate(), 300_000);
-  respond(5000, 900_000);
-  assert.ok(rate() > 700_000);
-  wait(200_000);
-  during(1000, 300_000, peers);
-  assert.ok(rate() > 700_000, "slower peers take nothing back");
-});
-
 test("a response that is cancelled early is ignored", () => {
   const { respond, rate } = estimating();
   respond(1000, 1_000_000);
@@ -140,16 +106,6 @@ test("a response that is cancelled early is ignored", () => {
   assert.equal(rate(), 1_000_000);
   respond(1000, 10_000);
   assert.ok(rate() < 1_000_000, "unless it took long");
-});
-
-test("what ends a long pause between chunks of peers came in it, and is not counted either", () => {
-  const { wait, peers, estimator } = estimating();
-  for (let turn = 0; turn < 50; turn++) {
-    wait(turn % 2 === 0 ? 390 : 410);
-    peers(65_536);
-  }
-  const rate = estimator.estimate?.bytesPerSecond ?? 0;
-  assert.ok(rate > 150_000 && rate < 180_000, `${rate} of 164,000`);
 });
 
 test("the origin's time to first byte is smoothed over its responses, and peers have none", () => {
@@ -161,4 +117,46 @@ test("the origin's time to first byte is smoothed over its responses, and peers 
   const alone = estimating();
   alone.during(1000, 100_000, alone.peers);
   assert.equal(alone.estimator.estimate?.firstByteMs, 0);
+});
+
+test("faster peers raise the estimate at once, until they have been silent for a minute, or have left", () => {
+  const { estimator, respond, during, peers, rate, wait } = estimating();
+  respond(1000, 100_000);
+  assert.equal(estimator.estimate?.isShared, undefined);
+  during(1000, 300_000, peers);
+  assert.deepEqual(
+    [rate(), estimator.origin?.bytesPerSecond, estimator.estimate?.isShared],
+    [450_000, 100_000, true],
+  );
+  wait(60_000);
+  assert.equal(rate(), 100_000);
+  during(1000, 300_000, peers);
+  for (const n of [1, 2]) estimator.onEvent({ type: "peer-connected", peer: peerNo(n) });
+  estimator.onEvent({ type: "peer-disconnected", peer: peerNo(1), reason: "left" });
+  assert.equal(rate(), 450_000);
+  estimator.onEvent({ type: "peer-disconnected", peer: peerNo(2), reason: "left" });
+  assert.equal(rate(), 100_000);
+});
+
+test("slower peers do not lower the estimate", () => {
+  const { respond, during, peers, rate } = estimating();
+  respond(1000, 900_000);
+  during(5000, 100_000, peers);
+  assert.equal(rate(), 900_000);
+});
+
+test("a live viewer's uploads stand in for the peers' rate until that is measured", () => {
+  const { estimator, now, respond, during, peers, rate } = estimating();
+  respond(1000, 100_000);
+  during(1000, 400_000, (bytes) => estimator.swarm.uploaded(bytes, 10, now()));
+  assert.equal(rate(), 600_000);
+  during(1000, 200_000, peers);
+  assert.equal(rate(), 300_000);
+});
+
+test("the estimate follows a sharp drop within a second", () => {
+  const { respond, rate } = estimating();
+  respond(10_000, 1_000_000);
+  respond(1000, 62_500);
+  assert.equal(rate(), 62_500);
 });

@@ -8,7 +8,6 @@ import { of, peerNo, Stage } from "../../../support/engine/stage.ts";
 
 const A = peerNo(1);
 const PIECES = 64;
-const _BLOCK = 16;
 const NUMBERS = Array.from({ length: 12 }, (_, n) => n + 1);
 
 function video(number: number): SimContent {

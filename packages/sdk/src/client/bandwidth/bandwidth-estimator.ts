@@ -1,3 +1,4 @@
+import type { PeerId } from "../../base/ids.ts";
 import type { EngineEvent } from "../../engine/io.ts";
 import type { Line, SegmentTiming } from "../playback.ts";
 import type { OriginCapacity } from "./origin-capacity.ts";
@@ -14,6 +15,7 @@ export class BandwidthEstimator {
   readonly #now: () => number;
   readonly #capacity: OriginCapacity | undefined;
   readonly #origin = new SendingRate();
+  readonly #peers = new Set<PeerId>();
   #openBodies = 0;
   #lastAt = 0;
   #firstByteMs: number | undefined;
@@ -59,7 +61,11 @@ export class BandwidthEstimator {
   }
 
   onEvent(event: EngineEvent): void {
-    if (event.type === "uploaded" && event.gapMs !== undefined)
+    if (event.type === "peer-connected") this.#peers.add(event.peer);
+    else if (event.type === "peer-disconnected") {
+      this.#peers.delete(event.peer);
+      if (this.#peers.size === 0) this.swarm.left();
+    } else if (event.type === "uploaded" && event.gapMs !== undefined)
       this.swarm.uploaded(event.bytes, event.gapMs, this.#now());
     else if (event.type === "piece" && event.busyMs !== undefined)
       this.swarm.received(event.bytes, event.busyMs, this.#now());

@@ -2,15 +2,19 @@ import { minute, second } from "../../base/time.ts";
 import { SendingRate } from "./sending-rate.ts";
 
 /** Peers count for this long after the last byte that was exchanged with them. */
-const SHARING_MS = 30 * second;
+const SHARING_MS = 1 * minute;
 /** Short transfers are bound by round trips, so the larger segments of a higher rendition come faster. */
 const HEADROOM = 1.5;
 /** After a longer pause between two uploads, nothing had been requested. */
 const MAX_GAP_MS = 200;
-/** How long a late segment caps the estimate. Each further failed attempt multiplies that, so that ABR does not flap. */
-const FIRST_HOLD_MS = 10 * second;
-const HOLD_GROWTH = 4;
-const MAX_HOLD_MS = 5 * minute;
+/** The ceiling doubles in this time. Each further failed attempt multiplies that, so that ABR does not flap. */
+const FIRST_DOUBLING_MS = 6 * second;
+const BACKOFF = 4;
+const MAX_DOUBLING_MS = 3 * minute;
+/** Late segments this close together are one failed attempt, and those this far apart are unrelated. */
+const ATTEMPT_MS = 10 * second;
+const FORGET_MS = 10 * minute;
+const MIN_CEILING_BYTES_PER_SECOND = 25_000;
 
 /**
  * What a player can expect of peers. Their rate shows what their connections carry, but not whether the origin can feed them
@@ -20,7 +24,7 @@ export class SwarmBandwidth {
   readonly #rate = new SendingRate();
   readonly #uploads = new SendingRate();
   #sharedAt = Number.NEGATIVE_INFINITY;
-  #ceiling = { bytesPerSecond: 0, until: Number.NEGATIVE_INFINITY, holdMs: 0 };
+  #ceiling: Readonly<Record<"bytesPerSecond" | "at" | "doublingMs", number>> | undefined;
 
   /** The peers' rate while requests to them were pending; 0 until it is measured. */
   get measured(): number {
@@ -34,7 +38,10 @@ export class SwarmBandwidth {
   /** Bytes per second; 0 without peers. */
   expected(now: number): number {
     const rate = this.isSharing(now) ? HEADROOM * this.measured : 0;
-    return now < this.#ceiling.until ? Math.min(rate, this.#ceiling.bytesPerSecond) : rate;
+    const ceiling = this.#ceiling;
+    return ceiling
+      ? Math.min(rate, ceiling.bytesPerSecond * 2 ** ((now - ceiling.at) / ceiling.doublingMs))
+      : rate;
   }
 
   received(bytes: number, busyMs: number, now: number): void {
@@ -48,13 +55,22 @@ export class SwarmBandwidth {
     this.#sharedAt = now;
   }
 
-  /** A player's segment is complete. `isLate`: it has used up its budget. */
+  /** The last peer has left. */
+  left(): void {
+    this.#sharedAt = Number.NEGATIVE_INFINITY;
+  }
+
+  /** A player's segment has ended. `isLate`: it has used up its budget. */
   loaded(bytesPerSecond: number, isLate: boolean, now: number): void {
     this.#rate.endSample();
     if (!isLate) return;
-    let { holdMs, until } = this.#ceiling;
-    if (now >= until + MAX_HOLD_MS) holdMs = FIRST_HOLD_MS;
-    else if (now >= until) holdMs = Math.min(MAX_HOLD_MS, HOLD_GROWTH * holdMs);
-    this.#ceiling = { bytesPerSecond, until: now + holdMs, holdMs };
+    let { doublingMs, at } = this.#ceiling ?? { doublingMs: FIRST_DOUBLING_MS, at: now };
+    if (now >= at + FORGET_MS) doublingMs = FIRST_DOUBLING_MS;
+    else if (now >= at + ATTEMPT_MS) doublingMs = Math.min(MAX_DOUBLING_MS, BACKOFF * doublingMs);
+    this.#ceiling = {
+      bytesPerSecond: Math.max(MIN_CEILING_BYTES_PER_SECOND, bytesPerSecond),
+      at: now,
+      doublingMs,
+    };
   }
 }

@@ -1,0 +1,46 @@
+/** Each player's script, and the code that plays `/film/` with default settings. `rivulet` is undefined in a plain page. */
+const PLAYERS = {
+  hls: [
+    "hls.js/dist/hls.min.js",
+    `const player = new Hls(rivulet && adapter.rivuletHls(rivulet));
+    player.loadSource("/film/master.m3u8");
+    player.attachMedia(video);`,
+  ],
+  shaka: [
+    "shaka-player/dist/shaka-player.compiled.js",
+    `const player = new shaka.Player();
+    await player.attach(video);
+    if (rivulet) adapter.rivuletShaka(player, rivulet);
+    player.load("/film/index.mpd");`,
+  ],
+  dash: [
+    "dashjs/dist/modern/umd/dash.all.min.js",
+    `const player = dashjs.MediaPlayer().create();
+    if (rivulet) adapter.rivuletDash(player, rivulet);
+    player.initialize(video, "/film/index.mpd", true);`,
+  ],
+  videojs: [
+    "video.js/dist/video.min.js",
+    // The browser's own estimate does not see the bench's limit.
+    `const player = videojs(video, { html5: { vhs: { useNetworkInformationApi: false } } });
+    if (rivulet) adapter.rivuletVideojs(player, rivulet);
+    player.src("/film/master.m3u8");`,
+  ],
+} as const;
+
+export type AbrPlayer = keyof typeof PLAYERS;
+export const ABR_PLAYERS = Object.keys(PLAYERS) as AbrPlayer[];
+
+/** `options`: Rivulet's, or undefined for a page without it. The page has the global `video`. */
+export function abrPage(player: AbrPlayer, options: object | undefined): string {
+  const [script, code] = PLAYERS[player];
+  return `<!doctype html><video muted autoplay width="640" height="360"></video><script src="/npm/${script}"></script>
+<script type="module">
+  import * as adapter from "/dist/${player}.js";
+  const options = ${JSON.stringify(options)};
+  const rivulet = options && new (await import("/dist/index.js")).Rivulet(options);
+  await rivulet?.ready;
+  window.video = document.querySelector("video");
+  ${code}
+</script>`;
+}
