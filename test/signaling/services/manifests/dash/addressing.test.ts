@@ -17,6 +17,7 @@ test("each way to address segments gives the URLs and ranges that a player reque
       "/9?a=1&b=2&c=3",
       "/10?a=1&b=2&c=3",
     ],
+    [template('duration="PT3S" media="$Number$"')]: ["/1", "/2"],
     [template('duration="3" presentationTimeOffset="100" media="$Time$"')]: ["/100", "/103"],
     [timeline('<S t="10" d="2" r="1"/><S d="1"/><S t="20" d="1"/>')]: [
       "/10.m4s",

@@ -2,7 +2,7 @@ import { MAX_PATH_LENGTH } from "@rivulet/sdk/content";
 import { second } from "@rivulet/sdk/protocol";
 import type { AllowedOrigins } from "../allowed-origins.ts";
 import { type ByteRange, isRelativePath, type MediaSegment, type Section } from "../presentation.ts";
-import type { Representation } from "./mpd.ts";
+import { durationOf, type Representation } from "./mpd.ts";
 import { MpdError } from "./mpd-error.ts";
 import { countWhile, Timeline } from "./timeline.ts";
 
@@ -62,7 +62,7 @@ export function listedSpan(
   const integer = (name: string, absent: string) => Number.parseInt(attributes[name] ?? absent, 10);
   const [timescale, startNumber] = [integer("timescale", "1"), integer("startNumber", "1")];
   const presentationTimeOffset = integer("presentationTimeOffset", "0");
-  const duration = integer("duration", "0") || 0;
+  const duration = Math.ceil(durationOf(attributes) ?? 0);
   const numbers = [timescale, presentationTimeOffset, startNumber, duration, startMs];
   if (!numbers.every((value) => value >= 0 && value < 2 ** 64) || timescale === 0 || Number.isNaN(endMs))
     throw new MpdError(

@@ -167,8 +167,7 @@ function periodsOf(root: XmlElement, outer: Scope): Representation[][] {
   let ownEnd: number | undefined;
   return named(root, "Period").map((period, index, all) => {
     const start = secondsOf(period.attributes.start) ?? ownEnd ?? 0;
-    const { duration } = period.attributes;
-    const seconds = Number.parseInt(duration ?? "", 10) || secondsOf(duration);
+    const seconds = durationOf(period.attributes);
     ownEnd = seconds === undefined ? undefined : start + seconds;
     const end =
       secondsOf(all[index + 1]?.attributes.start) ??
@@ -207,6 +206,11 @@ function secondsOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const [, ...counts] = DURATION.exec(text) ?? [];
   return UNIT_SECONDS.reduce((sum, unit, at) => sum + unit * Number.parseFloat(counts[at] || "0"), 0);
+}
+
+/** video.js accepts both an integer and an `xs:duration`, on any element. */
+export function durationOf({ duration }: Attributes): number | undefined {
+  return Number.parseInt(duration ?? "", 10) || secondsOf(duration);
 }
 
 /** Undefined for thumbnails, which players do not load as segments. */
