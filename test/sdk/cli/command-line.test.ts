@@ -17,6 +17,11 @@ test("--help and --version print to standard output, and the process returns the
   assert.equal(version.stdout, `${JSON.parse(readFileSync("packages/sdk/package.json", "utf8")).version}\n`);
 });
 
+test("each command's help lists --help once", async () => {
+  for (const name of ["prepare", "check", "manifest", "send", "get", "room", "seed"])
+    assert.equal((await runCli([name, "--help"])).stdout.match(/^ {2}--help /gm)?.length, 1, name);
+});
+
 const MISTAKES: readonly (readonly [args: readonly string[], message: RegExp])[] = [
   [[], /Missing command/],
   [["manifset", "."], /Unknown command manifset\. Did you mean manifest\?/],

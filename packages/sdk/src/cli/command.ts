@@ -43,9 +43,9 @@ type ValueOf<Syntax> = Syntax extends `${string}...`
 /** What was given for these options. */
 export type Values<Table> = { [Syntax in keyof Table as NameOf<Syntax>]?: ValueOf<Syntax> };
 
-export function describeOptions(table: Options): string {
+export function describeOptions(table: Options, last: Options = { help: "print this help" }): string {
   const indent = " ".repeat(20);
-  const rows = Object.entries(table).map(([syntax, help]) => {
+  const rows = Object.entries({ ...table, ...last }).map(([syntax, help]) => {
     const head = `  --${syntax.replace("...", "")}`;
     const start = head.length < indent.length ? head.padEnd(indent.length) : `${head}\n${indent}`;
     return start + help.replace(/\n */g, `\n${indent}`);

@@ -43,7 +43,7 @@ the signaling server, STUN, TURN, and a transfer between two peers. Exits with 1
 ${describeOptions(CHECK_OPTIONS)}
 
 For a page that passes its options in code. They replace those of a tag:
-${describeOptions(PAGE_OPTIONS)}
+${describeOptions(PAGE_OPTIONS, {})}
 `,
 
   async run(given) {
