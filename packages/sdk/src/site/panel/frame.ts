@@ -148,7 +148,7 @@ b { font-weight: 600; }
 dl dd { display: inline; }
 li { padding-left: 14px; text-indent: -14px; overflow-wrap: anywhere; }
 ul li::before { background: var(--bad); }
-table { width: 100%; border-spacing: 0; table-layout: fixed; }
+table { font: inherit; color: inherit; width: 100%; border-spacing: 0; table-layout: fixed; }
 th, td { padding: 2px 0 2px 6px; text-align: right; vertical-align: top; white-space: nowrap; }
 th:first-child { padding: 2px 0; text-align: left; }
 th + th { width: 18%; }
