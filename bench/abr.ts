@@ -47,7 +47,11 @@ function encode(folder: string): void {
     ...["-f", "dash", "-seg_duration", "4", "-adaptation_sets", "id=0,streams=v", "-hls_playlist", "1"],
     join(folder, "index.mpd"),
   ]);
-  execFileSync(process.execPath, [join(DIST, "cli.js"), "manifest", folder], { stdio: "ignore" });
+  execFileSync(
+    process.execPath,
+    [join(DIST, "cli.js"), "manifest", folder, "--out", join(folder, "rivulet.json")],
+    { stdio: "ignore" },
+  );
 }
 
 /** Each viewer has servers of its own, and so stays alone. */
@@ -72,6 +76,7 @@ async function watch(browser: Browser, film: string, { player, variant }: Viewin
   const context = await browser.createBrowserContext();
   try {
     const page = await context.newPage();
+    page.on("pageerror", (error) => console.error(`${player}, ${variant}: ${error}`));
     await page.goto(`${origin.url}/index.html`);
     await page.waitForFunction("window.video?.currentTime > 0", { polling: 100 });
     const behindS = async () => Number(await page.evaluate("performance.now() / 1000 - video.currentTime"));

@@ -1,4 +1,7 @@
-/** Each player's script, and the code that plays `/film/` with default settings. `rivulet` is undefined in a plain page. */
+/**
+ * Each player's script, and the code that plays `/film/`. `rivulet` is undefined in a plain page. The settings are the defaults,
+ * but for the Network Information API, which does not see the bench's limit.
+ */
 const PLAYERS = {
   hls: [
     "hls.js/dist/hls.min.js",
@@ -9,6 +12,7 @@ const PLAYERS = {
   shaka: [
     "shaka-player/dist/shaka-player.compiled.js",
     `const player = new shaka.Player();
+    player.configure({ abr: { useNetworkInformation: false } });
     await player.attach(video);
     if (rivulet) adapter.rivuletShaka(player, rivulet);
     player.load("/film/index.mpd");`,
@@ -21,7 +25,6 @@ const PLAYERS = {
   ],
   videojs: [
     "video.js/dist/video.min.js",
-    // The browser's own estimate does not see the bench's limit.
     `const player = videojs(video, { html5: { vhs: { useNetworkInformationApi: false } } });
     if (rivulet) adapter.rivuletVideojs(player, rivulet);
     player.src("/film/master.m3u8");`,

@@ -27,10 +27,12 @@ test("peers come first only where the origin is slow and they are not", () => {
   assert.equal(viewer(400_000).next().deadline.peersFirstMs, undefined);
 });
 
-test("a live viewer's first three segments wait for peers, but leave the origin its time", () => {
+test("a live viewer's first three segments ahead of playback wait for peers, but leave the origin its time", () => {
   const { next } = viewer(400_000);
-  const waits = [0, 4000, 9000, 9000].map((dueInMs) => next({ dueInMs, live: true }).deadline.peersFirstMs);
-  assert.deepEqual(waits, [undefined, 1000, 6000, undefined]);
+  const waits = [0, 4000, 9000, 9000, 9000].map(
+    (dueInMs) => next({ dueInMs, live: true }).deadline.peersFirstMs,
+  );
+  assert.deepEqual(waits, [undefined, 1000, 6000, 6000, undefined]);
 });
 
 test("a segment that is late or abandoned caps the estimate at the rate at which it came", () => {
@@ -71,4 +73,15 @@ test("after each failed attempt the cap takes longer to double, up to three minu
     return (now - since) / 2000;
   });
   assert.deepEqual(doublings, [6, 24, 96, 180, 180]);
+});
+
+test("a full origin is not spared after a seek, for audio, once the peers have left, or beyond 10 s", () => {
+  const { next, swarm } = viewer(10_000, 1_000_000);
+  assert.equal(next().deadline.peersFirstMs, 10_000);
+  assert.equal(next({ dueInMs: 0 }).deadline.peersFirstMs, undefined);
+  const audio = next({ group: "audio 0" });
+  audio.took(9000);
+  assert.deepEqual([audio.deadline.peersFirstMs, swarm.expected(9000)], [undefined, 1_500_000]);
+  swarm.left();
+  assert.equal(next().deadline.peersFirstMs, undefined);
 });

@@ -110,3 +110,13 @@ test("a load that breaks off reports the bytes that it received", async (t) => {
   assert.deepEqual(ends, ["error 0"]);
   assert.equal(seen().loaded, 1000);
 });
+
+test("without a peer, the player sees progress immediately, and a slow body's real time", async (t) => {
+  const { source, comesAt, endsAt, seen } = loading(t);
+  source.line = { bytesPerSecond: 1_000_000, firstByteMs: 20, hasPeers: false };
+  await source.last.answer();
+  await comesAt(1500, 1000);
+  assert.deepEqual(seen(), { loaded: 1000, start: 1000, first: 1500, end: 0 });
+  await endsAt(4000);
+  assert.deepEqual(seen(), { loaded: 1000, start: 1480, first: 1500, end: 4000 });
+});

@@ -207,8 +207,8 @@ test("a part that is a byte range, and a segment with a header of the page, are 
 test("among peers the player gets Rivulet's estimate with each segment, and alone it keeps its own", () => {
   const source = new FakeSource();
   const player = new (freshHls())(rivuletHls(source));
-  const estimates = [false, true].map((isShared) => {
-    source.line = { bytesPerSecond: 1_000_000, firstByteMs: 0, isShared };
+  const estimates = [false, true].map((hasPeers) => {
+    source.line = { bytesPerSecond: 1_000_000, firstByteMs: 0, hasPeers };
     player.emit("hlsFragLoaded");
     return player.bandwidthEstimate;
   });

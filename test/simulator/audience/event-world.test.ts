@@ -23,12 +23,12 @@ test("without Rivulet it does not", () => {
   assert.ok(run(6, { scripts: "origin" }, false).topShare < 0.1);
 });
 
-test("viewers settle on the middle rendition where the origin cannot send one copy of the best", () => {
-  const { players } = run(3, { originMbit: 1.2, seconds: 240 });
-  for (const { renditions, downSwitches } of players) {
-    assert.ok(renditions.filter((one) => one === 1).length > renditions.length / 2, renditions.join(""));
-    assert.ok(downSwitches <= 4, renditions.join(""));
-  }
+test("where the origin cannot send one copy of the best rendition, viewers still gain, and do not flap", () => {
+  const settings = { originMbit: 1.2, seconds: 240 };
+  const { players, offload, meanMbit } = run(3, settings);
+  assert.ok(offload > 0.25, `${offload}`);
+  assert.ok(meanMbit > 1.25 * run(3, settings, false).meanMbit, `${meanMbit}`);
+  for (const { renditions, downSwitches } of players) assert.ok(downSwitches <= 4, renditions.join(""));
 });
 
 fullTest("200 viewers who join within a minute play the best rendition from an origin for ten", () => {

@@ -76,7 +76,7 @@ export class FileDeadlines {
 const MIN_RESERVE_MS = second / 2;
 const SHORT_RESERVE_MS = 2.5 * second;
 /** Players time out a request after 20 s (dash.js), or after 5 s without progress (Shaka). */
-const MAX_WAIT_MS = 10 * second;
+export const MAX_WAIT_MS = 10 * second;
 const STALL_MS = 4 * second;
 /** The origin may be slower than it was measured. A short buffer, as at startup or after a seek, needs a wider margin. */
 const ORIGIN_MARGIN = 1.25;

@@ -70,6 +70,6 @@ export interface Line {
   readonly bytesPerSecond: number;
   /** The origin's time to first byte (TTFB), ms. */
   readonly firstByteMs: number;
-  /** The page has lately exchanged bytes with peers. */
-  readonly isShared?: boolean;
+  /** False while no peer is connected, so that no load time includes a wait for one. */
+  readonly hasPeers?: boolean;
 }

@@ -1,20 +1,23 @@
 import { second } from "../base/time.ts";
 import type { Deadline } from "../engine/io.ts";
 import type { SwarmBandwidth } from "./bandwidth/swarm-bandwidth.ts";
-import { later, segmentBudgetMs, segmentDeadline, type WaitOptions } from "./deadlines.ts";
+import { later, MAX_WAIT_MS, segmentBudgetMs, segmentDeadline, type WaitOptions } from "./deadlines.ts";
 import type { Line, Playback } from "./playback.ts";
 
 /** After a segment was late, the next is due earlier by this multiple of the delay. The correction then decays. */
 const LATENESS_WEIGHT = 2;
 const LATENESS_DECAY = 0.8;
-/** A player that aborts a request after this time has found it too slow. */
-const ABANDONED_MS = 1 * second;
+/** After a seek there is no budget, and no segment is that quick. */
+const MIN_LATE_MS = 1 * second;
+/** By `Playback.group`. Their load times say nothing about the video's. */
+const SMALL_TRACK = /^(audio|init|subtitle|text)/;
 /** An origin that needs longer for a segment is the bottleneck, unless peers are below this share of its rate. */
 const SLOW_ORIGIN_MS = 1 * second;
 const PEERS_SHARE = 1 / 2;
 /** A live audience joins in a rush. So a viewer's first segments wait for its connections, with this margin for the origin. */
 const JOINING_SEGMENTS = 3;
 const JOINING_MARGIN = 1.25;
+const JOINING_RESERVE_MS = second / 2;
 
 type Segment = Playback & { readonly lengthBytes: number };
 
@@ -46,23 +49,27 @@ export class SegmentDeadlines {
     this.#lateMs *= LATENESS_DECAY;
     const originRate = origin?.bytesPerSecond ?? Number.POSITIVE_INFINITY;
     const budgetMs = segmentBudgetMs(segment);
-    const reliesOnPeers = budgetMs > 0 && swarm.expected(now) > originRate;
+    const isVideo = segment.bytes === undefined && !SMALL_TRACK.test(segment.group ?? "");
+    const reliesOnPeers = isVideo && swarm.expected(now) > originRate;
     const took = (ms: number, bytes = lengthBytes) => {
       if (segmentBudgetMs(earlier) > 0) this.#lateMs = Math.max(this.#lateMs, ms - budgetMs);
-      const isLate = ms > (bytes < lengthBytes ? ABANDONED_MS : budgetMs);
+      // Players abandon a slow segment before its budget ends.
+      const isLate = ms > Math.max(MIN_LATE_MS, bytes < lengthBytes ? budgetMs / 2 : budgetMs);
       swarm.loaded((bytes * second) / ms, reliesOnPeers && isLate, now + ms);
     };
-    const peersFirstMs = segment.bytes === undefined ? this.#peersFirstMs(segment, originRate) : 0;
+    const peersFirstMs = isVideo && budgetMs > 0 ? this.#peersFirstMs(segment, originRate, now) : 0;
     return { deadline: peersFirstMs > 0 ? { ...deadline, peersFirstMs } : deadline, took };
   }
 
-  #peersFirstMs(segment: Segment, originRate: number): number {
+  #peersFirstMs(segment: Segment, originRate: number, now: number): number {
     const { lengthBytes, dueInMs, live, partMs } = segment;
+    const swarm = this.#swarm;
     const originMs = (lengthBytes * second) / originRate;
     const budgetMs = segmentBudgetMs(segment);
     const isJoining = this.#count++ < JOINING_SEGMENTS && live && partMs === undefined;
-    const isOriginFull = originMs > SLOW_ORIGIN_MS && this.#swarm.measured > PEERS_SHARE * originRate;
-    if (isOriginFull) return Math.max(budgetMs, originMs);
-    return isJoining ? Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - second / 2) : 0;
+    const isOriginFull =
+      originMs > SLOW_ORIGIN_MS && swarm.isSharing(now) && swarm.measured > PEERS_SHARE * originRate;
+    if (isOriginFull) return Math.min(MAX_WAIT_MS, Math.max(budgetMs, originMs));
+    return isJoining ? Math.min(budgetMs, dueInMs - JOINING_MARGIN * originMs - JOINING_RESERVE_MS) : 0;
   }
 }

@@ -86,7 +86,7 @@ export class DashSegmentLoad {
   #reportProgress(): void {
     const now = performance.now();
     const bytes = this.#loadedBytes - this.#reportedBytes;
-    const real = { start: this.#stepAt, first: this.#stepAt, end: now };
+    const real = { start: this.#stepAt, first: Math.max(this.#stepAt, this.#firstByteAt), end: now };
     const { start, first, end } = loadTimes(real, bytes, this.#options.source.line);
     const progress = this.#progress(end - (this.#reportedBytes === 0 ? start : first));
     this.#stepAt = now;

@@ -135,7 +135,7 @@ export class HlsSegmentLoad {
       const leftMs = this.#options.config.loadPolicy.maxLoadTimeMs - (now - this.#startedAt);
       this.#timer = setTimeout(() => this.#stop("onTimeout"), Math.max(0, leftMs));
     }
-    if (now < this.#progressAt) return;
+    if (now < this.#progressAt && this.#options.source.line?.hasPeers !== false) return;
     this.stats.loaded = this.#loadedBytes;
     this.stats.loading.first = this.#firstByteAt;
   }

@@ -46,7 +46,8 @@ export function rivuletHls(given: LazySegmentSource): RivuletHlsConfig {
     // hls.js weighs its samples by their duration, so a slow start from the origin would outweigh fast peers for minutes.
     player.on("hlsFragLoaded" as Events.FRAG_LOADED, () => {
       const { line } = source;
-      if (line?.isShared) player.bandwidthEstimate = 8 * line.bytesPerSecond;
+      // Unsupported versions have no setter.
+      if (line?.hasPeers) Reflect.set(player, "bandwidthEstimate", 8 * line.bytesPerSecond);
     });
     onBufferingPaused(player, () => source.pausePrefetch?.(streamOf(player).playlist));
   };

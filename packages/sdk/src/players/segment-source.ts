@@ -80,11 +80,12 @@ interface LoadTimes {
 /**
  * The times that a player's bandwidth estimate should see: how long the connection takes for this many bytes. By its
  * real times a stored segment would suggest an infinite bandwidth, and one that waited for peers a bad connection. The
- * real times are used until the connection was measured.
+ * real times are used until the connection was measured, and for a body that was slower without any peer.
  */
 export function loadTimes(real: LoadTimes, bytes: number, bandwidth: Line | undefined): LoadTimes {
   if (!bandwidth) return real;
   const { end } = real;
-  const first = end - (bytes * second) / bandwidth.bytesPerSecond;
+  const estimated = end - (bytes * second) / bandwidth.bytesPerSecond;
+  const first = bandwidth.hasPeers === false ? Math.min(real.first, estimated) : estimated;
   return { start: first - bandwidth.firstByteMs, first, end };
 }

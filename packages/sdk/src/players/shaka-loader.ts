@@ -126,7 +126,7 @@ export class ShakaSegmentLoad implements ShakaOperation {
   #reportProgress(leftBytes: number): void {
     const now = performance.now();
     const bytes = this.#stepBytes;
-    const real = { start: this.#stepAt, first: this.#stepAt, end: now };
+    const real = { start: this.#stepAt, first: this.#isFirstStep ? now : this.#stepAt, end: now };
     const { start, first, end } = loadTimes(real, bytes, this.#options.source.line);
     const ms = end - (this.#isFirstStep ? start : first);
     this.#isFirstStep = false;

@@ -23,7 +23,8 @@ export class VideojsSegmentLoad {
   readonly #cancel = new AbortController();
   readonly #startedAt = performance.now();
   /** The player gets no progress before this time: waiting for peers is no sign of a slow connection. */
-  readonly #progressAt: number;
+  #progressAt: number;
+  #firstByteAt: number | undefined;
   #stepAt = Number.NEGATIVE_INFINITY;
   #isOver = false;
 
@@ -73,6 +74,9 @@ export class VideojsSegmentLoad {
   /** By its progress VHS decides whether to give a segment up for a lower rendition. */
   #reportProgress(progress: ProgressEventInit): void {
     const now = performance.now();
+    this.#firstByteAt ??= now;
+    if (this.#options.source.line?.hasPeers === false)
+      this.#progressAt = Math.min(this.#progressAt, this.#firstByteAt);
     if (now < this.#progressAt || now < this.#stepAt + STEP_MS) return;
     this.#stepAt = now;
     const { xhr } = this.#options;
@@ -83,7 +87,11 @@ export class VideojsSegmentLoad {
   #correctTimes(bytes: number): void {
     const { xhr, source } = this.#options;
     const now = performance.now();
-    const { start, end } = loadTimes({ start: this.#startedAt, first: now, end: now }, bytes, source.line);
+    const { start, end } = loadTimes(
+      { start: this.#startedAt, first: this.#firstByteAt ?? now, end: now },
+      bytes,
+      source.line,
+    );
     const tookMs = Math.max(1, end - start);
     xhr.requestTime = Date.now() - Math.round(tookMs);
     xhr.bandwidth = Math.round((8 * bytes * second) / tookMs);

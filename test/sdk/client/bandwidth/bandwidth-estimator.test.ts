@@ -122,18 +122,15 @@ test("the origin's time to first byte is smoothed over its responses, and peers 
 test("faster peers raise the estimate at once, until they have been silent for a minute, or have left", () => {
   const { estimator, respond, during, peers, rate, wait } = estimating();
   respond(1000, 100_000);
-  assert.equal(estimator.estimate?.isShared, undefined);
+  assert.equal(estimator.estimate?.hasPeers, false);
   during(1000, 300_000, peers);
-  assert.deepEqual(
-    [rate(), estimator.origin?.bytesPerSecond, estimator.estimate?.isShared],
-    [450_000, 100_000, true],
-  );
+  assert.deepEqual([rate(), estimator.origin?.bytesPerSecond], [450_000, 100_000]);
   wait(60_000);
   assert.equal(rate(), 100_000);
   during(1000, 300_000, peers);
   for (const n of [1, 2]) estimator.onEvent({ type: "peer-connected", peer: peerNo(n) });
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(1), reason: "left" });
-  assert.equal(rate(), 450_000);
+  assert.deepEqual([rate(), estimator.estimate?.hasPeers], [450_000, true]);
   estimator.onEvent({ type: "peer-disconnected", peer: peerNo(2), reason: "left" });
   assert.equal(rate(), 100_000);
 });

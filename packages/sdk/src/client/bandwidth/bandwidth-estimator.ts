@@ -80,13 +80,9 @@ export class BandwidthEstimator {
   /** What a player can expect of origin and peers. Undefined until anything was measured. */
   get estimate(): Line | undefined {
     const { origin, swarm } = this;
-    const now = this.#now();
-    if (!origin || !swarm.isSharing(now)) return origin;
-    return {
-      ...origin,
-      bytesPerSecond: Math.max(origin.bytesPerSecond, swarm.expected(now)),
-      isShared: true,
-    };
+    if (!origin) return undefined;
+    const bytesPerSecond = Math.max(origin.bytesPerSecond, swarm.expected(this.#now()));
+    return { ...origin, bytesPerSecond, hasPeers: this.#peers.size > 0 };
   }
 
   #begin(responseMs: number): void {

@@ -109,6 +109,7 @@ export function onChunk(state: EngineState, peer: Peer, frame: ChunkFrame, wireB
   // A cancelled request's piece may have been evicted since.
   if (!transfer?.geometry.has(piece)) return;
   const { pieces } = transfer;
+  transfer.origin.status(transfer.geometry.resourceOf(piece)).chunkAt = state.now;
   if (wireBytes) sampleCompression(state, transfer, { piece, bytes: requested.length, wireBytes });
   // A peer with another manifest does not know our piece numbers.
   const isPiece = frame.piece === piece || (frame.handle === FILE_LIST && peer.bridge !== undefined);

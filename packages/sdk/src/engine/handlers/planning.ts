@@ -39,7 +39,6 @@ export function planContent(state: EngineState, open: OpenContent, withOrigin: b
     maxFetchers: OriginFetchers.size,
     // An origin fetcher may play another rendition, or not reach our position for an hour.
     fetchers: withOrigin && !transfer.wants.playing ? (open.fetchers?.members(state.now) ?? []) : [],
-    chunkAt: state.chunkAt,
     hasOrigin: open.origin,
     originSpeed: state.originSpeed,
     otherContents: usedByOthers(state, content),

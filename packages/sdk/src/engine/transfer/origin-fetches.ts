@@ -36,6 +36,8 @@ interface ResourceStatus {
   hasLeftStream: boolean;
   /** The plain and the compressed size of the gzip chunks that peers sent. */
   readonly gzipSamples: { bytes: number; wireBytes: number };
+  /** When a peer last sent a chunk of it. */
+  chunkAt: number;
   /** Its bytes differ from the manifest. */
   stale: boolean;
   /** Consecutive failures. */
@@ -199,6 +201,7 @@ export class OriginFetches {
         compressed: undefined,
         hasLeftStream: false,
         gzipSamples: { bytes: 0, wireBytes: 0 },
+        chunkAt: 0,
         stale: false,
         failures: 0,
         retryAt: 0,

@@ -56,7 +56,7 @@ export function originLeadMs({ options, origin }: TransferState, window?: DueWin
 const SILENT_PEERS_MS = 3 * second;
 
 /** A fallback would slow the one copy that a full origin is sending for all. So it waits while peers make progress. */
-export function originSparedUntil({ since, peersFirstMs }: DueWindow, { chunkAt }: PlanContext): number {
+function originSparedUntil({ since, peersFirstMs }: DueWindow, chunkAt: number): number {
   return peersFirstMs ? Math.min(since + peersFirstMs, Math.max(since, chunkAt) + SILENT_PEERS_MS) : 0;
 }
 
@@ -106,7 +106,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     const { piece } = one;
     const [dueAt, source] = [times[at] as number, dueSources[at] as ExpectedSource];
     const { resource, length } = geometry.locate(piece);
-    const { retryAt, stale } = origin.status(resource);
+    const { retryAt, stale, chunkAt } = origin.status(resource);
     const windowLeadMs = originLeadMs(transfer, one.window);
     const fallbackAt = waitUntil(input, { one, dueAt, source }) - windowLeadMs;
     let requestAt = fallbackAt;
@@ -122,7 +122,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
     const sparedUntil =
-      source === "origin-only" || source === "peer-assigned" ? 0 : originSparedUntil(one.window, context);
+      source === "origin-only" || source === "peer-assigned" ? 0 : originSparedUntil(one.window, chunkAt);
     requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;

@@ -47,8 +47,6 @@ export interface PlanContext {
   readonly isDiscovering: boolean;
   /** When files stop waiting for them. */
   readonly discoveryTimeoutAt: number;
-  /** When a peer last sent a chunk. */
-  readonly chunkAt: number;
   readonly hasOrigin: boolean;
   /** Undefined until it is measured. */
   readonly originSpeed: OriginSpeed | undefined;
