@@ -89,6 +89,7 @@ export function observeTimings(
   onTiming: (timing: Timing) => void,
   options: { readonly buffered: boolean },
 ): () => void {
+  if (typeof PerformanceObserver === "undefined") return () => undefined;
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) onTiming(entry as PerformanceResourceTiming);
   });
