@@ -494,3 +494,20 @@ test("pieces left to the origin are requested from peers once it stalls, and not
     [0],
   );
 });
+
+test("a large file begins with a short range while a peer is connecting, and with one request otherwise", () => {
+  const firstPieces = (sizeBytes: number, candidates: { peer: typeof A; complete: boolean }[]) => {
+    const file = simContent(6, [sizeBytes]);
+    const stage = new Stage();
+    stage.input({ type: "tracker", tracker: { state: "up" } });
+    stage.add(file);
+    stage.input({ type: "candidates", content: file.content, candidates, intervalMs: 60_000 });
+    const deadline = { firstByteMs: 0, minBytesPerSecond: Number.POSITIVE_INFINITY, slowdown: 1.1 };
+    return of(stage.want({ content: file.content, end: sizeBytes }, deadline), "fetch-origin")[0]?.count;
+  };
+  const dialled = [{ peer: A, complete: true }];
+  assert.deepEqual(
+    [firstPieces(16 * MIB, dialled), firstPieces(16 * MIB, []), firstPieces(4 * MIB, dialled)],
+    [4, 256, 64],
+  );
+});

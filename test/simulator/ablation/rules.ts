@@ -192,6 +192,7 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "lossy-page",
     ],
     "break-even-ranges": ["transfer/origin-plan.ts", "«now > since + PEERS_START_MS»", "false", "lossy-page"],
+    "room-for-dials": ["transfer/origin-needs.ts", "«leavesRoomForDials(input, one)»", "false"],
     "finish-short-rest": ["transfer/origin-plan.ts", "«hasShortRest(input, fetch)»", "false"],
     "long-ranges-when-far": ["transfer/origin-plan.ts", "«responseMs > FAR_ORIGIN_MS»", "false"],
     "expected-segments": [

@@ -1,3 +1,4 @@
+import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
 import { type DuePiece, type DueWindow, fallbackTimes } from "./deadlines.ts";
 import {
@@ -50,6 +51,22 @@ const LATE_PEER_MS = 1 * second;
 export function originLeadMs({ options, origin }: TransferState, window?: DueWindow): number {
   const responseMs = window?.isMeasured ? 0 : (origin.firstPieceMs ?? 0);
   return Math.min(MAX_LEAD_MS, Math.max(options.originLeadMs, responseMs));
+}
+
+const DIAL_MS = 1 * second;
+const LONG_DOWNLOAD_BYTES = 8 * MIB;
+
+/**
+ * A long response would fill the downlink's queue, delay each round trip of a handshake, and be cancelled with much in flight.
+ * So a large file begins with short ranges while a peer is connecting.
+ */
+function leavesRoomForDials(
+  { transfer: { geometry }, context }: OriginPlanInput,
+  { piece, window }: DuePiece,
+): boolean {
+  if (context.pendingPeers.length === 0 || !window.isMeasured || context.now >= window.since + DIAL_MS)
+    return false;
+  return geometry.resource(geometry.resourceOf(piece)).sizeBytes > LONG_DOWNLOAD_BYTES;
 }
 
 /** Peers that send nothing for this long no longer hold up a fallback. */
@@ -127,7 +144,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;
     const running = origin.covering(piece);
-    if (isKnownPeer(source)) withPeerSource.add(piece);
+    if (isKnownPeer(source) || leavesRoomForDials(input, one)) withPeerSource.add(piece);
     if (running) {
       const certain =
         (now < sparedUntil && source === "downloading") ||
