@@ -216,13 +216,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
       "low-latency",
     ],
     "spare-full-origin": [SEGMENT_DEADLINES, "if («isOriginFull»)", "false", "event"],
-    "cancel-for-peers": [
-      "transfer/origin-needs.ts",
-      '«now < sparedUntil && source === "downloading"»',
-      "false",
-      "event",
-      "rush",
-    ],
     "peers-before-full-origin": [
       "transfer/peer-plan.ts",
       "if («window.peersFirstMs»)",

@@ -138,8 +138,7 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
       // Pieces are not requested from peers that would be late, so waiting would gain nothing.
       if (!sources.deliversWithin(piece, one.latestAt - windowLeadMs - now)) requestAt = now;
     }
-    const sparedUntil =
-      source === "origin-only" || source === "peer-assigned" ? 0 : originSparedUntil(one.window, chunkAt);
+    const sparedUntil = originSparedUntil(one.window, chunkAt);
     requestAt = Math.max(requestAt, sparedUntil);
     const soon = requestAt - COALESCE_MS <= now;
     const late = peerRate === undefined || now + ((aheadBytes + length) * second) / peerRate > dueAt;
@@ -147,7 +146,6 @@ export function originNeeds(input: OriginPlanInput): OriginNeeds {
     if (isKnownPeer(source) || leavesRoomForDials(input, one)) withPeerSource.add(piece);
     if (running) {
       const certain =
-        (now < sparedUntil && source === "downloading") ||
         (source === "peer-assigned" && !running.takenOver && !wants.playing) ||
         (!late && (source === "on-peer" || source === "downloading"));
       // If two peers have just started the same origin request, one cancels while that costs nothing.
