@@ -64,7 +64,12 @@ export function serviceMessageOf(
 async function readMessage(response: Response): Promise<void> {
   if (!response.headers.get("content-type")?.startsWith("application/json")) return;
   // Any other body is not the manifest service's.
-  const message = (await response.json().catch(() => undefined))?.message;
+  const message = (
+    await response
+      .text()
+      .then(JSON.parse)
+      .catch(() => undefined)
+  )?.message;
   if (typeof message === "string")
     Object.assign(response, { serviceMessage: message.slice(0, MAX_MESSAGE_LENGTH) });
 }

@@ -193,7 +193,7 @@ test("unlisted segments keep the bandwidth estimate current", async (t) => {
   const { rivulet } = viewer();
   await rivulet.ready;
   await rivulet.keep("/a.ts", bytesOf(100_000), { timing: { firstByteMs: 30, bodyMs: 100 } });
-  assert.deepEqual(rivulet.line, { bytesPerSecond: 1_000_000, firstByteMs: 30 });
+  assert.deepEqual(rivulet.line, { bytesPerSecond: 1_000_000, firstByteMs: 30, hasPeers: false });
   await rivulet.keep("/b.ts", bytesOf(100_000), { timing: { firstByteMs: 30, bodyMs: 10_000 } });
   assert.ok((rivulet.line?.bytesPerSecond ?? 0) < 11_000);
 });
