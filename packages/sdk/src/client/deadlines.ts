@@ -143,14 +143,10 @@ const ENGINE_BYTES = 200_000;
 const MIN_SAMPLE_BYTES = 50_000;
 /** An origin's rate may fall to a fraction within a second, while an audience joins. */
 const ENGINE_MARGIN = 10;
-const MAX_ENGINE_BUFFER_MS = 6.5 * second;
 
 /** How much a player should have buffered before the engine loads from an origin that sent a segment in this time. */
 export function engineBufferMs(bytes: number, bodyMs: number): number {
-  return Math.min(
-    MAX_ENGINE_BUFFER_MS,
-    (ENGINE_MARGIN * ENGINE_BYTES * bodyMs) / Math.max(MIN_SAMPLE_BYTES, bytes),
-  );
+  return (ENGINE_MARGIN * ENGINE_BYTES * bodyMs) / Math.max(MIN_SAMPLE_BYTES, bytes);
 }
 
 /** How long all requests together wait for the manifest. A cached one is worth a short wait even with `patienceMs: 0`. */
