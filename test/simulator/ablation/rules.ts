@@ -225,7 +225,6 @@ const STRATEGIES: Record<string, Record<string, Row>> = {
     ],
     "connect-first": [SEGMENT_DEADLINES, "«this.#count++ < JOINING_SEGMENTS»", "false", "rush"],
     "await-word": ["handlers/segments.ts", "Math.min(«MAX_WORD_WAIT_MS»", "0", "rush"],
-    "extra-copies": ["handlers/segments.ts", "«draw < 1 / VIEWERS_PER_COPY»", "false", "rush"],
     "buffer-before-engine": ["../client/deadlines.ts", "(«ENGINE_MARGIN» *", "0", "event"],
   },
   BandwidthEstimate: {

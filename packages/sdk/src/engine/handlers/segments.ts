@@ -52,7 +52,7 @@ export function onSegmentWanted(state: EngineState, open: OpenContent, want: Wan
   transfer.expected.hasNews = true;
 }
 
-/** A single copy would take too many hops to reach a large audience, so one viewer in this many fetches another. */
+/** One viewer in this many does not wait for word: a single copy would take too many hops to reach a large audience. */
 const VIEWERS_PER_COPY = 64;
 const MAX_WORD_WAIT_MS = 3 * second;
 
@@ -69,7 +69,6 @@ function drawFetchers(
   if (!transfer.geometry.isBroadcast || members <= options.maxConnections || siteGroup.name !== undefined)
     return;
   const draw = uploadAllowed ? random.next() : 1;
-  if (members > VIEWERS_PER_COPY && draw < 1 / VIEWERS_PER_COPY) return transfer.expected.seed(first, now);
   const maxMs = Math.min(MAX_WORD_WAIT_MS, Math.max(0, deadline.peersFirstMs ?? deadline.firstByteMs) / 2);
   transfer.expected.awaitWord(
     first,

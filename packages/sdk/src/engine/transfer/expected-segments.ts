@@ -43,11 +43,6 @@ export class ExpectedSegments {
     if (!this.#segments.has(segment)) this.#add(segment, true).at = now;
   }
 
-  /** We fetch the segment although others do. */
-  seed(segment: number, now: number): void {
-    this.#add(segment, true).at = now;
-  }
-
   /** Until this time the segment counts as expected without word of it. */
   awaitWord(segment: number, until: number): void {
     dropOldest(this.#awaited.set(segment, until), MAX_SEGMENTS);
