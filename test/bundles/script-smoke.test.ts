@@ -101,7 +101,8 @@ test("the script serves marked elements, from the origin and then from a peer", 
     "uploadBytesPerSecond",
     "uploadedBytes",
   ]);
-  assert.ok((await statsOf(first.page)).uploadedBytes > 0);
+  // The engine worker reports uploads to its page in batches.
+  await waitFor(() => statsOf(first.page), { until: ({ uploadedBytes }) => uploadedBytes > 0 });
   const [piece] = await second.page.evaluate(() => (window as unknown as PageWindow).pieces);
   assert.deepEqual(Object.keys(piece ?? {}).sort(), ["bytes", "path", "source"]);
   assert.deepEqual(problems, []);
