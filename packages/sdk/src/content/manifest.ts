@@ -23,6 +23,7 @@ const MANIFEST_VERSION = 1;
  *     "live"?: { "stream": <22 characters of base64url>, "next"?: 1234, "chain"?: <see chain-entry.ts> },
  *     "volatile"?: true,
  *     "parts"?: [{ "from": "", "id": <hex> }, { "from": "b/alps.jpg", "id": <hex> }, … ],
+ *     "routes"?: <see routes.ts>,
  *     "resources": [
  *       { "path": "a/video.mp4", "size": 150000, "pieceLength": 65536, "type"?: "video/mp4", "first"?: 1200,
  *         "root": <base64url>, "pieces": <base64url> }, … ] }
@@ -41,6 +42,8 @@ export interface Manifest {
   readonly isVolatile?: boolean | undefined;
   /** Set in the index of a split manifest. A page loads only the parts that it needs. */
   readonly parts?: readonly ManifestPart[] | undefined;
+  /** JSON for `routeFinder`. It is only a hint, so a malformed one does not invalidate the manifest. */
+  readonly routes?: unknown;
 }
 
 /** One file or one media segment of a content. */
@@ -109,8 +112,9 @@ export function joinManifest(manifest: Omit<Manifest, "resources">, lines: reado
   const live = manifest.live === undefined ? "" : `  "live": ${formatLiveStream(manifest.live)},\n`;
   const volatile = manifest.isVolatile ? `  "volatile": true,\n` : "";
   const parts = manifest.parts?.length ? `  "parts": ${formatParts(manifest.parts)},\n` : "";
+  const routes = manifest.routes ? `  "routes": ${JSON.stringify(manifest.routes)},\n` : "";
   const list = lines.length === 0 ? "[]" : `[\n    ${lines.join(",\n    ")}\n  ]`;
-  return `{\n  "rivulet": ${MANIFEST_VERSION},\n${base}${live}${volatile}${parts}  "resources": ${list}\n}\n`;
+  return `{\n  "rivulet": ${MANIFEST_VERSION},\n${base}${live}${volatile}${parts}${routes}  "resources": ${list}\n}\n`;
 }
 
 /**
@@ -119,7 +123,7 @@ export function joinManifest(manifest: Omit<Manifest, "resources">, lines: reado
  */
 export function parseManifest(text: string): Manifest {
   if (text.length > MAX_MANIFEST_BYTES) throw tooLarge("The manifest", MAX_MANIFEST_BYTES, "characters");
-  const { rivulet, base, live, volatile, parts, resources } = parseRecord(text);
+  const { rivulet, base, live, volatile, parts, routes, resources } = parseRecord(text);
   if (rivulet !== MANIFEST_VERSION)
     throw malformed(`"rivulet" must be the format version ${MANIFEST_VERSION}`);
   if (base !== undefined && typeof base !== "string") throw malformed(`"base" must be a string`);
@@ -131,6 +135,7 @@ export function parseManifest(text: string): Manifest {
       resources: parseResources(resources, undefined),
       ...(volatile === true && { isVolatile: true }),
       ...(parts !== undefined && { parts: parseParts(parts) }),
+      ...(routes !== undefined && { routes }),
     };
   const stream = parseLiveStream(live);
   return { base, live: stream, resources: parseResources(resources, stream) };
