@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { RETIRING_WORKER } from "#sdk/cli/prepare/retiring-worker.ts";
+import { fullTest } from "../../support/full.ts";
+import { openStage } from "../../support/pages/stage.ts";
+import { waitFor } from "../../support/wait-for.ts";
+import { controlled, servePage, serveWorker, storedOnly, workerTag } from "./support/worker-page.ts";
+
+const OWN_WORKER = `importScripts("/rivulet-sw.js");
+const install = () => skipWaiting();
+addEventListener("install", install);`;
+
+/** A visitor who has the Service Worker at `script`, and a stored file. */
+async function visit(t: TestContext, script: string) {
+  const stage = await openStage({ sizes: { "a.bin": 100_000 } });
+  t.after(() => stage.close());
+  await serveWorker(stage);
+  servePage(stage, "/sw.js", OWN_WORKER);
+  servePage(stage, "/worker.html", workerTag(stage).replace("/rivulet-sw.js", script));
+  const { page } = await stage.open("/worker.html");
+  assert.equal(await controlled(page), true);
+  await storedOnly(page, "/assets/a.bin");
+  const left = () =>
+    page.evaluate(async () => ({
+      workers: (await navigator.serviceWorker.getRegistrations()).length,
+      databases: (await indexedDB.databases()).length,
+    }));
+  assert.deepEqual(await left(), { workers: 1, databases: 1 });
+  const cleaned = () =>
+    waitFor(async () => {
+      const { workers, databases } = await left();
+      return databases === 0 && workers === (script === "/sw.js" ? 1 : 0);
+    });
+  return { stage, page, cleaned };
+}
+
+for (const [script, outcome, run] of [
+  ["/rivulet-sw.js", "unregisters", test],
+  ["/sw.js", "leaves the site's own Service Worker registered", fullTest],
+] as const) {
+  run(`the retiring script deletes the store and ${outcome}`, async (t) => {
+    const { stage, page, cleaned } = await visit(t, script);
+    await page.goto(`${stage.origin.url}/blank.html`);
+    servePage(stage, "/rivulet-sw.js", RETIRING_WORKER);
+    await page.evaluate(async () => void (await navigator.serviceWorker.getRegistration())?.update());
+    await cleaned();
+  });
+}
