@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Writable } from "node:stream";
 import { test } from "node:test";
 import type { Result } from "#sdk/cli/check/checklist.ts";
-import { Report, redacted } from "#sdk/cli/check/report.ts";
+import { printReport, redacted } from "#sdk/cli/check/report.ts";
 
 const RESULT: Result = {
   id: "stun",
@@ -11,29 +11,32 @@ const RESULT: Result = {
   fix: "Open the port.",
 };
 
-function printed(screen: object, json = false): string {
+/** The first thing that is written, which is the result. */
+async function printed(screen: object, json = false): Promise<string> {
   let text = "";
   const stream = new Writable({
     write(chunk, _, done) {
-      text += chunk;
+      text ||= String(chunk);
       done();
     },
   });
-  new Report(Object.assign(stream, screen), { json, secrets: new Set() }).add(RESULT);
+  await printReport([RESULT], Object.assign(stream, screen), { json, secrets: new Set() });
   return text;
 }
 
-test("a pipe gets one line for each check, without the site's control characters", () => {
-  for (const json of [false, true]) assert.match(printed({}, json), /^[ -~]+Open the port\S*\n$/);
-  assert.equal(JSON.parse(printed({}, true)).message, RESULT.message);
+test("a pipe gets one line for each check, without the site's control characters", async () => {
+  for (const json of [false, true]) assert.match(await printed({}, json), /^[ -~]+Open the port\S*\n$/);
+  assert.equal(JSON.parse(await printed({}, true)).message, RESULT.message);
 });
 
-test("a terminal gets lines that fit, and colour only if it has any", () => {
+test("a terminal gets lines that fit, and colour only if it has any", async () => {
   for (const columns of [40, 70, 200])
-    for (const line of printed({ isTTY: true, columns }).trimEnd().split("\n"))
+    for (const line of (await printed({ isTTY: true, columns })).trimEnd().split("\n"))
       assert.ok(line.length <= columns && /^[ -~]+$/.test(line), line);
   assert.ok(
-    printed({ isTTY: true, columns: 80, hasColors: () => true }).startsWith("\x1b[1;31mfailed\x1b[0m"),
+    (await printed({ isTTY: true, columns: 80, hasColors: () => true })).startsWith(
+      "\x1b[1;31mfailed\x1b[0m",
+    ),
   );
 });
 

@@ -10,7 +10,7 @@ import { parseSignal, swarmOptions } from "../node-client.ts";
 import { scopeOf } from "./addresses.ts";
 import { CHECK_IDS, type CheckId } from "./checklist.ts";
 import { HttpClient } from "./http-client.ts";
-import { Report, redacted } from "./report.ts";
+import { printReport, redacted } from "./report.ts";
 import { type CheckPlan, runChecks } from "./run-checks.ts";
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
@@ -53,10 +53,9 @@ ${describeOptions(PAGE_OPTIONS, {})}
         ? new RivuletError(error.code, redacted(error.message, secrets))
         : error;
     });
-    const report = new Report(given.terminal.stdout, { json: given.values.json === true, secrets });
-    for await (const result of runChecks(plan)) report.add(result);
-    report.end();
-    return report.counts.failed > 0 ? 1 : 0;
+    const { stdout } = given.terminal;
+    const counts = await printReport(runChecks(plan), stdout, { json: given.values.json === true, secrets });
+    return counts.failed > 0 ? 1 : 0;
   },
 };
 
@@ -90,19 +89,20 @@ async function planOf(
   // A token in the environment is not meant for whatever server a page names.
   const isExplicit = values.token !== undefined || values["token-file"] !== undefined;
   const trusted = parseUrl(signal ?? process.env.RIVULET_SIGNAL ?? "", "")?.origin;
+  const tokenFor = (server: string, own: string) => {
+    const named = parseUrl(server, "");
+    secrets.add(own).add(named?.searchParams.get("token") ?? "");
+    if (isExplicit) return token;
+    return own || (named && named.origin === trusted ? token : "");
+  };
+  const iceServers = values.ice && swarm.iceServers;
   return {
     url,
     login: login || undefined,
-    overrides: { signal, manifest: values.manifest, manifestKey, iceServers: values.ice && swarm.iceServers },
+    overrides: { signal, manifest: values.manifest, manifestKey, iceServers, tokenFor },
     playlist: values.playlist,
     skip: (values.skip ?? []).flatMap((list) => list.split(",")).map(parseCheckId),
     http: new HttpClient(await openProxies(), parseTimeout(values.timeout)),
-    tokenFor: (server, own) => {
-      const named = parseUrl(server, "");
-      secrets.add(own).add(named?.searchParams.get("token") ?? "");
-      if (isExplicit) return token;
-      return own || (named && named.origin === trusted ? token : "");
-    },
   };
 }
 

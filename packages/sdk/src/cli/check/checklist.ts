@@ -42,7 +42,7 @@ export interface Finding {
   readonly blockedBy?: CheckId | undefined;
 }
 
-export interface Result extends Omit<Finding, "cause"> {
+export interface Result extends Finding {
   readonly id: CheckId;
 }
 
@@ -92,65 +92,61 @@ export function worstOf(findings: readonly (Finding | undefined | false)[], othe
   return otherwise;
 }
 
-export interface Check<Value> {
-  /** Skips the calling check if this one has no value. */
-  need(): Promise<Value>;
-  /** Undefined if it has none. */
-  optional(): Promise<Value | undefined>;
+/** Undefined in place of a `Stop`. */
+export function optional<Value>(step: Promise<Value> | undefined): Promise<Value | undefined> {
+  return Promise.resolve(step).catch((error) => void findingOf(error));
 }
 
-type Outcome = { readonly finding: Finding; readonly hasValue: boolean; readonly value?: unknown };
+/** Any other error is a bug, and is thrown again. */
+export function findingOf(error: unknown): Finding {
+  if (error instanceof Stop) return error.finding;
+  if (error instanceof RivuletError) return failed(error.message);
+  throw error;
+}
 
 /** Runs checks concurrently, each as soon as it has what it needs, and reports them in order. */
 export class Checklist {
   readonly #skip: readonly CheckId[];
-  readonly #outcomes = new Map<CheckId, Promise<Outcome>>();
+  readonly #findings = new Map<CheckId, Promise<Finding>>();
 
   constructor(skip: readonly CheckId[]) {
     this.#skip = skip;
   }
 
-  add<Value>(id: CheckId, run: () => Promise<Found<Value>>): Check<Value>;
-  add(id: CheckId, run: () => Promise<Finding>): Check<undefined>;
-  add(id: CheckId, run: () => Promise<Finding & { readonly value?: unknown }>): Check<unknown> {
-    const outcome = (async (): Promise<Outcome> => {
-      try {
-        if (this.#skip.includes(id)) stop(skipped(`Turned off by --skip ${id}.`));
-        const { value, ...finding } = await run();
-        return { finding, hasValue: true, value };
-      } catch (error) {
-        if (error instanceof Stop) return { finding: error.finding, hasValue: false };
-        if (error instanceof RivuletError) return { finding: failed(error.message), hasValue: false };
-        throw error;
-      }
-    })();
+  /** Returns the check's value. If it has none, a check that awaits it is skipped. */
+  add<Value>(id: CheckId, run: () => Promise<Finding & { readonly value?: Value }>): Promise<Value> {
+    const running = this.#skip.includes(id)
+      ? Promise.reject(new Stop(skipped(`Turned off by --skip ${id}.`)))
+      : run();
+    const finding = running.catch(findingOf);
+    const value = running.then(
+      (found) => found.value as Value,
+      async () => stop(withoutValue(id, await finding)),
+    );
     // A bug surfaces in `results`, when it is this check's turn.
-    outcome.catch(() => {});
-    this.#outcomes.set(id, outcome);
-    return {
-      need: async () => {
-        const { finding, hasValue, value } = await outcome;
-        if (hasValue) return value;
-        if (finding.status === "failed") return stop(blockedBy(id));
-        return stop(finding.status === "skipped" ? finding : skipped(`It needs the result of ${id}.`));
-      },
-      optional: () => outcome.then(({ value }) => value),
-    };
+    value.catch(() => {});
+    this.#findings.set(id, finding);
+    return value;
   }
 
   async *results(): AsyncGenerator<Result> {
     /** The failure that is reported for a cause, and for a check whose own failure is not. */
     const reported = new Map<string, CheckId>();
     for (const id of CHECK_IDS) {
-      const outcome = await this.#outcomes.get(id);
-      if (!outcome) continue;
-      const { cause, ...finding } = outcome.finding;
+      const finding = await this.#findings.get(id);
+      if (!finding) continue;
+      const { cause } = finding;
       const earlier = reported.get(cause ?? finding.blockedBy ?? "");
       if (earlier) reported.set(id, earlier);
       else if (cause !== undefined && finding.status === "failed") reported.set(cause, id);
       yield { id, ...(earlier ? blockedBy(earlier) : finding) };
     }
   }
+}
+
+function withoutValue(id: CheckId, finding: Finding): Finding {
+  if (finding.status === "failed") return blockedBy(id);
+  return finding.status === "skipped" ? finding : skipped(`It needs the result of ${id}.`);
 }
 
 function blockedBy(id: CheckId): Finding {

@@ -1,29 +1,22 @@
 import { equalBytes, KIB, MIB } from "../../base/bytes.ts";
 import { isPrecompressed } from "../../base/http.ts";
-import { servedResources } from "../../client/manifest/manifest-index.ts";
 import { HASH_BYTES } from "../../content/limits.ts";
 import type { FileHashes } from "../../content/manifest.ts";
 import { syncSha256 } from "../../platform/node/peer-platform.ts";
 import { contentEncoding, parseContentRange } from "../../platform/origin/responses.ts";
 import { type HttpResponse, isHtml } from "./http-client.ts";
 import { urlsOfPage } from "./manifest.ts";
-import { findListed, type SiteManifest } from "./manifest-reader.ts";
+import type { ListedFile, SiteManifest } from "./manifest-reader.ts";
 import type { Setup } from "./tag.ts";
 import type { Visitor } from "./visitor.ts";
-
-export interface ListedFile extends FileHashes {
-  readonly url: URL;
-}
 
 /** A listed file, and what the origin sends for it. */
 export interface Sample {
   readonly file: ListedFile;
   /** The start of the response to a plain request. */
   readonly response: HttpResponse;
-  /** The response for its last piece, if it has more than one. */
-  readonly range:
-    | { readonly start: number; readonly end: number; readonly response: HttpResponse }
-    | undefined;
+  /** What the request for its last piece got, if it has more than one. `encoded`: a range of the compressed file. */
+  readonly range?: "that range" | "another range" | "encoded" | `HTTP ${number}`;
   /** `decoded`: it is stored compressed, and browsers decode it to other bytes. */
   readonly verdict: "same" | "changed" | "missing" | "denied" | "decoded";
 }
@@ -45,25 +38,16 @@ export function isPage({ url, mediaType }: ListedFile): boolean {
 
 /** Files that the page names, the largest ones, the page itself, and others from all over the manifest. */
 export function chooseFiles(setup: Setup, manifest: SiteManifest): ListedFile[] {
-  const serves = servedResources(setup.options);
-  const listed = new Map<string, ListedFile>();
-  for (const list of manifest.lists)
-    for (const [, at] of list.served()) {
-      const url = list.listedUrl(at);
-      listed.set(url, { ...list.resource(at), url: new URL(url) });
-    }
+  const listed = new Set(manifest.files.map(({ url }) => url.href));
   const isCopy = (url: string) => isPrecompressed(url) && listed.has(url.replace(/\.\w+$/, ""));
-  const usable = [...listed]
-    .filter(([url, { sizeBytes }]) => sizeBytes > 0 && serves(url, sizeBytes))
-    .filter(([url]) => !HOST_FILES.test(url) && !isCopy(url))
-    .map(([, file]) => file);
+  const usable = manifest.files
+    .filter(({ sizeBytes, isServed }) => sizeBytes > 0 && isServed)
+    .filter(({ url }) => !HOST_FILES.test(url.href) && !isCopy(url.href));
   if (manifest.index.live) return usable.slice(-MAX_LIVE_FILES);
 
   const files = usable.filter((file) => !isPage(file));
   const own = setup.url.origin + setup.url.pathname.replace(/\/$/, "/index.html");
-  const named = findListed(setup, manifest, urlsOfPage(setup).all)
-    .map((found) => found && listed.get(found.list.listedUrl(found.resource)))
-    .filter((file) => file && files.includes(file));
+  const named = manifest.find(urlsOfPage(setup).all).filter((file) => file && files.includes(file));
   const spread = Array.from(
     { length: MAX_FILES },
     (_, at) => files[Math.floor((at * files.length) / MAX_FILES)],
@@ -86,7 +70,7 @@ export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sa
   const maxBytes = Math.min(sizeBytes, Math.max(HEAD_BYTES, hashedBytes));
   const response = await visitor.fetch(url, { what, maxBytes });
   const { status, headers, body, isWhole } = response;
-  const sample = { file, response, range: undefined };
+  const sample = { file, response };
   if (status === 401 || status === 403) return { ...sample, verdict: "denied" };
   if (status !== 200) return { ...sample, verdict: "missing" };
 
@@ -107,12 +91,12 @@ export async function sampleFile(visitor: Visitor, file: ListedFile): Promise<Sa
   let part = await request();
   // Some CDNs ignore Range until they have cached the file.
   if (part.status === 200) part = await request();
-  const range = { start, end, response: part };
-  const sent =
-    part.status === 206 && !contentEncoding(part.headers) ? parseContentRange(part.headers) : undefined;
-  const isChanged =
-    sent?.start === start &&
-    ((sent.totalBytes ?? sizeBytes) !== sizeBytes || !hasPieces(file, part.body, start));
+  if (part.status !== 206) return { ...sample, verdict: "same", range: `HTTP ${part.status}` };
+  if (contentEncoding(part.headers)) return { ...sample, verdict: "same", range: "encoded" };
+  const sent = parseContentRange(part.headers);
+  if (sent?.start !== start) return { ...sample, verdict: "same", range: "another range" };
+  const isChanged = (sent.totalBytes ?? sizeBytes) !== sizeBytes || !hasPieces(file, part.body, start);
+  const range = part.isWhole && part.body.length === end - start ? "that range" : "another range";
   return { file, response, range, verdict: isChanged ? "changed" : "same" };
 }
 

@@ -1,17 +1,19 @@
 import { formatBytes, KIB } from "../../base/bytes.ts";
 import { isCompressible } from "../../base/http.ts";
 import { someOf } from "../../base/names.ts";
-import { contentEncoding, parseContentRange } from "../../platform/origin/responses.ts";
+import { contentEncoding } from "../../platform/origin/responses.ts";
 import { counted } from "../prepare/summary.ts";
 import type { Scope } from "./addresses.ts";
 import { type Finding, type Found, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
 import { chooseFiles, isPage, type Sample, sampleFile } from "./file-sample.ts";
-import { type HttpResponse, mediaTypeIn } from "./http-client.ts";
+import { type HttpResponse, mediaTypeIn, missingAs } from "./http-client.ts";
 import type { SiteManifest } from "./manifest-reader.ts";
 import type { Setup } from "./tag.ts";
 
-export const REGENERATE =
-  "Generate the manifest after every other build step, deploy it with the files, and purge your CDN. Exclude files that the CDN transforms.";
+export function regenerate({ index }: SiteManifest): string {
+  if (index.live) return "Check that `rivulet manifest --watch` runs, and uploads.";
+  return "Generate the manifest after every other build step, deploy it with the files, and purge your CDN. Exclude files that the CDN transforms.";
+}
 
 /** Smaller text is not worth a warning when it is not compressed. */
 const MIN_COMPRESSED_BYTES = 32 * KIB;
@@ -35,13 +37,9 @@ export async function checkStaleness(
   const isFile = ({ file }: Sample) => !isPage(file);
   const [changed, missing] = [those("changed").filter(isFile), those("missing").filter(isFile)];
   const pages = those("changed").filter((one) => !isFile(one));
-  const fix = manifest.index.live ? "Check that `rivulet manifest --watch` runs, and uploads." : REGENERATE;
+  const fix = regenerate(manifest);
   const isMisplaced = missing.length === samples.filter(isFile).length && !manifest.index.live;
-  const statuses = [
-    ...new Set(
-      missing.map(({ response: { status } }) => (status === 200 ? "an HTML page" : `HTTP ${status}`)),
-    ),
-  ];
+  const statuses = [...new Set(missing.map(({ response }) => missingAs(response)))];
   const findings = [
     changed.length > 0 && failed(`Changed since the manifest was generated: ${pathsOf(changed)}.`, fix),
     missing.length > 0 &&
@@ -68,32 +66,17 @@ export async function checkStaleness(
 
 export function checkRanges(samples: readonly Sample[]): Finding {
   // A range of a compressed file is a matter of compression.
-  const tried = samples.filter(
-    ({ file, range }) => range && !isPage(file) && !isEncodedRange(range.response),
-  );
-  if (tried.length === 0) return skipped("No sampled file needs range requests.");
-  const wrong = tried.filter(({ range }) => {
-    if (range?.response.status !== 206) return true;
-    const { body, isWhole, headers } = range.response;
-    return (
-      parseContentRange(headers)?.start !== range.start || !isWhole || body.length !== range.end - range.start
-    );
-  });
+  const tried = samples.filter(({ file, range }) => range && range !== "encoded" && !isPage(file));
+  const right = tried.filter(({ range }) => range === "that range");
   // Rivulet requests a file that the origin compresses as a whole.
-  const needed = wrong.filter(({ response }) => !contentEncoding(response.headers));
-  const status = needed[0]?.range?.response.status;
-  if (status === undefined)
-    return wrong.length < tried.length
-      ? ok(`206 Partial Content for ${counted(tried.length - wrong.length, "file")}.`)
-      : skipped("No sampled file needs range requests.");
-  return failed(
-    `A range request got ${status === 206 ? "another range" : `HTTP ${status}`} for ${pathsOf(needed)}, so the origin sends whole files although peers have parts.`,
-    "Enable byte ranges (206 Partial Content) on your server and CDN, and forward the Range header.",
-  );
-}
-
-function isEncodedRange({ status, headers }: HttpResponse): boolean {
-  return status === 206 && contentEncoding(headers) !== undefined;
+  const wrong = tried.filter((one) => !right.includes(one) && !contentEncoding(one.response.headers));
+  if (wrong[0])
+    return failed(
+      `A range request got ${wrong[0].range} for ${pathsOf(wrong)}, so the origin sends whole files although peers have parts.`,
+      "Enable byte ranges (206 Partial Content) on your server and CDN, and forward the Range header.",
+    );
+  if (right.length === 0) return skipped("No sampled file needs range requests.");
+  return ok(`206 Partial Content for ${counted(right.length, "file")}.`);
 }
 
 /** @param overhead the responses with Rivulet's scripts and the manifest */
@@ -103,7 +86,7 @@ export function checkCompression(
   scope: Scope,
 ): Finding {
   const decoded = samples.filter(({ verdict }) => verdict === "decoded");
-  const ranges = samples.filter(({ range }) => range && isEncodedRange(range.response));
+  const ranges = samples.filter(({ range }) => range === "encoded");
   const media = samples.filter(
     ({ verdict, response }) =>
       verdict === "same" && contentEncoding(response.headers) && !isCompressible(mediaTypeIn(response)),

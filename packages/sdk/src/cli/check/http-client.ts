@@ -176,6 +176,12 @@ export function isHtml({ body }: Pick<HttpResponse, "body">): boolean {
   return /^\s*<(!doctype html|html|head|!--)/i.test(body.toString("utf8", 0, 256));
 }
 
+/** What came in place of a file that is not HTML; undefined if the file came. */
+export function missingAs(response: HttpResponse): string | undefined {
+  if (response.status !== 200) return `HTTP ${response.status}`;
+  return isHtml(response) ? "an HTML page" : undefined;
+}
+
 /** The `code` and `message` of the signaling server's JSON errors. */
 export function serverError(body: Buffer): { readonly code?: string; readonly message?: string } {
   const { code, message } = attempt(() => JSON.parse(body.toString())) ?? {};

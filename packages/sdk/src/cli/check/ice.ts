@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
+import { once } from "node:events";
 import { second } from "../../base/time.ts";
 import { failureReason } from "../../platform/node/signaling-sockets.ts";
 import {
@@ -15,21 +16,21 @@ import {
 import { TurnAllocation, type TurnServer, turnServersOf } from "../../platform/node/turn.ts";
 import { abortable } from "../../platform/timers.ts";
 import { iceServersOf, natProbeUrls } from "../../platform/tracker/ice-servers.ts";
+import type { WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { isNarrower, outOfReach, type Scope, scopeOf } from "./addresses.ts";
 import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
-import type { Admission } from "./signaling.ts";
 import type { Setup } from "./tag.ts";
 
 /** An ICE server with one URL. */
 export type IceUrl = RTCIceServer & { readonly urls: string };
 
 const MAX_URLS = 8;
-const REPEAT_AFTER_MS = second / 4;
+const REPEAT_AFTER_MS = second / 2;
 /** A server that responds at all does so within a few retransmissions. */
 const STUN_TIMEOUT_MS = 4 * second;
 
-function iceUrls({ options }: Setup, { target, welcome }: Admission, scheme: RegExp): IceUrl[] {
-  const handedOut = welcome.ice ? iceServersOf(welcome.ice, target.url.href) : [];
+function iceUrls({ options }: Setup, welcome: WelcomeMessage, scheme: RegExp): IceUrl[] {
+  const handedOut = welcome.ice ? iceServersOf(welcome.ice, options.signal) : [];
   const all = [...options.iceServers, ...handedOut].flatMap((server) =>
     [server.urls].flat().map((urls) => [urls, { ...server, urls }] as const),
   );
@@ -54,18 +55,17 @@ function anyOf(findings: readonly Finding[]): Finding {
   return worstOf(working.length > 0 ? findings.map(asWarning) : findings, fine);
 }
 
-export async function checkStun(setup: Setup, admission: Admission): Promise<Finding> {
+export async function checkStun(setup: Setup, welcome: WelcomeMessage): Promise<Finding> {
   if (setup.options.iceTransportPolicy === "relay") return skipped("The page connects through TURN only.");
-  const servers = iceUrls(setup, admission, /^stun:/i);
+  const servers = iceUrls(setup, welcome, /^stun:/i);
   if (servers.length === 0) {
-    if (iceUrls(setup, admission, /^turn:(?!.*transport=tcp)/i).length > 0)
+    if (iceUrls(setup, welcome, /^turn:(?!.*transport=tcp)/i).length > 0)
       return skipped("No STUN server; the TURN server takes its place.");
     return noStun(setup.scope);
   }
   const timeoutMs = Math.min(STUN_TIMEOUT_MS, setup.visitor.http.timeoutMs);
   const test = (server: IceUrl) => tryStun(server, setup.scope, timeoutMs);
-  const { target, welcome } = admission;
-  const altUrl = welcome.ice && natProbeUrls(welcome.ice, target.url.href)?.[1];
+  const altUrl = welcome.ice && natProbeUrls(welcome.ice, setup.options.signal)?.[1];
   const [findings, alt] = await Promise.all([
     Promise.all(servers.map(test)),
     altUrl && test({ urls: altUrl }),
@@ -123,33 +123,26 @@ export function judgeMapping(url: string, { server, local, mapped }: Mapping): F
 }
 
 /** A Binding request (RFC 8489), retransmitted until the signal aborts. */
-function bind({ address, family }: LookupAddress, port: number, signal: AbortSignal): Promise<Mapping> {
-  return new Promise((resolve, reject) => {
-    const socket = createSocket({ type: family === 6 ? "udp6" : "udp4", signal });
-    const id = randomBytes(12);
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const send = (waitMs: number) => {
-      if (signal.aborted) return;
-      socket.send(writeStun({ type: METHODS.binding | KINDS.request, id }, []));
-      timer = setTimeout(() => send(2 * waitMs), waitMs);
-    };
-    socket.on("message", (bytes) => {
-      const response = readStun(bytes);
-      const mapped = response?.id.equals(id) && readAddress(response.attributes.get(ATTRIBUTES.mapped), id);
-      if (mapped) resolve({ server: address, local: socket.address().address, mapped: mapped.ip });
-    });
-    socket.on("error", reject).on("connect", () => send(REPEAT_AFTER_MS));
-    socket.on("close", () => {
-      clearTimeout(timer);
-      reject(signal.reason);
-    });
-    socket.connect(port, address);
-  });
+async function bind({ address, family }: LookupAddress, port: number, signal: AbortSignal): Promise<Mapping> {
+  const socket = createSocket({ type: family === 6 ? "udp6" : "udp4", signal }).on("error", () => {});
+  socket.connect(port, address);
+  await once(socket, "connect", { signal });
+  const id = randomBytes(12);
+  const send = () =>
+    signal.aborted || socket.send(writeStun({ type: METHODS.binding | KINDS.request, id }, []));
+  const timer = setInterval(send, REPEAT_AFTER_MS);
+  socket.on("close", () => clearInterval(timer));
+  send();
+  for (;;) {
+    const response = readStun((await once(socket, "message", { signal }))[0]);
+    const mapped = response?.id.equals(id) && readAddress(response.attributes.get(ATTRIBUTES.mapped), id);
+    if (mapped) return { server: address, local: socket.address().address, mapped: mapped.ip };
+  }
 }
 
 /** Its value has the URLs that work. */
-export async function checkTurn(setup: Setup, admission: Admission): Promise<Found<readonly IceUrl[]>> {
-  const servers = iceUrls(setup, admission, /^turns?:/i);
+export async function checkTurn(setup: Setup, welcome: WelcomeMessage): Promise<Found<readonly IceUrl[]>> {
+  const servers = iceUrls(setup, welcome, /^turns?:/i);
   if (servers.length === 0 && setup.options.iceTransportPolicy === "relay")
     fail(
       "The page connects through TURN only, and there is no TURN server.",

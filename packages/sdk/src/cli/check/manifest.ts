@@ -1,15 +1,13 @@
 import { formatBytes } from "../../base/bytes.ts";
 import { someOf } from "../../base/names.ts";
-import { servedResources } from "../../client/manifest/manifest-index.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { attributeOf } from "../prepare/html-page.ts";
 import { counted } from "../prepare/summary.ts";
 import { type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
-import { isHtml } from "./http-client.ts";
-import { fetchHashes, findListed, readManifest, type SiteManifest } from "./manifest-reader.ts";
+import { missingAs } from "./http-client.ts";
+import { fetchHashes, readManifest, type SiteManifest } from "./manifest-reader.ts";
 import { missingFolder } from "./scripts.ts";
 import { markedElements, type Setup } from "./tag.ts";
-import type { Login } from "./visitor.ts";
 
 const MAX_PAGE_URLS = 200;
 
@@ -29,36 +27,32 @@ export function urlsOfPage(setup: Setup): { readonly marked: string[]; readonly 
   return { marked, all: absolute([...marked, ...others]) };
 }
 
-export async function checkManifest(setup: Setup, login: Login | undefined): Promise<Found<SiteManifest>> {
+export async function checkManifest(setup: Setup): Promise<Found<SiteManifest>> {
   const { options } = setup;
   if (!options.manifest) stop(skipped("No manifest. Pass --manifest or --playlist if the page uses one."));
   if (isIpfs(options.manifest)) stop(skipped("IPFS content is not checked."));
   const url = new URL(options.manifest);
-  const response = await fetchHashes(setup, url, { what: "the manifest", login });
+  const response = await fetchHashes(setup, url, "the manifest");
   if (options.authHeaders && [401, 403].includes(response.status))
     stop(skipped("The manifest needs a viewer's login."));
-  if (response.status !== 200 || isHtml(response))
+  if (missingAs(response))
     fail(
-      `${url} returned ${response.status === 200 ? "an HTML page" : `HTTP ${response.status}`}.`,
+      `${url} returned ${missingAs(response)}.`,
       "Deploy the file that `rivulet prepare` or `rivulet manifest` wrote, or correct the manifest's URL.",
       missingFolder(url),
     );
   const { marked, all } = urlsOfPage(setup);
   const manifest = await readManifest(setup, response, all);
-  const { index, lists } = manifest;
+  const { index, lists, files } = manifest;
   if (isIpfs(index.base)) stop(skipped("IPFS content is not checked."));
 
-  const serves = servedResources(options);
-  const files = lists.flatMap((list) =>
-    list.served().map(([key, at]) => [key, list.resource(at).sizeBytes] as const),
-  );
-  const served = files.filter(([key, sizeBytes]) => serves(key, sizeBytes));
+  const served = files.filter(({ isServed }) => isServed);
   const isKnown = (one: string) =>
     lists.some(({ content }) => content === (index.partFor(one)?.id ?? index.content));
-  const found = findListed(setup, manifest, all);
+  const found = manifest.find(all);
   const unlisted = all.filter((one, at) => !found[at] && isKnown(one));
   const moved = unlisted.map((one) => new URL(index.base).origin + new URL(one).pathname);
-  const elsewhere = findListed(setup, manifest, moved).findIndex(Boolean);
+  const elsewhere = manifest.find(moved).findIndex(Boolean);
   const missing = unlisted.filter((one) => marked.includes(one));
   const leftOut = Number(response.headers.get("rivulet-left-out"));
   const findings = [
@@ -82,7 +76,7 @@ export async function checkManifest(setup: Setup, login: Login | undefined): Pro
     leftOut > 0 &&
       warning(`The manifest service left out ${leftOut} of the files.`, "Its log says which, and why."),
   ];
-  const bytes = formatBytes(served.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0));
+  const bytes = formatBytes(served.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
   const kind = `${index.live ? ", live" : ""}${options.manifestKey ? ", signed" : ""}`;
   const parts = index.parts.length > 0 ? ` in ${lists.length - 1} of ${index.parts.length} parts` : "";
   const fine = ok(`${url} lists ${counted(served.length, "file")} (${bytes})${parts}${kind}.`);

@@ -5,7 +5,7 @@ import { attributeOf, type Element, HtmlPage } from "../prepare/html-page.ts";
 import { isPolicy } from "../prepare/page-policy.ts";
 import { isSecure, outOfReach, type Scope, scopeOf } from "./addresses.ts";
 import { bounded } from "./bounded.ts";
-import { type Finding, type Found, fail, failed, ok, Stop, stop, warning } from "./checklist.ts";
+import { type Finding, type Found, fail, failed, ok, optional, stop, warning } from "./checklist.ts";
 import { type HttpClient, type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
 import { authorizationFor, type Login, Visitor } from "./visitor.ts";
 
@@ -83,19 +83,14 @@ export async function checkHttps(url: URL, http: Pick<HttpClient, "get">): Promi
   if (url.protocol === "http:") return ok("Plain HTTP, which is a secure context on localhost only.");
   const valid = "The certificate is valid";
   if (url.port) return ok(`${valid}.`);
-  try {
-    const plain = await http.get(new URL(url.pathname, `http://${url.host}`), {
-      maxBytes: 0,
-      before: (next) =>
-        next.protocol === "https:" ? stop(ok(`${valid}, and HTTP redirects to HTTPS.`)) : {},
-    });
-    if (plain.status !== 200) return ok(`${valid}.`);
-    return warning(
-      "The page is also served over plain HTTP, where Rivulet is off.",
-      "Redirect HTTP to HTTPS.",
-    );
-  } catch (error) {
-    if (!(error instanceof Stop)) throw error;
-    return error.finding.status === "ok" ? error.finding : ok(`${valid}.`);
-  }
+  let isRedirected = false;
+  const before = (next: URL) => {
+    isRedirected = next.protocol === "https:";
+    return isRedirected ? stop(ok(valid)) : {};
+  };
+  const plain = await optional(
+    http.get(new URL(url.pathname, `http://${url.host}`), { maxBytes: 0, before }),
+  );
+  if (plain?.status !== 200) return ok(`${valid}${isRedirected ? ", and HTTP redirects to HTTPS" : ""}.`);
+  return warning("The page is also served over plain HTTP, where Rivulet is off.", "Redirect HTTP to HTTPS.");
 }

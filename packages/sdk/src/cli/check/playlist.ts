@@ -1,29 +1,21 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { MIB } from "../../base/bytes.ts";
 import { second } from "../../base/time.ts";
-import { downloadManifest } from "../../client/manifest/manifest-loader.ts";
 import { serviceUrl } from "../../client/streams/service-offer.ts";
 import type { Variables } from "../../content/hls-playlist.ts";
 import { parseSegmentList } from "../../content/segment-list.ts";
 import { canonicalUrl } from "../../content/stream-urls.ts";
 import { parseUrl } from "../../platform/urls.ts";
-import type { ManifestServiceInfo } from "../../protocol/signaling/index.ts";
+import type { ManifestServiceInfo, WelcomeMessage } from "../../protocol/signaling/index.ts";
 import { bounded } from "./bounded.ts";
 import { type Finding, type Found, fail, failed, ok, skipped, stop, warning } from "./checklist.ts";
 import { hasPieces, sampleFile } from "./file-sample.ts";
-import { REGENERATE } from "./files.ts";
+import { regenerate } from "./files.ts";
 import { readPlaylist, type Segment } from "./first-segment.ts";
-import { type HttpResponse, isHtml } from "./http-client.ts";
-import {
-  asManifestFile,
-  explainSignature,
-  fetchHashes,
-  findListed,
-  readManifest,
-  type SiteManifest,
-} from "./manifest-reader.ts";
+import { type HttpResponse, isHtml, missingAs } from "./http-client.ts";
+import { fetchHashes, readManifest, type SiteManifest } from "./manifest-reader.ts";
 import type { Setup } from "./tag.ts";
-import type { Login, VisitorRequest } from "./visitor.ts";
+import type { VisitorRequest } from "./visitor.ts";
 
 export interface Stream {
   /** As the player gets it. */
@@ -76,46 +68,37 @@ function rangeText({ offset, sizeBytes }: NonNullable<Segment["range"]>): string
   return `${offset}-${offset + sizeBytes - 1}`;
 }
 
-/** Where a page may get a stream's hashes, in its order. */
-export interface HashSources {
-  readonly manifest: SiteManifest | undefined;
-  readonly service: () => Promise<ManifestServiceInfo | undefined>;
-  readonly login: Login | undefined;
-}
-
+/** Looks for the hashes where a page does, in its order. */
 export async function checkSegmentHashes(
   setup: Setup,
   stream: Stream,
-  sources: HashSources,
+  sources: { readonly manifest: Promise<SiteManifest>; readonly welcome: Promise<WelcomeMessage> },
 ): Promise<Finding> {
   const { playlist, segment } = stream;
   const urls = [segment.url.href];
   // The segment may be in another part than those that were loaded.
-  const own = sources.manifest && (await readManifest(setup, sources.manifest.response, urls));
-  if (own && findListed(setup, own, urls)[0]) return ok("The page's manifest lists the segment.");
-  const service = await sources.service();
-  if (service?.origins.includes(playlist.origin))
-    return fromService(setup, stream, { service, login: sources.login });
+  const own = setup.options.manifest ? await sources.manifest : undefined;
+  if (own && (await readManifest(setup, own.response, urls)).find(urls)[0])
+    return ok("The page's manifest lists the segment.");
+  const service = setup.options.signal ? (await sources.welcome).manifests : undefined;
+  if (service?.origins.includes(playlist.origin)) return fromService(setup, stream, service);
 
   const beside = new URL(`rivulet.json${playlist.search}`, playlist);
-  const response = await fetchHashes(setup, beside, { what: "the manifest" });
-  if (response.status !== 200 || isHtml(response))
+  const response = await fetchHashes(setup, beside, "the manifest");
+  if (missingAs(response))
     return failed(
       `Nothing lists the segments: the manifest service ${service ? `does not cover ${playlist.origin}` : "is off"}, and there is no ${beside}`,
       `Start the signaling server with --origins ${playlist.origin}, or run \`rivulet manifest\` in the playlist's folder.`,
     );
   const manifest = await readManifest(setup, response, urls);
-  const [found] = findListed(setup, manifest, urls);
-  const fix = manifest.index.live ? "Check that `rivulet manifest --watch` runs, and uploads." : REGENERATE;
+  const [found] = manifest.find(urls);
+  const fix = regenerate(manifest);
   if (!found)
     return failed(
       `${beside} does not list ${segment.url}`,
       `${fix} For a token in the URL, set ignoreQuery.`,
     );
-  const { verdict } = await sampleFile(setup.visitor, {
-    ...found.list.resource(found.resource),
-    url: segment.url,
-  });
+  const { verdict } = await sampleFile(setup.visitor, { ...found, url: segment.url });
   return verdict === "same"
     ? ok(`${beside} lists the segment, and its hash matches.`)
     : failed(`${segment.url} differs from ${beside}`, fix);
@@ -124,7 +107,7 @@ export async function checkSegmentHashes(
 async function fromService(
   setup: Setup,
   { playlist, segment, response: loaded }: Stream,
-  { service, login }: { readonly service: ManifestServiceInfo; readonly login: Login | undefined },
+  service: ManifestServiceInfo,
 ): Promise<Finding> {
   const { options, visitor } = setup;
   const query = {
@@ -141,13 +124,9 @@ async function fromService(
   ];
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     if (attempt > 1) await sleep(second);
-    const response = await fetchHashes(setup, url, { what: "the manifest service", login });
-    if (response.status !== 200 || isHtml(response))
-      return failed(
-        `${url} returned HTTP ${response.status}, and no segment list.`,
-        "Let your proxy forward /segments.",
-      );
-    await downloadManifest(asManifestFile(response, options.manifestKey)).catch(explainSignature(response));
+    const response = await fetchHashes(setup, url, "the manifest service");
+    if (missingAs(response))
+      return failed(`${url} returned ${missingAs(response)}.`, "Let your proxy forward /segments.");
     const { isLive, segments } = parseSegmentList(response.body.toString());
     const listed = segments.find((one) => names.includes(one.url) && one.offset === segment.range?.offset);
     if (!listed && isLive) return ok("The manifest service follows this live stream.");

@@ -1,5 +1,6 @@
 import type { Writable } from "node:stream";
 import { jsonLine, printable } from "../output.ts";
+import { counted } from "../prepare/summary.ts";
 import { CHECK_IDS, type Result, type Status } from "./checklist.ts";
 
 type Screen = Writable & { readonly isTTY?: boolean; readonly columns?: number; hasColors?(): boolean };
@@ -29,56 +30,43 @@ export function redacted(text: string, secrets: Iterable<string>): string {
 }
 
 /** Prints results for people, or as lines of JSON. */
-export class Report {
-  readonly counts: Record<Status, number> = { ok: 0, warning: 0, failed: 0, skipped: 0 };
-  readonly #screen: Screen;
-  readonly #isJson: boolean;
-  readonly #secrets: ReadonlySet<string>;
-
-  constructor(
-    screen: Screen,
-    { json, secrets }: { readonly json: boolean; readonly secrets: ReadonlySet<string> },
-  ) {
-    this.#screen = screen;
-    this.#isJson = json;
-    this.#secrets = secrets;
+export async function printReport(
+  results: AsyncIterable<Result> | Iterable<Result>,
+  screen: Screen,
+  { json, secrets }: { readonly json: boolean; readonly secrets: ReadonlySet<string> },
+): Promise<Record<Status, number>> {
+  const counts = { ok: 0, warning: 0, failed: 0, skipped: 0 };
+  for await (const { id, status, blockedBy, ...texts } of results) {
+    counts[status]++;
+    const message = redacted(texts.message, secrets);
+    const result = { id, status, message, fix: texts.fix && redacted(texts.fix, secrets), blockedBy };
+    screen.write(`${json ? jsonLine({ type: "check", ...result }) : formatResult(result, screen)}\n`);
   }
+  const { ok, warning, failed, skipped } = counts;
+  const text = `${failed} failed, ${counted(warning, "warning")}, ${ok} ok, ${skipped} skipped`;
+  const summary = styled(screen, failed > 0 ? "failed" : warning > 0 ? "warning" : "ok", text);
+  screen.write(json ? `${jsonLine({ type: "summary", ...counts })}\n` : `\n${summary}\n`);
+  return counts;
+}
 
-  add({ id, status, blockedBy, ...texts }: Result): void {
-    this.counts[status]++;
-    const message = redacted(texts.message, this.#secrets);
-    const fix = texts.fix && redacted(texts.fix, this.#secrets);
-    if (this.#isJson) return this.#write(jsonLine({ type: "check", id, status, message, fix, blockedBy }));
+function formatResult({ id, status, message, fix }: Result, screen: Screen): string {
+  // Also in a pipe, because CI logs interpret escape sequences.
+  const paragraphs = [message, ...(fix ? [`Fix: ${fix}`] : [])].map(printable);
+  const head = styled(screen, status, status) + " ".repeat(STATUS_WIDTH - status.length);
+  const columns = screen.isTTY && screen.columns;
+  if (!columns) return head + id.padEnd(ID_WIDTH) + paragraphs.join(" ");
+  const isTable = columns >= MIN_TABLE_COLUMNS;
+  const indent = isTable ? STATUS_WIDTH + ID_WIDTH : 2;
+  const lines = paragraphs
+    .flatMap((text) => wrapped(text, columns - indent))
+    .map((line) => (status === "skipped" ? styled(screen, status, line) : line));
+  const first = isTable ? id.padEnd(ID_WIDTH) + lines.shift() : id;
+  return [head + first, ...lines.map((line) => " ".repeat(indent) + line)].join("\n");
+}
 
-    // Also in a pipe, because CI logs interpret escape sequences.
-    const paragraphs = [message, ...(fix ? [`Fix: ${fix}`] : [])].map(printable);
-    const head = this.#styled(status, status) + " ".repeat(STATUS_WIDTH - status.length);
-    const columns = (this.#screen.isTTY && this.#screen.columns) || undefined;
-    if (columns === undefined) return this.#write(head + id.padEnd(ID_WIDTH) + paragraphs.join(" "));
-    const isTable = columns >= MIN_TABLE_COLUMNS;
-    const indent = isTable ? STATUS_WIDTH + ID_WIDTH : 2;
-    const lines = paragraphs
-      .flatMap((text) => wrapped(text, columns - indent))
-      .map((line) => (status === "skipped" ? this.#styled(status, line) : line));
-    const first = isTable ? id.padEnd(ID_WIDTH) + lines.shift() : id;
-    this.#write([head + first, ...lines.map((line) => " ".repeat(indent) + line)].join("\n"));
-  }
-
-  end(): void {
-    const { ok, warning, failed, skipped } = this.counts;
-    if (this.#isJson) return this.#write(jsonLine({ type: "summary", ...this.counts }));
-    const counts = `${failed} failed, ${warning} ${warning === 1 ? "warning" : "warnings"}, ${ok} ok, ${skipped} skipped`;
-    this.#write(`\n${this.#styled(failed > 0 ? "failed" : warning > 0 ? "warning" : "ok", counts)}`);
-  }
-
-  /** Node's `hasColors` honours NO_COLOR and TERM. */
-  #styled(status: Status, text: string): string {
-    return this.#screen.hasColors?.() ? `\x1b[${STYLES[status]}m${text}\x1b[0m` : text;
-  }
-
-  #write(line: string): void {
-    this.#screen.write(`${line}\n`);
-  }
+/** Node's `hasColors` honours NO_COLOR and TERM. */
+function styled(screen: Screen, status: Status, text: string): string {
+  return screen.hasColors?.() ? `\x1b[${STYLES[status]}m${text}\x1b[0m` : text;
 }
 
 /** Breaks between words only, so that URLs and hashes can be copied. */

@@ -1,5 +1,5 @@
 import { checkCaching } from "./caching.ts";
-import { type CheckId, Checklist, type Result, skipped, stop } from "./checklist.ts";
+import { type CheckId, Checklist, optional, type Result } from "./checklist.ts";
 import { checkCsp } from "./csp.ts";
 import { checkCompression, checkRanges, checkStaleness } from "./files.ts";
 import type { HttpClient } from "./http-client.ts";
@@ -10,7 +10,7 @@ import { checkPlaylist, checkSegmentHashes } from "./playlist.ts";
 import { checkScripts } from "./scripts.ts";
 import { checkServiceWorker } from "./service-worker.ts";
 import { checkOrigin, checkPolicy, checkToken, checkWebSocket } from "./signaling.ts";
-import { checkTag, type Overrides, type Setup } from "./tag.ts";
+import { checkTag, type Overrides } from "./tag.ts";
 import { checkTransfer } from "./transfer.ts";
 import type { Login } from "./visitor.ts";
 
@@ -22,100 +22,55 @@ export interface CheckPlan {
   readonly playlist: string | undefined;
   readonly skip: readonly CheckId[];
   readonly http: HttpClient;
-  /** The token for the signaling server, given that server and the tag's own token. Empty: none. */
-  readonly tokenFor: (signal: string, own: string) => string;
 }
 
 /** Starts all checks. This is the one place that says which check needs which. */
 export function runChecks(plan: CheckPlan): AsyncGenerator<Result> {
   const { http, playlist } = plan;
   const checks = new Checklist(plan.skip);
-  const tokenOf = ({ options }: Setup) => plan.tokenFor(options.signal, String(options.token));
-  /** For the manifest service. A tag sends its token there only with `authHeaders`. */
-  const serviceLogin = (site: Setup): Login | undefined => {
-    const { signal, authHeaders } = site.options;
-    const token = tokenOf(site);
-    if (!signal || !token || (site.hasTagOptions && !authHeaders)) return undefined;
-    return { origin: new URL(signal.replace(/^ws/, "http")).origin, authorization: `Bearer ${token}` };
-  };
-
   const page = checks.add("page", () => checkPage(http, plan.url, plan.login));
-  checks.add("https", async () => checkHttps((await page.need()).url, http));
-  const tag = checks.add("tag", async () => checkTag(await page.need(), plan.overrides));
+  checks.add("https", async () => checkHttps((await page).url, http));
+  const tag = checks.add("tag", async () => checkTag(await page, plan.overrides));
 
-  const manifest = checks.add("manifest", async () => {
-    const setup = await tag.need();
-    return checkManifest(setup, serviceLogin(setup));
-  });
-  const scripts = checks.add("scripts", async () => {
-    const isLive = manifest.optional().then((found) => found?.index.live !== undefined);
-    return checkScripts(await tag.need(), isLive);
-  });
+  const manifest = checks.add("manifest", async () => checkManifest(await tag));
+  const scripts = checks.add("scripts", async () => checkScripts(await tag, await optional(manifest)));
   const worker = checks.add("service-worker", async () => {
-    const setup = await tag.need();
+    const setup = await tag;
     const hasScript = setup.tag?.attrs.some(({ name }) => name === "src") && !plan.skip.includes("scripts");
-    return checkServiceWorker(setup, hasScript ? (await scripts.need()).version : undefined);
+    return checkServiceWorker(setup, hasScript ? (await scripts).version : undefined);
   });
-  const files = checks.add("staleness", async () => checkStaleness(await tag.need(), await manifest.need()));
-  checks.add("caching", async () =>
-    checkCaching(await tag.need(), await manifest.need(), (await files.optional()) ?? []),
-  );
-  checks.add("ranges", async () => checkRanges(await files.need()));
+  const files = checks.add("staleness", async () => checkStaleness(await tag, await manifest));
+  checks.add("caching", async () => checkCaching(await tag, await manifest, (await optional(files)) ?? []));
+  checks.add("ranges", async () => checkRanges(await files));
   checks.add("compression", async () => {
-    const overhead = [...((await scripts.optional())?.responses ?? []), (await manifest.need()).response];
-    return checkCompression(await files.need(), overhead, (await page.need()).scope);
+    const overhead = [...((await optional(scripts))?.responses ?? []), (await manifest).response];
+    return checkCompression(await files, overhead, (await page).scope);
   });
 
-  const socket = checks.add("websocket", async () => {
-    const setup = await tag.need();
-    return checkWebSocket(setup, tokenOf(setup));
-  });
-  const origin = checks.add("origin", async () => checkOrigin(await socket.need()));
-  const admission = checks.add("token", async () =>
-    checkToken(await tag.need(), await origin.need(), (await manifest.optional())?.index.content),
+  const socket = checks.add("websocket", async () => checkWebSocket(await tag));
+  const origin = checks.add("origin", async () => checkOrigin(await tag, await socket));
+  const welcome = checks.add("token", async () =>
+    checkToken(await tag, await origin, await optional(manifest)),
   );
-  checks.add("policy", async () => checkPolicy((await admission.need()).welcome));
-  checks.add("stun", async () => checkStun(await tag.need(), await admission.need()));
-  const turn = checks.add("turn", async () => checkTurn(await tag.need(), await admission.need()));
-  const transfer = checks.add("transfer", async () => {
-    const { target } = await admission.need();
-    if ((await tag.need()).options.iceTransportPolicy === "relay")
-      return skipped("The page connects through TURN only.");
-    const finding = await checkTransfer(target);
-    return finding.status === "failed" ? stop(finding) : finding;
-  });
+  checks.add("policy", async () => checkPolicy(await welcome));
+  checks.add("stun", async () => checkStun(await tag, await welcome));
+  const turn = checks.add("turn", async () => checkTurn(await tag, await welcome));
+  const transfer = checks.add("transfer", () => welcome.then(async () => checkTransfer(await tag, [])));
   checks.add("relay", async () => {
-    const relays = await turn.need();
-    if (!plan.skip.includes("transfer")) await transfer.need();
-    return checkTransfer((await admission.need()).target, relays);
+    const relays = await turn;
+    if (!plan.skip.includes("transfer")) await transfer;
+    return checkTransfer(await tag, relays);
   });
 
-  const stream =
-    playlist === undefined
-      ? undefined
-      : checks.add("playlist", async () => checkPlaylist(await tag.need(), playlist));
-  const hashes =
-    stream &&
-    checks.add("segment-hashes", async () => {
-      const setup = await tag.need();
-      const { signal, manifest: named } = setup.options;
-      return checkSegmentHashes(setup, await stream.need(), {
-        manifest: named ? await manifest.need() : undefined,
-        service: async () => (signal ? (await admission.need()).welcome.manifests : undefined),
-        login: serviceLogin(setup),
-      });
-    });
-
+  const requests: Promise<unknown>[] = [scripts, worker, files];
+  if (playlist !== undefined) {
+    const stream = checks.add("playlist", async () => checkPlaylist(await tag, playlist));
+    const hashes = async () => checkSegmentHashes(await tag, await stream, { manifest, welcome });
+    requests.push(stream, checks.add("segment-hashes", hashes));
+  }
   // These two judge the requests of all others.
-  const requests = () =>
-    Promise.all([scripts, worker, files, stream, hashes].map((check) => check?.optional()));
-  checks.add("cors", async () => {
-    await requests();
-    return (await tag.need()).visitor.checkCors();
-  });
-  checks.add("csp", async () => {
-    await requests();
-    return checkCsp(await tag.need(), await scripts.optional(), await worker.optional());
-  });
+  const visited = () => Promise.all(requests.map(optional)).then(() => tag);
+  checks.add("cors", async () => (await visited()).visitor.checkCors());
+  checks.add("csp", async () => checkCsp(await visited(), await optional(scripts), await optional(worker)));
   return checks.results();
 }

@@ -3,8 +3,20 @@ import { MIB } from "../../base/bytes.ts";
 import { isIpfs, parseUrl } from "../../platform/urls.ts";
 import { SRI_ALGORITHMS, sriHash } from "../csp-policy.ts";
 import { attributeOf, type Element } from "../prepare/html-page.ts";
-import { type Finding, type Found, fail, failed, ok, skipped, stop, warning, worstOf } from "./checklist.ts";
-import { type HttpResponse, isHtml, mediaTypeIn } from "./http-client.ts";
+import {
+  type Finding,
+  type Found,
+  fail,
+  failed,
+  ok,
+  optional,
+  skipped,
+  stop,
+  warning,
+  worstOf,
+} from "./checklist.ts";
+import { type HttpResponse, mediaTypeIn, missingAs } from "./http-client.ts";
+import type { SiteManifest } from "./manifest-reader.ts";
 import type { Setup } from "./tag.ts";
 import type { VisitorRequest } from "./visitor.ts";
 
@@ -23,21 +35,15 @@ const SHORT_ADDRESS = /\/@rivulet\/sdk(@[^/?#]*)?([?#].*)?$/;
 const PLAYER_SCRIPT = /(^|\/)rivulet-(hls|videojs)\.js([?#]|$)/;
 
 /** What pages load in place of `rivulet-engine.js`. */
-const PARTS = [
-  "site",
-  "core",
-  "core-video",
-  "worker",
-  "plugins-always",
-  "plugins-manifest",
-  "plugins-player",
-  "plugins-live",
-];
+const PARTS = ["site", "core", "core-video", "worker"];
+const PLUGINS = ["always", "manifest", "player", "live"].map((need) => `plugins-${need}`);
 
-export const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
+const COPY_SCRIPTS = "Deploy all rivulet*.js files of one release, and purge them from your CDN.";
 
-/** @param isLive whether the manifest is that of a live stream */
-export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Promise<Found<Scripts>> {
+export async function checkScripts(
+  setup: Setup,
+  manifest: SiteManifest | undefined,
+): Promise<Found<Scripts>> {
   const { tag, options, html } = setup;
   if (!tag || attributeOf(tag, "src") === undefined) stop(skipped("The page bundles Rivulet."));
   const main = await loadTag(setup, tag);
@@ -64,48 +70,41 @@ export async function checkScripts(setup: Setup, isLive: Promise<boolean>): Prom
     return loadScript(setup, url, { what: `rivulet-${name}.js` });
   };
   const engine = await load("engine");
-  const loadModule = async (name: string) => {
+  const responses = [main];
+  const findings: (Finding | undefined)[] = [];
+  const extensions = [
+    options.superPeers.length > 0 && "network",
+    isIpfs(options.manifest) && "ipfs",
+    manifest?.index.live !== undefined && queryOf("chain") !== "" && "chain",
+  ];
+  for (const name of ["engine", ...extensions.filter((one) => one !== false)]) {
     const response = name === "engine" ? engine : await load(name);
     const hash = createHash("sha256").update(response.body).digest();
     const isSame = commonQuery
       ? [main, engine].some(({ body }) => body.includes(hash.toString("base64")))
       : hash.toString("hex").startsWith(hashOf(name) ?? "");
-    return {
-      response,
-      finding: !isSame && (otherRelease(response, version) ?? modified(response.url, hasSri)),
-    };
-  };
-  const loadPart = (name: string) =>
-    load(name).then(
-      (response) => otherRelease(response, version),
-      () =>
-        warning(
-          `rivulet-${name}.js does not load, so visitors download all of rivulet-engine.js.`,
-          COPY_SCRIPTS,
-        ),
-    );
-  const waiting = new Set(text.match(/(?<=["'`])waiting-\w+/g));
-  const parts = [...waiting, ...(commonQuery && !hasSri && !named ? PARTS : [])].map(loadPart);
+    if (!isSame) findings.push(otherRelease(response, version) ?? modified(response.url, hasSri));
+    responses.push(response);
+  }
   const players = html.all("script").filter((one) => PLAYER_SCRIPT.test(attributeOf(one, "src") ?? ""));
-  const loading = [
-    loadModule("engine"),
-    options.superPeers.length > 0 && loadModule("network"),
-    isIpfs(options.manifest) && loadModule("ipfs"),
-    isLive.then(async (is) => is && queryOf("chain") !== "" && loadModule("chain")),
-    ...players.slice(0, 2).map(async (player) => {
-      const response = await loadTag(setup, player);
-      return { response, finding: otherRelease(response, version) };
-    }),
-  ];
-  // In their order, so that the failure does not depend on which response comes first.
-  const others = (await Promise.allSettled(loading)).flatMap((one) => {
-    if (one.status === "rejected") throw one.reason;
-    return one.value || [];
+  for (const player of players.slice(0, 2)) {
+    const response = await loadTag(setup, player);
+    findings.push(otherRelease(response, version));
+    responses.push(response);
+  }
+  const waiting = new Set(text.match(/(?<=["'`])waiting-\w+/g));
+  const hasParts = commonQuery && !hasSri && !named;
+  const parts = [...waiting, ...(hasParts ? [...PARTS, ...PLUGINS] : [])].map(async (name) => {
+    const response = await optional(load(name));
+    if (response) return otherRelease(response, version);
+    return warning(
+      `rivulet-${name}.js does not load, so visitors need all of rivulet-engine.js.`,
+      COPY_SCRIPTS,
+    );
   });
-  const responses = [main, ...others.map(({ response }) => response)];
   const names = responses.map(({ url }) => url.pathname.replace(/.*\//, "")).join(", ");
   const fine = ok(`${names}${version ? ` of release ${version}` : ""}${hasSri ? ", with integrity" : ""}.`);
-  const finding = worstOf([...others.map((one) => one.finding), ...(await Promise.all(parts))], fine);
+  const finding = worstOf([...findings, ...(await Promise.all(parts))], fine);
   if (finding.status === "failed") stop(finding);
   return { ...finding, value: { version, engineUrl, responses } };
 }
@@ -124,8 +123,7 @@ async function loadTag(setup: Setup, tag: Element): Promise<HttpResponse> {
   const response = await loadScript(setup, url, {
     what: "the script",
     mode,
-    isClassic: !isModule,
-    isTag: true,
+    tag: isModule ? "module" : "classic",
   });
   const isOpaque = mode === "no-cors" && response.url.origin !== setup.url.origin;
   const hashes = attributeOf(tag, "integrity")?.match(/sha\d+-[\w+/=-]+/g) ?? [];
@@ -151,19 +149,19 @@ async function loadTag(setup: Setup, tag: Element): Promise<HttpResponse> {
 export async function loadScript(
   { visitor }: Setup,
   url: URL,
-  request: VisitorRequest & { readonly isClassic?: boolean; readonly isTag?: boolean },
+  request: VisitorRequest & { readonly tag?: "classic" | "module" },
 ): Promise<HttpResponse> {
   const response = await visitor.load(url, { ...request, maxBytes: MAX_SCRIPT_BYTES });
-  if (response.status !== 200 || isHtml(response)) {
-    const got = response.status === 200 ? "an HTML page" : `HTTP ${response.status}`;
-    const fix = request.isTag
+  const got = missingAs(response);
+  if (got) {
+    const fix = request.tag
       ? "Deploy the scripts there, or correct the tag's URLs: `rivulet prepare --base PATH`."
       : `Deploy ${request.what} there, from node_modules/@rivulet/sdk/dist.`;
-    fail(`${url} returned ${got}.`, fix, request.isTag ? missingFolder(url) : undefined);
+    fail(`${url} returned ${got}.`, fix, request.tag ? missingFolder(url) : undefined);
   }
   const type = mediaTypeIn(response);
   const isSniffed =
-    request.isClassic &&
+    request.tag === "classic" &&
     !/nosniff/i.test(response.headers.get("x-content-type-options") ?? "") &&
     !/^(audio\/|image\/|video\/|text\/csv)/.test(type);
   if (!JAVASCRIPT.test(type) && !isSniffed)

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
+import { on, once } from "node:events";
 import { WebSocket } from "ws";
 import { attempt } from "../../base/attempt.ts";
 import { KIB } from "../../base/bytes.ts";
-import type { PeerId } from "../../base/ids.ts";
 import { createIdentity } from "../../platform/crypto.ts";
 import { sha256 } from "../../platform/node/peer-platform.ts";
 import { readBounded } from "../../platform/node/proxy.ts";
@@ -10,97 +10,64 @@ import { socketUrl } from "../../platform/tracker/connection.ts";
 import {
   type ClientMessage,
   decodeServerMessage,
-  type ErrorMessage,
   encodeClientMessage,
   type ServerMessage,
   SIGNAL_VERSION,
-  type WelcomeMessage,
 } from "../../protocol/signaling/index.ts";
-import { type HttpClient, serverError, USER_AGENT } from "./http-client.ts";
+import { whyBlocked } from "./addresses.ts";
+import { fail, stop } from "./checklist.ts";
+import { serverError, USER_AGENT, unreachable } from "./http-client.ts";
+import { CORRECT_URL, notUpgraded, Refusal } from "./refusals.ts";
+import type { Setup } from "./tag.ts";
 
-export interface SignalingTarget {
-  readonly url: URL;
-  readonly token: string;
-  /** The page's. */
-  readonly origin: string;
-  readonly http: HttpClient;
-}
-
-/** How far a connection got. */
-export type Handshake =
-  | { readonly outcome: "welcomed"; readonly welcome: WelcomeMessage; readonly socket: SignalingSocket }
-  | { readonly outcome: "unreachable"; readonly error: unknown }
-  /** `code` is the signaling server's. */
-  | { readonly outcome: "not-upgraded"; readonly status: number; readonly code: string | undefined }
-  | { readonly outcome: "refused"; readonly error: ErrorMessage }
-  /** The WebSocket opened, and then closed, stayed silent, or spoke another protocol. */
-  | { readonly outcome: "no-welcome" };
-
-export interface SignalingSocket {
-  readonly peer: PeerId;
-  send(message: ClientMessage): void;
-  /** Replaces the listener. It gets undefined when the connection ends. */
-  listen(listener: (message: ServerMessage | undefined) => void): void;
-  close(): void;
-}
+export type SignalingSocket = Awaited<ReturnType<typeof connect>>;
 
 const MAX_MESSAGE_BYTES = 256 * KIB;
 const MAX_ERROR_BYTES = 4 * KIB;
 
 /**
- * Connects once, as a page does, and follows no redirect.
+ * Connects once, as a page does, and follows no redirect. The connection lasts for one timeout at most.
  * @param policy whether the site's policy applies to this peer
  */
-export async function connect(
-  { url, token, origin, http }: SignalingTarget,
-  policy: boolean,
-): Promise<Handshake> {
+export async function connect({ options, visitor, token }: Setup, policy: boolean) {
+  const url = visitor.upgraded(new URL(options.signal));
+  const blocked = whyBlocked(url, visitor.page);
+  if (blocked) stop(blocked);
   const { peer, secret } = await createIdentity(sha256, (length) => new Uint8Array(randomBytes(length)));
-  return new Promise((resolve) => {
-    const ws = new WebSocket(socketUrl(url.href, token), {
-      ...http.optionsFor(url),
-      origin,
-      headers: { "user-agent": USER_AGENT },
-      maxPayload: MAX_MESSAGE_BYTES,
-    });
-    let isOpen = false;
-    const end = (handshake: Handshake) => {
-      clearTimeout(timer);
-      resolve(handshake);
-      if (handshake.outcome !== "welcomed") ws.terminate();
-    };
-    const lose = (error: unknown) =>
-      end(isOpen ? { outcome: "no-welcome" } : { outcome: "unreachable", error });
-    const timer = setTimeout(() => lose({ code: "ETIMEDOUT" }), http.timeoutMs);
-    const socket: SignalingSocket = {
-      peer,
-      send: (message) => ws.send(encodeClientMessage(message), () => {}),
-      listen: (next) => {
-        listener = next;
-        if (ws.readyState === WebSocket.CLOSED) next(undefined);
-      },
-      close: () => {
-        listener = () => {};
-        ws.close(1000);
-        setTimeout(() => ws.terminate(), http.timeoutMs).unref();
-      },
-    };
-    let listener = (message: ServerMessage | undefined): void => {
-      listener = () => {};
-      if (message?.type === "welcome") end({ outcome: "welcomed", welcome: message, socket });
-      else
-        end(message?.type === "error" ? { outcome: "refused", error: message } : { outcome: "no-welcome" });
-    };
-    ws.on("open", () => {
-      isOpen = true;
-      socket.send({ type: "hello", version: SIGNAL_VERSION, peer, secret, policy });
-    });
-    ws.on("message", (data) => listener(attempt(() => decodeServerMessage(String(data)))));
-    ws.on("error", lose);
-    ws.on("close", () => listener(undefined));
-    ws.on("unexpected-response", async (_, response) => {
-      const { code } = serverError(await readBounded(response, MAX_ERROR_BYTES).catch(() => Buffer.alloc(0)));
-      end({ outcome: "not-upgraded", status: response.statusCode ?? 0, code });
-    });
-  });
+  const ws = new WebSocket(socketUrl(url.href, token), {
+    ...visitor.http.optionsFor(url),
+    origin: visitor.page.url.origin,
+    headers: { "user-agent": USER_AGENT },
+    maxPayload: MAX_MESSAGE_BYTES,
+  }).on("error", () => {});
+  setTimeout(() => ws.terminate(), visitor.http.timeoutMs).unref();
+  const received = on(ws, "message", { close: ["close"] });
+  const send = (message: ClientMessage) => ws.send(encodeClientMessage(message), () => {});
+  /** Undefined when the connection has ended, or speaks another protocol. */
+  const next = async <Type extends ServerMessage["type"]>(type: Type) => {
+    for (;;) {
+      const event = await received.next().catch(() => undefined);
+      const message = attempt(() => decodeServerMessage(String(event?.value[0])));
+      if (message?.type === "error") throw new Refusal(message.code, message.message);
+      if (!message || message.type === type)
+        return message as Extract<ServerMessage, { type: Type }> | undefined;
+    }
+  };
+  try {
+    const opening = Promise.race([once(ws, "open"), once(ws, "unexpected-response")]);
+    const [, response] = await opening.catch((error) => stop(unreachable(url, error)));
+    if (response) {
+      const body = await readBounded(response, MAX_ERROR_BYTES).catch(() => Buffer.alloc(0));
+      throw notUpgraded(url, response.statusCode, serverError(body).code);
+    }
+    send({ type: "hello", version: SIGNAL_VERSION, peer, secret, policy });
+    const welcome = await next("welcome");
+    if (!welcome) fail(`${url} opens a WebSocket, but sends no Rivulet welcome.`, CORRECT_URL);
+    if (welcome.version !== SIGNAL_VERSION)
+      fail(`${url} uses protocol version ${welcome.version}.`, "Run one release everywhere.");
+    return { peer, welcome, send, next, close: () => ws.close(1000) };
+  } catch (error) {
+    ws.terminate();
+    throw error;
+  }
 }

@@ -18,6 +18,8 @@ export interface Overrides {
   readonly manifest?: string | undefined;
   readonly manifestKey?: string | undefined;
   readonly iceServers?: readonly RTCIceServer[] | undefined;
+  /** Chooses the token, given the signaling server and the tag's own token. */
+  readonly tokenFor: (signal: string, own: string) => string;
 }
 
 /** How a page runs Rivulet. */
@@ -28,11 +30,13 @@ export interface Setup extends Page {
   readonly hasTagOptions: boolean;
   readonly options: CheckedOptions;
   readonly site: SiteOptions;
+  /** For the signaling server. Empty: none. */
+  readonly token: string;
 }
 
 const FIX_ATTRIBUTE = "Correct the attribute. Until then, Rivulet is off.";
 
-export function checkTag(page: Page, overrides: Overrides): Found<Setup> {
+export function checkTag(page: Page, { tokenFor, ...overrides }: Overrides): Found<Setup> {
   const tags = page.html.all("script").filter((one) => isRivuletTag(one) || hasServer(one));
   const configured = tags.filter((one) => Object.keys(datasetOf(one)).some((name) => name !== "engine"));
   const tag = configured.find(hasServer) ?? configured[0] ?? tags[0];
@@ -53,7 +57,8 @@ export function checkTag(page: Page, overrides: Overrides): Found<Setup> {
   try {
     const own = readScriptTag(dataset, ({ message }) => findings.push(warning(message)));
     const options = checkOptions({ ...own, ...given } as GivenOptions, page.base);
-    setup = { ...page, tag, hasTagOptions, options, site: readSiteTag(dataset) };
+    const token = tokenFor(options.signal, String(options.token));
+    setup = { ...page, tag, hasTagOptions, options, token, site: readSiteTag(dataset) };
   } catch (error) {
     if (!(error instanceof RivuletError)) throw error;
     const message = error.message

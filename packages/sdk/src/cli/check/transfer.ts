@@ -1,46 +1,48 @@
 import { randomBytes } from "node:crypto";
-import { equalBytes } from "../../base/bytes.ts";
+import { setTimeout as sleep } from "node:timers/promises";
 import { RivuletError } from "../../base/errors.ts";
-import { CONTENT_ID_BYTES, DIAL_ID_BYTES, parseContentId, parseDialId } from "../../base/ids.ts";
+import {
+  CONTENT_ID_BYTES,
+  type ContentId,
+  DIAL_ID_BYTES,
+  parseContentId,
+  parseDialId,
+} from "../../base/ids.ts";
+import { second } from "../../base/time.ts";
 import { MIN_PIECE_BYTES } from "../../content/limits.ts";
-import { syncSha256 } from "../../platform/node/peer-platform.ts";
 import type { NodeWebRtc } from "../../platform/node/webrtc.ts";
-import type { ServerMessage } from "../../protocol/signaling/index.ts";
-import { type Finding, failed, ok, skipped, stop, warning } from "./checklist.ts";
+import { type Finding, fail, failed, ok, optional, skipped, stop, warning } from "./checklist.ts";
 import type { IceUrl } from "./ice.ts";
-import { whyNotConnected } from "./signaling.ts";
-import { connect, type SignalingSocket, type SignalingTarget } from "./signaling-socket.ts";
+import { Refusal } from "./refusals.ts";
+import { connect, type SignalingSocket } from "./signaling-socket.ts";
+import type { Setup } from "./tag.ts";
 
 /** How often the receiver announces again while the seeder is not listed. */
 const ANNOUNCES = 5;
 
 const SHARE_STATE =
-  "If several signaling processes run, connect them with --redis-url. Otherwise see the server's log.";
+  "If several signaling processes run, connect them with --redis-url. Otherwise see the logs of the server and its proxy.";
 
 /**
  * Sends a piece from one peer to another. They meet in a swarm with a random id, so no visitor is involved.
  * @param relays the only path between the peers; without any they connect directly
  */
-export async function checkTransfer(
-  target: SignalingTarget,
-  relays: readonly IceUrl[] = [],
-): Promise<Finding> {
+export async function checkTransfer(setup: Setup, relays: readonly IceUrl[]): Promise<Finding> {
+  if (relays.length === 0 && setup.options.iceTransportPolicy === "relay")
+    return skipped("The page connects through TURN only.");
   const webRtc = await openWebRtc();
-  const handshakes = await Promise.all([connect(target, false), connect(target, false)]);
-  const [seeder, receiver] = handshakes.map((one) => (one.outcome === "welcomed" ? one.socket : undefined));
+  const sockets = [connect(setup, false), connect(setup, false)] as const;
   try {
-    if (seeder && receiver)
-      return await transfer({ seeder, receiver, relays, webRtc, timeoutMs: target.http.timeoutMs });
-    if (
-      handshakes.some(
-        (one) => one.outcome === "refused" && one.error.code === "too-many-connections-with-token",
-      )
-    )
+    const finding = await transfer(await Promise.all(sockets), relays, webRtc);
+    return finding.status === "failed" ? stop(finding) : finding;
+  } catch (error) {
+    const code = error instanceof Refusal && error.code;
+    if (code === "too-many-connections-with-token")
       return skipped("The token's connection limit leaves no room for two peers.");
-    return handshakes.map((one) => whyNotConnected(target.url, one)).find(Boolean) as Finding;
+    if (code !== "content-not-allowed") throw error;
+    return skipped("The token allows no test swarm. Pass a --token without contents and streams.");
   } finally {
-    seeder?.close();
-    receiver?.close();
+    for (const socket of sockets) (await optional(socket))?.close();
     await webRtc.close();
   }
 }
@@ -56,15 +58,25 @@ async function openWebRtc(): Promise<NodeWebRtc> {
   }
 }
 
-interface Transfer {
-  readonly seeder: SignalingSocket;
-  readonly receiver: SignalingSocket;
-  readonly relays: readonly IceUrl[];
-  readonly webRtc: NodeWebRtc;
-  readonly timeoutMs: number;
+/** Returns their swarm. */
+async function meet(seeder: SignalingSocket, receiver: SignalingSocket): Promise<ContentId> {
+  const content = parseContentId(randomBytes(CONTENT_ID_BYTES).toString("hex"));
+  seeder.send({ type: "announce", content, want: 0, complete: true });
+  await seeder.next("peers");
+  for (let count = 0; count <= ANNOUNCES; count++) {
+    receiver.send({ type: "announce", content, want: 1, complete: false });
+    if ((await receiver.next("peers"))?.peers.some(({ peer }) => peer === seeder.peer)) return content;
+    // Another process of a cluster learns of the seeder a moment later.
+    await sleep(second);
+  }
+  return fail("The server did not list two peers of one swarm to each other.", SHARE_STATE);
 }
 
-async function transfer({ seeder, receiver, relays, webRtc, timeoutMs }: Transfer): Promise<Finding> {
+async function transfer(
+  [seeder, receiver]: readonly [SignalingSocket, SignalingSocket],
+  relays: readonly IceUrl[],
+  webRtc: NodeWebRtc,
+): Promise<Finding> {
   const { SimplePeerTransport } = await import("../../platform/webrtc/transport.ts");
   const isRelayed = relays.length > 0;
   const path = isRelayed ? "through TURN" : "directly";
@@ -74,85 +86,47 @@ async function transfer({ seeder, receiver, relays, webRtc, timeoutMs }: Transfe
     wrtc: webRtc.wrtc,
     lingerMs: 0,
   });
-  const content = parseContentId(randomBytes(CONTENT_ID_BYTES).toString("hex"));
+  const content = await meet(seeder, receiver);
   const dial = parseDialId(randomBytes(DIAL_ID_BYTES).toString("hex"));
   const piece = randomBytes(MIN_PIECE_BYTES);
-  const hash = syncSha256(piece);
-  const connections = new Map<SignalingSocket, ReturnType<typeof transport.connect>>();
+  const connections: ReturnType<typeof transport.connect>[] = [];
   /** The sockets that got a signal from the other peer. */
   const signaled = new Set<SignalingSocket>();
-  const timers: ReturnType<typeof setTimeout>[] = [];
 
-  const whyStuck = (): Finding => {
-    if (connections.size === 0)
-      return failed("The server does not list two peers of one swarm to each other.", SHARE_STATE);
-    if (signaled.size < 2)
-      return failed("The server does not forward offers and answers between peers.", SHARE_STATE);
-    return isRelayed
-      ? failed(
-          "Two peers did not connect through TURN.",
-          "Open coturn's UDP ports from min-port to max-port, and check external-ip and denied-peer-ip.",
-        )
-      : warning(
-          "Signaling works, but two peers on this machine did not connect.",
-          "Allow UDP on this machine.",
-        );
-  };
-
-  const finding = await new Promise<Finding>((resolve) => {
-    const open = (own: SignalingSocket, other: SignalingSocket) =>
-      transport.connect({
-        peer: other.peer,
+  const arrived = await new Promise<Uint8Array | undefined>((resolve, reject) => {
+    const run = async (own: SignalingSocket, { peer }: SignalingSocket) => {
+      const connection = transport.connect({
+        peer,
         initiator: own === receiver,
         events: {
           onSignal: (_, signal) =>
-            own.send({ type: "introduce", to: other.peer, content, dial, signal: { ...signal } }),
+            own.send({ type: "introduce", to: peer, content, dial, signal: { ...signal } }),
           // The first frame is the request.
-          onOpen: (connection) => void (own === receiver && connection.send(Uint8Array.of(0))),
-          onFrame: (connection, frame) => {
-            if (own === seeder) connection.send(piece);
-            else if (!equalBytes(syncSha256(frame), hash))
-              resolve(failed("The piece arrived with another hash."));
-            else resolve(ok(`Two peers met through the server, and one verified a piece sent ${path}.`));
-          },
+          onOpen: (opened) => void (own === receiver && opened.send(Uint8Array.of(0))),
+          onFrame: (opened, frame) => void (own === seeder ? opened.send(piece) : resolve(frame)),
           onWritable: () => {},
-          onClose: () => resolve(whyStuck()),
+          onClose: () => resolve(undefined),
         },
       });
-    const join = (socket: SignalingSocket) =>
-      socket.send({
-        type: "announce",
-        content,
-        want: socket === receiver ? 1 : 0,
-        complete: socket === seeder,
-      });
-    const receive = (own: SignalingSocket, message: ServerMessage | undefined) => {
-      if (!message)
-        resolve(
-          failed("The WebSocket closed during signaling.", "See the logs of the server and its proxy."),
-        );
-      else if (message.type === "error")
-        resolve(
-          message.code === "content-not-allowed"
-            ? skipped("The token allows no test swarm. Pass a --token without contents and streams.")
-            : failed(`The server refused (${message.code}): ${message.message}`, SHARE_STATE),
-        );
-      else if (message.type === "introduce") {
+      connections.push(connection);
+      for (let message = await own.next("introduce"); message; message = await own.next("introduce")) {
         signaled.add(own);
-        connections.get(own)?.signal(message.signal);
-      } else if (message.type !== "peers" || connections.size > 0) return;
-      else if (own === seeder) join(receiver);
-      else if (message.peers.some(({ peer }) => peer === seeder.peer))
-        connections.set(seeder, open(seeder, receiver)).set(receiver, open(receiver, seeder));
-      // Another process of a cluster learns of the seeder a moment later.
-      else if (timers.length <= ANNOUNCES)
-        timers.push(setTimeout(() => join(receiver), timeoutMs / (2 * ANNOUNCES)));
+        connection.signal(message.signal);
+      }
     };
-    timers.push(setTimeout(() => resolve(whyStuck()), timeoutMs));
-    for (const socket of [seeder, receiver]) socket.listen((message) => receive(socket, message));
-    join(seeder);
+    Promise.all([run(seeder, receiver), run(receiver, seeder)]).then(() => resolve(undefined), reject);
+  }).finally(() => {
+    for (const connection of connections) connection.close();
   });
-  for (const timer of timers) clearTimeout(timer);
-  for (const connection of connections.values()) connection.close();
-  return finding;
+
+  if (arrived && !piece.equals(arrived)) return failed("The piece arrived with other bytes.");
+  if (arrived)
+    return ok(`Two peers on this machine met through the server, and one verified a piece sent ${path}.`);
+  if (signaled.size < 2) return failed("The server did not forward the offer and the answer.", SHARE_STATE);
+  if (!isRelayed)
+    return warning("Signaling works, but two peers on this machine did not connect.", "Allow UDP here.");
+  return failed(
+    "Two peers did not connect through TURN.",
+    "Open coturn's UDP ports from min-port to max-port, and check external-ip and denied-peer-ip.",
+  );
 }
