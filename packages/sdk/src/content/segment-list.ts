@@ -15,7 +15,7 @@ export const MAX_LISTED_SEGMENTS = 64;
  *         "type"?: "video/mp4", "root": <base64url>, "pieces": <base64url> }, … ] }
  */
 export interface SegmentList {
-  /** A live stream's segments are listed by its live manifest instead. */
+  /** The stream is live. Pages that request by playlist then use its live manifest instead. */
   readonly isLive: boolean;
   /** In playback order. */
   readonly segments: readonly ListedSegment[];

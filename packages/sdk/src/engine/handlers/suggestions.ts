@@ -10,7 +10,7 @@ import type { ContentTransfer } from "../transfer/transfer.ts";
 
 /*
  * Super-seeding: a seeder that serves several peers suggests each piece to one of them. It then uploads each piece
- * about once, and the peers exchange the rest.
+ * about once, and the peers exchange the rest. Suggestions from incomplete peers would cost more than they gain.
  */
 
 /** Suggests pieces of each complete content, if due. Returns when to run again. */

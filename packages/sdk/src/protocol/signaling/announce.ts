@@ -8,7 +8,7 @@ import { decodeTitle, type Title } from "./vouch.ts";
  * peer -> server; the response is peers
  *
  *   { "type": "announce", "content": <64 hex digits>, "want": 0..50, "complete": true | false,
- *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true,
+ *     "have"?: <16 hex digits>, "free"?: 0..255, "file"?: true, "alone"?: true,
  *     "nat"?: "cone" | "symmetric" | "blocked", "playing"?: { "track": 0..2^32 - 1, "segment"?: 0.. },
  *     "title"?: { "content": <64 hex digits>, "url": "https://…" } }
  *

@@ -4,7 +4,8 @@ import { type Fields, malformed } from "./fields.ts";
 /*
  * peer -> server, the first message on a connection
  *
- *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false }
+ *   { "type": "hello", "version": 1, "peer": <32 hex digits>, "secret": <64 hex digits>, "policy"?: true | false,
+ *     "seeder"?: true }
  *
  * peer     the first 16 bytes of SHA-256(the secret's 32 bytes)
  * secret   known only to this peer, and sent only to the server. It proves that the id is the sender's own, so a peer

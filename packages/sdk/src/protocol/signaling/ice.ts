@@ -7,7 +7,7 @@ import { MAX_DURATION_MS, MAX_ICE_SERVERS, MAX_ICE_TEXT_LENGTH } from "./limits.
  *   { "type": "ice", "ice": { "servers": [{ "urls": ["turn:…"], "username"?: …, "credential"?: … }, …],
  *     "expiresInMs"?: 7200000, "stunPort"?: 3478, "stunAltPort"?: 3479 } }
  *
- * New credentials in place of those in the welcome. Sent when the peer announces and half of their lifetime is over.
+ * New credentials in place of those in the welcome. Sent when half of their lifetime is over.
  */
 export interface IceMessage {
   readonly type: "ice";

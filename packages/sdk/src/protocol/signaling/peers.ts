@@ -7,7 +7,7 @@ import { MAX_DURATION_MS, MAX_PEERS_PER_REPLY } from "./limits.ts";
  *
  *   { "type": "peers", "content": <64 hex digits>,
  *     "peers": [{ "peer": <32 hex digits>, "complete": true | false, "near"?: true, "plays"?: true }, …],
- *     "members": 1.., "intervalMs": 120000 }
+ *     "members": 1.., "intervalMs": 120000, "siteGroup"?: "berlin" }
  */
 export interface PeersMessage {
   readonly type: "peers";
@@ -34,7 +34,7 @@ export interface PeerListing {
   readonly complete: boolean;
   /** It is in the requester's network or region. Servers up to 0.2.0 never set this. */
   readonly near?: boolean;
-  /** It plays the requester's track and is not behind it, so it has or gets the segments that the requester needs. */
+  /** It is a seeder, or plays the requester's track and is not behind it: it gets the segments that the requester needs. */
   readonly plays?: boolean;
 }
 

@@ -8,7 +8,8 @@ import { decodeSitePolicy, type SitePolicy } from "./policy.ts";
  *
  *   { "type": "welcome", "version": 1, "heartbeatMs": 25000, "ice"?: { … }, "guard"?: { "expiresInMs": 3600000 },
  *     "policy"?: { … }, "reportMs"?: 15000, "codes"?: true,
- *     "manifests"?: { "origins": ["https://cdn.example"], "ignoreQuery": ["auth"], "ignorePath": ["/s-[^/]+"] } }
+ *     "manifests"?: { "origins": ["https://cdn.example"], "ignoreQuery": ["auth"], "ignorePath": ["/s-[^/]+"],
+ *                     "named"?: true, "exclude"?: ["https://cdn.example/private/"] } }
  */
 export interface WelcomeMessage {
   readonly type: "welcome";

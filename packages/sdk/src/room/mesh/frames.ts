@@ -10,14 +10,18 @@ import { MAX_FRAME_BYTES } from "../../protocol/limits.ts";
  *
  *   type (1) | length of the fields (2) | the fields, in the order below
  *
- * The first type below is 0x90, and the others count on: new ones go at the end. Unknown types are skipped.
+ * The first type below is 0x90, and the others count on: new ones go at the end. Unknown types and trailing fields
+ * are skipped.
  */
 const LAYOUTS = {
+  /** The first frame. `ageMs` is the sender's time in the room, and `state` is JSON. */
   hello: { signature: "signature", ageMs: "number", keys: "keys", state: "rest" },
-  /** With a `reason`, the `admit` hook has refused. */
+  /** Rejects a newcomer. With a `reason` of one byte, the `admit` hook has refused. */
   full: { reason: "rest" },
   ping: {},
+  /** The author left, at this version of its record and before this entry. */
   bye: { author: "id", version: "number", next: "number" },
+  /** The author's neighbours. `start` is its first entry for this receiver. */
   record: {
     signature: "signature",
     author: "id",
@@ -28,15 +32,20 @@ const LAYOUTS = {
     ageMs: "number",
     neighbours: "ids",
   },
+  /** JSON: the author's state in slot 0, and in the others a share of the library, or nothing. */
   card: { signature: "signature", author: "id", version: "number", slot: "byte", body: "rest" },
+  /** A broadcast, numbered from 1. */
   entry: { signature: "signature", author: "id", number: "number", body: "rest" },
+  /** Subscribes to entries from this number, and to cards after this version. */
   follow: { author: "id", from: "number", version: "number", repair: "byte" },
   unfollow: { author: "id" },
+  /** What the sender retains; sent once a second if it has changed. */
   having: { author: "id", first: "number", next: "number", version: "number" },
+  /** A direct message, forwarded at most 32 times. Its body is an IV (12) and an encrypted `packet`. */
   sealed: { from: "id", to: "id", hops: "byte", body: "rest" },
-  /** The body of a `sealed`, decrypted. */
+  /** The body of a `sealed`, decrypted. `first` is the oldest that is still retransmitted; number 0 is a bare `ack`. */
   packet: { first: "number", number: "number", ack: "number", body: "rest" },
-  /** The body of an `entry` or a `packet`. */
+  /** The body of an `entry` or a `packet`, with up to 63 KiB. `kind`: 0 topic, 1 request, 2 response, 3 error. */
   part: {
     kind: "byte",
     isJson: "byte",
@@ -46,9 +55,9 @@ const LAYOUTS = {
     name: "text",
     body: "rest",
   },
-  /** The body of a `packet`. */
+  /** The body of a `packet`: JSON with `dial` and `signal`, as through the server. */
   introduction: { body: "rest" },
-  /** Only to a member whose `hello` has a state. */
+  /** The `admit` hook is deciding. Only to a member whose `hello` has a state. */
   wait: {},
 } as const;
 

@@ -40,7 +40,8 @@ const CONFIRM_MS = 6 * second;
 /**
  * Infers from the timing of chunks that packet loss limits a connection, as WebRTC reports no loss for data channels.
  * Requests queue behind any limit. But a full link or an upload limit delivers at a steady rate, while SCTP under loss
- * halves its window again and again, and stalls for each retransmission.
+ * halves its window again and again, and stalls for each retransmission. An overloaded CPU can look the same, as can an
+ * uplink of 2 Mbit/s or less whose queue overflows.
  */
 export class LossDetector {
   #deliveries: Delivery[] = [];
