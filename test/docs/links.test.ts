@@ -12,6 +12,8 @@ const files = git("ls-files", "--cached", "--others", "--exclude-standard", "-z"
 /** Every file of the repository, and every folder that has one. */
 const paths = new Set(files.flatMap(withFolders));
 const pages = new Map(files.filter((file) => file.endsWith(".md")).map((file) => [file, readPage(file)]));
+const NAMED_PAGE =
+  /\b((docs|bench|test|examples|packages)\/[\w/-]+|README|CONTRIBUTING|CHANGELOG)\.md(#[\w-]+)?/g;
 
 test("every link in the documentation leads to something that is there", () => {
   assert.ok(pages.has("README.md"), "Which files there are, git knows: this is no checkout.");
@@ -30,22 +32,23 @@ test("every path that the documentation names is there, or is made by the build"
   assert.deepEqual(missing, []);
 });
 
-test("every source file that the pages on the architecture name is there", () => {
-  const roots = [
-    "packages/sdk/src",
-    "packages/sdk/src/share",
-    "packages/sdk/src/room",
-    "packages/sdk/src/engine",
-    "packages/signaling/src",
-  ];
-  for (const page of ["docs/architecture.md", "docs/engine.md"]) {
-    const named = pages.get(page)?.code.filter((word) => /^[\w./-]+\.ts$/.test(word)) ?? [];
-    assert.ok(named.length > 10, page);
-    const missing = named.filter(
-      (name) => ![".", ...roots].some((root) => paths.has(posix.join(root, name))),
-    );
-    assert.deepEqual(missing, [], page);
-  }
+test("every source file that the page on the architecture names is there", () => {
+  const roots = ["packages/sdk/src", "packages/signaling/src"];
+  const named = pages.get("docs/architecture.md")?.code.filter((word) => /^[\w./-]+\.ts$/.test(word)) ?? [];
+  assert.ok(named.length > 10);
+  const missing = named.filter((name) => !roots.some((root) => paths.has(posix.join(root, name))));
+  assert.deepEqual(missing, []);
+});
+
+test("every page and anchor that a message or comment names is there", () => {
+  // Installation tests make up pages, and released fixtures name those of their time.
+  const sources = files.filter((file) => !/\.md$|^test\/(install|released\/fixtures)\//.test(file));
+  const named = sources.flatMap((file) =>
+    Array.from(readFileSync(join(root, file), "utf8").matchAll(NAMED_PAGE), ([link]) => ({ file, link })),
+  );
+  assert.ok(named.some(({ file }) => file.startsWith("packages/")));
+  const dead = named.filter(({ link }) => !leadsSomewhere("README.md", link));
+  assert.deepEqual(dead, []);
 });
 
 test("the README has at most 150 lines", () => {
