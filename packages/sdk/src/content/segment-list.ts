@@ -15,7 +15,6 @@ export const MAX_LISTED_SEGMENTS = 64;
  *         "type"?: "video/mp4", "root": <base64url>, "pieces": <base64url> }, … ] }
  */
 export interface SegmentList {
-  /** The stream is live. Pages that request by playlist then use its live manifest instead. */
   readonly isLive: boolean;
   /** In playback order. */
   readonly segments: readonly ListedSegment[];
